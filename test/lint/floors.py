@@ -36,8 +36,8 @@ FLOORS = {
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
     "filesync": _LOW,
     "build": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
-    # sys: raft for the shim, image for the archive formats
-    "sys": _LOW + ["raft", "image"],
+    # sys: raft for the shim, image for the archive formats, network for addresses
+    "sys": _LOW + ["raft", "image", "network"],
     "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "manager", "agent", "node", "doctor", "build"],
     "compose": ["base", "model"],
     "unpack": ["base", "image", "dockerfile", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],

@@ -20,7 +20,7 @@
 namespace panal {
 
 struct AsyncFd::State {
-  State(AsioLoop& l, int fd) : loop(l), descriptor(context_of(l).io) {
+  State(AsioLoop& event_loop, int fd) : loop(event_loop), descriptor(context_of(event_loop).io) {
     boost::system::error_code error;
     descriptor.assign(fd, error);
     if (error) {  // A regular file or an invalid descriptor is never ready.
@@ -31,6 +31,36 @@ struct AsyncFd::State {
   AsioLoop& loop;
   asio::posix::stream_descriptor descriptor;
   bool is_closed = false;
+};
+
+// One suspended wait. The readiness handler and the timer race, and the first one resumes the coroutine.
+struct AsyncFd::Wait {
+  Wait(std::shared_ptr<State> fd_state, short poll_events) : state(std::move(fd_state)), events(poll_events) {}
+
+  // Asio can report readiness that belongs to another descriptor. It queues the events of one epoll_wait() with pointers to pooled per-descriptor objects. If an earlier handler of that batch closes a descriptor and opens another, the new one reuses the object and receives the stale event. Each wakeup is therefore confirmed with poll().
+  static void arm(const std::shared_ptr<Wait>& wait) {
+    using Descriptor = asio::posix::stream_descriptor;
+    const auto type = wait->events == POLLIN ? Descriptor::wait_read : wait->events == POLLOUT ? Descriptor::wait_write : Descriptor::wait_error;
+    wait->state->descriptor.async_wait(type, [wait](const boost::system::error_code& error) {
+      if (wait->result) return;
+      if (error || wait->state->is_closed) return wait->finish(Ready::kClosed);
+      pollfd request{.fd = wait->state->descriptor.native_handle(), .events = wait->events};
+      if (::poll(&request, 1, 0) == 0) return arm(wait);
+      wait->finish(Ready::kYes);
+    });
+  }
+
+  void finish(Ready ready) {
+    result = ready;
+    if (timer) state->loop.cancel(timer);
+    handle.resume();
+  }
+
+  const std::shared_ptr<State> state;
+  const short events;
+  std::coroutine_handle<> handle;
+  TimerId timer = 0;
+  std::optional<Ready> result;
 };
 
 AsyncFd::AsyncFd(AsioLoop& loop, Fd fd) : state_(std::make_shared<State>(loop, fd.release())) {
@@ -48,56 +78,28 @@ void AsyncFd::close() {
   state_->descriptor.close(ignored);
 }
 
-// The readiness handler and the timer race, and the first one resumes the coroutine. Both keep the state
-// alive.
-template <class State>
-static Task<AsyncFd::Ready> wait_ready(std::shared_ptr<State> state,
-                                       asio::posix::stream_descriptor::wait_type type,
-                                       std::optional<Duration> timeout) {
-  struct Shared {
-    std::coroutine_handle<> handle;
-    AsyncFd::Ready result = AsyncFd::Ready::kYes;
-    bool done = false;
-    TimerId timer = 0;
-  };
+Task<AsyncFd::Ready> AsyncFd::wait_ready(std::shared_ptr<State> state, short events, std::optional<Duration> timeout) {
   struct Awaiter {
-    std::shared_ptr<State> state;
-    asio::posix::stream_descriptor::wait_type type;
+    std::shared_ptr<Wait> wait;
     std::optional<Duration> timeout;
-    std::shared_ptr<Shared> shared = std::make_shared<Shared>();
-    bool await_ready() {
-      if (state->is_closed) shared->result = AsyncFd::Ready::kClosed;
-      return state->is_closed;
-    }
+
+    bool await_ready() const { return wait->state->is_closed; }
     void await_suspend(std::coroutine_handle<> handle) {
-      shared->handle = handle;
-      state->descriptor.async_wait(
-          type, [state = state, shared = shared](const boost::system::error_code& error) {
-            if (shared->done) return;
-            shared->done = true;
-            if (shared->timer) state->loop.cancel(shared->timer);
-            shared->result = error || state->is_closed ? AsyncFd::Ready::kClosed : AsyncFd::Ready::kYes;
-            shared->handle.resume();
-          });
-      if (timeout)
-        shared->timer = state->loop.call_after(*timeout, [state = state, shared = shared] {
-          if (shared->done) return;
-          shared->done = true;
-          shared->result = AsyncFd::Ready::kTimeout;
-          shared->handle.resume();
-        });
+      wait->handle = handle;
+      Wait::arm(wait);
+      if (timeout) wait->timer = wait->state->loop.call_after(*timeout, [wait = wait] { wait->finish(Ready::kTimeout); });
     }
-    AsyncFd::Ready await_resume() { return shared->result; }
+    Ready await_resume() const { return wait->result.value_or(Ready::kClosed); }
   };
-  Awaiter awaiter{std::move(state), type, timeout};
+  Awaiter awaiter{std::make_shared<Wait>(std::move(state), events), timeout};
   co_return co_await awaiter;
 }
 
 Task<AsyncFd::Ready> AsyncFd::readable(std::optional<Duration> timeout) {
-  return wait_ready(state_, asio::posix::stream_descriptor::wait_read, timeout);
+  return wait_ready(state_, POLLIN, timeout);
 }
 Task<AsyncFd::Ready> AsyncFd::writable(std::optional<Duration> timeout) {
-  return wait_ready(state_, asio::posix::stream_descriptor::wait_write, timeout);
+  return wait_ready(state_, POLLOUT, timeout);
 }
 
 Task<void> AsyncFd::wait_for_hangup() {
@@ -105,7 +107,7 @@ Task<void> AsyncFd::wait_for_hangup() {
     if (is_closed()) co_return;
     pollfd poll_request{.fd = get()};
     if (::poll(&poll_request, 1, 0) > 0 && (poll_request.revents & (POLLHUP | POLLERR))) co_return;
-    if (co_await wait_ready(state_, asio::posix::stream_descriptor::wait_error, std::nullopt) ==
+    if (co_await wait_ready(state_, POLLPRI, std::nullopt) ==
         Ready::kClosed)
       co_return;
     if (::poll(&poll_request, 1, 0) == 0)
@@ -320,11 +322,7 @@ Task<Result<>> wait_pid(AsioLoop& loop, int pid, std::optional<Duration> timeout
     co_return fail(sys_error(errno, "pidfd_open"));
   }
   AsyncFd watched(loop, std::move(fd));
-  auto ready = co_await watched.readable(timeout);
-  // A wakeup does not prove that the process has exited, and callers block in waitpid after this returns.
-  pollfd exited{.fd = watched.get(), .events = POLLIN};
-  while (ready == AsyncFd::Ready::kYes && ::poll(&exited, 1, 0) == 0)
-    ready = co_await watched.readable(timeout);
+  const auto ready = co_await watched.readable(timeout);
   if (ready == AsyncFd::Ready::kTimeout)
     co_return fail(Code::kTimeout, "process " + std::to_string(pid) + " is still running");
   if (ready == AsyncFd::Ready::kClosed)

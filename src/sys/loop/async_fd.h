@@ -19,7 +19,7 @@ class AsyncFd {
 
   int get() const;
   enum class Ready { kYes, kTimeout, kClosed };
-  // Each direction may have only one waiter at a time.
+  // kYes means that poll() has confirmed the readiness. Each direction may have only one waiter at a time.
   Task<Ready> readable(std::optional<Duration> timeout = std::nullopt);
   Task<Ready> writable(std::optional<Duration> timeout = std::nullopt);
   // Returns when the peer has closed both directions, the connection has failed, or close() was called.
@@ -30,7 +30,11 @@ class AsyncFd {
 
  private:
   struct State;
-  std::shared_ptr<State> state_;
+struct Wait;
+// `events` is POLLIN, POLLOUT or POLLPRI. The wait keeps `state` alive if this object is destroyed.
+static Task<Ready> wait_ready(std::shared_ptr<State> state, short events, std::optional<Duration> timeout);
+
+std::shared_ptr<State> state_;
 };
 
 class FdStream final : public Stream {

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "network/subnet.h"
 
 namespace panal {
 
@@ -64,13 +65,11 @@ struct HostPorts::Relay {
   }
 };
 
-static bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
-
 // Returns the length of the address, or 0 if `host` is invalid. An empty host means 0.0.0.0.
 static socklen_t to_sockaddr(const std::string& host, uint16_t port, sockaddr_storage& out) {
   auto* ipv6 = reinterpret_cast<sockaddr_in6*>(&out);
   auto* ipv4 = reinterpret_cast<sockaddr_in*>(&out);
-  if (is_ipv6(host)) {
+  if (is_ipv6_address(host)) {
     ipv6->sin6_family = AF_INET6;
     ipv6->sin6_port = htons(port);
     return ::inet_pton(AF_INET6, host.c_str(), &ipv6->sin6_addr) == 1 ? sizeof *ipv6 : 0;
@@ -84,7 +83,7 @@ enum class Stack { kSingle, kDual };
 
 static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack stack = Stack::kSingle) {
   sockaddr_storage address{};
-  const bool ipv6 = is_ipv6(port.host_ip), udp = port.protocol == "udp", tcp = port.protocol == "tcp";
+  const bool ipv6 = is_ipv6_address(port.host_ip), udp = port.protocol == "udp", tcp = port.protocol == "tcp";
   const socklen_t length = to_sockaddr(port.host_ip, port.host_port, address);
   if (length == 0) return fail(Code::kInvalid, "invalid IP address: " + port.host_ip);
   for (const int reuse :
@@ -110,7 +109,7 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
 }
 
 static std::optional<Fd> connect_udp(const std::string& to, uint16_t port) {
-  const bool ipv6 = is_ipv6(to);
+  const bool ipv6 = is_ipv6_address(to);
   Fd fd(::socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   sockaddr_storage address{};
   const socklen_t length = to_sockaddr(to, port, address);
@@ -136,7 +135,8 @@ Result<> HostPorts::bind(const PublishedPort& port) {
       return {};
     }
   const bool tcp = port.protocol == "tcp";
-  const bool relays = (tcp || port.protocol == "udp") && is_ipv6(port.host_ip) && !port.container_ip.empty();
+  const bool relays =
+      (tcp || port.protocol == "udp") && is_ipv6_address(port.host_ip) && !port.container_ip.empty();
   const auto ipv4 = bindings_.find({port.protocol, "0.0.0.0", port.host_port});
   const bool dual_stack =
       relays && port.host_ip == "::" && ipv4 != bindings_.end() && bindings_.size() > kMaxSingleStackBindings;

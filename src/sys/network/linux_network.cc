@@ -1,139 +1,96 @@
 #include "sys/network/linux_network.h"
 
-#include <arpa/inet.h>
-#include <fcntl.h>
-#include <ifaddrs.h>
 #include <net/if.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
+#include <sys/stat.h>
 
-#include <algorithm>
+#include <filesystem>
 
-#include "base/text.h"
-#include "sys/firewall/host_firewall.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/bridge_ports.h"
+#include "sys/network/dns_forwarder.h"
+#include "sys/network/interfaces.h"
 #include "sys/network/subinterfaces.h"
-#include "sys/process/user_namespace.h"
 
 namespace panal {
 
-static constexpr uint32_t kFirstReplyTable = 1000;  // A container has one such routing table per interface.
+LinuxNetwork::LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall_options)
+    : loop_(loop),
+      namespaces_dir_(std::move(namespaces_dir)),
+      firewall_(loop, scope_, std::filesystem::path(namespaces_dir_).parent_path(), firewall_options) {}
+
+Task<Result<>> LinuxNetwork::setup() {
+  CO_TRYV(make_dirs(namespaces_dir_, 0700));
+  if (::chmod(namespaces_dir_.c_str(), 0700) != 0) co_return fail(sys_error(errno, "chmod", namespaces_dir_));
+  CO_TRYV(co_await host_rules_.start());
+  CO_TRYV(firewall_.start());
+  co_await firewall_.sync();
+  scope_.spawn(drift_monitor_.run());
+  co_return Result<>{};
+}
+
+void LinuxNetwork::stop() {
+  drift_monitor_.stop();
+  dns_servers_.stop_all();
+  host_ports_.stop();
+  firewall_.stop();
+  docker0_.assign("");
+  host_rules_.stop();
+  mesh_.stop();
+}
+
+// ---- Namespaces and interfaces
 
 Task<Result<>> LinuxNetwork::create_namespace(std::string path, std::optional<NamespaceOwner> owner) {
-  vips_.erase(path);
-  rules_.erase(path);
-  auto work = [path, owner]() -> Result<> {
-    if (!is_namespace(path))
-      TRYV(owner ? create_user_namespace(owner->ids, owner->joined_path, user_namespace_of(path), path)
-                 : create_net_namespace(path));
-    TRY(auto ns, NamespaceGuard::enter(path));
-    TRY(auto rtnl, Rtnl::open());
-    (void)sysctl("net/ipv4/ip_unprivileged_port_start",
-                 "0");  // As in Docker, any user may bind low ports.
-    (void)sysctl("net/ipv4/ping_group_range", "0 2147483647");
-    return rtnl.set_up("lo");
-  };
+  container_rules_.forget(path);
+  auto work = [=] { return create_container_namespace(path, owner); };
   co_return co_await blocking(loop_, work);
 }
 
 Task<Result<>> LinuxNetwork::remove_namespace(std::string path) {
-  stop_dns(path);
-  vips_.erase(path);
-  rules_.erase(path);
-  const std::string user = user_namespace_of(path);
-  if (!exists(path) && !exists(user)) co_return Result<>{};
-  auto work = [path, user]() -> Result<> {
-    if (exists(user)) TRYV(remove_net_namespace(user));
-    return remove_net_namespace(path);
-  };
+  dns_servers_.stop(path);
+  container_rules_.forget(path);
+  if (!exists(path) && !exists(user_namespace_of(path))) co_return Result<>{};
+  auto work = [=] { return remove_container_namespace(path); };
   co_return co_await blocking(loop_, work);
 }
 
-// Creates a veth pair between the bridge and the container.
-static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortIsolation isolation) {
-  TRY(auto bridge_ns, NamespaceGuard::enter(plan.bridge_ns));
-  TRY(auto rtnl, Rtnl::open());
-  if (rtnl.index(plan.bridge) == 0)  // The kernel would take index 0 as "no master".
-    return fail(Code::kInternal,
-                "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
-  TRYV(rtnl.remove(plan.host_name));
-  TRYV(rtnl.add_veth(plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
-  auto configured = configure_bridge_port(rtnl, plan, isolation);
-  // A running container could bring it up without isolation.
-  if (!configured) TRYV(rtnl.remove(plan.host_name));
-  return configured;
-}
-
-// An all-zero gateway means a route without a gateway.
-static Route default_route(const std::string& gateway, const std::string& device) {
-  if (gateway == "0.0.0.0") return {.destination = "0.0.0.0/0", .device = device, .link_scope = true};
-  if (gateway == "::") return {.destination = "::/0", .device = device};
-  return {.via = gateway, .device = device};
-}
-
-// Sets the addresses and routes of an interface. Call it in the container's namespace.
-static Result<> configure_interface(const AttachPlan& plan) {
-  TRY(auto rtnl, Rtnl::open());
-  const bool ipv6 = std::ranges::any_of(
-      plan.addresses, [](const std::string& a) { return a.find(':') != std::string::npos; });
-  // IPv6 is disabled if the network has none.
-  TRYV(ipv6_sysctl(plan.name, "disable_ipv6", ipv6 ? "0" : "1"));
-  for (const auto& address : plan.addresses) TRYV(rtnl.add_address(plan.name, address));
-  TRYV(rtnl.set_up(plan.name));
-  for (auto [key, value] : plan.sysctls) {
-    key.replace(key.find("IFNAME"), 6, plan.name);
-    TRYV(sysctl(key, value));
-  }
-  for (const auto& subnet : plan.on_link)
-    TRYV(rtnl.add_route({.destination = subnet, .device = plan.name, .link_scope = true}));
-  for (const auto& gateway : plan.gateways) TRYV(rtnl.add_route(default_route(gateway, plan.name)));
-  if (plan.reply_gateway.empty()) return {};
-  const uint32_t table = kFirstReplyTable + static_cast<uint32_t>(rtnl.index(plan.name));
-  TRYV(rtnl.add_route({.via = plan.reply_gateway, .device = plan.name, .table = table}));
-  return rtnl.add_rule({.source = plan.reply_address + "/32", .table = table});
-}
-
 Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
-  co_await firewall_->sync();
+  co_await firewall_.sync();
   PortIsolation isolation = PortIsolation::kFlag;
-  if (plan.isolated && plan.publishes_ports && co_await ensure_isolation_rules())
+  if (plan.isolated && plan.publishes_ports && co_await host_rules_.ensure_isolation_rules())
     isolation = PortIsolation::kRules;
-  auto work = [plan, isolation]() -> Result<> {
-    Fd container_ns(::open(plan.ns_path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!container_ns) return fail(sys_error(errno, "open", plan.ns_path));
-    TRYV(plan.parent.kind.empty() ? attach_to_bridge(plan, container_ns.get(), isolation)
-                                  : attach_to_parent(plan, container_ns.get()));
-    TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
-    auto done = configure_interface(plan);
-    if (!done)  // A running container must not keep a half-configured interface.
-      if (auto rtnl = Rtnl::open()) (void)rtnl->remove(plan.name);
-    return done;
-  };
+  auto work = [=] { return attach_interface(plan, isolation); };
   co_return co_await blocking(loop_, work);
 }
 
 Task<Result<>> LinuxNetwork::detach(std::string ns_path, std::string name) {
-  auto work = [=]() -> Result<> {
-    TRY(auto ns, NamespaceGuard::enter(ns_path));
-    TRY(auto rtnl, Rtnl::open());
-    return rtnl.remove(name);
-  };
-  co_return co_await blocking(loop_, work);
+  return blocking(loop_, [=] { return delete_interface(ns_path, name); });
 }
 
 Task<Result<>> LinuxNetwork::set_gateways(std::string ns_path, std::string name,
                                           std::vector<std::string> gateways) {
-  auto work = [=]() -> Result<> {
-    TRY(auto ns, NamespaceGuard::enter(ns_path));
-    TRY(auto rtnl, Rtnl::open());
-    for (const auto& gateway : gateways) TRYV(rtnl.add_route(default_route(gateway, name)));
-    return {};
-  };
-  co_return co_await blocking(loop_, work);
+  return blocking(loop_, [=] { return set_default_routes(ns_path, name, gateways); });
 }
 
+Task<Result<>> LinuxNetwork::ensure_vlan(std::string name, std::string parent, int id) {
+  return blocking(loop_, [=] { return create_vlan_parent(name, parent, id); });
+}
+
+Task<Result<>> LinuxNetwork::ensure_dummy(std::string name) {
+  return blocking(loop_, [=] { return create_dummy_parent(name); });
+}
+
+Task<Result<std::vector<std::string>>> LinuxNetwork::list_subinterfaces(std::string ns_path) {
+  return blocking(loop_, [=] { return subinterfaces_in(ns_path); });
+}
+
+// ---- The host
+
 bool LinuxNetwork::interface_exists(const std::string& name) { return ::if_nametoindex(name.c_str()) != 0; }
+
+Result<std::vector<std::string>> LinuxNetwork::list_interfaces(const std::string& prefix) {
+  TRY(auto rtnl, Rtnl::open());
+  return rtnl.link_names(prefix);
+}
 
 Result<std::vector<std::string>> LinuxNetwork::host_routes() {
   TRY(auto rtnl, Rtnl::open());
@@ -141,24 +98,41 @@ Result<std::vector<std::string>> LinuxNetwork::host_routes() {
 }
 
 Result<std::vector<std::pair<std::string, std::string>>> LinuxNetwork::host_addresses() {
-  ifaddrs* list = nullptr;
-  if (::getifaddrs(&list) != 0) return fail(sys_error(errno, "getifaddrs"));
-  std::vector<std::pair<std::string, std::string>> out;
-  for (const ifaddrs* i = list; i; i = i->ifa_next) {
-    if (!i->ifa_addr || (i->ifa_flags & IFF_LOOPBACK) || !(i->ifa_flags & IFF_UP)) continue;
-    const int family = i->ifa_addr->sa_family;
-    const void* address = &reinterpret_cast<sockaddr_in*>(i->ifa_addr)->sin_addr;
-    if (family == AF_INET6) {
-      const in6_addr& ipv6 = reinterpret_cast<sockaddr_in6*>(i->ifa_addr)->sin6_addr;
-      if (IN6_IS_ADDR_LINKLOCAL(&ipv6)) continue;
-      address = &ipv6;
-    }
-    char text[INET6_ADDRSTRLEN];
-    if ((family == AF_INET || family == AF_INET6) && ::inet_ntop(family, address, text, sizeof text))
-      out.emplace_back(i->ifa_name, text);
-  }
-  ::freeifaddrs(list);
+  return list_host_addresses();
+}
+
+bool LinuxNetwork::has_ipv6() { return exists("/proc/net/if_inet6"); }
+
+std::vector<std::string> LinuxNetwork::warnings() {
+  std::vector<std::string> out;
+  for (const auto& [description, fix] : firewall_.status().problems)
+    out.push_back("WARNING: " + description + (fix.empty() ? "" : ". To let it pass: " + fix));
   return out;
+}
+
+// ---- Overlay networks, the routing mesh and DNS
+
+Task<Result<bool>> LinuxNetwork::ensure_overlay(OverlayPlan plan) {
+  auto existed = co_await overlays_.ensure(std::move(plan));
+  drift_monitor_.wake();
+  co_return existed;
+}
+
+Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
+  auto programmed = co_await mesh_.set_table(std::move(table));
+  drift_monitor_.wake();
+  co_return programmed;
+}
+
+Task<Result<>> LinuxNetwork::serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) {
+  auto started = co_await dns_servers_.start(std::move(ns_path), std::move(handler), iptables);
+  drift_monitor_.wake();
+  co_return started;
+}
+
+Task<Result<std::string>> LinuxNetwork::forward_dns(std::string query, std::vector<DnsUpstream> servers,
+                                                    DnsTransport transport) {
+  return forward_dns_query(loop_, std::move(query), std::move(servers), transport);
 }
 
 }  // namespace panal

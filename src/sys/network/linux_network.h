@@ -1,154 +1,126 @@
-// Implements KernelNetwork on Linux, with rtnetlink for links and neighbors, nftables for ports, virtual IPs
-// and the mesh, and a DNS server in each namespace. All forwarding state is in the kernel, so traffic
-// continues while the daemon is down, and the next daemon adopts the state.
+// Implements KernelNetwork on Linux by delegating each call to the component that owns the affected state.
+// All forwarding state is in the kernel, so traffic continues while the daemon is down, and the next daemon
+// adopts it.
 #pragma once
-#include <map>
-
-#include "io/async_mutex.h"
-#include "io/kernel_network.h"
-#include "sys/firewall/options.h"
-#include "sys/loop/async_fd.h"
+#include "sys/network/bridges.h"
+#include "sys/network/dns_servers.h"
 #include "sys/network/docker0_alias.h"
+#include "sys/network/drift_monitor.h"
 #include "sys/network/host_ports.h"
-#include "sys/nft/ruleset.h"
 
 namespace panal {
 
-namespace firewall {
-class HostFirewall;
-}
-
 class LinuxNetwork final : public KernelNetwork {
  public:
-  LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall = {});
-  ~LinuxNetwork() override;
+  LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall_options = {});
 
   Task<Result<>> setup() override;
-  Task<Result<>> create_namespace(std::string path, std::optional<NamespaceOwner> owner) override;
-  Task<Result<>> remove_namespace(std::string path) override;
-  Task<Result<>> ensure_bridge(BridgePlan plan) override;
-  Task<Result<>> remove_bridge(std::string name) override;
-  Task<Result<>> release_bridge(std::string name) override;
-  void alias_as_docker0(const std::string& bridge) override { docker0_.assign(bridge); }
-  Result<std::vector<std::string>> bridge_addresses(const std::string& name) override;
-  Task<Result<>> ensure_vlan(std::string name, std::string parent, int id) override;
-  Task<Result<>> ensure_dummy(std::string name) override;
-  Task<Result<>> attach(AttachPlan plan) override;
-  Task<Result<>> detach(std::string ns_path, std::string name) override;
-  Task<Result<std::vector<std::string>>> list_subinterfaces(std::string ns_path) override;
-  Task<Result<>> set_gateways(std::string ns_path, std::string name,
-                              std::vector<std::string> gateways) override;
-  Task<Result<>> publish(std::vector<PublishedPort> ports) override;
-  Task<Result<>> unpublish(std::vector<PublishedPort> ports) override;
-  Result<> bind_host_port(const PublishedPort& port) override { return host_ports_.bind(port); }
-  void release_host_port(const PublishedPort& port) override { host_ports_.release(port); }
-  bool interface_exists(const std::string& name) override;
-  Result<std::vector<std::string>> list_interfaces(const std::string& prefix) override;
-  Task<Result<>> remove_interface(std::string name) override;
-  Result<std::vector<std::string>> host_routes() override;
-  bool has_ipv6() override;
-  std::vector<std::string> warnings() override;
-  FirewallStatus firewall_status() override;
-  Task<void> sync_firewall() override;
-  /// Opens the TCP ports on which this node serves the swarm, and closes the previous ones.
-  void set_swarm_ports(std::set<uint16_t> ports);
-  Task<Result<>> set_vxlan_peers(VxlanPeers peers) override;
-  Result<std::vector<std::pair<std::string, std::string>>> host_addresses() override;
-  Task<Result<bool>> ensure_overlay(OverlayPlan plan) override;
-  Task<Result<>> remove_overlay(OverlayPlan plan) override;
-  Task<Result<>> encrypt_overlay(OverlayEncryption encryption) override;
-  Task<Result<>> remove_encryption(uint16_t port) override;
-  Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers) override;
-  Task<Result<>> set_vips(std::map<std::string, VipTable> tables) override;
-  Task<Result<uint64_t>> count_requests(std::string ns_path) override;
-  Task<std::set<std::string>> refusing_addresses(std::string ns_path) override;
-  Task<Result<bool>> ensure_mesh(MeshTable table) override;
-  Task<Result<>> set_mesh(MeshTable table) override;
-  Task<Result<>> remove_mesh() override;
-  Task<Result<std::set<std::string>>> recent_destinations() override;
-  Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string> nodes,
-                                                      Duration timeout) override;
-  Task<Result<>> stop_answering_probes() override;
-  Task<Result<>> attach_mesh(std::string ns_path, std::string host_name, std::string name,
-                             std::string address) override;
-  Task<Result<>> serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) override;
-  void stop_dns(const std::string& ns_path) override;
-  Task<Result<std::string>> forward_dns(std::string query, std::vector<DnsUpstream> servers,
-                                        DnsTransport transport) override;
-
+  // Stops all background work. The kernel's state remains.
   void stop();
   auto join() { return scope_.join(); }
 
+  // ---- Namespaces and interfaces
+  Task<Result<>> create_namespace(std::string path, std::optional<NamespaceOwner> owner) override;
+  Task<Result<>> remove_namespace(std::string path) override;
+  Task<Result<>> attach(AttachPlan plan) override;
+  Task<Result<>> detach(std::string ns_path, std::string name) override;
+  Task<Result<>> set_gateways(std::string ns_path, std::string name,
+                              std::vector<std::string> gateways) override;
+  Task<Result<>> ensure_vlan(std::string name, std::string parent, int id) override;
+  Task<Result<>> ensure_dummy(std::string name) override;
+  Task<Result<std::vector<std::string>>> list_subinterfaces(std::string ns_path) override;
+  Task<Result<>> remove_interface(std::string name) override { return detach("", std::move(name)); }
+
+  // ---- The host
+  bool interface_exists(const std::string& name) override;
+  Result<std::vector<std::string>> list_interfaces(const std::string& prefix) override;
+  Result<std::vector<std::string>> host_routes() override;
+  Result<std::vector<std::pair<std::string, std::string>>> host_addresses() override;
+  bool has_ipv6() override;
+  std::vector<std::string> warnings() override;
+  FirewallStatus firewall_status() override { return firewall_.status(); }
+  Task<void> sync_firewall() override { return firewall_.sync(); }
+  // Opens the TCP ports on which this node serves the swarm, and closes the previous ones.
+  void set_swarm_ports(std::set<uint16_t> ports) { firewall_.set_tcp_ports(std::move(ports)); }
+
+  // ---- Bridges and published ports
+  Task<Result<>> ensure_bridge(BridgePlan plan) override { return bridges_.ensure(std::move(plan)); }
+  Task<Result<>> remove_bridge(std::string name) override { return bridges_.remove(std::move(name)); }
+  Task<Result<>> release_bridge(std::string name) override { return bridges_.release(std::move(name)); }
+  Result<std::vector<std::string>> bridge_addresses(const std::string& name) override {
+    return read_bridge_addresses(name);
+  }
+  void alias_as_docker0(const std::string& bridge) override { docker0_.assign(bridge); }
+  Task<Result<>> publish(std::vector<PublishedPort> ports) override {
+    return host_rules_.publish(std::move(ports));
+  }
+  Task<Result<>> unpublish(std::vector<PublishedPort> ports) override {
+    return host_rules_.unpublish(std::move(ports));
+  }
+  Result<> bind_host_port(const PublishedPort& port) override { return host_ports_.bind(port); }
+  void release_host_port(const PublishedPort& port) override { host_ports_.release(port); }
+
+  // ---- Overlay networks
+  Task<Result<bool>> ensure_overlay(OverlayPlan plan) override;
+  Task<Result<>> remove_overlay(OverlayPlan plan) override { return overlays_.remove(std::move(plan)); }
+  Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers) override {
+    return overlays_.set_peers(std::move(sandbox), std::move(peers));
+  }
+  Task<Result<>> set_vxlan_peers(VxlanPeers peers) override {
+    return host_rules_.set_vxlan_peers(std::move(peers));
+  }
+  Task<Result<>> encrypt_overlay(OverlayEncryption encryption) override {
+    return ipsec_.encrypt(std::move(encryption));
+  }
+  Task<Result<>> remove_encryption(uint16_t port) override { return ipsec_.remove(port); }
+  Task<Result<>> set_vips(std::map<std::string, VipTable> tables) override {
+    return container_rules_.set_vips(std::move(tables));
+  }
+  Task<Result<uint64_t>> count_requests(std::string ns_path) override {
+    return container_rules_.count_requests(std::move(ns_path));
+  }
+  Task<std::set<std::string>> refusing_addresses(std::string ns_path) override {
+    return container_rules_.refusing_addresses(std::move(ns_path));
+  }
+
+  // ---- The routing mesh
+  Task<Result<bool>> ensure_mesh(MeshTable table) override { return mesh_.ensure(std::move(table)); }
+  Task<Result<>> set_mesh(MeshTable table) override;
+  Task<Result<>> remove_mesh() override { return mesh_.remove(); }
+  Task<Result<>> attach_mesh(std::string ns_path, std::string host_name, std::string name,
+                             std::string address) override {
+    return mesh_.attach(std::move(ns_path), std::move(host_name), std::move(name), std::move(address));
+  }
+  Task<Result<std::set<std::string>>> recent_destinations() override {
+    return mesh_.prober().recent_destinations();
+  }
+  Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string> nodes,
+                                                      Duration timeout) override {
+    return mesh_.prober().probe(mesh_.table().self.mesh_address, std::move(nodes), timeout);
+  }
+  Task<Result<>> stop_answering_probes() override { return mesh_.prober().stop_answering(); }
+
+  // ---- DNS
+  Task<Result<>> serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) override;
+  void stop_dns(const std::string& ns_path) override { dns_servers_.stop(ns_path); }
+  Task<Result<std::string>> forward_dns(std::string query, std::vector<DnsUpstream> servers,
+                                        DnsTransport transport) override;
+
  private:
-  struct DnsServer;
-  Task<void> dns_udp(std::shared_ptr<DnsServer> server);
-  Task<void> dns_tcp(std::shared_ptr<DnsServer> server);
-  Task<void> dns_respond(std::shared_ptr<DnsServer> server, std::string query, std::string peer);
-  Task<void> dns_connection(std::shared_ptr<DnsServer> server, Fd fd);
-
-  // An element of the table "inet engine" is named by its set and key, and maps to its data.
-  using ElementName = std::pair<std::string, std::string>;
-  using Elements = std::map<ElementName, std::string>;
-  static Elements elements_of(const BridgePlan& plan);
-  static Elements elements_of(const std::vector<PublishedPort>& ports);
-  Task<Result<>> change_elements(Elements add, std::vector<ElementName> remove);
-  Task<Result<>> remove_bridge_rules(std::string name);
-  Task<Result<>> load_engine_rules();
-  /// Returns false if the kernel cannot filter in bridges.
-  Task<bool> ensure_isolation_rules();
-  Task<Result<>> repair_node();
-
-  // Watches the tables of one namespace and restores them when another program changes them.
-  struct RulesWatch;
-  using Repair = std::function<Task<Result<>>()>;
-  Task<Result<std::shared_ptr<RulesWatch>>> watch_rules(std::string ns_path, std::set<nft::TableName> tables,
-                                                        Repair repair);
-  Task<void> watch_loop(std::shared_ptr<RulesWatch> watch);
-  // Loads a ruleset. The watch of that namespace ignores the resulting notifications.
-  Task<Result<>> run_nft(std::string ns_path, std::string text);
-  Task<Result<>> load_mesh_rules(MeshTable table);
-  Task<Result<>> repair_mesh_rules();
-
-  // Periodically checks the state for which there are no notifications: interfaces, neighbors, routes and the
-  // rules in containers. Each repair method returns whether it changed anything.
-  Task<void> check_loop();
-  Task<Result<bool>> repair_overlay(std::string sandbox);
-  Task<Result<bool>> repair_mesh_links();
-  Task<Result<bool>> repair_encryption();  // Checks one network per call.
-  Task<Result<bool>> repair_namespace_rules(std::string ns_path);
-  Task<Result<>> set_vips_in(std::string ns_path, VipTable table);
-
   AsioLoop& loop_;
-  std::string dir_;
-  // The table that each namespace was last programmed with. A new namespace at the same path starts empty.
-  std::map<std::string, std::shared_ptr<std::optional<VipTable>>> vips_;
-  struct DnsPorts {
-    uint16_t udp = 0, tcp = 0;  // The targets of the redirect; 0 if the server uses port 53.
-  };
-  struct NamespaceRules {
-    DnsPorts dns;
-    uint32_t generation = 0;  // The ruleset's generation when the rules were last correct.
-  };
-  std::map<std::string, NamespaceRules> rules_;            // By namespace.
-  std::map<std::string, OverlayPlan> overlays_;            // By sandbox.
-  std::map<std::string, std::vector<OverlayPeer>> peers_;  // By sandbox, as programmed.
-  std::map<uint16_t, OverlayEncryption> encrypted_;        // By port.
-  uint16_t last_checked_port_ = 0;
-  AsyncMutex links_mutex_;  // Guards the six fields above and their kernel state.
-  AsyncMutex rules_mutex_;  // Guards the host's and the mesh's rules and the fields below.
-  Elements elements_;       // The desired elements of the table "inet engine".
-  MeshTable mesh_;
-  bool mesh_is_set_ = false;          // Whether the kernel has mesh_.
-  std::shared_ptr<Fd> probe_socket_;  // Opened by the first probe.
-  std::shared_ptr<RulesWatch> node_watch_, mesh_watch_;
-  std::optional<VxlanPeers> vxlan_peers_;  // As programmed.
-  bool stopped_ = false;
-  Event state_changed_;                                                 // Wakes check_loop().
-  std::map<std::string, std::vector<std::shared_ptr<DnsServer>>> dns_;  // By namespace.
+  const std::string namespaces_dir_;
   Scope scope_;
+  firewall::HostFirewall firewall_;
+  HostRules host_rules_{loop_, scope_, firewall_};
+  Bridges bridges_{loop_, host_rules_, firewall_};
   HostPorts host_ports_{loop_, scope_};
   Docker0Alias docker0_{loop_, scope_};
-  std::unique_ptr<firewall::HostFirewall> firewall_;
+  OverlaySandboxes overlays_{loop_};
+  OverlayIpsec ipsec_{loop_, firewall_};
+  RoutingMesh mesh_{loop_, scope_, host_rules_, firewall_, namespaces_dir_ + "/ingress"};
+  ContainerRules container_rules_{loop_, scope_};
+  DnsServers dns_servers_{loop_, scope_, container_rules_};
+  DriftMonitor drift_monitor_{{loop_, overlays_, ipsec_, mesh_, container_rules_}};
 };
 
 }  // namespace panal

@@ -5,7 +5,6 @@
 #include <map>
 
 #include "sys/netlink/rtnl.h"
-#include "sys/network/linux_network.h"
 
 namespace panal {
 
@@ -46,39 +45,30 @@ Result<> attach_to_parent(const AttachPlan& plan, int container_ns) {
   return plan.parent.mode == "passthru" ? container_rtnl.set_mac(plan.name, plan.mac) : Result<>{};
 }
 
-Task<Result<std::vector<std::string>>> LinuxNetwork::list_subinterfaces(std::string ns_path) {
-  auto work = [ns_path]() -> Result<std::vector<std::string>> {
-    TRY(auto ns, NamespaceGuard::enter(ns_path));
-    TRY(auto rtnl, Rtnl::open());
-    TRY(const auto kinds, rtnl.link_kinds());
-    std::vector<std::string> out;
-    for (const auto& [name, kind] : kinds)
-      if (kind == "macvlan" || kind == "ipvlan") out.push_back(name);
-    return out;
-  };
-  co_return co_await blocking(loop_, work);
+Result<std::vector<std::string>> subinterfaces_in(const std::string& ns_path) {
+  TRY(auto ns, NamespaceGuard::enter(ns_path));
+  TRY(auto rtnl, Rtnl::open());
+  TRY(const auto kinds, rtnl.link_kinds());
+  std::vector<std::string> out;
+  for (const auto& [name, kind] : kinds)
+    if (kind == "macvlan" || kind == "ipvlan") out.push_back(name);
+  return out;
 }
 
-Task<Result<>> LinuxNetwork::ensure_vlan(std::string name, std::string parent, int id) {
-  auto work = [=]() -> Result<> {
-    TRY(auto rtnl, Rtnl::open());
-    if (rtnl.index(name) != 0) return {};
-    if (rtnl.index(parent) == 0)
-      return fail(Code::kInvalid, "-o parent interface was not found on the host: " + parent);
-    TRYV(rtnl.add_vlan(name, parent, id));
-    return rtnl.set_up(name);
-  };
-  co_return co_await blocking(loop_, work);
+Result<> create_vlan_parent(const std::string& name, const std::string& parent, int id) {
+  TRY(auto rtnl, Rtnl::open());
+  if (rtnl.index(name) != 0) return {};
+  if (rtnl.index(parent) == 0)
+    return fail(Code::kInvalid, "-o parent interface was not found on the host: " + parent);
+  TRYV(rtnl.add_vlan(name, parent, id));
+  return rtnl.set_up(name);
 }
 
-Task<Result<>> LinuxNetwork::ensure_dummy(std::string name) {
-  auto work = [name]() -> Result<> {
-    TRY(auto rtnl, Rtnl::open());
-    if (rtnl.index(name) != 0) return {};
-    TRYV(rtnl.add_dummy(name));
-    return rtnl.set_up(name);
-  };
-  co_return co_await blocking(loop_, work);
+Result<> create_dummy_parent(const std::string& name) {
+  TRY(auto rtnl, Rtnl::open());
+  if (rtnl.index(name) != 0) return {};
+  TRYV(rtnl.add_dummy(name));
+  return rtnl.set_up(name);
 }
 
 }  // namespace panal

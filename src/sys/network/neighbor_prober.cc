@@ -1,18 +1,15 @@
-// Probes other nodes of the mesh. The probes are ARP requests, because the peer's kernel responds to them
-// without a daemon, and because they take the same VXLAN path as the data.
+#include "sys/network/neighbor_prober.h"
+
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <net/if.h>
 #include <sys/socket.h>
 
 #include <array>
-#include <cstring>
 
 #include "sys/netlink/message.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/linux_network.h"
 #include "sys/nft/elements.h"
 #include "sys/nft/tables.h"
 
@@ -84,25 +81,23 @@ Result<std::set<std::string>> read_probe_responses(const Fd& socket) {
 
 }  // namespace
 
-Task<Result<std::set<std::string>>> LinuxNetwork::probe_neighbors(std::vector<std::string> nodes,
-                                                                  Duration timeout) {
-  const std::string self = mesh_.self.mesh_address;
+Task<Result<std::set<std::string>>> NeighborProber::probe(std::string self, std::vector<std::string> nodes,
+                                                          Duration timeout) {
   if (self.empty()) co_return fail(Code::kNotFound, "this node has not joined the routing mesh yet");
-  if (!probe_socket_) {
-    CO_TRY(Fd socket,
-           co_await blocking(loop_, [sandbox = dir_ + "/ingress"] { return open_probe_socket(sandbox); }));
-    probe_socket_ = std::make_shared<Fd>(std::move(socket));
+  if (!socket_) {
+    CO_TRY(Fd socket, co_await blocking(loop_, [sandbox = sandbox_] { return open_probe_socket(sandbox); }));
+    socket_ = std::make_shared<Fd>(std::move(socket));
   }
-  const auto socket = probe_socket_;
+  const auto socket = socket_;
   auto sent = co_await blocking(loop_, [=] { return send_probes(*socket, self, nodes); });
   co_await loop_.sleep(timeout);
   auto responses = read_probe_responses(*socket);
   if (sent && responses) co_return responses;
-  if (probe_socket_ == socket) probe_socket_.reset();  // The mesh may have been recreated.
+  if (socket_ == socket) socket_.reset();  // The mesh may have been recreated.
   co_return std::unexpected(sent ? responses.error() : sent.error());
 }
 
-Task<Result<std::set<std::string>>> LinuxNetwork::recent_destinations() {
+Task<Result<std::set<std::string>>> NeighborProber::recent_destinations() {
   auto work = []() -> Result<std::set<std::string>> {
     std::set<std::string> out;
     for (const auto& [set, family] : {std::pair{nft::kSent4, AF_INET}, std::pair{nft::kSent6, AF_INET6}}) {
@@ -117,10 +112,9 @@ Task<Result<std::set<std::string>>> LinuxNetwork::recent_destinations() {
   co_return co_await blocking(loop_, work);
 }
 
-Task<Result<>> LinuxNetwork::stop_answering_probes() {
-  const std::string sandbox = dir_ + "/ingress";
-  if (!exists(sandbox)) co_return Result<>{};
-  auto work = [sandbox]() -> Result<> {
+Task<Result<>> NeighborProber::stop_answering() {
+  if (!exists(sandbox_)) co_return Result<>{};
+  auto work = [sandbox = sandbox_]() -> Result<> {
     TRY(auto ns, NamespaceGuard::enter(sandbox));
     return sysctl("net/ipv4/conf/mesh0/arp_ignore", "8");  // Ignore ARP requests for all addresses.
   };

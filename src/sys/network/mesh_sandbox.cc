@@ -1,19 +1,14 @@
-// The routing mesh. Each node has a sandbox namespace, and a routed VXLAN connects the sandboxes. Published
-// ports are forwarded into the sandbox, and from there to a task on any node.
+#include "sys/network/mesh_sandbox.h"
+
 #include <arpa/inet.h>
 #include <fcntl.h>
 
 #include <algorithm>
 #include <cstring>
 
-#include "base/text.h"
-#include "sys/firewall/host_firewall.h"
 #include "sys/netlink/message.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/conntrack_purge.h"
-#include "sys/network/linux_network.h"
 #include "sys/network/mesh_ipv6.h"
-#include "sys/network/rules_watch.h"
 #include "sys/nft/conntrack.h"
 #include "sys/nft/elements.h"
 #include "sys/nft/tables.h"
@@ -25,15 +20,24 @@ using nft::Bytes;
 using nft::Family;
 using nft::Transaction;
 
-static const nft::TableName kMeshTable{Family::kInet, "mesh"};
-
-// The host's end of the veth pair to the sandbox.
+// The addresses of the veth pair between the host and the sandbox.
 static constexpr const char* kGateway = "172.31.255.253";
 static constexpr const char* kSandboxSide = "172.31.255.254";
-static const nft::SandboxAddress kSandbox{kSandboxSide, mesh6::kSandboxSide};
+// Replies are routed to this placeholder, and an egress rule replaces it with the ingress node's address.
 static constexpr const char* kDummyHopMac = "02:42:00:00:00:01";
-static constexpr uint32_t kMeshVni = 4095, kMarkBase = 0x10000;
+static constexpr uint32_t kMeshVni = 4095;
+static constexpr uint32_t kMarkBase = 0x10000;   // A reply's mark is this plus the index of its ingress node.
 static constexpr uint32_t kResponseTable = 999;  // A routing table in a task's namespace.
+
+std::string mesh_host_ruleset(const MeshTable& table) {
+  return nft::mesh_node_table({kSandboxSide, mesh6::kSandboxSide}, table.subnet, table.port);
+}
+
+std::string mesh_sandbox_ruleset(const MeshTable& table) {
+  return nft::mesh_sandbox_tables(table.subnet, kGateway);
+}
+
+// ---- The sandbox
 
 // Configures the sandbox's two interfaces and their routes. Call it in the sandbox.
 static Result<> configure_sandbox(const MeshTable& table) {
@@ -46,6 +50,7 @@ static Result<> configure_sandbox(const MeshTable& table) {
   TRYV(rtnl.set_mtu("mesh0", 1450));
   TRYV(rtnl.add_address("mesh0", table.self.mesh_address + "/32"));
   TRYV(rtnl.set_up("mesh0"));
+
   const std::string hop = table.subnet.substr(0, table.subnet.rfind('.')) + ".254";
   TRYV(rtnl.set_neighbor("mesh0", hop, kDummyHopMac));
   TRYV(rtnl.add_rule({.mark = kMarkBase, .table = 100}));
@@ -54,77 +59,59 @@ static Result<> configure_sandbox(const MeshTable& table) {
   return mesh6::configure_sandbox(rtnl, table, hop, kDummyHopMac);
 }
 
-struct MeshStatus {
-  bool rules, links;
-};
-
-// Creates the sandbox and its two interfaces, and returns what already existed.
-static Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table) {
+Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table) {
   if (!is_namespace(sandbox)) TRYV(create_net_namespace(sandbox));
-  Fd ns(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!ns) return fail(sys_error(errno, "open", sandbox));
-  bool have_gateway, have_mesh;
+  Fd sandbox_fd(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!sandbox_fd) return fail(sys_error(errno, "open", sandbox));
+  bool has_gateway = false;
+  bool has_mesh = false;
   {
-    TRY(auto inside, NamespaceGuard::enter(sandbox));
+    TRY(auto ns, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
-    have_gateway = rtnl.index("gw0") != 0;
-    have_mesh = rtnl.index("mesh0") != 0;
+    has_gateway = rtnl.index("gw0") != 0;
+    has_mesh = rtnl.index("mesh0") != 0;
     TRYV(rtnl.set_up("lo"));
     TRYV(sysctl("net/ipv4/ip_forward", "1"));
     for (const char* name : {"all", "default"})
       TRYV(sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0"));
   }
+
   TRY(auto node, Rtnl::open());
-  if (!have_gateway) {
-    TRYV(node.remove("panal-gw"));
-    TRYV(node.add_veth("panal-gw", "gw0", ns.get(), "", 1500, ""));
-    TRYV(node.set_group("panal-gw", nft::kBridgeGroup));
-    TRYV(node.add_address("panal-gw", std::string(kGateway) + "/30"));
+  if (!has_gateway) {
+    TRYV(node.remove(kMeshGatewayInterface));
+    TRYV(node.add_veth(kMeshGatewayInterface, "gw0", sandbox_fd.get(), "", 1500, ""));
+    TRYV(node.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
+    TRYV(node.add_address(kMeshGatewayInterface, std::string(kGateway) + "/30"));
     TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
   }
   TRYV(mesh6::configure_node(node));
-  if (!have_mesh) {
+  if (!has_mesh) {
     TRYV(node.remove("panal-mesh"));
     TRYV(node.add_vxlan("panal-mesh", kMeshVni, table.port, table.self.node_address, false,
                         mesh_mac(table.self.mesh_address)));
-    TRYV(node.move("panal-mesh", ns.get(), "mesh0"));
+    TRYV(node.move("panal-mesh", sandbox_fd.get(), "mesh0"));
   }
-  const bool node_rules = nft::table_comment(kMeshTable) ==
-                          nft::version_comment_of(nft::mesh_node_table(kSandbox, table.subnet, table.port));
-  TRY(auto inside, NamespaceGuard::enter(sandbox));
+
+  const bool node_rules = nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_host_ruleset(table));
+  TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRYV(configure_sandbox(table));
   const bool rules =
-      node_rules && nft::table_comment(kMeshTable) ==
-                        nft::version_comment_of(nft::mesh_sandbox_tables(table.subnet, kGateway));
-  return MeshStatus{rules, have_gateway && have_mesh};
+      node_rules && nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_sandbox_ruleset(table));
+  return MeshStatus{rules, has_gateway && has_mesh};
 }
 
-Task<Result<bool>> LinuxNetwork::ensure_mesh(MeshTable table) {
-  const std::string sandbox = dir_ + "/ingress";
-  auto lock = co_await rules_mutex_.lock(loop_);
-  auto work = [=]() -> Result<MeshStatus> {
-    TRY(const MeshStatus status, create_mesh(sandbox, table));
-    TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.set_group("panal-gw", nft::kBridgeGroup));  // Earlier releases created it without a group.
-    return status;
-  };
-  CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
-  if (!status.rules) CO_TRYV(co_await load_mesh_rules(table));
-  if (!mesh_watch_) {
-    CO_TRY(mesh_watch_, co_await watch_rules(sandbox, {kMeshTable, {Family::kNetdev, "steer"}},
-                                             [this] { return repair_mesh_rules(); }));
+Result<> delete_mesh(const std::string& sandbox) {
+  TRY(auto rtnl, Rtnl::open());
+  TRYV(rtnl.remove(kMeshGatewayInterface));
+  if (auto ns = NamespaceGuard::enter(sandbox)) {
+    // This frees the VXLAN port at once. Otherwise the device disappears with the namespace.
+    auto sandbox_rtnl = Rtnl::open();
+    if (sandbox_rtnl) (void)sandbox_rtnl->remove("mesh0");
   }
-  node_watch_->tables.insert(kMeshTable);
-  firewall_->add_interface("panal-gw", firewall::HostFirewall::Ownership::kOwn);
-  const bool is_complete = status.rules && status.links;
-  if (is_complete) {
-    mesh_ = table;  // The best guess until set_mesh(); a repair restores it.
-  } else if (mesh_.subnet.empty()) {
-    mesh_.subnet = table.subnet;
-    mesh_.port = table.port;
-  }
-  co_return is_complete;
+  return remove_net_namespace(sandbox);
 }
+
+// ---- Routes and elements
 
 // The kernel rejects overlapping ranges, and a removed network can briefly overlap its successor.
 static void add_overlay_subnets(Transaction& transaction, const std::vector<std::string>& subnets) {
@@ -249,122 +236,71 @@ static std::set<uint16_t> udp_ports(const MeshTable& table) {
   return out;
 }
 
-Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
-  // Each change would cost an RCU grace period.
-  if (mesh_is_set_ && mesh_ == table) co_return Result<>{};
-  const std::string sandbox = dir_ + "/ingress";
+StaleMeshFlows stale_mesh_flows(const MeshTable& before, const MeshTable& after) {
   std::set<std::string> removed;
-  for (const auto& port : mesh_.ports)
+  for (const auto& port : before.ports)
     for (const auto& target : port.targets) removed.insert(target.address);
-  for (const auto& port : table.ports)
+  for (const auto& port : after.ports)
     for (const auto& target : port.targets) removed.erase(target.address);
-  for (const auto& address : std::set(removed)) removed.insert(mesh6::ipv6_of(address));
-  std::set<uint16_t> new_udp_ports =
-      udp_ports(table);  // conntrack remembers earlier datagrams to these ports as local.
-  for (const uint16_t port : udp_ports(mesh_)) new_udp_ports.erase(port);
-  if (std::ranges::any_of(table.ports, &MeshPort::ipv6) && mesh6::has_global_address())
-    firewall_->require_forwarding(firewall::IpVersion::k6);
-  co_await firewall_->sync();
-  auto lock = co_await rules_mutex_.lock(loop_);
-  auto work = [=]() -> Result<> {
-    TRYV(program_node_ports(table));
-    (void)nft::purge_udp_ports(new_udp_ports);
-    TRY(auto inside, NamespaceGuard::enter(sandbox));
-    TRY(auto rtnl, Rtnl::open());
-    TRYV(program_mesh_routes(rtnl, table));
-    Transaction transaction;
-    add_mesh_elements(transaction, table);
-    TRYV(transaction.commit());
-    (void)nft::purge_udp_ports(new_udp_ports);
-    (void)nft::purge_conntrack(removed);
-    return {};
-  };
-  mesh_ = std::move(table);  // Even on failure, so that a repair applies the newest table.
-  mesh_is_set_ = false;
-  auto done = co_await blocking(loop_, work);
-  mesh_is_set_ = done.has_value();
-  state_changed_.notify(loop_);
-  if (!removed.empty()) scope_.spawn(purge_conntrack_later(loop_, sandbox, removed));
-  co_return done;
+
+  StaleMeshFlows out{removed, udp_ports(after)};
+  for (const auto& address : removed) out.removed_targets.insert(mesh6::ipv6_of(address));
+  for (const uint16_t port : udp_ports(before)) out.new_udp_ports.erase(port);
+  return out;
 }
 
-Task<Result<>> LinuxNetwork::load_mesh_rules(MeshTable table) {
-  CO_TRYV(co_await run_nft("", nft::mesh_node_table(kSandbox, table.subnet, table.port)));
-  co_return co_await run_nft(dir_ + "/ingress", nft::mesh_sandbox_tables(table.subnet, kGateway));
+// A failed purge is harmless, because conntrack entries also expire.
+Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const StaleMeshFlows& stale) {
+  TRYV(program_node_ports(table));
+  (void)nft::purge_udp_ports(stale.new_udp_ports);
+
+  TRY(auto ns, NamespaceGuard::enter(sandbox));
+  TRY(auto rtnl, Rtnl::open());
+  TRYV(program_mesh_routes(rtnl, table));
+  Transaction transaction;
+  add_mesh_elements(transaction, table);
+  TRYV(transaction.commit());
+  (void)nft::purge_udp_ports(stale.new_udp_ports);
+  (void)nft::purge_conntrack(stale.removed_targets);
+  return {};
 }
 
-// Reloads the rules on the host and in the sandbox. The caller holds rules_mutex_.
-Task<Result<>> LinuxNetwork::repair_mesh_rules() {
-  if (mesh_.subnet.empty()) co_return Result<>{};
-  CO_TRYV(co_await load_mesh_rules(mesh_));
-  auto work = [table = mesh_, sandbox = dir_ + "/ingress"]() -> Result<> {
-    TRYV(program_node_ports(table));
-    TRY(auto inside, NamespaceGuard::enter(sandbox));
-    Transaction transaction;
-    add_mesh_elements(transaction, table);
-    return transaction.commit();
-  };
-  co_return co_await blocking(loop_, work);
+Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& table) {
+  TRYV(program_node_ports(table));
+  TRY(auto ns, NamespaceGuard::enter(sandbox));
+  Transaction transaction;
+  add_mesh_elements(transaction, table);
+  return transaction.commit();
 }
 
-Task<Result<bool>> LinuxNetwork::repair_mesh_links() {
-  auto lock = co_await rules_mutex_.lock(loop_);
-  if (!mesh_is_set_) co_return false;
-  auto work = [table = mesh_, sandbox = dir_ + "/ingress"]() -> Result<MeshStatus> {
-    TRY(MeshStatus status, create_mesh(sandbox, table));
-    status.rules &= status.links;  // The kernel deletes some rules together with their interface.
-    TRY(auto inside, NamespaceGuard::enter(sandbox));
-    TRY(auto rtnl, Rtnl::open());
-    TRY(const bool is_current, are_mesh_routes_current(rtnl, table));
-    status.links &= is_current;
-    if (!status.links) TRYV(program_mesh_routes(rtnl, table));
-    return status;
-  };
-  CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
-  if (!status.rules) CO_TRYV(co_await repair_mesh_rules());
-  co_return !status.links;
+Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table) {
+  TRY(MeshStatus status, create_mesh(sandbox, table));
+  status.rules &= status.links;  // The kernel deletes some rules together with their interface.
+  TRY(auto ns, NamespaceGuard::enter(sandbox));
+  TRY(auto rtnl, Rtnl::open());
+  TRY(const bool is_current, are_mesh_routes_current(rtnl, table));
+  status.links &= is_current;
+  if (!status.links) TRYV(program_mesh_routes(rtnl, table));
+  return status;
 }
 
-Task<Result<>> LinuxNetwork::remove_mesh() {
-  const std::string sandbox = dir_ + "/ingress";
-  if (!exists(sandbox)) co_return Result<>{};
-  auto lock = co_await rules_mutex_.lock(loop_);
-  mesh_ = {};
-  mesh_is_set_ = false;
-  probe_socket_.reset();
-  firewall_->remove_interface("panal-gw");
-  node_watch_->tables.erase(kMeshTable);
-  if (mesh_watch_) mesh_watch_->fd.close();
-  mesh_watch_.reset();
-  auto work = [sandbox]() -> Result<> {
-    TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.remove("panal-gw"));
-    if (auto inside = NamespaceGuard::enter(sandbox)) {
-      auto sandbox_rtnl = Rtnl::open();
-      if (sandbox_rtnl) (void)sandbox_rtnl->remove("mesh0");
-    }
-    return remove_net_namespace(sandbox);
-  };
-  CO_TRYV(co_await blocking(loop_, work));
-  co_return co_await run_nft("", "table inet mesh { }\ndelete table inet mesh\n");
-}
+// ---- Tasks
 
-// Responses leave through the mesh even if the client's address lies in another network of the task.
+// Responses leave through the mesh even if the client's address is in another network of the task.
 static Result<> route_responses_through_mesh(Rtnl& rtnl, const std::string& device,
                                              const std::string& address, const std::string& gateway) {
   TRYV(rtnl.add_route({.via = gateway, .device = device, .table = kResponseTable, .onlink = true}));
   return rtnl.add_rule({.source = address + "/32", .table = kResponseTable});
 }
 
-// Creates a point-to-point veth pair between the sandbox and a task.
-static Result<> connect_task(const std::string& sandbox, const std::string& ns_path,
-                             const std::string& host_name, const std::string& name,
-                             const std::string& address) {
+Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
+                              const std::string& host_name, const std::string& name,
+                              const std::string& address) {
   Fd container(::open(ns_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!container) return fail(sys_error(errno, "open", ns_path));
   const std::string gateway = address.substr(0, address.rfind('.')) + ".1";
   {
-    TRY(auto inside, NamespaceGuard::enter(sandbox));
+    TRY(auto ns, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove(host_name));
     TRYV(rtnl.add_veth(host_name, name, container.get(), mesh_mac(address), 1450, ""));
@@ -376,7 +312,7 @@ static Result<> connect_task(const std::string& sandbox, const std::string& ns_p
     TRYV(rtnl.set_neighbor(host_name, address, mesh_mac(address)));
     TRYV(mesh6::add_sandbox_end(rtnl, host_name, address));
   }
-  TRY(auto inside, NamespaceGuard::enter(ns_path));
+  TRY(auto ns, NamespaceGuard::enter(ns_path));
   TRY(auto rtnl, Rtnl::open());
   TRYV(rtnl.add_address(name, address + "/32"));
   TRYV(rtnl.set_up(name));
@@ -384,13 +320,6 @@ static Result<> connect_task(const std::string& sandbox, const std::string& ns_p
   TRYV(rtnl.add_route({.via = gateway, .device = name, .onlink = true}));
   TRYV(route_responses_through_mesh(rtnl, name, address, gateway));
   return mesh6::add_task_end(rtnl, name, address, gateway);
-}
-
-Task<Result<>> LinuxNetwork::attach_mesh(std::string ns_path, std::string host_name, std::string name,
-                                         std::string address) {
-  const std::string sandbox = dir_ + "/ingress";
-  co_return co_await blocking(loop_,
-                              [=] { return connect_task(sandbox, ns_path, host_name, name, address); });
 }
 
 }  // namespace panal

@@ -1,13 +1,13 @@
-// Programs the virtual IPs of services into the namespace of each container on an overlay network.
+#include "sys/network/container_rules.h"
+
 #include "sys/netlink/rtnl.h"
 #include "sys/network/conntrack_purge.h"
-#include "sys/network/linux_network.h"
+#include "sys/network/ruleset_watch.h"
 #include "sys/nft/conntrack.h"
 #include "sys/nft/dns_rules.h"
 #include "sys/nft/elements.h"
 #include "sys/nft/refusals.h"
 #include "sys/nft/request_counter.h"
-#include "sys/nft/ruleset.h"
 #include "sys/nft/tables.h"
 #include "sys/nft/vip_rules.h"
 
@@ -51,23 +51,15 @@ static Result<> recreate_vips(const VipTable& table) {
   return program_vips(table, created ? TableState::kNew : TableState::kUsed);
 }
 
-Task<void> purge_conntrack_later(Loop& loop, std::string ns_path, std::set<std::string> addresses) {
-  co_await loop.sleep(300ms);
-  auto work = [ns_path, addresses]() -> Result<> {
-    TRY(auto ns, NamespaceGuard::enter(ns_path));
-    return nft::purge_conntrack(addresses);
-  };
-  (void)co_await blocking(loop, work);
-}
-
 // This is on the path of a container's start, so it starts no process and skips an unchanged table. Each
 // removal of an element costs an RCU grace period.
-Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
+Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) {
   auto& entry = vips_[ns_path];
   if (!entry) entry = std::make_shared<std::optional<VipTable>>();
   const auto programmed = entry;
   const bool known = programmed->has_value();
   if (known && **programmed == table) co_return Result<>{};
+
   std::set<std::string> removed;
   if (known) removed = endpoints_of(**programmed);
   for (const auto& address : endpoints_of(table)) removed.erase(address);
@@ -75,7 +67,7 @@ Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
     // A process in the container may have deleted the table.
     if (!known || !program_vips(table, TableState::kUsed)) TRYV(recreate_vips(table));
-    (void)nft::purge_conntrack(removed);
+    (void)nft::purge_conntrack(removed);  // A second purge follows.
     return nft::generation();
   };
   CO_TRY(const uint32_t generation, co_await blocking(loop_, work));
@@ -86,8 +78,8 @@ Task<Result<>> LinuxNetwork::set_vips_in(std::string ns_path, VipTable table) {
 }
 
 // The namespaces are updated concurrently, because each update waits for an RCU grace period.
-Task<Result<>> LinuxNetwork::set_vips(std::map<std::string, VipTable> tables) {
-  auto lock = co_await links_mutex_.lock(loop_);
+Task<Result<>> ContainerRules::set_vips(std::map<std::string, VipTable> tables) {
+  auto lock = co_await mutex_.lock(loop_);
   Result<> outcome;
   const auto set = [this, &outcome](std::string ns_path, VipTable table) -> Task<void> {
     auto done = co_await set_vips_in(ns_path, std::move(table));
@@ -99,28 +91,29 @@ Task<Result<>> LinuxNetwork::set_vips(std::map<std::string, VipTable> tables) {
   co_return outcome;
 }
 
-Task<Result<uint64_t>> LinuxNetwork::count_requests(std::string ns_path) {
+Task<Result<uint64_t>> ContainerRules::count_requests(std::string ns_path) {
   auto read = [ns_path]() -> Result<std::optional<uint64_t>> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
     return nft::read_request_counter();
   };
   CO_TRY(const std::optional<uint64_t> known, co_await blocking(loop_, read));
   if (known) co_return *known;
-  auto lock = co_await links_mutex_.lock(loop_);
+
+  auto lock = co_await mutex_.lock(loop_);
   const auto generation = [ns_path]() -> Result<uint32_t> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
     return nft::generation();
   };
   CO_TRY(const uint32_t before, co_await blocking(loop_, generation));
-  CO_TRYV(co_await run_nft(ns_path, nft::request_counter_table()));
-  CO_TRY(const uint32_t now, co_await blocking(loop_, generation));
+  CO_TRYV(co_await run_nft(loop_, ns_path, nft::request_counter_table()));
+  CO_TRY(const uint32_t after, co_await blocking(loop_, generation));
   // Otherwise the next check would take this for another program's change.
   if (const auto rules = rules_.find(ns_path); rules != rules_.end() && rules->second.generation == before)
-    rules->second.generation = now;
+    rules->second.generation = after;
   co_return 0;
 }
 
-Task<std::set<std::string>> LinuxNetwork::refusing_addresses(std::string ns_path) {
+Task<std::set<std::string>> ContainerRules::refusing_addresses(std::string ns_path) {
   auto work = [ns_path]() -> std::set<std::string> {
     auto ns = NamespaceGuard::enter(ns_path);
     return ns ? nft::refusing_addresses() : std::set<std::string>{};
@@ -128,29 +121,46 @@ Task<std::set<std::string>> LinuxNetwork::refusing_addresses(std::string ns_path
   co_return co_await blocking(loop_, work);
 }
 
-Task<Result<bool>> LinuxNetwork::repair_namespace_rules(std::string ns_path) {
-  auto lock = co_await links_mutex_.lock(loop_);
+void ContainerRules::track_dns_redirect(const std::string& ns_path, DnsRedirect redirect,
+                                        uint32_t generation) {
+  rules_[ns_path] = {redirect, generation};
+}
+
+void ContainerRules::forget(const std::string& ns_path) {
+  vips_.erase(ns_path);
+  rules_.erase(ns_path);
+}
+
+std::vector<std::string> ContainerRules::namespaces() const {
+  std::vector<std::string> out;
+  for (const auto& [ns_path, rules] : rules_) out.push_back(ns_path);
+  return out;
+}
+
+Task<Result<bool>> ContainerRules::repair(std::string ns_path) {
+  auto lock = co_await mutex_.lock(loop_);
   const auto known = rules_.find(ns_path);
   if (known == rules_.end()) co_return false;
   const auto vips = vips_.find(ns_path);
   auto work = [ns_path, before = known->second,
                table = vips == vips_.end() ? std::nullopt : *vips->second]() -> Result<uint32_t> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
-    TRY(const uint32_t now, nft::generation());
-    if (now == before.generation) return now;
-    if (before.dns.udp != 0) TRYV(nft::redirect_dns(before.dns.udp, before.dns.tcp));
+    TRY(const uint32_t generation, nft::generation());
+    if (generation == before.generation) return generation;
+    if (before.dns.udp_port != 0) TRYV(nft::redirect_dns(before.dns.udp_port, before.dns.tcp_port));
     if (table) TRYV(recreate_vips(*table));
     return nft::generation();
   };
-  const auto now = co_await blocking(loop_, work);
+  const auto generation = co_await blocking(loop_, work);
+
   const auto current = rules_.find(ns_path);
   if (current == rules_.end()) co_return false;  // The container was removed meanwhile.
-  if (!now && !exists(ns_path)) {
+  if (!generation && !exists(ns_path)) {
     rules_.erase(current);
     co_return false;
   }
-  if (!now) co_return std::unexpected(now.error());
-  co_return std::exchange(current->second.generation, *now) != *now;
+  if (!generation) co_return fail(generation.error());
+  co_return std::exchange(current->second.generation, *generation) != *generation;
 }
 
 }  // namespace panal

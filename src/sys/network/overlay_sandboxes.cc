@@ -1,12 +1,9 @@
-// Each overlay network has a sandbox namespace with a bridge and a VXLAN device, whose socket stays in the
-// host's namespace.
+#include "sys/network/overlay_sandboxes.h"
+
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include "sys/firewall/host_firewall.h"
-#include "sys/ipsec/xfrm.h"
 #include "sys/netlink/rtnl.h"
-#include "sys/network/linux_network.h"
 
 namespace panal {
 
@@ -40,54 +37,6 @@ static Result<bool> create_overlay(const OverlayPlan& plan) {
   return false;
 }
 
-Task<Result<bool>> LinuxNetwork::ensure_overlay(OverlayPlan plan) {
-  auto lock = co_await links_mutex_.lock(loop_);
-  auto created = co_await blocking(loop_, [plan] { return create_overlay(plan); });
-  if (created) overlays_[plan.sandbox] = plan;
-  state_changed_.notify(loop_);
-  co_return created;
-}
-
-Task<Result<>> LinuxNetwork::remove_overlay(OverlayPlan plan) {
-  auto lock = co_await links_mutex_.lock(loop_);
-  peers_.erase(plan.sandbox);
-  overlays_.erase(plan.sandbox);
-  auto work = [plan]() -> Result<> {
-    if (is_namespace(plan.sandbox)) {
-      // The VXLAN socket is in the host's namespace, so the device is removed before its sandbox.
-      TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
-      TRY(auto rtnl, Rtnl::open());
-      TRYV(rtnl.remove("vxlan0"));
-    }
-    return remove_net_namespace(plan.sandbox);
-  };
-  co_return co_await blocking(loop_, work);
-}
-
-Task<Result<>> LinuxNetwork::encrypt_overlay(OverlayEncryption encryption) {
-  auto lock = co_await links_mutex_.lock(loop_);
-  encrypted_[encryption.port] = encryption;
-  CO_TRYV(co_await blocking(loop_, [encryption] { return ipsec::reconcile(encryption); }));
-  firewall_->add_encrypted_port(encryption.port);
-  co_return Result<>{};
-}
-
-Task<Result<bool>> LinuxNetwork::repair_encryption() {
-  auto lock = co_await links_mutex_.lock(loop_);
-  auto next = encrypted_.upper_bound(last_checked_port_);
-  if (next == encrypted_.end()) next = encrypted_.begin();
-  if (next == encrypted_.end()) co_return false;
-  last_checked_port_ = next->first;
-  co_return co_await blocking(loop_, [encryption = next->second] { return ipsec::reconcile(encryption); });
-}
-
-Task<Result<>> LinuxNetwork::remove_encryption(uint16_t port) {
-  auto lock = co_await links_mutex_.lock(loop_);
-  encrypted_.erase(port);
-  firewall_->remove_encrypted_port(port);
-  co_return co_await blocking(loop_, [port] { return ipsec::remove_all(port); });
-}
-
 // Returns true if it changed anything.
 static Result<bool> program_peers(const std::string& sandbox, const std::vector<OverlayPeer>& peers) {
   TRY(auto ns, NamespaceGuard::enter(sandbox));
@@ -117,21 +66,50 @@ static Result<bool> program_peers(const std::string& sandbox, const std::vector<
   return changed || !neighbors.empty();
 }
 
-Task<Result<>> LinuxNetwork::set_peers(std::string sandbox, std::vector<OverlayPeer> peers) {
+Task<Result<bool>> OverlaySandboxes::ensure(OverlayPlan plan) {
+  auto lock = co_await mutex_.lock(loop_);
+  auto existed = co_await blocking(loop_, [plan] { return create_overlay(plan); });
+  if (existed.has_value()) plans_[plan.sandbox] = plan;
+  co_return existed;
+}
+
+Task<Result<>> OverlaySandboxes::remove(OverlayPlan plan) {
+  auto lock = co_await mutex_.lock(loop_);
+  peers_.erase(plan.sandbox);
+  plans_.erase(plan.sandbox);
+  auto work = [plan]() -> Result<> {
+    if (is_namespace(plan.sandbox)) {
+      // The VXLAN socket is in the host's namespace, so the device is removed before its sandbox.
+      TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
+      TRY(auto rtnl, Rtnl::open());
+      TRYV(rtnl.remove("vxlan0"));
+    }
+    return remove_net_namespace(plan.sandbox);
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<>> OverlaySandboxes::set_peers(std::string sandbox, std::vector<OverlayPeer> peers) {
   if (const auto set = peers_.find(sandbox); set != peers_.end() && set->second == peers)
     co_return Result<>{};  // Skip the lock, because starting containers wait for this.
-  auto lock = co_await links_mutex_.lock(loop_);
+  auto lock = co_await mutex_.lock(loop_);
   peers_.erase(sandbox);
   CO_TRYV(co_await blocking(loop_, [=] { return program_peers(sandbox, peers); }));
   peers_[sandbox] = std::move(peers);
   co_return Result<>{};
 }
 
-Task<Result<bool>> LinuxNetwork::repair_overlay(std::string sandbox) {
-  auto lock = co_await links_mutex_.lock(loop_);
-  const auto plan = overlays_.find(sandbox);
+std::vector<std::string> OverlaySandboxes::sandboxes() const {
+  std::vector<std::string> out;
+  for (const auto& [sandbox, plan] : plans_) out.push_back(sandbox);
+  return out;
+}
+
+Task<Result<bool>> OverlaySandboxes::repair(std::string sandbox) {
+  auto lock = co_await mutex_.lock(loop_);
+  const auto plan = plans_.find(sandbox);
   const auto peers = peers_.find(sandbox);
-  if (plan == overlays_.end() || peers == peers_.end()) co_return false;
+  if (plan == plans_.end() || peers == peers_.end()) co_return false;
   auto work = [plan = plan->second, peers = peers->second]() -> Result<bool> {
     TRY(const bool existed, create_overlay(plan));
     TRY(const bool changed, program_peers(plan.sandbox, peers));

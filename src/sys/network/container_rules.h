@@ -1,0 +1,53 @@
+// Owns the nftables rules inside container namespaces: the virtual IPs of services, the request counter and
+// the redirect to the DNS server. A process in the container may flush them, which repair() detects by the
+// ruleset's generation.
+#pragma once
+#include <map>
+#include <set>
+
+#include "io/async_mutex.h"
+#include "io/network_plans.h"
+#include "sys/loop/asio_loop.h"
+
+namespace panal {
+
+// The rules that present a container's DNS server on port 53.
+struct DnsRedirect {
+  uint16_t udp_port = 0, tcp_port = 0;  // 0 if the server itself listens on port 53.
+};
+
+class ContainerRules {
+ public:
+  ContainerRules(AsioLoop& loop, Scope& scope) : loop_(loop), scope_(scope) {}
+
+  // `tables` is keyed by namespace path. A namespace that was removed meanwhile is not an error.
+  Task<Result<>> set_vips(std::map<std::string, VipTable> tables);
+  // The first call installs the counter and returns 0.
+  Task<Result<uint64_t>> count_requests(std::string ns_path);
+  Task<std::set<std::string>> refusing_addresses(std::string ns_path);
+  // Records a redirect that the caller has installed, and the ruleset's generation after that.
+  void track_dns_redirect(const std::string& ns_path, DnsRedirect redirect, uint32_t generation);
+  // Call it when a namespace is created or removed, because a new one at the same path starts empty.
+  void forget(const std::string& ns_path);
+
+  std::vector<std::string> namespaces() const;
+  // Reloads the rules if the namespace's ruleset has changed. Returns true if it did.
+  Task<Result<bool>> repair(std::string ns_path);
+
+ private:
+  struct NamespaceRules {
+    DnsRedirect dns;
+    uint32_t generation = 0;  // The ruleset's generation when the rules were last correct.
+  };
+  Task<Result<>> set_vips_in(std::string ns_path, VipTable table);
+
+  AsioLoop& loop_;
+  Scope& scope_;
+  AsyncMutex mutex_;
+  std::map<std::string, NamespaceRules> rules_;  // By namespace.
+  // The table that each namespace was last programmed with. An update holds its own reference, so that it
+  // cannot mark a successor at the same path as programmed.
+  std::map<std::string, std::shared_ptr<std::optional<VipTable>>> vips_;
+};
+
+}  // namespace panal

@@ -1,0 +1,117 @@
+#include "sys/network/dns_forwarder.h"
+
+#include <arpa/inet.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <array>
+
+#include "sys/loop/async_fd.h"
+#include "sys/netlink/rtnl.h"
+#include "sys/network/dns_framing.h"
+
+namespace panal {
+
+static Result<sockaddr_storage> server_address(const std::string& server, socklen_t& length) {
+  sockaddr_storage out{};
+  const size_t zone = server.find('%');
+  if (server.find(':') == std::string::npos) {
+    auto* address = reinterpret_cast<sockaddr_in*>(&out);
+    address->sin_family = AF_INET;
+    address->sin_port = htons(53);
+    length = sizeof *address;
+    if (::inet_pton(AF_INET, server.c_str(), &address->sin_addr) == 1) return out;
+  } else {
+    auto* address = reinterpret_cast<sockaddr_in6*>(&out);
+    address->sin6_family = AF_INET6;
+    address->sin6_port = htons(53);
+    length = sizeof *address;
+    if (zone != std::string::npos) address->sin6_scope_id = ::if_nametoindex(server.c_str() + zone + 1);
+    if (::inet_pton(AF_INET6, server.substr(0, zone).c_str(), &address->sin6_addr) == 1) return out;
+  }
+  return fail(Code::kInvalid, "invalid DNS server address: " + server);
+}
+
+static bool is_response_to(std::string_view response, std::string_view query) {
+  return response.size() >= 12 && response.substr(0, 2) == query.substr(0, 2) && (response[2] & 0x80);
+}
+
+// For TCP, the connection may still be in progress: the first write waits for it.
+static Task<Result<Fd>> connect_upstream(AsioLoop& loop, KernelNetwork::DnsUpstream server, int type) {
+  auto open = [server, type]() -> Result<Fd> {
+    TRY(auto ns, NamespaceGuard::enter(server.ns_path));
+    socklen_t length = 0;
+    TRY(const auto address, server_address(server.address, length));
+    Fd fd(::socket(address.ss_family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (!fd) return fail(sys_error(errno, "socket"));
+    if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), length) != 0 && errno != EINPROGRESS)
+      return fail(sys_error(errno, "connect", server.address));
+    return fd;
+  };
+  if (server.ns_path.empty()) co_return open();
+  co_return co_await blocking(loop, open);
+}
+
+static Task<Result<std::string>> query_udp(AsioLoop& loop, std::string query,
+                                           KernelNetwork::DnsUpstream upstream, Duration timeout) {
+  const std::string server = upstream.address;
+  CO_TRY(Fd fd, co_await connect_upstream(loop, upstream, SOCK_DGRAM));
+  if (::send(fd.get(), query.data(), query.size(), 0) < 0) co_return fail(sys_error(errno, "send", server));
+  AsyncFd socket(loop, std::move(fd));
+  const MonoTime deadline = loop.now() + timeout;
+  std::string response(65535, '\0');
+  while (loop.now() < deadline) {
+    if (co_await socket.readable(deadline - loop.now()) != AsyncFd::Ready::kYes) break;
+    const ssize_t n = ::recv(socket.get(), response.data(), response.size(), MSG_DONTWAIT);
+    if (n < 0 && errno != EAGAIN) co_return fail(sys_error(errno, "recv", server));
+    if (n > 0 && is_response_to({response.data(), static_cast<size_t>(n)}, query))
+      co_return response.substr(0, static_cast<size_t>(n));
+  }
+  co_return fail(Code::kTimeout, "DNS server " + server + " did not respond");
+}
+
+static Task<Result<std::string>> query_tcp(AsioLoop& loop, std::string query,
+                                           KernelNetwork::DnsUpstream upstream, Duration timeout) {
+  const std::string server = upstream.address;
+  CO_TRY(Fd fd, co_await connect_upstream(loop, upstream, SOCK_STREAM));
+  FdStream stream(loop, std::move(fd));
+  const TimerId deadline = loop.call_after(timeout, [&stream] { stream.close(); });
+  const auto exchange = [&]() -> Task<Result<std::string>> {
+    CO_TRYV(co_await stream.write(add_length_prefix(query)));
+    std::string data;
+    std::array<char, 4096> chunk;
+    for (;;) {
+      if (const auto message = first_dns_message(data)) co_return *message;
+      CO_TRY(const size_t n, co_await stream.read(chunk));
+      if (n == 0) co_return fail(Code::kUnavailable, "DNS server " + server + " closed the connection");
+      data.append(chunk.data(), n);
+    }
+  };
+  auto response = co_await exchange();
+  loop.cancel(deadline);
+  if (response && !is_response_to(*response, query))
+    co_return fail(Code::kUnavailable, "DNS server " + server + " sent an invalid response");
+  co_return response;
+}
+
+Task<Result<std::string>> forward_dns_query(AsioLoop& loop, std::string query,
+                                            std::vector<KernelNetwork::DnsUpstream> servers,
+                                            KernelNetwork::DnsTransport transport) {
+  constexpr int kServerFailure = 2;
+  constexpr int kRefused = 5;
+  std::optional<std::string> refusal;
+  for (const auto& server : servers) {
+    auto response = transport == KernelNetwork::DnsTransport::kTcp
+                        ? co_await query_tcp(loop, query, server, 4s)
+                        : co_await query_udp(loop, query, server, 2s);
+    if (!response) continue;
+    const int code = (*response)[3] & 15;
+    if (code != kServerFailure && code != kRefused) co_return std::move(*response);
+    if (!refusal) refusal = std::move(*response);
+  }
+  if (refusal) co_return std::move(*refusal);
+  co_return fail(Code::kUnavailable, "no DNS server responded");
+}
+
+}  // namespace panal

@@ -1,0 +1,188 @@
+#include "sys/network/dns_servers.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <array>
+
+#include "base/log.h"
+#include "sys/netlink/rtnl.h"
+#include "sys/network/dns_framing.h"
+#include "sys/nft/dns_iptables.h"
+#include "sys/nft/dns_rules.h"
+#include "sys/nft/ruleset.h"
+
+namespace panal {
+
+struct DnsServers::Listener {
+  Listener(AsioLoop& loop, Fd udp_socket, Fd tcp_socket, KernelNetwork::DnsHandler query_handler)
+      : udp(loop, std::move(udp_socket)),
+        tcp(loop, std::move(tcp_socket)),
+        handler(std::move(query_handler)) {}
+  AsyncFd udp, tcp;
+  KernelNetwork::DnsHandler handler;
+  int in_flight = 0;  // UDP queries and TCP connections.
+};
+
+namespace {
+
+constexpr int kMaxDnsInFlight = 256;
+
+struct DnsSockets {
+  Fd udp, tcp;
+};
+
+struct OpenedDnsSockets {
+  std::vector<DnsSockets> sockets;
+  DnsRedirect redirect;
+  uint32_t generation = 0;
+};
+
+// Returns a socket on 127.0.0.11 and its port.
+Result<std::pair<Fd, uint16_t>> bound_socket(int type, uint16_t port) {
+  Fd fd(::socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!fd) return fail(sys_error(errno, "socket"));
+  const int one = 1;
+  if (port != 0) ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+  sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(port)};
+  socklen_t length = sizeof address;
+  ::inet_pton(AF_INET, "127.0.0.11", &address.sin_addr);
+  if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), length) != 0)
+    return fail(sys_error(errno, "bind", "127.0.0.11"));
+  if (type == SOCK_STREAM && ::listen(fd.get(), 64) != 0)
+    return fail(sys_error(errno, "listen", "127.0.0.11"));
+  ::getsockname(fd.get(), reinterpret_cast<sockaddr*>(&address), &length);
+  return std::pair{std::move(fd), ntohs(address.sin_port)};
+}
+
+// These need their own port: redirect_dns() rewrites responses from its ports before conntrack sees them.
+Result<DnsSockets> open_for_iptables() {
+  TRY(auto udp, bound_socket(SOCK_DGRAM, nft::kIptablesDnsPort));
+  TRY(auto tcp, bound_socket(SOCK_STREAM, nft::kIptablesDnsPort));
+  TRYV(nft::add_dns_iptables_rules());
+  return DnsSockets{std::move(udp.first), std::move(tcp.first)};
+}
+
+Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetwork::DnsIptables iptables) {
+  TRY(auto ns, NamespaceGuard::enter(ns_path));
+  TRY(auto udp, bound_socket(SOCK_DGRAM, 0));
+  TRY(auto tcp, bound_socket(SOCK_STREAM, 0));
+
+  OpenedDnsSockets out;
+  out.redirect = {udp.second, tcp.second};
+  if (auto redirected = nft::redirect_dns(udp.second, tcp.second); !redirected) {
+    log::warn(
+        "msg=\"failed to redirect DNS queries; the resolver occupies port 53 in the container\" "
+        "error=\"{}\"",
+        redirected.error().message);
+    TRY(udp, bound_socket(SOCK_DGRAM, 53));
+    TRY(tcp, bound_socket(SOCK_STREAM, 53));
+    out.redirect = {};
+  }
+  out.sockets.push_back({std::move(udp.first), std::move(tcp.first)});
+
+  if (iptables == KernelNetwork::DnsIptables::kVisible) {
+    if (auto sockets = open_for_iptables())
+      out.sockets.push_back(std::move(*sockets));
+    else
+      log::warn("msg=\"failed to add the resolver's iptables rules in a container\" error=\"{}\"",
+                sockets.error().message);
+  }
+  out.generation = nft::generation().value_or(0);
+  return out;
+}
+
+}  // namespace
+
+Task<Result<>> DnsServers::start(std::string ns_path, KernelNetwork::DnsHandler handler,
+                                 KernelNetwork::DnsIptables iptables) {
+  if (listeners_.contains(ns_path)) co_return Result<>{};
+  auto open = [ns_path, iptables] { return open_dns_sockets(ns_path, iptables); };
+  CO_TRY(auto opened, co_await blocking(loop_, open));
+  rules_.track_dns_redirect(ns_path, opened.redirect, opened.generation);
+  for (auto& sockets : opened.sockets) {
+    auto listener =
+        std::make_shared<Listener>(loop_, std::move(sockets.udp), std::move(sockets.tcp), handler);
+    listeners_[ns_path].push_back(listener);
+    scope_.spawn(serve_udp(listener));
+    scope_.spawn(serve_tcp(listener));
+  }
+  co_return Result<>{};
+}
+
+void DnsServers::stop(const std::string& ns_path) {
+  auto it = listeners_.find(ns_path);
+  if (it == listeners_.end()) return;
+  for (const auto& listener : it->second) {
+    listener->udp.close();
+    listener->tcp.close();
+  }
+  listeners_.erase(it);
+}
+
+void DnsServers::stop_all() {
+  while (!listeners_.empty()) stop(std::string(listeners_.begin()->first));
+}
+
+Task<void> DnsServers::serve_udp(std::shared_ptr<Listener> listener) {
+  std::array<char, 4096> packet;
+  for (;;) {
+    const auto ready = co_await listener->udp.readable();
+    if (ready == AsyncFd::Ready::kClosed) co_return;
+    sockaddr_in peer{};
+    socklen_t length = sizeof peer;
+    const ssize_t n = ::recvfrom(listener->udp.get(), packet.data(), packet.size(), MSG_DONTWAIT,
+                                 reinterpret_cast<sockaddr*>(&peer), &length);
+    if (n < 12 || listener->in_flight >= kMaxDnsInFlight) continue;
+    scope_.spawn(respond_udp(listener, std::string(packet.data(), static_cast<size_t>(n)),
+                             std::string(reinterpret_cast<char*>(&peer), sizeof peer)));
+  }
+}
+
+Task<void> DnsServers::respond_udp(std::shared_ptr<Listener> listener, std::string query, std::string peer) {
+  ++listener->in_flight;
+  const std::string response =
+      co_await listener->handler(std::move(query), KernelNetwork::DnsTransport::kUdp);
+  --listener->in_flight;
+  if (!response.empty() && !listener->udp.is_closed())
+    ::sendto(listener->udp.get(), response.data(), response.size(), MSG_DONTWAIT,
+             reinterpret_cast<const sockaddr*>(peer.data()), static_cast<socklen_t>(peer.size()));
+}
+
+Task<void> DnsServers::serve_tcp(std::shared_ptr<Listener> listener) {
+  for (;;) {
+    auto fd = co_await accept_fd(listener->tcp, nullptr);
+    if (!fd && listener->tcp.is_closed()) co_return;
+    if (!fd) {  // Probably out of file descriptors.
+      co_await loop_.sleep(100ms);
+      continue;
+    }
+    if (listener->in_flight < kMaxDnsInFlight) scope_.spawn(serve_connection(listener, std::move(*fd)));
+  }
+}
+
+Task<void> DnsServers::serve_connection(std::shared_ptr<Listener> listener, Fd fd) {
+  ++listener->in_flight;
+  FdStream stream(loop_, std::move(fd));
+  const TimerId deadline = loop_.call_after(10s, [&stream] { stream.close(); });
+  std::string data;
+  std::array<char, 4096> chunk;
+  for (;;) {
+    if (auto query = first_dns_message(data)) {
+      data.erase(0, 2 + query->size());
+      const std::string response =
+          co_await listener->handler(std::move(*query), KernelNetwork::DnsTransport::kTcp);
+      auto sent = co_await stream.write(add_length_prefix(response));
+      if (!sent) break;
+      continue;
+    }
+    auto n = co_await stream.read(chunk);
+    if (!n || *n == 0) break;
+    data.append(chunk.data(), *n);
+  }
+  loop_.cancel(deadline);
+  --listener->in_flight;
+}
+
+}  // namespace panal

@@ -1,0 +1,34 @@
+// The DNS servers of containers. Each listens on UDP and TCP at 127.0.0.11 in its container's namespace, on
+// ports that nftables rules present as port 53. A handler supplies the responses.
+#pragma once
+#include "io/kernel_network.h"
+#include "sys/loop/async_fd.h"
+#include "sys/network/container_rules.h"
+
+namespace panal {
+
+class DnsServers {
+ public:
+  DnsServers(AsioLoop& loop, Scope& scope, ContainerRules& rules)
+      : loop_(loop), scope_(scope), rules_(rules) {}
+
+  // Does nothing if the namespace already has a server.
+  Task<Result<>> start(std::string ns_path, KernelNetwork::DnsHandler handler,
+                       KernelNetwork::DnsIptables iptables);
+  void stop(const std::string& ns_path);
+  void stop_all();
+
+ private:
+  struct Listener;
+  Task<void> serve_udp(std::shared_ptr<Listener> listener);
+  Task<void> respond_udp(std::shared_ptr<Listener> listener, std::string query, std::string peer);
+  Task<void> serve_tcp(std::shared_ptr<Listener> listener);
+  Task<void> serve_connection(std::shared_ptr<Listener> listener, Fd fd);
+
+  AsioLoop& loop_;
+  Scope& scope_;
+  ContainerRules& rules_;
+  std::map<std::string, std::vector<std::shared_ptr<Listener>>> listeners_;  // By namespace.
+};
+
+}  // namespace panal

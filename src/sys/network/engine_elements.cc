@@ -1,0 +1,66 @@
+#include "sys/network/engine_elements.h"
+
+#include "network/subnet.h"
+#include "sys/netlink/message.h"
+#include "sys/nft/elements.h"
+
+namespace panal {
+
+using nft::Bytes;
+
+EngineElements bridge_elements(const BridgePlan& plan) {
+  EngineElements out;
+  const std::string name = Bytes().ifname(plan.name).data();
+  out[{"hairpin", name + name}] = "";
+  if (plan.internal) out[{"internal", name}] = "";
+  if (!plan.masquerade4) out[{"nonat4", name}] = "";
+  if (!plan.masquerade6) out[{"nonat6", name}] = "";
+  if (plan.unprotected4) out[{"unprotected4", name}] = "";
+  if (plan.unprotected6) out[{"unprotected6", name}] = "";
+  if (!plan.snat4.empty()) out[{"snat4", name}] = Bytes().ip(plan.snat4).data();
+  if (!plan.snat6.empty()) out[{"snat6", name}] = Bytes().ip(plan.snat6).data();
+  return out;
+}
+
+EngineElements possible_bridge_elements(const std::string& name) {
+  return bridge_elements({.name = name,
+                          .internal = true,
+                          .masquerade4 = false,
+                          .masquerade6 = false,
+                          .unprotected4 = true,
+                          .unprotected6 = true,
+                          .snat4 = "0.0.0.0",
+                          .snat6 = "::"});
+}
+
+EngineElements port_elements(const std::vector<PublishedPort>& ports) {
+  EngineElements out;
+  for (const auto& port : ports) {
+    const bool ipv6 = is_ipv6_address(port.container_ip);
+    const char* family = ipv6 ? "6" : "4";
+    if (port.routed) {
+      out[{std::string("open") + family,
+           Bytes().ip(port.container_ip).protocol(port.protocol).pad().port(port.port).pad().data()}] = "";
+      continue;
+    }
+    if (is_ipv6_address(port.host_ip) != ipv6) continue;  // HostPorts relays these.
+    const bool is_wildcard = port.host_ip == "0.0.0.0" || port.host_ip == "::";
+    Bytes key;
+    if (!is_wildcard) key.ip(port.host_ip);
+    out[{std::string(is_wildcard ? "pub_any" : "pub_ip") + family,
+         key.protocol(port.protocol).pad().port(port.host_port).pad().data()}] =
+        Bytes().ip(port.container_ip).port(port.port).pad().data();
+  }
+  return out;
+}
+
+EngineElements vxlan_elements(const VxlanPeers& peers) {
+  EngineElements out;
+  if (peers.port != 0) out[{"vxlan_port", Bytes().port(peers.port).data()}] = "";
+  for (const auto& address : peers.addresses)
+    if (netlink::parse_address(address))
+      out[{is_ipv6_address(address) ? "nodes6" : "nodes4", Bytes().ip(address).data()}] = "";
+  return out;
+}
+
+}  // namespace panal

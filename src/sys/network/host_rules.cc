@@ -1,0 +1,195 @@
+#include "sys/network/host_rules.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "sys/network/bridge_ports.h"
+#include "sys/nft/conntrack.h"
+#include "sys/nft/elements.h"
+#include "sys/nft/tables.h"
+
+namespace panal {
+
+using nft::Family;
+using nft::Transaction;
+
+static const nft::TableName kEngineTable{Family::kInet, "engine"};
+static const nft::TableName kIsolationTable{Family::kBridge, "engine"};
+
+static Result<> add_elements(const EngineElements& elements) {
+  Transaction transaction;
+  for (const auto& [name, data] : elements)
+    transaction.add(Family::kInet, "engine", name.first, name.second, data);
+  return transaction.commit();
+}
+
+// Removes those elements that exist. Removing a missing one would fail the whole transaction.
+static Result<> remove_if_present(const std::vector<ElementName>& names) {
+  std::map<std::string, std::set<std::string>> keys;  // By set.
+  Transaction transaction;
+  for (const auto& [set, key] : names) {
+    if (!keys.contains(set)) {
+      TRY(const auto found, nft::list_set_keys(Family::kInet, "engine", set));
+      keys[set].insert(found.begin(), found.end());
+    }
+    if (keys[set].erase(key) > 0) transaction.remove(Family::kInet, "engine", set, key);
+  }
+  return transaction.commit();
+}
+
+static std::vector<ElementName> element_names(const EngineElements& elements) {
+  std::vector<ElementName> out;
+  for (const auto& [name, data] : elements) out.push_back(name);
+  return out;
+}
+
+// Returns nothing if the table is missing, in which case its repair follows.
+static std::vector<ElementName> installed_vxlan_elements() {
+  std::vector<ElementName> out;
+  for (const char* set : kVxlanSets)
+    for (const auto& key :
+         nft::list_set_keys(Family::kInet, "engine", set).value_or(std::vector<std::string>{}))
+      out.emplace_back(set, key);
+  return out;
+}
+
+// ---- Loading and repair
+
+Task<Result<>> HostRules::start() {
+  auto lock = co_await mutex_.lock(loop_);
+  RulesetWatch::Options options{.tables = {kEngineTable},
+                                .repair = [this] { return repair_tables(); },
+                                .on_other_change = [this] { firewall_.recheck(); }};
+  CO_TRY(watch_, co_await RulesetWatch::start(loop_, scope_, mutex_, std::move(options)));
+  auto is_current = [] {
+    return nft::table_comment(kEngineTable) == nft::version_comment_of(nft::engine_table());
+  };
+  if (!co_await blocking(loop_, is_current)) CO_TRYV(co_await load_engine_rules());
+  lock.release();
+
+  CO_TRY(const bool needs_isolation_rules, co_await blocking(loop_, adopt_isolated_ports));
+  if (needs_isolation_rules) co_await ensure_isolation_rules();  // It logs a failure.
+  co_return Result<>{};
+}
+
+void HostRules::stop() {
+  if (watch_) watch_->close();
+}
+
+Task<Result<>> HostRules::load_engine_rules() {
+  CO_TRYV(co_await load(nft::engine_table()));
+  auto work = [elements = elements_] { return add_elements(elements); };
+  co_return co_await blocking(loop_, work);
+}
+
+// The table is loaded only once it is needed, because its hook sees the frames of all bridges on the host.
+Task<bool> HostRules::ensure_isolation_rules() {
+  auto lock = co_await mutex_.lock(loop_);
+  if (watch_->has_table(kIsolationTable)) co_return true;
+  const auto loaded = co_await load(nft::isolation_table());
+  if (loaded)
+    watch_->add_table(kIsolationTable);
+  else
+    log::warn("msg=\"failed to load the bridge rules for networks with icc=false\" error=\"{}\"",
+              loaded.error().message);
+  co_return loaded.has_value();
+}
+
+void HostRules::watch_table(const nft::TableName& table, Repair repair) {
+  watch_->add_table(table);
+  other_tables_[table] = std::move(repair);
+}
+
+void HostRules::unwatch_table(const nft::TableName& table) {
+  watch_->remove_table(table);
+  other_tables_.erase(table);
+}
+
+Task<Result<>> HostRules::repair_tables() {
+  if (watch_->has_table(kIsolationTable)) CO_TRYV(co_await load(nft::isolation_table()));
+  CO_TRYV(co_await load_engine_rules());
+  for (const auto& [table, repair] : other_tables_) CO_TRYV(co_await repair());
+  co_return Result<>{};
+}
+
+// ---- Elements
+
+// Any removal makes the kernel wait for an RCU grace period of 10 to 20 ms. Removals therefore share one
+// transaction, and an addition is not preceded by one.
+Task<Result<>> HostRules::change_elements(EngineElements add, std::vector<ElementName> remove) {
+  auto lock = co_await mutex_.lock(loop_);
+  std::vector<ElementName> known, unknown;  // An earlier daemon may have added the unknown ones.
+  for (auto& name : remove) (elements_.erase(name) ? known : unknown).push_back(std::move(name));
+  for (const auto& [name, data] : add) elements_[name] = data;
+
+  auto work = [add, known, unknown]() -> Result<> {
+    Transaction removal;
+    for (const auto& name : known) removal.remove(Family::kInet, "engine", name.first, name.second);
+    if (!removal.commit()) TRYV(remove_if_present(known));
+    TRYV(remove_if_present(unknown));
+    if (add_elements(add)) return {};
+    // An earlier daemon may have left them with other values.
+    TRYV(remove_if_present(element_names(add)));
+    return add_elements(add);
+  };
+  auto changed = co_await blocking(loop_, work);
+  if (changed) co_return changed;
+
+  // The table may be gone, with its repair waiting for this lock.
+  auto reloaded = co_await load_engine_rules();
+  if (!reloaded)
+    for (const auto& [name, data] : add) elements_.erase(name);
+  co_return reloaded;
+}
+
+Task<Result<>> HostRules::add_bridge(BridgePlan plan) { return change_elements(bridge_elements(plan), {}); }
+
+Task<Result<>> HostRules::remove_bridge(std::string name) {
+  // elements_ is complete, because every bridge is added again at startup.
+  std::vector<ElementName> stale = element_names(possible_bridge_elements(name));
+  std::erase_if(stale, [this](const ElementName& element) { return !elements_.contains(element); });
+  co_return co_await change_elements({}, std::move(stale));
+}
+
+Task<Result<>> HostRules::publish(std::vector<PublishedPort> ports) {
+  CO_TRYV(co_await change_elements(port_elements(ports), {}));
+  std::set<uint16_t> udp;
+  for (const auto& port : ports)
+    if (port.protocol == "udp" && !port.routed) udp.insert(port.host_port);
+  auto purge = [udp] { return nft::purge_udp_ports(udp); };
+  (void)co_await blocking(loop_, purge);  // Stale entries also expire by themselves.
+  co_return Result<>{};
+}
+
+Task<Result<>> HostRules::unpublish(std::vector<PublishedPort> ports) {
+  CO_TRYV(co_await change_elements({}, element_names(port_elements(ports))));
+  auto work = [ports]() -> Result<> {
+    std::set<std::string> addresses;
+    for (const auto& port : ports)
+      if (port.protocol == "udp") addresses.insert(port.container_ip);
+    return nft::purge_conntrack(addresses);
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<>> HostRules::set_vxlan_peers(VxlanPeers peers) {
+  if (vxlan_peers_ == peers) co_return Result<>{};
+  vxlan_peers_.reset();
+
+  EngineElements wanted = vxlan_elements(peers);
+  std::set<ElementName> stale;
+  if (peers.is_current) {
+    for (auto& name : co_await blocking(loop_, installed_vxlan_elements)) stale.insert(std::move(name));
+    for (const auto& [name, data] : elements_)
+      if (std::ranges::count(kVxlanSets, name.first) > 0) stale.insert(name);
+    std::erase_if(stale, [&wanted](const ElementName& name) { return wanted.contains(name); });
+  }
+  std::erase_if(wanted, [this](const auto& element) { return elements_.contains(element.first); });
+  CO_TRYV(co_await change_elements(std::move(wanted), std::vector(stale.begin(), stale.end())));
+
+  firewall_.set_vxlan_port(peers.port);
+  vxlan_peers_ = std::move(peers);
+  co_return Result<>{};
+}
+
+}  // namespace panal

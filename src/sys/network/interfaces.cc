@@ -1,0 +1,130 @@
+#include "sys/network/interfaces.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+
+#include "network/subnet.h"
+#include "sys/netlink/rtnl.h"
+#include "sys/network/subinterfaces.h"
+#include "sys/process/user_namespace.h"
+
+namespace panal {
+
+static constexpr uint32_t kFirstReplyTable = 1000;  // A container has one such routing table per interface.
+
+Result<> create_container_namespace(const std::string& path, const std::optional<NamespaceOwner>& owner) {
+  if (!is_namespace(path))
+    TRYV(owner ? create_user_namespace(owner->ids, owner->joined_path, user_namespace_of(path), path)
+               : create_net_namespace(path));
+  TRY(auto ns, NamespaceGuard::enter(path));
+  TRY(auto rtnl, Rtnl::open());
+  // As in Docker, any user may bind low ports and send pings. The container also works without that.
+  (void)sysctl("net/ipv4/ip_unprivileged_port_start", "0");
+  (void)sysctl("net/ipv4/ping_group_range", "0 2147483647");
+  return rtnl.set_up("lo");
+}
+
+Result<> remove_container_namespace(const std::string& path) {
+  const std::string user = user_namespace_of(path);
+  if (exists(user)) TRYV(remove_net_namespace(user));
+  return remove_net_namespace(path);
+}
+
+// Creates a veth pair between the bridge and the container.
+static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortIsolation isolation) {
+  TRY(auto bridge_ns, NamespaceGuard::enter(plan.bridge_ns));
+  TRY(auto rtnl, Rtnl::open());
+  if (rtnl.index(plan.bridge) == 0)  // The kernel would take index 0 as "no master".
+    return fail(Code::kInternal,
+                "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
+  TRYV(rtnl.remove(plan.host_name));
+  TRYV(rtnl.add_veth(plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
+  auto configured = configure_bridge_port(rtnl, plan, isolation);
+  // A running container could bring it up without isolation.
+  if (!configured) TRYV(rtnl.remove(plan.host_name));
+  return configured;
+}
+
+// An all-zero gateway means a route without a gateway.
+static Route default_route(const std::string& gateway, const std::string& device) {
+  if (gateway == "0.0.0.0") return {.destination = "0.0.0.0/0", .device = device, .link_scope = true};
+  if (gateway == "::") return {.destination = "::/0", .device = device};
+  return {.via = gateway, .device = device};
+}
+
+// Sets the addresses and routes of an interface. Call it in the container's namespace.
+static Result<> configure_interface(const AttachPlan& plan) {
+  TRY(auto rtnl, Rtnl::open());
+  const bool ipv6 = std::ranges::any_of(plan.addresses, is_ipv6_address);
+  // IPv6 is disabled if the network has none.
+  TRYV(ipv6_sysctl(plan.name, "disable_ipv6", ipv6 ? "0" : "1"));
+  for (const auto& address : plan.addresses) TRYV(rtnl.add_address(plan.name, address));
+  TRYV(rtnl.set_up(plan.name));
+  for (auto [key, value] : plan.sysctls) {
+    key.replace(key.find("IFNAME"), 6, plan.name);
+    TRYV(sysctl(key, value));
+  }
+
+  for (const auto& subnet : plan.on_link)
+    TRYV(rtnl.add_route({.destination = subnet, .device = plan.name, .link_scope = true}));
+  for (const auto& gateway : plan.gateways) TRYV(rtnl.add_route(default_route(gateway, plan.name)));
+  if (plan.reply_gateway.empty()) return {};
+  const uint32_t table = kFirstReplyTable + static_cast<uint32_t>(rtnl.index(plan.name));
+  TRYV(rtnl.add_route({.via = plan.reply_gateway, .device = plan.name, .table = table}));
+  return rtnl.add_rule({.source = plan.reply_address + "/32", .table = table});
+}
+
+Result<> attach_interface(const AttachPlan& plan, PortIsolation isolation) {
+  Fd container_ns(::open(plan.ns_path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!container_ns) return fail(sys_error(errno, "open", plan.ns_path));
+  TRYV(plan.parent.kind.empty() ? attach_to_bridge(plan, container_ns.get(), isolation)
+                                : attach_to_parent(plan, container_ns.get()));
+  TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
+  auto configured = configure_interface(plan);
+  if (!configured)  // A running container must not keep a half-configured interface.
+    if (auto rtnl = Rtnl::open()) (void)rtnl->remove(plan.name);
+  return configured;
+}
+
+Result<> delete_interface(const std::string& ns_path, const std::string& name) {
+  TRY(auto ns, NamespaceGuard::enter(ns_path));
+  TRY(auto rtnl, Rtnl::open());
+  return rtnl.remove(name);
+}
+
+Result<> set_default_routes(const std::string& ns_path, const std::string& name,
+                            const std::vector<std::string>& gateways) {
+  TRY(auto ns, NamespaceGuard::enter(ns_path));
+  TRY(auto rtnl, Rtnl::open());
+  for (const auto& gateway : gateways) TRYV(rtnl.add_route(default_route(gateway, name)));
+  return {};
+}
+
+Result<std::vector<std::pair<std::string, std::string>>> list_host_addresses() {
+  ifaddrs* list = nullptr;
+  if (::getifaddrs(&list) != 0) return fail(sys_error(errno, "getifaddrs"));
+  std::vector<std::pair<std::string, std::string>> out;
+  for (const ifaddrs* entry = list; entry; entry = entry->ifa_next) {
+    if (!entry->ifa_addr || (entry->ifa_flags & IFF_LOOPBACK) || !(entry->ifa_flags & IFF_UP)) continue;
+    const int family = entry->ifa_addr->sa_family;
+    const void* address = &reinterpret_cast<sockaddr_in*>(entry->ifa_addr)->sin_addr;
+    if (family == AF_INET6) {
+      const in6_addr& ipv6 = reinterpret_cast<sockaddr_in6*>(entry->ifa_addr)->sin6_addr;
+      if (IN6_IS_ADDR_LINKLOCAL(&ipv6)) continue;
+      address = &ipv6;
+    }
+    char text[INET6_ADDRSTRLEN];
+    if ((family == AF_INET || family == AF_INET6) && ::inet_ntop(family, address, text, sizeof text))
+      out.emplace_back(entry->ifa_name, text);
+  }
+  ::freeifaddrs(list);
+  return out;
+}
+
+}  // namespace panal

@@ -1,0 +1,47 @@
+// Programs the kernel for the routing mesh. Each node has a sandbox namespace, and a routed VXLAN connects
+// the sandboxes. Published ports are forwarded into the sandbox, and from there to a task on any node.
+//
+// The functions have no state. They block, and must be called in the host's namespace.
+#pragma once
+#include "io/network_plans.h"
+#include "sys/nft/ruleset.h"
+
+namespace panal {
+
+// The host's end of the veth pair to the sandbox.
+constexpr const char* kMeshGatewayInterface = "panal-gw";
+// The host and the sandbox each have a table of this name.
+inline const nft::TableName kMeshTable{nft::Family::kInet, "mesh"};
+
+// These return input for nft.
+std::string mesh_host_ruleset(const MeshTable& table);
+std::string mesh_sandbox_ruleset(const MeshTable& table);
+
+// Which parts of the mesh were already in place.
+struct MeshStatus {
+  bool rules = false, links = false;
+};
+// Creates the sandbox and its two interfaces unless they exist. The caller loads missing rules.
+Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table);
+// Like create_mesh(), but it also restores the routes and neighbors.
+Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table);
+Result<> delete_mesh(const std::string& sandbox);
+
+// The conntrack entries that a change of the table makes stale.
+struct StaleMeshFlows {
+  std::set<std::string> removed_targets;  // IPv4 and IPv6.
+  std::set<uint16_t> new_udp_ports;       // conntrack remembers earlier datagrams to them as local.
+};
+// Pure.
+StaleMeshFlows stale_mesh_flows(const MeshTable& before, const MeshTable& after);
+// Programs the routes and all nftables elements, and purges the stale flows.
+Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const StaleMeshFlows& stale);
+// Programs only the nftables elements, after the rules were reloaded.
+Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& table);
+
+// Creates a point-to-point veth pair between the sandbox and a task.
+Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
+                              const std::string& host_name, const std::string& name,
+                              const std::string& address);
+
+}  // namespace panal

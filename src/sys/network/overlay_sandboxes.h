@@ -1,0 +1,33 @@
+// Owns the kernel state of overlay networks. Each one has a sandbox namespace with a bridge and a VXLAN
+// device, whose socket stays in the host's namespace. The FDB and neighbor entries are static, so no traffic
+// is flooded.
+#pragma once
+#include <map>
+
+#include "io/async_mutex.h"
+#include "io/network_plans.h"
+
+namespace panal {
+
+class OverlaySandboxes {
+ public:
+  explicit OverlaySandboxes(Loop& loop) : loop_(loop) {}
+
+  // Returns true if the overlay already existed.
+  Task<Result<bool>> ensure(OverlayPlan plan);
+  Task<Result<>> remove(OverlayPlan plan);
+  // Makes the sandbox's FDB and neighbor table equal to `peers`.
+  Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers);
+
+  std::vector<std::string> sandboxes() const;
+  // Restores whatever another program has removed from a sandbox. Returns true if it changed anything.
+  Task<Result<bool>> repair(std::string sandbox);
+
+ private:
+  Loop& loop_;
+  AsyncMutex mutex_;
+  std::map<std::string, OverlayPlan> plans_;               // By sandbox.
+  std::map<std::string, std::vector<OverlayPeer>> peers_;  // By sandbox, as programmed.
+};
+
+}  // namespace panal

@@ -1,0 +1,115 @@
+#include "sys/network/routing_mesh.h"
+
+#include <algorithm>
+
+#include "sys/netlink/rtnl.h"
+#include "sys/network/conntrack_purge.h"
+#include "sys/network/mesh_ipv6.h"
+#include "sys/network/mesh_sandbox.h"
+#include "sys/nft/tables.h"
+
+namespace panal {
+
+Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
+  auto lock = co_await host_rules_.mutex().lock(loop_);
+  auto work = [sandbox = sandbox_, table]() -> Result<MeshStatus> {
+    TRY(const MeshStatus status, create_mesh(sandbox, table));
+    TRY(auto rtnl, Rtnl::open());
+    // Earlier releases created the interface without a group.
+    TRYV(rtnl.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
+    return status;
+  };
+  CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
+  if (!status.rules) CO_TRYV(co_await load_rules(table));
+
+  const auto repair = [this] { return repair_rules(); };
+  if (!watch_) {
+    RulesetWatch::Options options{
+        .ns_path = sandbox_, .tables = {kMeshTable, {nft::Family::kNetdev, "steer"}}, .repair = repair};
+    CO_TRY(watch_, co_await RulesetWatch::start(loop_, scope_, host_rules_.mutex(), std::move(options)));
+  }
+  host_rules_.watch_table(kMeshTable, repair);
+  firewall_.add_interface(kMeshGatewayInterface, firewall::HostFirewall::Ownership::kOwn);
+
+  // A repair before the first set_table() needs a table too.
+  const bool is_complete = status.rules && status.links;
+  if (is_complete) {
+    table_ = table;
+  } else if (table_.subnet.empty()) {
+    table_.subnet = table.subnet;
+    table_.port = table.port;
+  }
+  co_return is_complete;
+}
+
+Task<Result<>> RoutingMesh::set_table(MeshTable table) {
+  // Each change would cost an RCU grace period.
+  if (is_programmed_ && table_ == table) co_return Result<>{};
+  const StaleMeshFlows stale = stale_mesh_flows(table_, table);
+  if (std::ranges::any_of(table.ports, &MeshPort::ipv6) && mesh6::has_global_address())
+    firewall_.require_forwarding(firewall::IpVersion::k6);
+  co_await firewall_.sync();
+
+  auto lock = co_await host_rules_.mutex().lock(loop_);
+  auto work = [sandbox = sandbox_, table, stale] { return program_mesh(sandbox, table, stale); };
+  table_ = std::move(table);  // Even on failure, so that a repair applies the newest table.
+  is_programmed_ = false;
+  auto programmed = co_await blocking(loop_, work);
+  is_programmed_ = programmed.has_value();
+  if (!stale.removed_targets.empty())
+    scope_.spawn(purge_conntrack_later(loop_, sandbox_, stale.removed_targets));
+  co_return programmed;
+}
+
+Task<Result<>> RoutingMesh::attach(std::string ns_path, std::string host_name, std::string name,
+                                   std::string address) {
+  auto work = [=, sandbox = sandbox_] {
+    return connect_task_to_mesh(sandbox, ns_path, host_name, name, address);
+  };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<>> RoutingMesh::remove() {
+  if (!exists(sandbox_)) co_return Result<>{};
+  auto lock = co_await host_rules_.mutex().lock(loop_);
+  table_ = {};
+  is_programmed_ = false;
+  prober_.reset();
+  firewall_.remove_interface(kMeshGatewayInterface);
+  host_rules_.unwatch_table(kMeshTable);
+  stop();
+  watch_.reset();
+
+  auto work = [sandbox = sandbox_] { return delete_mesh(sandbox); };
+  CO_TRYV(co_await blocking(loop_, work));
+  co_return co_await host_rules_.load("table inet mesh { }\ndelete table inet mesh\n");
+}
+
+void RoutingMesh::stop() {
+  if (watch_) watch_->close();
+}
+
+Task<Result<>> RoutingMesh::load_rules(MeshTable table) {
+  CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table)));
+  if (watch_) co_return co_await watch_->load(mesh_sandbox_ruleset(table));
+  co_return co_await run_nft(loop_, sandbox_, mesh_sandbox_ruleset(table));
+}
+
+// Reloads the rules on the host and in the sandbox. The caller holds the mutex.
+Task<Result<>> RoutingMesh::repair_rules() {
+  if (table_.subnet.empty()) co_return Result<>{};
+  CO_TRYV(co_await load_rules(table_));
+  auto work = [sandbox = sandbox_, table = table_] { return program_mesh_elements(sandbox, table); };
+  co_return co_await blocking(loop_, work);
+}
+
+Task<Result<bool>> RoutingMesh::repair_links() {
+  auto lock = co_await host_rules_.mutex().lock(loop_);
+  if (!is_programmed_) co_return false;
+  auto work = [sandbox = sandbox_, table = table_] { return restore_mesh_links(sandbox, table); };
+  CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
+  if (!status.rules) CO_TRYV(co_await repair_rules());
+  co_return !status.links;
+}
+
+}  // namespace panal

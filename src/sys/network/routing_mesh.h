@@ -1,0 +1,52 @@
+// Owns this node's part of the routing mesh. It remembers the latest table, so that it can restore the mesh
+// after another program has changed it. The mesh has a table on the host, so all changes hold the mutex of
+// HostRules.
+#pragma once
+#include "sys/network/host_rules.h"
+#include "sys/network/neighbor_prober.h"
+
+namespace panal {
+
+class RoutingMesh {
+ public:
+  RoutingMesh(AsioLoop& loop, Scope& scope, HostRules& host_rules, firewall::HostFirewall& firewall,
+              std::string sandbox)
+      : loop_(loop),
+        scope_(scope),
+        host_rules_(host_rules),
+        firewall_(firewall),
+        sandbox_(std::move(sandbox)),
+        prober_(loop, sandbox_) {}
+
+  // Creates the sandbox and loads its rules. Returns true if both already existed, in which case they still
+  // serve the table of an earlier daemon process.
+  Task<Result<bool>> ensure(MeshTable table);
+  // Call ensure() first.
+  Task<Result<>> set_table(MeshTable table);
+  Task<Result<>> attach(std::string ns_path, std::string host_name, std::string name, std::string address);
+  Task<Result<>> remove();
+  // Stops watching the rules. The mesh keeps working.
+  void stop();
+
+  const MeshTable& table() const { return table_; }
+  bool is_programmed() const { return is_programmed_; }
+  NeighborProber& prober() { return prober_; }
+  // Restores interfaces, routes and neighbors that another program has removed. Returns true if it did.
+  Task<Result<bool>> repair_links();
+
+ private:
+  Task<Result<>> load_rules(MeshTable table);
+  Task<Result<>> repair_rules();
+
+  AsioLoop& loop_;
+  Scope& scope_;
+  HostRules& host_rules_;
+  firewall::HostFirewall& firewall_;
+  const std::string sandbox_;
+  NeighborProber prober_;
+  std::shared_ptr<RulesetWatch> watch_;  // Of the sandbox; null while there is none.
+  MeshTable table_;
+  bool is_programmed_ = false;  // Whether the kernel has table_.
+};
+
+}  // namespace panal

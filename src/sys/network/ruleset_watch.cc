@@ -1,0 +1,97 @@
+#include "sys/network/ruleset_watch.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "sys/netlink/rtnl.h"
+#include "sys/process/spawn.h"
+
+namespace panal {
+
+// Bounds the CPU use if another program keeps interfering.
+static constexpr Duration kRepairInterval = 200ms;
+static constexpr Duration kRepairRetryDelay = 1s;
+static constexpr Duration kNftTimeout = 60s;
+
+Task<Result<>> run_nft(AsioLoop& loop, std::string ns_path, std::string ruleset) {
+  std::vector<std::string> argv = {"nft", "-f", "-"};
+  if (!ns_path.empty()) argv.insert(argv.begin(), {"nsenter", "--net=" + ns_path});
+  CO_TRY(const auto output, co_await run_program(loop, std::move(argv), std::move(ruleset), kNftTimeout));
+  if (output.status != 0) co_return fail(Code::kInternal, "nft: " + std::string(trim(output.err)));
+  co_return Result<>{};
+}
+
+Task<Result<std::shared_ptr<RulesetWatch>>> RulesetWatch::start(AsioLoop& loop, Scope& scope,
+                                                                AsyncMutex& mutex, Options options) {
+  auto subscribe = [ns_path = options.ns_path]() -> Result<Fd> {
+    TRY(auto ns, NamespaceGuard::enter(ns_path));
+    return nft::subscribe_to_changes();
+  };
+  CO_TRY(Fd socket, co_await blocking(loop, subscribe));
+  auto watch = std::make_shared<RulesetWatch>(loop, mutex, std::move(socket), std::move(options));
+  scope.spawn(run(watch));
+  co_return watch;
+}
+
+// Keeps the watch alive until its loop has noticed close().
+Task<void> RulesetWatch::run(std::shared_ptr<RulesetWatch> self) { co_await self->watch_loop(); }
+
+Task<Result<>> RulesetWatch::load(std::string ruleset) {
+  ++pending_loads_;
+  auto loaded = co_await run_nft(loop_, options_.ns_path, std::move(ruleset));
+  --pending_loads_;
+  if (!socket_.is_closed()) read_changes();  // Discards the notifications of this load.
+  co_return loaded;
+}
+
+nft::RulesetChanges RulesetWatch::read_changes() {
+  const nft::RulesetChanges changes = nft::read_changes(socket_.get(), options_.tables);
+  if (changes.other_chains_changed && options_.on_other_change) options_.on_other_change();
+  return changes;
+}
+
+void RulesetWatch::log_repair(const Result<>& repaired) {
+  const std::string where = options_.ns_path.empty() ? "host" : options_.ns_path;
+  if (!repaired) {
+    log::error("failed to restore firewall rules that another program changed",
+               {{"namespace", where}, {"error", repaired.error().message}});
+  } else if (loop_.now() >= next_log_at_) {
+    log::warn("restored firewall rules that another program changed", {{"namespace", where}});
+    next_log_at_ = loop_.now() + 10s;
+  }
+}
+
+Task<bool> RulesetWatch::tables_exist() {
+  auto check = [ns_path = options_.ns_path, tables = options_.tables] {
+    const auto ns = NamespaceGuard::enter(ns_path);
+    return !ns || std::ranges::all_of(tables, nft::table_exists);
+  };
+  co_return co_await blocking(loop_, check);
+}
+
+Task<void> RulesetWatch::watch_loop() {
+  bool needs_repair = false;
+  while (!socket_.is_closed()) {
+    if (!needs_repair && co_await socket_.readable() == AsyncFd::Ready::kClosed) co_return;
+    const nft::RulesetChanges changes = read_changes();
+    needs_repair |= (changes.own_tables_changed || changes.overflowed) && pending_loads_ == 0;
+
+    Duration delay = kRepairInterval;
+    if (needs_repair) {
+      auto lock = co_await mutex_.lock(loop_);
+      if (socket_.is_closed()) co_return;
+      const Result<> repaired = co_await options_.repair();
+      log_repair(repaired);
+      if (!repaired) delay = kRepairRetryDelay;
+      // An overflow here is caused by the reload itself. Treating it as damage would reload forever.
+      needs_repair = read_changes().own_tables_changed || !repaired;
+      // A table that was deleted again during the reload went unnoticed, because load() discards its
+      // notifications.
+      needs_repair |= !co_await tables_exist();
+    }
+    co_await loop_.sleep(delay);
+  }
+}
+
+}  // namespace panal
