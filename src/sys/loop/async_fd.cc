@@ -35,12 +35,18 @@ struct AsyncFd::State {
 
 // One suspended wait. The readiness handler and the timer race, and the first one resumes the coroutine.
 struct AsyncFd::Wait {
-  Wait(std::shared_ptr<State> fd_state, short poll_events) : state(std::move(fd_state)), events(poll_events) {}
+  Wait(std::shared_ptr<State> fd_state, short poll_events)
+      : state(std::move(fd_state)), events(poll_events) {}
 
-  // Asio can report readiness that belongs to another descriptor. It queues the events of one epoll_wait() with pointers to pooled per-descriptor objects. If an earlier handler of that batch closes a descriptor and opens another, the new one reuses the object and receives the stale event. Each wakeup is therefore confirmed with poll().
+  // Asio can report readiness that belongs to another descriptor. It queues the events of one epoll_wait()
+  // with pointers to pooled per-descriptor objects. If an earlier handler of that batch closes a descriptor
+  // and opens another, the new one reuses the object and receives the stale event. Each wakeup is therefore
+  // confirmed with poll().
   static void arm(const std::shared_ptr<Wait>& wait) {
     using Descriptor = asio::posix::stream_descriptor;
-    const auto type = wait->events == POLLIN ? Descriptor::wait_read : wait->events == POLLOUT ? Descriptor::wait_write : Descriptor::wait_error;
+    const auto type = wait->events == POLLIN    ? Descriptor::wait_read
+                      : wait->events == POLLOUT ? Descriptor::wait_write
+                                                : Descriptor::wait_error;
     wait->state->descriptor.async_wait(type, [wait](const boost::system::error_code& error) {
       if (wait->result) return;
       if (error || wait->state->is_closed) return wait->finish(Ready::kClosed);
@@ -78,7 +84,8 @@ void AsyncFd::close() {
   state_->descriptor.close(ignored);
 }
 
-Task<AsyncFd::Ready> AsyncFd::wait_ready(std::shared_ptr<State> state, short events, std::optional<Duration> timeout) {
+Task<AsyncFd::Ready> AsyncFd::wait_ready(std::shared_ptr<State> state, short events,
+                                         std::optional<Duration> timeout) {
   struct Awaiter {
     std::shared_ptr<Wait> wait;
     std::optional<Duration> timeout;
@@ -87,7 +94,9 @@ Task<AsyncFd::Ready> AsyncFd::wait_ready(std::shared_ptr<State> state, short eve
     void await_suspend(std::coroutine_handle<> handle) {
       wait->handle = handle;
       Wait::arm(wait);
-      if (timeout) wait->timer = wait->state->loop.call_after(*timeout, [wait = wait] { wait->finish(Ready::kTimeout); });
+      if (timeout)
+        wait->timer =
+            wait->state->loop.call_after(*timeout, [wait = wait] { wait->finish(Ready::kTimeout); });
     }
     Ready await_resume() const { return wait->result.value_or(Ready::kClosed); }
   };
@@ -107,9 +116,7 @@ Task<void> AsyncFd::wait_for_hangup() {
     if (is_closed()) co_return;
     pollfd poll_request{.fd = get()};
     if (::poll(&poll_request, 1, 0) > 0 && (poll_request.revents & (POLLHUP | POLLERR))) co_return;
-    if (co_await wait_ready(state_, POLLPRI, std::nullopt) ==
-        Ready::kClosed)
-      co_return;
+    if (co_await wait_ready(state_, POLLPRI, std::nullopt) == Ready::kClosed) co_return;
     if (::poll(&poll_request, 1, 0) == 0)
       co_await state_->loop.sleep(1s);  // Unread urgent data also causes a wakeup.
   }

@@ -30,11 +30,11 @@ class AsyncFd {
 
  private:
   struct State;
-struct Wait;
-// `events` is POLLIN, POLLOUT or POLLPRI. The wait keeps `state` alive if this object is destroyed.
-static Task<Ready> wait_ready(std::shared_ptr<State> state, short events, std::optional<Duration> timeout);
+  struct Wait;
+  // `events` is POLLIN, POLLOUT or POLLPRI. The wait keeps `state` alive if this object is destroyed.
+  static Task<Ready> wait_ready(std::shared_ptr<State> state, short events, std::optional<Duration> timeout);
 
-std::shared_ptr<State> state_;
+  std::shared_ptr<State> state_;
 };
 
 class FdStream final : public Stream {

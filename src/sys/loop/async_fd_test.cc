@@ -1,6 +1,5 @@
 #include "sys/loop/async_fd.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {
