@@ -1,6 +1,5 @@
 #include "engine/networks/network_registry.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {
@@ -58,7 +57,8 @@ TEST_CASE("network registry: ingress is the first gateway, and the egress bridge
     registry.put(network);
     container.networks[name].gateway_priority = network.name == "preferred" ? 1 : 0;
   }
-  CHECK(registry.gateway_order(container) == std::vector<std::string>{"ingress", "preferred", "primary", "another", kEgressBridge});
+  CHECK(registry.gateway_order(container) ==
+        std::vector<std::string>{"ingress", "preferred", "primary", "another", kEgressBridge});
 }
 
 }  // namespace panal

@@ -1,6 +1,5 @@
 #include "sys/network/engine_elements.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {
@@ -30,13 +29,15 @@ TEST_CASE("engine elements: a port goes into the map for its address, unless it 
 
 TEST_CASE("engine elements: the removal of a bridge covers the elements of any options") {
   const EngineElements possible = possible_bridge_elements("br0");
-  const EngineElements actual = bridge_elements({.name = "br0", .internal = true, .masquerade6 = false, .snat4 = "192.0.2.1"});
+  const EngineElements actual =
+      bridge_elements({.name = "br0", .internal = true, .masquerade6 = false, .snat4 = "192.0.2.1"});
   CHECK(actual.size() == 4);
   for (const auto& [name, data] : actual) CHECK(possible.contains(name));
 }
 
 TEST_CASE("engine elements: invalid VXLAN peers are skipped") {
-  CHECK(sets_of(vxlan_elements({4789, {"192.0.2.1", "2001:db8::1", "node1"}})) == std::multiset<std::string>{"nodes4", "nodes6", "vxlan_port"});
+  CHECK(sets_of(vxlan_elements({4789, {"192.0.2.1", "2001:db8::1", "node1"}})) ==
+        std::multiset<std::string>{"nodes4", "nodes6", "vxlan_port"});
 }
 
 }  // namespace panal
