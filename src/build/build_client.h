@@ -18,7 +18,7 @@ struct BuildContext {
   std::string root;
   std::vector<std::string> ignore;  // lines of .dockerignore
   std::string identity;             // equal for equal content; "" if unknown
-  bool only_dockerfile = false;     // the URL returned only a Dockerfile
+  bool only_dockerfile = false;     // the source was a Dockerfile, not an archive
 };
 
 // The value of a --build-context: a URL, an image or a directory.

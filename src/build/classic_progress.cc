@@ -24,7 +24,7 @@ std::string ClassicProgress::step_header(int number, const std::string& text) co
   return "Step " + std::to_string(number) + "/" + std::to_string(step_count_) + " : " + text + "\n";
 }
 
-void ClassicProgress::plan(const Dockerfile& file, const BuildPlan& plan) {
+void ClassicProgress::on_plan(const Dockerfile& file, const BuildPlan& plan) {
   step_count_ = plan.step_count;
   int number = 0;
   if (quiet_ || stages_.empty()) return;

@@ -21,7 +21,7 @@ class ClassicProgress final : public BuildReporter {
   void abandon();
   static std::string stream_line(std::string_view text);
 
-  void plan(const Dockerfile& file, const BuildPlan& plan) override;
+  void on_plan(const Dockerfile& file, const BuildPlan& plan) override;
   Task<void> on_warning(std::string text) override;
   Task<void> on_step_started(size_t stage, int number, const Instruction& step,
                              const Variables& variables) override;
@@ -32,7 +32,7 @@ class ClassicProgress final : public BuildReporter {
   Task<void> on_container_removed(size_t stage, std::string container_id) override;
   void on_progress(size_t stage, const ProgressLine& line) override;
   Task<void> on_step_finished(size_t stage, std::string image_id) override;
-  void on_stage_failed(size_t, const Error&) override {}
+  void on_stage_failed(size_t, const BuildFailure&) override {}
   void on_stage_finished(size_t stage, const std::string& image_id = {}) override;
 
  private:

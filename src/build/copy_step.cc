@@ -1,15 +1,15 @@
-// Implements COPY, ADD and WORKDIR. The sources are hashed in place, and a layer is written only on a cache
-// miss.
+#include "build/copy_step.h"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <time.h>
-
 #include <algorithm>
 
 #include "base/fd.h"
 #include "base/path.h"
 #include "base/text.h"
-#include "build/stage_builder.h"
+#include "build/history_text.h"
+#include "container/oci_spec.h"
 #include "engine/images/registry/redirects.h"
 #include "image/git_reference.h"
 #include "image/mode_change.h"
@@ -25,8 +25,7 @@ static bool is_url(const std::string& word) {
 // Resolves the "user:group" of --chown against the image's files. A number alone is also the group. For a
 // name alone, BuildKit uses its primary group, and the classic builder prefers a group of the same name.
 static Result<std::pair<uint32_t, uint32_t>> resolve_chown(const std::string& text, LayerStore& layers,
-                                                           const std::string& root,
-                                                           const BuildClient* buildkit) {
+                                                           const std::string& root, bool is_buildkit) {
   const size_t colon = text.find(':');
   const std::string user = text.substr(0, colon),
                     group = colon == std::string::npos ? user : text.substr(colon + 1);
@@ -35,7 +34,7 @@ static Result<std::pair<uint32_t, uint32_t>> resolve_chown(const std::string& te
   TRY(const ResolvedUser resolved, resolve_user(user.empty() ? "0" : user, {}, passwd, groups));
   const auto with_group = resolve_user("0:" + (group.empty() ? "0" : group), {}, passwd, groups);
   const bool name_alone = colon == std::string::npos && !parse_int(user);
-  if (name_alone && (buildkit || !with_group)) return std::pair{resolved.uid, resolved.gid};
+  if (name_alone && (is_buildkit || !with_group)) return std::pair{resolved.uid, resolved.gid};
   TRYV(with_group);
   return std::pair{resolved.uid, with_group->gid};
 }
@@ -68,283 +67,266 @@ static std::string url_file_name(const std::string& url) {
   return host == std::string::npos ? "" : path.substr(path.rfind('/') + 1);
 }
 
-// Expands the sources, destination and flags. Sources refer to tree 0, which the caller adds: the context or
-// the --from image. Each download adds another tree.
-Result<CopyRequest> StageBuilder::parse_copy_options(const Instruction& instruction) {
-  CopyRequest options;
-  const char escape = build_.file_.escape;
-  const auto lookup = variables();
-  std::vector<std::string> paths;
-  for (const auto& word : instruction.args) {
-    const auto heredoc = std::ranges::find(instruction.heredocs, word, &Heredoc::token);
-    if (heredoc == instruction.heredocs.end() || &word == &instruction.args.back()) {
-      TRY(std::string expanded, expand_word(word, escape, lookup));
-      paths.push_back(std::move(expanded));
-      continue;
-    }
-    std::string content = heredoc->content;
-    if (heredoc->expand) {
-      TRY(content, expand_text(heredoc->content, lookup));
-    }
-    options.heredocs.emplace_back(heredoc->name, std::move(content));
+static std::string escape_wildcards(const std::string& name) {
+  std::string pattern;
+  for (const char c : name) {
+    if (c == '*' || c == '?' || c == '[' || c == '\\') pattern += '\\';
+    pattern += c;
   }
-  const std::string destination = paths.back();
-  paths.pop_back();
-  const bool is_directory = destination.empty() || destination.ends_with('/') || destination == "." ||
-                            destination == ".." || destination.ends_with("/.") ||
-                            destination.ends_with("/..");
-  options.destination =
-      "/" +
-      clean_path(destination.starts_with('/') ? destination : draft_.config.working_dir + "/" + destination);
-  if (is_directory && options.destination != "/") options.destination += "/";
-  const std::string unpack = instruction.flag("unpack");
-  for (auto& word : paths) {
-    if (word.empty())
-      return fail(Code::kInvalid,
-                  "a source of " + std::string(keyword_name(instruction.keyword)) + " is empty");
-    if (instruction.keyword == Keyword::kCopy && (is_url(word) || word.starts_with("git@")))
-      return fail(Code::kInvalid, std::string("source can't be a ") +
-                                      (is_git_repository(word) ? "git ref" : "URL") + " for COPY");
-    options.sources.push_back(
-        {0, word,
-         instruction.keyword == Keyword::kAdd && (unpack.empty() ? !is_url(word) : unpack == "true")});
-  }
-  for (const auto& [flag, value] : instruction.flags) {
-    if (flag != "exclude") continue;
-    TRY(std::string pattern, expand_word(value, escape, lookup));
-    options.exclude.push_back(std::move(pattern));
-  }
-  options.parents = instruction.flag("parents") == "true";
-  options.buildkit_semantics = build_.client_ != nullptr;
-  if (!instruction.flag("chmod").empty()) {
-    TRY(options.chmod, expand_word(instruction.flag("chmod"), escape, lookup));
-    TRYV(ModeChange::parse(options.chmod));
-  }
-  options.now = now();
-  options.epoch = build_.epoch_;
-  return options;
+  return pattern;
 }
 
-Task<Result<std::string>> StageBuilder::resolve_source_image(const std::string& from) {
-  CO_TRY(const auto named_context, co_await build_.find_named_context(from));
-  if (named_context) {
-    if (named_context->image_id.empty())
-      co_return fail(Code::kInvalid, "build context " + from + " is a directory, but an image is required");
-    pin(named_context->image_id);
-    co_return named_context->image_id;
-  }
-  if (const auto stage = find_stage(build_.file_, from, stage_index_)) {
-    const auto& source_stage = build_.results_[*stage];
-    if (!source_stage.finished && build_.client_) CO_TRYV(co_await build_.ensure_stage(*stage));
-    // Classic progress is printed in stage order, so an earlier stage cannot start now.
-    if (!source_stage.finished)
-      co_return fail(Code::kInvalid,
-                     "stage " + from + " has not been built, because only an ONBUILD trigger refers to it");
-    co_return source_stage.image_id;
-  }
-  auto id = co_await build_.ensure_image(from, build_.request_.platform, pull_progress());
-  if (!id) co_return fail(wrap("invalid from flag value " + from, id.error()));
-  pin(*id);
-  co_return id;
+static bool names_directory(const std::string& path) {
+  return path.empty() || path == "." || path == ".." || path.ends_with('/') || path.ends_with("/.") ||
+         path.ends_with("/..");
 }
 
-Task<Result<>> StageBuilder::download(const Instruction& instruction, const std::string& url,
-                                      CopyRequest& options) {
-  std::string name = url_file_name(url);
-  if (name.empty() && build_.client_) name = "__unnamed__";
-  if (name.empty() && options.destination.ends_with('/'))
-    co_return fail(Code::kInvalid, "cannot determine filename from url: " + url);
-  if (name.empty() || name == "." || name == "..") name = "download";
-  const std::string dir = build_.new_path("download");
-  CO_TRYV(make_dirs(dir, 0700));
-  HttpClientRequest request{
-      .url = url, .save_file = dir + "/" + name, .limit_bytes = kMaxDownloadBytes, .cancel = build_.cancel_};
-  request.progress = [this](int64_t bytes) {
-    reporter_.on_progress(stage_index_, {.status = "Downloading", .current = bytes});
-  };
-  CO_TRY(HttpResponse response, co_await follow_redirects(deps_.http, request));
-  if (response.status != 200)
-    co_return fail(Code::kInternal,
-                   "failed to GET " + url + " with status " + std::to_string(response.status));
-  if (const std::string checksum = instruction.flag("checksum"); !checksum.empty()) {
-    CO_TRY(const std::string expected, expand_word(checksum, build_.file_.escape, variables()));
-    if (!expected.contains(':'))
-      co_return fail(Code::kInvalid, "invalid checksum digest format: " + expected.substr(0, 100));
-    if (!expected.starts_with("sha256:"))
-      co_return fail(Code::kInvalid, "unsupported digest algorithm: " + expected.substr(0, 100));
-    if (expected.size() != 71)
-      co_return fail(Code::kInvalid, "unsupported checksum: " + expected.substr(0, 100));
-    if (response.digest != expected)
-      co_return fail(Code::kInvalid, "digest mismatch " + response.digest + ": " + expected);
-  }
-  const timespec time{parse_last_modified(response.headers["last-modified"]), 0};
-  const timespec times[] = {time, time};
-  (void)::chmod(request.save_file.c_str(), 0600);
-  (void)::utimensat(AT_FDCWD, request.save_file.c_str(), times, 0);
-  options.trees.push_back({dir, {}});
-  co_return Result<>{};
-}
-
-Task<Result<>> StageBuilder::run_copy(const Instruction& instruction) {
-  CO_TRY(CopyRequest options, parse_copy_options(instruction));
-  const std::string from = instruction.flag("from");
-  std::string identity;  // "" if the source's content may change
-  CO_TRY(const auto named_context, co_await build_.find_named_context(from));
-  const bool is_directory = from.empty() || (named_context && named_context->image_id.empty());
-  if (is_directory) {
-    if (from.empty()) CO_TRYV(co_await build_.ensure_context());
-    const BuildContext& context = from.empty() ? build_.context_ : named_context->files;
-    identity = context.identity;
-    options.trees.push_back({context.root, context.ignore});
-  } else {
-    CO_TRY(identity, co_await resolve_source_image(from));
-    options.trees.push_back({"", {}, true});  // mounted on demand
-  }
-  bool has_remote_source = false;  // only remote sources support --checksum
-  for (auto& source : options.sources) {
-    if (instruction.keyword != Keyword::kAdd) break;
-    if (is_git_repository(source.pattern)) {
-      has_remote_source = true;
-      CO_TRY(std::string commit, expand_word(instruction.flag("checksum"), build_.file_.escape, variables()));
-      if (!commit.empty() &&
-          (commit.size() < 7 || commit.find_first_not_of("0123456789abcdef") != std::string::npos))
-        co_return fail(Code::kInvalid,
-                       "invalid checksum \"" + commit.substr(0, 100) + "\", expected hex commit hash");
-      CO_TRY(const std::string dir,
-             co_await build_.check_out_repository(source.pattern, instruction.flag("keep-git-dir") == "true",
-                                                  std::move(commit)));
-      options.trees.push_back({dir, {}});
-      source = {options.trees.size() - 1, "/", false};
-      continue;
-    }
-    if (!is_url(source.pattern)) continue;
-    has_remote_source = true;
-    CO_TRYV(co_await download(instruction, source.pattern, options));
-    source.tree = options.trees.size() - 1;
-    source.pattern = list_dir(options.trees.back().root).at(0);
-    for (const char c : std::exchange(source.pattern, "")) {  // escapes wildcards in the file name
-      if (c == '*' || c == '?' || c == '[' || c == '\\') source.pattern += '\\';
-      source.pattern += c;
-    }
-  }
-  if (options.trees.size() > 1) identity.clear();
-  if (!instruction.flag("checksum").empty() && !has_remote_source)
-    co_return fail(Code::kInvalid, "checksum requires HTTP(S) or Git sources");
-  const std::string image = is_directory ? "" : identity;
-  auto result = co_await copy_sources(instruction, options, image, identity);
-  if (!image.empty() && !options.trees[0].root.empty())
-    (void)co_await deps_.layers.remove_rootfs(
-        options.trees[0].root.substr(0, options.trees[0].root.rfind('/')));
-  co_return result;
+static Result<> verify_download_checksum(const std::string& expected, const std::string& actual) {
+  const std::string shown = expected.substr(0, 100);
+  if (!expected.contains(':')) return fail(Code::kInvalid, "invalid checksum digest format: " + shown);
+  if (!expected.starts_with("sha256:")) return fail(Code::kInvalid, "unsupported digest algorithm: " + shown);
+  if (expected.size() != 71) return fail(Code::kInvalid, "unsupported checksum: " + shown);
+  if (actual != expected) return fail(Code::kInvalid, "digest mismatch " + actual + ": " + expected);
+  return {};
 }
 
 // Serializes everything, apart from the source's content, on which the digest of a copy depends.
-static std::string copy_digest_key(const std::string& identity, const CopyRequest& options) {
+static std::string copy_digest_key(const std::string& identity, const CopyRequest& request) {
   std::string out = identity;
   const auto add = [&out](std::string_view text) {
     out += "\n" + std::to_string(text.size()) + " " + std::string(text);
   };
-  if (options.buildkit_semantics) add("one by one");
-  for (const auto& line : options.trees[0].ignore) add(line);
-  for (const auto& source : options.sources) {
+  if (request.buildkit_semantics) add("buildkit");
+  for (const auto& line : request.trees[0].ignore) add(line);
+  for (const auto& source : request.sources) {
     add(source.pattern);
     add(source.unpack ? "unpack" : "");
   }
-  for (const auto& [name, text] : options.heredocs) {
+  for (const auto& [name, text] : request.heredocs) {
     add(name);
     add(text);
   }
-  for (const auto& pattern : options.exclude) add(pattern);
-  add(options.destination);
-  add(options.parents ? "parents" : "");
-  add(options.has_owner ? "owned" : "");
-  add(options.chmod);
+  for (const auto& pattern : request.exclude) add(pattern);
+  add(request.destination);
+  add(request.parents ? "parents" : "");
+  add(request.has_owner ? "owned" : "");
+  add(request.chmod);
   return out;
 }
 
-Task<Result<CopyDigest>> StageBuilder::compute_copy_digest(CopyRequest& options, const std::string& image,
-                                                           const std::string& identity) {
-  const std::string key = identity.empty() ? "" : deps_.layers.sha256(copy_digest_key(identity, options));
-  if (const CopyDigest* cached_digest = key.empty() ? nullptr : build_.copy_digests_.find(key))
-    co_return *cached_digest;
-  CO_TRYV(co_await mount_source(options, image));
-  CO_TRY(CopyDigest digest, co_await deps_.files.copy_digest(options));
-  if (!key.empty()) build_.copy_digests_.insert(key, digest);
-  co_return digest;
+Result<> CopyStep::parse_paths() {
+  std::vector<std::string> paths;
+  for (const auto& word : instruction_.args) {
+    const auto heredoc = std::ranges::find(instruction_.heredocs, word, &Heredoc::token);
+    if (heredoc == instruction_.heredocs.end() || &word == &instruction_.args.back()) {
+      TRY(paths.emplace_back(), stage_.expand(word));
+      continue;
+    }
+    std::string content = heredoc->content;
+    if (heredoc->expand) {
+      TRY(content, expand_text(heredoc->content, stage_.variables()));
+    }
+    request_.heredocs.emplace_back(heredoc->name, std::move(content));
+  }
+
+  request_.destination = stage_.absolute_path(paths.back());
+  if (names_directory(paths.back()) && request_.destination != "/") request_.destination += "/";
+  paths.pop_back();
+
+  const std::string unpack = instruction_.flag("unpack");
+  for (const auto& path : paths) {
+    if (path.empty())
+      return fail(Code::kInvalid,
+                  "a source of " + std::string(keyword_name(instruction_.keyword)) + " is empty");
+    if (!is_add() && (is_url(path) || path.starts_with("git@")))
+      return fail(Code::kInvalid, std::string("source can't be a ") +
+                                      (is_git_repository(path) ? "git ref" : "URL") + " for COPY");
+    request_.sources.push_back({0, path, is_add() && (unpack.empty() ? !is_url(path) : unpack == "true")});
+  }
+  return {};
 }
 
-Task<Result<>> StageBuilder::mount_source(CopyRequest& options, const std::string& image) {
-  if (!options.trees[0].root.empty()) co_return Result<>{};
-  CO_TRY(const std::string root, co_await build_.mount_image(image));
-  options.trees[0].root = root + "/merged";
+Result<> CopyStep::parse_flags() {
+  for (const auto& [flag, value] : instruction_.flags) {
+    if (flag != "exclude") continue;
+    TRY(request_.exclude.emplace_back(), stage_.expand(value));
+  }
+  if (const std::string chmod = instruction_.flag("chmod"); !chmod.empty()) {
+    TRY(request_.chmod, stage_.expand(chmod));
+    TRYV(ModeChange::parse(request_.chmod));
+  }
+  request_.parents = instruction_.flag("parents") == "true";
+  request_.is_add = is_add();
+  request_.buildkit_semantics = deps_.is_buildkit();
+  request_.now = build_time(deps_.arguments, deps_.engine.loop);
+  request_.epoch = deps_.arguments.source_date_epoch();
+  return {};
+}
+
+Task<Result<CopySource>> CopyStep::check_out(std::string remote) {
+  CO_TRY(std::string commit, stage_.expand(instruction_.flag("checksum")));
+  if (!commit.empty() &&
+      (commit.size() < 7 || commit.find_first_not_of("0123456789abcdef") != std::string::npos))
+    co_return fail(Code::kInvalid,
+                   "invalid checksum \"" + commit.substr(0, 100) + "\", expected hex commit hash");
+  const bool keep_git_dir = instruction_.flag("keep-git-dir") == "true";
+  CO_TRY(const std::string dir, co_await deps_.fetcher.check_out(remote, keep_git_dir, std::move(commit)));
+  request_.trees.push_back({dir, {}});
+  co_return CopySource{request_.trees.size() - 1, "/", false};
+}
+
+Task<Result<CopySource>> CopyStep::download(std::string url) {
+  std::string name = url_file_name(url);
+  if (name.empty() && deps_.is_buildkit()) name = "__unnamed__";
+  if (name.empty() && request_.destination.ends_with('/'))
+    co_return fail(Code::kInvalid, "cannot determine filename from url: " + url);
+  if (name.empty() || name == "." || name == "..") name = "download";
+
+  CO_TRY(const std::string dir, deps_.workspace.new_dir("download", 0700));
+  const std::string file = dir + "/" + name;
+  HttpClientRequest request{
+      .url = url, .save_file = file, .limit_bytes = kMaxDownloadBytes, .cancel = deps_.cancel};
+  request.progress = [report = stage_.progress()](int64_t bytes) {
+    report({.status = "Downloading", .current = bytes});
+  };
+  CO_TRY(HttpResponse response, co_await follow_redirects(deps_.engine.http, request));
+  if (response.status != 200)
+    co_return fail(Code::kInternal,
+                   "failed to GET " + url + " with status " + std::to_string(response.status));
+  if (const std::string checksum = instruction_.flag("checksum"); !checksum.empty()) {
+    CO_TRY(const std::string expected, stage_.expand(checksum));
+    CO_TRYV(verify_download_checksum(expected, response.digest));
+  }
+
+  const timespec modified{parse_last_modified(response.headers["last-modified"]), 0};
+  const timespec times[] = {modified, modified};
+  if (::chmod(file.c_str(), 0600) != 0 || ::utimensat(AT_FDCWD, file.c_str(), times, 0) != 0)
+    co_return fail(sys_error(errno, "chmod", file));
+  request_.trees.push_back({dir, {}});
+  co_return CopySource{request_.trees.size() - 1, escape_wildcards(name),
+                       instruction_.flag("unpack") == "true"};
+}
+
+// Replaces each URL and Git repository among the sources of ADD with a local copy.
+Task<Result<>> CopyStep::fetch_remote_sources() {
+  for (auto& source : request_.sources) {
+    if (is_git_repository(source.pattern)) {
+      CO_TRY(source, co_await check_out(source.pattern));
+    } else if (is_url(source.pattern)) {
+      CO_TRY(source, co_await download(source.pattern));
+    }
+  }
+  if (request_.trees.size() == 1 && !instruction_.flag("checksum").empty())
+    co_return fail(Code::kInvalid, "checksum requires HTTP(S) or Git sources");
   co_return Result<>{};
 }
 
-Task<Result<>> StageBuilder::copy_sources(const Instruction& instruction, CopyRequest& options,
-                                          std::string image, std::string identity) {
-  const std::string keyword(keyword_name(instruction.keyword));
-  const auto wrap_error = [&](Error error) {
-    if (keyword == "ADD" && error.message.starts_with("When using COPY"))
-      error.message.replace(11, 4, keyword);
-    return fail(error.code == Code::kInvalid || error.code == Code::kNotFound
-                    ? wrap(keyword + " failed", std::move(error))
-                    : std::move(error));
+Task<Result<>> CopyStep::mount_source() {
+  if (source_.directory || !source_mount_.empty()) co_return Result<>{};
+  CO_TRY(source_mount_, co_await deps_.workspace.mount_image(source_.image_id));
+  request_.trees[0].root = BuildWorkspace::rootfs_of(source_mount_);
+  co_return Result<>{};
+}
+
+Task<Result<CopyDigest>> CopyStep::compute_digest() {
+  // Only a source with a stable identity has a reusable digest. A download has none.
+  const std::string identity = source_.directory ? source_.directory->identity : source_.image_id;
+  const bool is_reusable = !identity.empty() && request_.trees.size() == 1;
+  const std::string key = is_reusable ? deps_.engine.layers.sha256(copy_digest_key(identity, request_)) : "";
+  if (const CopyDigest* known = is_reusable ? deps_.copy_digests.find(key) : nullptr) co_return *known;
+
+  CO_TRYV(co_await mount_source());
+  CO_TRY(CopyDigest digest, co_await deps_.engine.files.copy_digest(request_));
+  if (is_reusable) deps_.copy_digests.insert(key, digest);
+  co_return digest;
+}
+
+std::unexpected<Error> CopyStep::copy_error(Error error) const {
+  if (error.code != Code::kInvalid && error.code != Code::kNotFound) return fail(std::move(error));
+  return fail(wrap(std::string(keyword_name(instruction_.keyword)) + " failed", std::move(error)));
+}
+
+Task<Result<>> CopyStep::write_layer(StageImage::Step step, std::string chown) {
+  CO_TRYV(co_await mount_source());
+  CO_TRY(const std::string base, co_await deps_.workspace.mount_image(stage_.image().id()));
+  const std::string root = BuildWorkspace::rootfs_of(base);
+  const auto commit = [&]() -> Task<Result<>> {
+    if (!chown.empty()) {
+      CO_TRY(request_.owner, resolve_chown(chown, deps_.engine.layers, root, deps_.is_buildkit()));
+      request_.has_owner = true;
+    }
+    const LayerProducer produce = [&](Sink sink) {
+      return deps_.engine.files.copy_layer(root, request_, std::move(sink));
+    };
+    co_return co_await stage_.image().commit(step, produce);
   };
-  auto digest = co_await compute_copy_digest(options, image, identity);
-  if (!digest) co_return wrap_error(digest.error());
-  std::string flags;
-  CO_TRY(const std::string chown, expand_word(instruction.flag("chown"), build_.file_.escape, variables()));
-  if (!chown.empty()) flags += "--chown=" + chown + " ";
-  for (const auto& [name, value] : instruction.flags)
-    if (name != "from" && name != "chown" && name != "checksum") flags += "--" + name + "=" + value + " ";
-  const std::string created_by = nop_history_text(keyword + " " + flags + digest->kind + ":" +
-                                                  digest->digest + " in " + options.destination + " ");
+  const auto committed = co_await commit();
+  co_await deps_.workspace.unmount_image(base);
+  if (!committed) co_return copy_error(committed.error());
+  co_return Result<>{};
+}
+
+Task<Result<>> CopyStep::copy() {
+  const auto digest = co_await compute_digest();
+  if (!digest) co_return copy_error(digest.error());
+
+  CO_TRY(const std::string chown, stage_.expand(instruction_.flag("chown")));
+  std::string text = std::string(keyword_name(instruction_.keyword)) + " ";
+  if (!chown.empty()) text += "--chown=" + chown + " ";
+  for (const auto& [name, value] : instruction_.flags)
+    if (name != "from" && name != "chown" && name != "checksum") text += "--" + name + "=" + value + " ";
+  text += digest->kind + ":" + digest->digest + " in " + request_.destination + " ";
+
+  StageImage::Step step{.created_by = nop_history_text(stage_.image().draft(), text)};
   // --link copies onto the image like any other COPY, as Docker's own builder does. The suffix keeps the
   // build from reusing cached layers that were made on an empty root and so replace existing directories.
-  const std::string key =
-      deps_.layers.sha256(created_by + (instruction.flag("link") == "true" ? "in place" : ""));
-  CO_TRY(const bool hit, co_await try_cache(created_by, key));
+  step.key =
+      deps_.engine.layers.sha256(step.created_by + (instruction_.flag("link") == "true" ? "in place" : ""));
+  CO_TRY(const bool hit, co_await stage_.image().try_cache(step));
   if (hit) co_return Result<>{};
-  CO_TRYV(co_await mount_source(options, image));
-  CO_TRY(const std::string base, co_await build_.mount_image(image_id_));
-  auto work = [&]() -> Task<Result<>> {
-    if (!chown.empty()) {
-      CO_TRY(options.owner, resolve_chown(chown, deps_.layers, base + "/merged", build_.client_));
-      options.has_owner = true;
-    }
-    const LayerWriter write_layer = [&](Sink sink) {
-      return deps_.files.copy_layer(base + "/merged", options, std::move(sink));
-    };
-    co_return co_await commit(created_by, key, write_layer);
-  };
-  auto result = co_await work();
-  (void)co_await deps_.layers.remove_rootfs(base);
-  if (!result) co_return wrap_error(result.error());
+  co_return co_await write_layer(std::move(step), chown);
+}
+
+Task<Result<>> CopyStep::execute() {
+  CO_TRYV(parse_paths());
+  CO_TRYV(parse_flags());
+  CO_TRY(source_, co_await stage_.resolve_source(instruction_.flag("from")));
+  if (source_.directory)
+    request_.trees.push_back({source_.directory->root, source_.directory->ignore});
+  else
+    request_.trees.push_back({"", {}, true});  // mount_source() sets the root
+  if (is_add()) CO_TRYV(co_await fetch_remote_sources());
+
+  const auto result = co_await copy();
+  if (!source_mount_.empty()) co_await deps_.workspace.unmount_image(source_mount_);
   co_return result;
 }
 
 // The history entry includes the user, so a step that created the directory for another owner is not a cache
 // hit.
-Task<Result<>> StageBuilder::create_workdir() {
-  const std::string user =
-      draft_.config.user == "root" || draft_.config.user == "0" ? "" : draft_.config.user;
-  const std::string created_by =
-      nop_history_text("WORKDIR " + draft_.config.working_dir + (user.empty() ? "" : " # of " + user));
-  const std::string key = deps_.layers.sha256(created_by);
-  CO_TRY(const bool hit, co_await try_cache(created_by, key));
+Task<Result<>> create_workdir(StageState& stage) {
+  const StageDeps& deps = stage.deps();
+  const ContainerConfig& config = stage.config();
+  const std::string user = config.user == "root" || config.user == "0" ? "" : config.user;
+  const std::string text = "WORKDIR " + config.working_dir + (user.empty() ? "" : " # of " + user);
+  StageImage::Step step{.created_by = nop_history_text(stage.image().draft(), text)};
+  step.key = deps.engine.layers.sha256(step.created_by);
+  CO_TRY(const bool hit, co_await stage.image().try_cache(step));
   if (hit) co_return Result<>{};
-  CopyRequest options;
-  options.destination = "/" + clean_path(draft_.config.working_dir);
-  options.now = now();
-  options.epoch = build_.epoch_;
-  CO_TRY(const std::string base, co_await build_.mount_image(image_id_));
-  options.owner = resolve_workdir_owner(user, deps_.layers, base + "/merged");
-  const LayerWriter write_layer = [this, base, options](Sink sink) {
-    return deps_.files.copy_layer(base + "/merged", options, std::move(sink));
+
+  CO_TRY(const std::string base, co_await deps.workspace.mount_image(stage.image().id()));
+  const std::string root = BuildWorkspace::rootfs_of(base);
+  CopyRequest request;
+  request.destination = "/" + clean_path(config.working_dir);
+  request.now = build_time(deps.arguments, deps.engine.loop);
+  request.epoch = deps.arguments.source_date_epoch();
+  request.owner = resolve_workdir_owner(user, deps.engine.layers, root);
+  const LayerProducer produce = [&](Sink sink) {
+    return deps.engine.files.copy_layer(root, request, std::move(sink));
   };
-  auto result = co_await commit(created_by, key, write_layer);
-  (void)co_await deps_.layers.remove_rootfs(base);
-  co_return result;
+  const auto committed = co_await stage.image().commit(std::move(step), produce);
+  co_await deps.workspace.unmount_image(base);
+  co_return committed;
 }
 
 }  // namespace panal

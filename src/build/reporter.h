@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/task.h"
+#include "build/failure.h"
 #include "dockerfile/plan.h"
 #include "image/progress.h"
 
@@ -12,7 +13,7 @@ namespace panal {
 class BuildReporter {
  public:
   virtual ~BuildReporter() = default;
-  virtual void plan(const Dockerfile& file, const BuildPlan& plan) = 0;
+  virtual void on_plan(const Dockerfile& file, const BuildPlan& plan) = 0;
   virtual Task<void> on_warning(std::string text) = 0;
   // `number` is the step number from BuildPlan. `variables` resolves the variables in the step's text.
   virtual Task<void> on_step_started(size_t stage, int number, const Instruction& step,
@@ -26,7 +27,7 @@ class BuildReporter {
   virtual Task<void> on_container_removed(size_t stage, std::string container_id) = 0;
   virtual void on_progress(size_t stage, const ProgressLine& line) = 0;
   virtual Task<void> on_step_finished(size_t stage, std::string image_id) = 0;
-  virtual void on_stage_failed(size_t stage, const Error& error) = 0;
+  virtual void on_stage_failed(size_t stage, const BuildFailure& failure) = 0;
   // The last call for a stage. `image_id` is empty if the stage produced no image.
   virtual void on_stage_finished(size_t stage, const std::string& image_id = {}) = 0;
 };

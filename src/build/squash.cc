@@ -7,6 +7,7 @@
 
 #include "base/fd.h"
 #include "base/text.h"
+#include "engine/images/commit.h"
 #include "image/overlay.h"
 
 namespace panal {
@@ -79,7 +80,7 @@ Result<> merge_layer_dir(const std::string& from, const std::string& to, const s
 
 Task<Result<std::string>> squash_image(BuildDeps& deps, SquashJob job) {
   CO_TRY(const Image* image, deps.images.find(job.image_id));
-  Images::CommitOptions commit;
+  ImageCommitOptions commit;
   commit.parent = job.base_id;
   commit.config = image->config;
   commit.author = image->author;
@@ -99,7 +100,7 @@ Task<Result<std::string>> squash_image(BuildDeps& deps, SquashJob job) {
   }
 
   std::vector<std::string> layers;
-  const std::vector<int64_t> numbers = deps.images.layer_numbers(*image);
+  const std::vector<int64_t> numbers = deps.images.layers().numbers(*image);
   for (size_t i = commit.chain_ids.size(); i < numbers.size(); ++i)
     layers.push_back(deps.layers.layer_dir(numbers[i]));
   const auto merge_all = [&]() -> Result<> {
@@ -112,7 +113,8 @@ Task<Result<std::string>> squash_image(BuildDeps& deps, SquashJob job) {
   const auto write_layer = [&](Sink sink) {
     return deps.files.export_layer(job.directory, std::nullopt, std::move(sink));
   };
-  co_return co_await deps.images.commit(std::move(commit), write_layer);
+  ImageCommitter committer(deps.loop, deps.images, deps.layers);
+  co_return co_await committer.commit(std::move(commit), write_layer);
 }
 
 }  // namespace panal

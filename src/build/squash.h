@@ -1,7 +1,7 @@
 // Implements `docker build --squash`. It creates an image in which all layers above the base image are merged
 // into one, and leaves the original image unchanged.
 #pragma once
-#include "build/builder.h"
+#include "build/deps.h"
 
 namespace panal {
 

@@ -212,13 +212,10 @@ Result<> apply_changes(ImageDraft& draft, const std::vector<std::string>& change
   for (const auto& change : changes) {
     TRY(const auto source, read_dockerfile(change, "change"));
     for (const auto& line : source.lines) {
-      auto instruction = parse_instruction(line, source.escape, "change");
-      if (!instruction) {
-        auto error = instruction.error();  // the prefix "change:1: " would not help the user
-        if (error.message.starts_with("change:"))
-          error.message = error.message.substr(error.message.find(": ") + 2);
-        return fail(std::move(error));
-      }
+      // A change is a single line, so its location would not help the user.
+      SourceError error;
+      const auto instruction = parse_instruction(line, source.escape, SourceFile("change", &error));
+      if (!instruction) return fail(instruction.error().code, error.message);
       const Variables env = [&draft](const std::string& name) { return env_value(draft.config.env, name); };
       TRYV(apply_instruction(draft, *instruction, source.escape, env));
     }

@@ -154,7 +154,9 @@ Parsed parse_healthcheck(Instruction& instruction) {
   return {};
 }
 
-Parsed check_onbuild(const Instruction& instruction, std::string_view name, char escape) {
+Result<Instruction> parse_instruction_text(const SourceLine& line, char escape);
+
+Parsed check_onbuild(const Instruction& instruction, char escape) {
   std::string_view rest = instruction.rest;
   const std::string trigger = upper(next_word(rest));
   if (trigger.empty()) return fail(invalid("ONBUILD requires at least one argument"));
@@ -165,12 +167,11 @@ Parsed check_onbuild(const Instruction& instruction, std::string_view name, char
   line.line = instruction.line;
   line.text = instruction.rest;
   line.heredocs = instruction.heredocs;
-  TRYV(parse_instruction(line, escape, name));
+  TRYV(parse_instruction_text(line, escape));
   return {};
 }
 
-Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& syntax, std::string_view name,
-                            char escape) {
+Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
   const std::string keyword(syntax.name);
   const auto require_one_argument = [&]() -> Parsed {
     if (instruction.rest.empty()) return fail(invalid(keyword + " requires exactly one argument"));
@@ -216,7 +217,7 @@ Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& s
     case Keyword::kHealthcheck:
       return parse_healthcheck(instruction);
     case Keyword::kOnbuild:
-      return check_onbuild(instruction, name, escape);
+      return check_onbuild(instruction, escape);
     case Keyword::kMaintainer:
     case Keyword::kUser:
     case Keyword::kWorkdir:
@@ -316,7 +317,7 @@ Parsed parse_arguments(Instruction& instruction, const InstructionSyntax& syntax
   return {};
 }
 
-Result<Instruction> parse_instruction_text(const SourceLine& line, char escape, std::string_view name) {
+Result<Instruction> parse_instruction_text(const SourceLine& line, char escape) {
   Instruction instruction;
   instruction.line = line.line;
   instruction.heredocs = line.heredocs;
@@ -333,7 +334,7 @@ Result<Instruction> parse_instruction_text(const SourceLine& line, char escape, 
   TRYV(parse_flags(instruction, *syntax, rest, escape));
   instruction.rest = rest;
   TRYV(parse_arguments(instruction, *syntax, escape));
-  TRYV(validate_instruction(instruction, *syntax, name, escape));
+  TRYV(validate_instruction(instruction, *syntax, escape));
   return instruction;
 }
 
@@ -356,24 +357,21 @@ std::string_view keyword_name(Keyword keyword) {
   return std::ranges::find(instruction_syntaxes(), keyword, &InstructionSyntax::keyword)->name;
 }
 
-Result<Instruction> parse_instruction(const SourceLine& line, char escape, std::string_view name) {
-  auto instruction = parse_instruction_text(line, escape, name);
-  const std::string location = std::string(name) + ":" + std::to_string(line.line);
-  if (!instruction && !instruction.error().message.starts_with(location))
-    return fail(wrap(location, instruction.error()));
+Result<Instruction> parse_instruction(const SourceLine& line, char escape, const SourceFile& source_file) {
+  auto instruction = parse_instruction_text(line, escape);
+  if (!instruction) return fail(source_file.locate(line.line, instruction.error()));
   return instruction;
 }
 
-Result<Dockerfile> parse_dockerfile(std::string_view text, std::string_view name) {
-  TRY(auto source, read_dockerfile(text, name));
+Result<Dockerfile> parse_dockerfile(std::string_view text, const SourceFile& source_file) {
+  TRY(auto source, read_dockerfile(text, source_file));
   Dockerfile out;
   out.escape = source.escape;
   out.warnings = std::move(source.warnings);
   for (const auto& line : source.lines) {
-    TRY(auto instruction, parse_instruction(line, out.escape, name));
+    TRY(auto instruction, parse_instruction(line, out.escape, source_file));
     const auto error_at = [&](std::string message) {
-      return fail(
-          invalid(std::string(name) + ":" + std::to_string(instruction.line) + ": " + std::move(message)));
+      return fail(source_file.locate(instruction.line, invalid(std::move(message))));
     };
     if (instruction.keyword == Keyword::kFrom) {
       Stage stage;

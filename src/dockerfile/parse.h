@@ -59,9 +59,9 @@ struct Dockerfile {
   std::vector<std::string> warnings;
 };
 
-Result<Dockerfile> parse_dockerfile(std::string_view text, std::string_view name = "Dockerfile");
+Result<Dockerfile> parse_dockerfile(std::string_view text, const SourceFile& source_file = "Dockerfile");
 // Parses a single instruction, such as an ONBUILD trigger or a --change of commit and import.
-Result<Instruction> parse_instruction(const SourceLine& line, char escape, std::string_view name);
+Result<Instruction> parse_instruction(const SourceLine& line, char escape, const SourceFile& source_file);
 std::string_view keyword_name(Keyword keyword);
 
 }  // namespace panal

@@ -169,24 +169,26 @@ static Result<> plan_base(const Dockerfile& file, size_t stage_index, const Vari
 
 // Returns the stage's own steps, followed by the ONBUILD triggers of its base stage.
 static Result<std::vector<Instruction>> steps_with_triggers(const Dockerfile& file, size_t stage_index,
-                                                            const StagePlan& plan, std::string_view name) {
+                                                            const StagePlan& plan,
+                                                            const SourceFile& source_file) {
   std::vector<Instruction> out = file.stages[stage_index].steps;
   if (!plan.base_stage) return out;
   for (const auto& step : file.stages[*plan.base_stage].steps) {
     if (step.keyword != Keyword::kOnbuild) continue;
-    TRY(Instruction trigger, parse_instruction({step.line, step.rest, step.heredocs}, file.escape, name));
+    TRY(Instruction trigger,
+        parse_instruction({step.line, step.rest, step.heredocs}, file.escape, source_file));
     out.push_back(std::move(trigger));
   }
   return out;
 }
 
 Result<BuildPlan> plan_build(const Dockerfile& file, const std::string& target, const Variables& globals,
-                             std::string_view name, StageSelection selection) {
+                             const SourceFile& source_file, StageSelection selection) {
   BuildPlan out;
   out.stages.resize(file.stages.size());
   TRY(out.target, find_target(file, target));
-  const auto error_at = [name](int line, Error error) {
-    return fail(wrap(std::string(name) + ":" + std::to_string(line), std::move(error)));
+  const auto error_at = [&source_file](int line, Error error) {
+    return fail(source_file.locate(line, std::move(error)));
   };
   std::vector<size_t> pending;
   for (size_t i = 0; i < out.target; ++i)
@@ -199,7 +201,7 @@ Result<BuildPlan> plan_build(const Dockerfile& file, const std::string& target, 
     if (std::exchange(plan.needed, true)) continue;
     if (auto result = plan_base(file, stage_index, globals, plan); !result)
       return error_at(file.stages[stage_index].from.line, result.error());
-    TRY(const auto steps, steps_with_triggers(file, stage_index, plan, name));
+    TRY(const auto steps, steps_with_triggers(file, stage_index, plan, source_file));
     for (const auto& step : steps) {
       const auto sources = step_sources(step);
       if (!sources) return error_at(step.line, sources.error());

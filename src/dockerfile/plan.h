@@ -31,7 +31,8 @@ enum class StageSelection {
 
 // `target` is a stage name or index, or "" for the last stage. `globals` resolves the variables in FROM.
 Result<BuildPlan> plan_build(const Dockerfile& file, const std::string& target, const Variables& globals,
-                             std::string_view name, StageSelection selection = StageSelection::kNeeded);
+                             const SourceFile& source_file,
+                             StageSelection selection = StageSelection::kNeeded);
 // Returns the paths and patterns that the needed stages read from the context, or nullopt if they may read
 // all of it.
 std::optional<std::vector<std::string>> context_paths(const Dockerfile& file, const BuildPlan& plan);

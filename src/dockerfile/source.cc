@@ -19,8 +19,8 @@ static std::string_view trim_right(std::string_view text) {
   while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   return text;
 }
-static Error error_at(std::string_view name, size_t line, std::string message) {
-  return {Code::kInvalid, std::string(name) + ":" + std::to_string(line) + ": " + std::move(message)};
+static Error error_at(const SourceFile& source_file, size_t line, std::string message) {
+  return source_file.locate(static_cast<int>(line), {Code::kInvalid, std::move(message)});
 }
 
 // Parses a directive such as "# escape=`" into its key and value. Returns nullopt for any other line.
@@ -156,18 +156,18 @@ static bool read_heredoc(const std::vector<std::string_view>& raw_lines, size_t&
 }
 
 // Reads the parser directives at the start of the file. Returns the index of the first other line.
-static Result<size_t> read_directives(const std::vector<std::string_view>& raw_lines, std::string_view name,
-                                      char& escape) {
+static Result<size_t> read_directives(const std::vector<std::string_view>& raw_lines,
+                                      const SourceFile& source_file, char& escape) {
   std::vector<std::string> seen;
   for (size_t i = 0; i < raw_lines.size(); ++i) {
     const auto found = parse_directive(raw_lines[i]);
     if (!found || (found->first != "escape" && found->first != "syntax" && found->first != "check")) return i;
     if (std::ranges::find(seen, found->first) != seen.end())
-      return fail(error_at(name, i + 1, "only one " + found->first + " parser directive can be used"));
+      return fail(error_at(source_file, i + 1, "only one " + found->first + " parser directive can be used"));
     seen.push_back(found->first);
     if (found->first != "escape") continue;
     if (found->second != "\\" && found->second != "`")
-      return fail(error_at(name, i + 1, "invalid ESCAPE '" + found->second + "'. Must be ` or \\"));
+      return fail(error_at(source_file, i + 1, "invalid ESCAPE '" + found->second + "'. Must be ` or \\"));
     escape = found->second[0];
   }
   return raw_lines.size();
@@ -195,7 +195,7 @@ static SourceLine read_line(const std::vector<std::string_view>& raw_lines, size
 }
 
 static Result<> read_heredocs(const std::vector<std::string_view>& raw_lines, size_t& i, char escape,
-                              std::string_view name, SourceLine& line) {
+                              const SourceFile& source_file, SourceLine& line) {
   const auto words = split_heredoc_words(line.text, escape);
   if (!accepts_heredocs(words)) return {};
   for (const auto& word : words) {
@@ -203,12 +203,12 @@ static Result<> read_heredocs(const std::vector<std::string_view>& raw_lines, si
     auto heredoc = parse_heredoc_token(word, strip_tabs);
     if (!heredoc) continue;
     if (line.heredocs.size() >= kMaxHeredocs)
-      return fail(
-          error_at(name, static_cast<size_t>(line.line), "an instruction can have at most 64 heredocs"));
+      return fail(error_at(source_file, static_cast<size_t>(line.line),
+                           "an instruction can have at most 64 heredocs"));
     size_t end = i;
     if (!read_heredoc(raw_lines, end, strip_tabs, *heredoc)) {
       if (word.contains(' ')) continue;  // shell arithmetic, such as 1 << 2
-      return fail(error_at(name, static_cast<size_t>(line.line), "unterminated heredoc"));
+      return fail(error_at(source_file, static_cast<size_t>(line.line), "unterminated heredoc"));
     }
     i = end;
     line.heredocs.push_back(std::move(*heredoc));
@@ -216,14 +216,14 @@ static Result<> read_heredocs(const std::vector<std::string_view>& raw_lines, si
   return {};
 }
 
-Result<DockerfileSource> read_dockerfile(std::string_view bytes, std::string_view name) {
+Result<DockerfileSource> read_dockerfile(std::string_view bytes, const SourceFile& source_file) {
   if (bytes.size() > kMaxDockerfileTextBytes)
-    return fail(Code::kInvalid, std::string(name) + " is larger than 4 MiB");
+    return fail(Code::kInvalid, source_file.name() + " is larger than 4 MiB");
   const auto plain = decode_text_file(bytes);
-  if (!plain) return fail(wrap(name, plain.error()));
+  if (!plain) return fail(wrap(source_file.name(), plain.error()));
   const std::string_view text = *plain;
   if (text.find('\0') != std::string_view::npos)
-    return fail(Code::kInvalid, std::string(name) + ": contains a NUL byte");
+    return fail(Code::kInvalid, source_file.name() + ": contains a NUL byte");
   std::vector<std::string_view> raw_lines;
   for (size_t i = 0; i <= text.size();) {
     const size_t end = std::min(text.find('\n', i), text.size());
@@ -231,9 +231,9 @@ Result<DockerfileSource> read_dockerfile(std::string_view bytes, std::string_vie
     i = end + 1;
   }
   if (raw_lines.size() > kMaxLines)
-    return fail(Code::kInvalid, std::string(name) + " has more than 100000 lines");
+    return fail(Code::kInvalid, source_file.name() + " has more than 100000 lines");
   DockerfileSource out;
-  TRY(size_t i, read_directives(raw_lines, name, out.escape));
+  TRY(size_t i, read_directives(raw_lines, source_file, out.escape));
   std::vector<std::string> comments;
   while (i < raw_lines.size()) {
     const auto physical_line = trim_left(raw_lines[i]);
@@ -251,13 +251,13 @@ Result<DockerfileSource> read_dockerfile(std::string_view bytes, std::string_vie
     SourceLine line = read_line(raw_lines, i, out.escape);
     if (line.empty_continuation)
       out.warnings.push_back("[Warning]: Empty continuation line found in:\n    " + line.text);
-    TRYV(read_heredocs(raw_lines, i, out.escape, name, line));
+    TRYV(read_heredocs(raw_lines, i, out.escape, source_file, line));
     line.comments = std::exchange(comments, {});
     if (!trim(line.text).empty()) out.lines.push_back(std::move(line));
   }
   if (out.lines.empty() && !trim(text).empty()) return fail(Code::kInvalid, "file with no instructions");
   if (out.lines.empty())
-    return fail(Code::kInvalid, "the Dockerfile (" + std::string(name) + ") cannot be empty");
+    return fail(Code::kInvalid, "the Dockerfile (" + source_file.name() + ") cannot be empty");
   return out;
 }
 

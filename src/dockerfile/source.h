@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "dockerfile/source_file.h"
 
 namespace panal {
 
@@ -35,8 +36,7 @@ struct DockerfileSource {
   std::vector<std::string> warnings;
 };
 
-// `name` prefixes errors: "Dockerfile:7: unterminated heredoc".
-Result<DockerfileSource> read_dockerfile(std::string_view text, std::string_view name);
+Result<DockerfileSource> read_dockerfile(std::string_view text, const SourceFile& source_file);
 
 // Maps the first line of each instruction to its last line. Returns an empty map if the text is invalid.
 std::map<int, int> last_lines(std::string_view text);

@@ -50,7 +50,7 @@ struct CopyJob {
   std::vector<CopyJobHeredoc> heredocs;
   std::string destination;
   std::vector<std::string> exclude;
-  bool parents = false, set_owner = false, buildkit_semantics = false;
+  bool parents = false, set_owner = false, buildkit_semantics = false, is_add = false;
   uint32_t uid = 0, gid = 0;
   std::string chmod;
   std::optional<int64_t> epoch;
@@ -65,6 +65,7 @@ void fields(A& a, CopyJob& j) {
   a.opt("exclude", j.exclude);
   a.opt("parents", j.parents);
   a.opt("one_by_one", j.buildkit_semantics);
+  a.opt("add", j.is_add);
   a.opt("owned", j.set_owner);
   a.opt("uid", j.uid);
   a.opt("gid", j.gid);

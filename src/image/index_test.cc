@@ -97,7 +97,7 @@ TEST_CASE("progress as the CLI draws it") {
         "[" + std::string(25, '=') + ">" + std::string(25, ' ') + "]    1.5MB/3MB");
   CHECK(progress_bar(3, 3) == "[" + std::string(50, '=') + ">]       3B/3B");
   CHECK(progress_bar(4, 3) == "[" + std::string(50, '=') + ">]       4B");
-  CHECK(progress_json({.id = "7", .status = "Pulling from a"}) ==
+  CHECK(progress_json({.id = "7", .status = "Pulling from a", .kind = ProgressLine::Kind::kPullStarted}) ==
         "{\"status\":\"Pulling from a\",\"id\":\"7\"}\r\n");
   CHECK(progress_json({.id = "abc", .status = "Waiting"}) ==
         "{\"status\":\"Waiting\",\"progressDetail\":{},\"id\":\"abc\"}\r\n");

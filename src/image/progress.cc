@@ -32,7 +32,7 @@ std::string progress_json(const ProgressLine& line) {
     if (line.total > 0) detail["total"] = line.total;
     out["progressDetail"] = detail;
     out["progress"] = progress_bar(line.current, line.total);
-  } else if (!line.id.empty() && !line.status.starts_with("Pulling from ")) {
+  } else if (!line.id.empty() && line.kind != ProgressLine::Kind::kPullStarted) {
     out["progressDetail"] = JsonObject{};
   }
   if (!line.id.empty()) out["id"] = line.id;

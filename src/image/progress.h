@@ -9,10 +9,17 @@
 namespace panal {
 
 struct ProgressLine {
+  enum class Kind {
+    kStatus,
+    kPullStarted,  // the registry has resolved the reference
+    kLayerDone,    // the last line about a layer
+  };
+
   std::string id, status;
   int64_t current = 0, total = 0;  // bytes of a transfer in progress
   std::string tag, digest;         // set at the end of a push; the CLI parses them
   int64_t size_bytes = 0;
+  Kind kind = Kind::kStatus;
 };
 using ProgressCallback = std::function<void(ProgressLine)>;
 

@@ -278,6 +278,15 @@ std::string registry_error_text(std::string_view body) {
   return out;
 }
 
+// Classifies a response by its first error. Registries that omit the code start the message with it.
+static const ErrorReason* registry_error_reason(const std::string& error_text) {
+  if (error_text.starts_with("manifest unknown")) return &kManifestUnknown;
+  if (error_text.starts_with("name unknown")) return &kRepositoryUnknown;
+  if (error_text.starts_with("denied")) return &kRegistryDenied;
+  if (error_text.starts_with("unauthorized")) return &kRegistryUnauthorized;
+  return nullptr;
+}
+
 Error registry_error(int status, std::string_view body, const std::string& request_text) {
   const std::string registry_message = registry_error_text(body);
   const Code code = status == 401                    ? Code::kUnauthorized
@@ -285,7 +294,7 @@ Error registry_error(int status, std::string_view body, const std::string& reque
                     : status == 404                  ? Code::kNotFound
                     : status == 429 || status >= 500 ? Code::kUnavailable
                                                      : Code::kInternal;
-  if (!registry_message.empty()) return {code, registry_message};
+  if (!registry_message.empty()) return {code, registry_message, registry_error_reason(registry_message)};
   const std::string text = foreign_error_text(body);
   if (status == 401)
     return {code, request_text + ": unauthorized: " + (text.empty() ? "authentication required" : text)};

@@ -67,6 +67,13 @@ Result<RegistryToken> parse_token(std::string_view json);
 
 // Formats an {"errors": [...]} body as "code: message" lines. Returns "" for a body in another format.
 std::string registry_error_text(std::string_view body);
+
+// The reasons for the registry error codes that callers distinguish.
+inline constexpr ErrorReason kManifestUnknown{"manifest unknown"};
+inline constexpr ErrorReason kRepositoryUnknown{"name unknown"};
+inline constexpr ErrorReason kRegistryDenied{"denied"};
+inline constexpr ErrorReason kRegistryUnauthorized{"unauthorized"};
+
 // Returns Docker's error for a failed response. `request_text` names the request, such as `Get
 // "https://..."`.
 Error registry_error(int status, std::string_view body, const std::string& request_text);

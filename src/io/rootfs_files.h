@@ -59,6 +59,7 @@ struct CopyRequest {
   bool parents = false;  // --parents: keep the directories of the sources.
   // As in BuildKit, a pattern may match nothing, and several files may be copied to the same name.
   bool buildkit_semantics = false;
+  bool is_add = false;                  // Errors name ADD instead of COPY.
   std::pair<uint32_t, uint32_t> owner;  // Applies to extracted files only if `has_owner` is set.
   bool has_owner = false;
   std::string chmod;             // See image/mode_change.h. If empty, modes are kept.

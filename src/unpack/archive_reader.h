@@ -35,12 +35,15 @@ inline const char* archive_error_text(archive* a) {
   return text ? text : "damaged or unknown format";
 }
 
-// Returns the error of Go's archive/tar for a malformed or truncated archive.
+inline constexpr ErrorReason kTruncatedArchive{"truncated archive"};
+
+// Returns the error of Go's archive/tar for a malformed or truncated archive. libarchive distinguishes them
+// only in its message.
 inline Error invalid_tar_error(archive* reader) {
   const std::string text = archive_error_text(reader);
-  return {Code::kInvalid, text.find("runcated") != std::string::npos
-                              ? "unexpected EOF"
-                              : "archive/tar: invalid tar header: " + text};
+  if (text.contains("Truncated") || text.contains("truncated"))
+    return {Code::kInvalid, "unexpected EOF", &kTruncatedArchive};
+  return {Code::kInvalid, "archive/tar: invalid tar header: " + text};
 }
 
 }  // namespace panal

@@ -270,7 +270,7 @@ Result<> put_path(const TreeJob& job, const std::string& requested_path) {
     if (auto extracted = extractor.extract_entry(reader.get(), entry); !extracted) {
       if (extracted.error().code != Code::kInvalid) return fail(Code::kInternal, extracted.error().message);
       const Error tar_error = invalid_tar_error(reader.get());
-      return fail(tar_error.message == "unexpected EOF" ? tar_error : extracted.error());
+      return fail(tar_error.is(kTruncatedArchive) ? tar_error : extracted.error());
     }
   }
   extractor.finish();

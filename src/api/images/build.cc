@@ -126,7 +126,7 @@ Result<BuildRequest> parse_build_request(const HttpRequest& request) {
 // Runs the build and streams its progress to the client. The build is cancelled when the client disconnects.
 Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool quiet, bool squash) {
   ApiDeps& deps = api.deps();
-  ClassicProgress progress(deps.loop, build.stage_count(), quiet);
+  ClassicProgress progress(deps.loop, build.file().stages.size(), quiet);
   Result<std::string> image_id;
   call.http.on_close([&build] { build.cancel(); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
@@ -146,14 +146,14 @@ Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool qui
   std::string summary;
   if (!image_id) {
     JsonObject detail{{"message", to_utf8(image_id.error().message)}};
-    if (build.exit_code()) detail["code"] = build.exit_code();
+    if (build.failure() && build.failure()->exit_code != 0) detail["code"] = build.failure()->exit_code;
     summary =
         dump(JsonObject{{"errorDetail", detail}, {"error", to_utf8(image_id.error().message)}}) + "\r\n";
   } else {
     const std::string& id = *image_id;
     if (squash)
       summary += dump(JsonObject{{"id", "moby.image.id"}, {"aux", JsonObject{{"ID", id}}}}) + "\r\n";
-    if (const auto unused = build.unused_args(); !unused.empty() && !quiet)
+    if (const auto unused = build.arguments().unused(); !unused.empty() && !quiet)
       summary += ClassicProgress::stream_line("[Warning] One or more build-args [" + join(unused, " ") +
                                               "] were not consumed\n");
     summary +=
@@ -172,7 +172,7 @@ Task<Result<>> start_build(Api& api, BuildKitBuilds& buildkit, Call& call) {
   const bool quiet = build_request.quiet;
   const bool squash = build_request.squash;
   const auto build = api.deps().builder.create_build(std::move(build_request));
-  auto result = co_await build->open([&call] { return call.http.read_body(); });
+  auto result = co_await build->open_with_context([&call] { return call.http.read_body(); });
   if (result) result = co_await stream_classic_build(api, call, *build, quiet, squash);
   co_await build->close();
   co_return result;

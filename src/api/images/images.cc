@@ -6,6 +6,8 @@
 #include "api/body.h"
 #include "api/images/platform_param.h"
 #include "base/text.h"
+#include "engine/images/load.h"
+#include "engine/images/save.h"
 #include "image/progress.h"
 #include "image/reference.h"
 #include "model/image_json.h"
@@ -129,7 +131,7 @@ static Task<Result<>> list_images(Api& api, Call& call) {
 // Returns the GraphDriver data: the directories of the unpacked layers, topmost first.
 static Json graph_driver_data(ApiDeps& deps, const Image& image) {
   std::vector<std::string> directories;
-  for (const int64_t number : deps.images.layer_numbers(image))
+  for (const int64_t number : deps.images.layers().numbers(image))
     directories.insert(directories.begin(), deps.layers.layer_dir(number));
   JsonObject out;
   if (!directories.empty()) out["UpperDir"] = directories[0];
@@ -209,7 +211,8 @@ static Source body_source(Call& call) {
 
 static Task<Result<>> load_images(Api& api, Call& call) {
   CO_TRY(const auto platform, read_platform_param(call.request(), 48));
-  const auto lines = co_await api.deps().images.load_archive(body_source(call), platform);
+  const auto lines =
+      co_await load_image_archive(api.deps().images, api.deps().layers, body_source(call), platform);
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   if (!lines) {
     CO_TRYV(co_await call.http.write(progress_error_json(lines.error().message)));
@@ -222,16 +225,17 @@ static Task<Result<>> load_images(Api& api, Call& call) {
 
 static Task<Result<>> save_images(Api& api, Call& call, std::vector<std::string> names) {
   CO_TRY(const auto platform, read_platform_param(call.request(), 48));
-  names = api.deps().images.expand_repositories(names);
+  names = api.deps().images.catalog().expand_repositories(names);
   for (const auto& name : names) {
     CO_TRY(const Image* image, api.deps().images.find(name));
     if (!check_platform(name, *image, platform))
       co_return fail(Code::kInternal, "no suitable export target found for platform " + platform->text());
   }
   if (names.empty()) co_return fail(Code::kInvalid, "no image specified: give at least one image name");
+  CO_TRY(auto entries, archive_entries_for(api.deps().images, names));
   CO_TRYV(co_await call.http.begin_chunked(200, "application/x-tar"));
   const Sink sink = [&call](std::string_view data) { return call.http.write(data); };
-  CO_TRYV(co_await api.deps().images.save(std::move(names), sink));
+  CO_TRYV(co_await save_image_archive(api.deps().images, api.deps().layers, std::move(entries), sink));
   co_return co_await call.http.end_chunked();
 }
 
@@ -251,7 +255,7 @@ static Task<Result<>> tag_image(Api& api, Call& call) {
   const HttpRequest& request = call.request();
   const std::string target =
       request.param("repo") + (request.param("tag").empty() ? "" : ":" + request.param("tag"));
-  CO_TRYV(co_await api.deps().images.tag(call.arg(), target));
+  CO_TRYV(api.deps().images.tag(call.arg(), target));
   co_await call.http.reply(201, "");
   co_return Result<>{};
 }

@@ -9,6 +9,7 @@
 #include "api/images/platform_param.h"
 #include "base/fd.h"
 #include "base/text.h"
+#include "engine/images/commit.h"
 #include "engine/images/registry/redirects.h"
 #include "image/config.h"
 #include "image/progress.h"
@@ -102,8 +103,8 @@ Task<Result<>> pull_image(Api& api, Call& call) {
   co_return co_await progress.run(work);
 }
 
-Result<Images::ImportOptions> parse_import_options(const HttpRequest& request, const std::string& from) {
-  Images::ImportOptions options;
+Result<ImageImportOptions> parse_import_options(const HttpRequest& request, const std::string& from) {
+  ImageImportOptions options;
   options.reference = request.param("repo");
   if (!options.reference.empty() && !request.param("tag").empty())
     options.reference += ":" + request.param("tag");
@@ -128,7 +129,7 @@ std::unexpected<Error> download_error(const std::string& url, int status) {
 Task<Result<>> import_from_url(Api& api, Call& call, std::string url) {
   ApiDeps& deps = api.deps();
   if (!url.starts_with("http://") && !url.starts_with("https://")) url = "http://" + url;
-  CO_TRY(const Images::ImportOptions options, parse_import_options(call.request(), url));
+  CO_TRY(const ImageImportOptions options, parse_import_options(call.request(), url));
   const auto cancel = std::make_shared<CancelToken>();
   ProgressStream progress(deps.loop, call, cancel);
   const auto work = [&](ProgressCallback report) -> Task<Result<>> {
@@ -153,7 +154,8 @@ Task<Result<>> import_from_url(Api& api, Call& call, std::string url) {
       announce();
       const auto file = std::make_shared<Fd>(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
       if (!*file) co_return fail(sys_error(errno, "open", path));
-      co_return co_await deps.images.import(file_source(deps.loop, file), options);
+      ImageCommitter committer(deps.loop, deps.images, deps.layers);
+      co_return co_await committer.import(file_source(deps.loop, file), options);
     };
     auto id = co_await fetch();
     co_await deps.layers.remove_ingest_dir(dir);
@@ -167,9 +169,10 @@ Task<Result<>> import_from_url(Api& api, Call& call, std::string url) {
 Task<Result<>> import_image(Api& api, Call& call) {
   const std::string from = call.request().param("fromSrc");
   if (from != "-") co_return co_await import_from_url(api, call, from);
-  CO_TRY(Images::ImportOptions options, parse_import_options(call.request(), from));
+  CO_TRY(ImageImportOptions options, parse_import_options(call.request(), from));
   const Source source = [&call] { return call.http.read_body(); };
-  CO_TRY(const std::string id, co_await api.deps().images.import(source, std::move(options)));
+  ImageCommitter committer(api.deps().loop, api.deps().images, api.deps().layers);
+  CO_TRY(const std::string id, co_await committer.import(source, std::move(options)));
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   CO_TRYV(co_await call.http.write(progress_json({.status = id})));
   co_return co_await call.http.end_chunked();
@@ -180,7 +183,7 @@ Task<Result<>> commit_container(Api& api, Call& call) {
   const HttpRequest& request = call.request();
   CO_TRY(const Json body, co_await read_json_body(call));
   CO_TRY(const LivePtr container, deps.containers.find(request.param("container")));
-  Images::CommitOptions options;
+  ImageCommitOptions options;
   options.reference = request.param("repo");
   if (!options.reference.empty() && !request.param("tag").empty())
     options.reference += ":" + request.param("tag");
@@ -201,7 +204,8 @@ Task<Result<>> commit_container(Api& api, Call& call) {
     return deps.containers.export_layer(container, pause, std::move(sink));
   };
   const std::string reference = options.reference, comment = options.comment;
-  CO_TRY(const std::string id, co_await deps.images.commit(std::move(options), write_layer));
+  ImageCommitter committer(deps.loop, deps.images, deps.layers);
+  CO_TRY(const std::string id, co_await committer.commit(std::move(options), write_layer));
   deps.events.publish("container", "commit", container->record.id,
                       {{"comment", comment},
                        {"imageID", id},

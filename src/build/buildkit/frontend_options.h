@@ -1,11 +1,17 @@
 // Parses the frontend options of a BuildKit build, which carry the flags of `docker build`. Each option takes
 // effect, is reported as ignored, or is rejected by name.
 #pragma once
-#include "build/builder.h"
+#include "build/request.h"
 
 namespace panal {
 
 using FrontendOptions = std::map<std::string, std::string>;
+
+// Returns "" for an option that is not set.
+inline std::string frontend_option(const FrontendOptions& options, const std::string& name) {
+  const auto it = options.find(name);
+  return it == options.end() ? "" : it->second;
+}
 
 struct FrontendBuilds {
   std::vector<BuildRequest> builds;  // one for each platform, at least one

@@ -92,9 +92,7 @@ void BuildKitProgress::report_status(const std::string& vertex, const std::strin
 
 void BuildKitProgress::report_layer(const std::string& vertex, const std::string& prefix,
                                     const ProgressLine& line) {
-  static const std::set<std::string> kFinalStatuses = {"Pull complete", "Already exists", "Pushed",
-                                                       "Layer already exists"};
-  const bool is_final = kFinalStatuses.contains(line.status) || line.status.starts_with("Mounted from");
+  const bool is_final = line.kind == ProgressLine::Kind::kLayerDone;
   if (!line.id.empty() && (line.total > 0 || is_final))
     report_status(vertex, prefix + " " + line.id, line.current, line.total, is_final);
 }

@@ -44,9 +44,6 @@ class BuildKitProgress {
   // Called when the reader has disconnected. No writer suspends afterwards.
   void abandon();
 
-  // Formats an error as the client shows it.
-  std::function<std::string(const Error&)> format_error = [](const Error& e) { return e.message; };
-
   // The serialized messages, for the build history. Of a very long build, only the start is kept.
   std::vector<std::string> recorded;
   struct Counts {

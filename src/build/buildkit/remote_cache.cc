@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "build/buildkit/session/services.h"
 #include "image/reference.h"
 
 namespace panal {
@@ -91,7 +92,8 @@ Task<std::vector<CacheImage>> RemoteCaches::import_all(std::vector<RemoteCacheOp
 
 Task<Result<std::vector<CacheImage>>> RemoteCaches::import_from_registry(const RemoteCacheOptions& cache) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(cache.location));
-  const RegistryAuth auth = (co_await credentials_(ref.domain)).value_or(RegistryAuth{});
+  const RegistryAuth auth =
+      (co_await get_session_credentials(*session_, ref.domain)).value_or(RegistryAuth{});
   CO_TRY(const auto images, co_await deps_.pull.fetch_configs(ref, auth, session_->closed()));
   std::vector<CacheImage> out;
   for (const auto& image : images) {
@@ -141,7 +143,8 @@ Task<Result<>> RemoteCaches::export_to_registry(const RemoteCacheOptions& cache,
                                                 const std::vector<std::string>& ids,
                                                 const std::string& vertex) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(cache.location));
-  const RegistryAuth auth = (co_await credentials_(ref.domain)).value_or(RegistryAuth{});
+  const RegistryAuth auth =
+      (co_await get_session_credentials(*session_, ref.domain)).value_or(RegistryAuth{});
   const auto report = [&](const ProgressLine& line) {
     progress_.report_layer(vertex, "writing layer", line);
   };

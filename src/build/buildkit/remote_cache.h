@@ -37,13 +37,8 @@ struct RemoteCacheDeps {
 
 class RemoteCaches {
  public:
-  using CredentialsProvider = std::function<Task<Result<RegistryAuth>>(std::string registry)>;
-  RemoteCaches(RemoteCacheDeps deps, BuildKitProgress& progress, std::shared_ptr<BuildKitSession> session,
-               CredentialsProvider credentials)
-      : deps_(deps),
-        progress_(progress),
-        session_(std::move(session)),
-        credentials_(std::move(credentials)) {}
+  RemoteCaches(RemoteCacheDeps deps, BuildKitProgress& progress, std::shared_ptr<BuildKitSession> session)
+      : deps_(deps), progress_(progress), session_(std::move(session)) {}
 
   // A cache that cannot be read is reported and skipped, because it does not exist before the first build.
   Task<std::vector<CacheImage>> import_all(std::vector<RemoteCacheOptions> caches);
@@ -63,7 +58,6 @@ class RemoteCaches {
   RemoteCacheDeps deps_;
   BuildKitProgress& progress_;
   std::shared_ptr<BuildKitSession> session_;
-  CredentialsProvider credentials_;
 };
 
 }  // namespace panal

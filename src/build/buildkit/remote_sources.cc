@@ -30,8 +30,8 @@ Task<Result<std::string>> RemoteSources::fetch(kit::Definition definition, Build
   CO_TRY(const std::string url, remote_source_url(definition));
   auto lock = co_await fetch_mutex_.lock(loop_);
   if (cancelled_) co_return fail(Code::kCancelled, "context canceled");
-  Build& download = *downloads_.emplace_back(builder_.create_build({}));
-  CO_TRY(const std::string root, co_await download.fetch_remote_context(url, client));
+  Build& download = *downloads_.emplace_back(builder_.create_build({}, &client));
+  CO_TRY(const std::string root, co_await download.open_remote_files(url));
   const std::string ref = "source-" + std::to_string(downloads_.size());
   roots_[ref] = root;
   co_return ref;

@@ -2,9 +2,12 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "build/buildkit/cache_service.h"
 #include "build/buildkit/capabilities.h"
+#include "build/buildkit/errors.h"
+#include "build/buildkit/history_service.h"
+#include "build/buildkit/messages.h"
 #include "build/buildkit/session/tunnel.h"
-#include "build/cache/filter.h"
 
 namespace panal {
 
@@ -15,23 +18,6 @@ constexpr Duration kSolveStartTimeout = 3s;
 constexpr Duration kSolveRetention = 30s;  // A finished solve is kept this long for calls that arrive late.
 // Prefixes a build reference where the client expects an LLB source.
 constexpr const char* kResultScheme = "panal://";
-
-template <class M>
-Task<Result<M>> read_message(IncomingCall& call) {
-  CO_TRY(const auto bytes, co_await call.stream.read());
-  M out;
-  if (!bytes || !out.ParseFromString(*bytes))
-    co_return fail(Code::kInvalid, call.method + ": malformed request");
-  co_return out;
-}
-
-template <class M>
-Task<RpcStatus> send_response(IncomingCall& call, const M& message) {
-  (void)co_await call.stream.write(message.SerializeAsString());
-  co_return RpcStatus{};
-}
-
-RpcStatus to_rpc_error(const Error& error) { return {2, to_utf8(error.message), ""}; }
 
 void set_builder_version(kit::Version& out) {
   out.set_package("panal");
@@ -54,6 +40,11 @@ kit::Definition make_result_definition(LayerStore& layers, const std::string& re
   return out;
 }
 
+Task<RpcStatus> reject_unknown_method(IncomingCall& call) {
+  constexpr int kUnimplementedCode = 12;
+  co_return RpcStatus{kUnimplementedCode, call.method + " is not supported yet", ""};
+}
+
 }  // namespace
 
 Task<void> BuildKitServer::serve(Stream& stream) {
@@ -61,27 +52,30 @@ Task<void> BuildKitServer::serve(Stream& stream) {
 }
 
 Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
-  using Method = Task<RpcStatus> (BuildKitServer::*)(IncomingCall&);
-  static const std::map<std::string, Method> kMethods = {
-      {"/moby.buildkit.v1.Control/ListWorkers", &BuildKitServer::list_workers},
-      {"/moby.buildkit.v1.Control/Info", &BuildKitServer::get_info},
-      {"/moby.buildkit.v1.Control/Solve", &BuildKitServer::handle_solve},
-      {"/moby.buildkit.v1.Control/Status", &BuildKitServer::stream_status},
-      {"/moby.buildkit.v1.Control/Session", &BuildKitServer::serve_shared_session},
-      {"/moby.buildkit.v1.Control/DiskUsage", &BuildKitServer::disk_usage},
-      {"/moby.buildkit.v1.Control/Prune", &BuildKitServer::prune},
-      {"/moby.buildkit.v1.Control/ListenBuildHistory", &BuildKitServer::list_history},
-      {"/moby.buildkit.v1.Control/UpdateBuildHistory", &BuildKitServer::update_history},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Ping", &BuildKitServer::ping},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Solve", &BuildKitServer::solve_frontend},
-      {"/moby.buildkit.v1.frontend.LLBBridge/ReadFile", &BuildKitServer::read_file},
-      {"/moby.buildkit.v1.frontend.LLBBridge/StatFile", &BuildKitServer::read_file},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Return", &BuildKitServer::handle_return},
-      {"/moby.buildkit.v1.frontend.LLBBridge/Evaluate", &BuildKitServer::discard_call},
-      {"/opentelemetry.proto.collector.trace.v1.TraceService/Export", &BuildKitServer::discard_call}};
-  const auto it = kMethods.find(call.method);
-  if (it == kMethods.end()) co_return RpcStatus{12, call.method + " is not supported yet", ""};
-  co_return co_await (this->*it->second)(call);
+  const auto is_control = [&call](const char* name) {
+    return call.method == std::string("/moby.buildkit.v1.Control/") + name;
+  };
+  if (is_control("ListWorkers")) return list_workers(call);
+  if (is_control("Info")) return get_info(call);
+  if (is_control("Solve")) return handle_solve(call);
+  if (is_control("Status")) return stream_status(call);
+  if (is_control("Session")) return serve_shared_session(call);
+  if (is_control("DiskUsage")) return serve_disk_usage(cache_, call);
+  if (is_control("Prune")) return serve_prune(cache_, deps_.loop.wall_now(), call);
+  if (is_control("ListenBuildHistory")) return serve_list_history(deps_.loop, history_, call);
+  if (is_control("UpdateBuildHistory")) return serve_update_history(history_, call);
+
+  const auto is_bridge = [&call](const char* name) {
+    return call.method == std::string("/moby.buildkit.v1.frontend.LLBBridge/") + name;
+  };
+  if (is_bridge("Ping")) return ping(call);
+  if (is_bridge("Solve")) return solve_frontend(call);
+  if (is_bridge("ReadFile") || is_bridge("StatFile")) return read_file(call);
+  if (is_bridge("Return")) return handle_return(call);
+  // Control.Solve evaluates every result anyway, and traces are discarded.
+  if (is_bridge("Evaluate") || call.method == "/opentelemetry.proto.collector.trace.v1.TraceService/Export")
+    return send_empty_response(call);
+  return reject_unknown_method(call);
 }
 
 // ---- Control
@@ -111,64 +105,7 @@ Task<RpcStatus> BuildKitServer::get_info(IncomingCall& call) {
   co_return co_await send_response(call, out);
 }
 
-Task<RpcStatus> BuildKitServer::disk_usage(IncomingCall& call) {
-  const auto request = co_await read_message<kit::UsageFilter>(call);
-  if (!request) co_return to_rpc_error(request.error());
-  const auto filter = parse_cache_filter({request->filter().begin(), request->filter().end()});
-  if (!filter) co_return to_rpc_error(filter.error());
-  kit::Usages out;
-  for (const auto& usage : co_await cache_.list_usage()) {
-    if (*filter && !(*filter)(usage)) continue;
-    kit::Usage& record = *out.add_records();
-    record.set_id(usage.id);
-    record.set_type(usage.type);
-    record.set_is_mutable(usage.type != "regular");
-    record.set_in_use(usage.in_use);
-    record.set_shared(usage.shared);
-    record.set_size(usage.size_bytes);
-    record.set_uses(usage.usage_count);
-    record.set_description(to_utf8(usage.description));
-    if (!usage.parent.empty()) record.add_parents(usage.parent);
-    if (usage.created != WallTime{}) *record.mutable_created() = to_proto_time(usage.created);
-    if (usage.last_used) *record.mutable_last_used() = to_proto_time(*usage.last_used);
-  }
-  co_return co_await send_response(call, out);
-}
-
-Task<RpcStatus> BuildKitServer::prune(IncomingCall& call) {
-  const auto request = co_await read_message<kit::PruneRequest>(call);
-  if (!request) co_return to_rpc_error(request.error());
-  const auto filter = parse_cache_filter({request->filter().begin(), request->filter().end()});
-  if (!filter) co_return to_rpc_error(filter.error());
-  const WallTime until = deps_.loop.wall_now() - Duration(request->keep_nanoseconds());
-  const bool has_min_age = request->keep_nanoseconds() > 0;
-  BuildCache::PruneOptions options{.all = request->all()};
-  if (*filter || has_min_age)
-    options.filter = [&](const CacheUsage& usage) {
-      return (!has_min_age || (usage.last_used && *usage.last_used <= until)) &&
-             (!*filter || (*filter)(usage));
-    };
-  options.reserved_bytes = request->reserved_bytes();
-  options.max_used_bytes = request->most_bytes();
-  options.min_free_bytes = request->least_free_bytes();
-  const auto pruned = co_await cache_.prune(std::move(options));
-  if (!pruned) co_return to_rpc_error(pruned.error());
-  for (const auto& [id, usage] : pruned->entries) {
-    kit::Usage record;
-    record.set_id(usage.id);
-    record.set_size(usage.size_bytes);
-    if (!co_await call.stream.write(record.SerializeAsString())) break;
-  }
-  co_return RpcStatus{};
-}
-
-// Responds with an empty message. Used for traces, which are discarded, and for Evaluate.
-Task<RpcStatus> BuildKitServer::discard_call(IncomingCall& call) {
-  (void)co_await call.stream.write("");
-  co_return RpcStatus{};
-}
-
-// ---- Build history
+// ---- Solves
 
 kit::BuildRecord BuildKitServer::make_history_record(const kit::SolveRequest& request) const {
   kit::BuildRecord out;
@@ -179,74 +116,6 @@ kit::BuildRecord BuildKitServer::make_history_record(const kit::SolveRequest& re
   *out.mutable_created() = to_proto_time(deps_.loop.wall_now());
   return out;
 }
-
-static kit::HistoryEvent make_history_event(const kit::BuildRecord& record) {
-  kit::HistoryEvent out;
-  out.set_type(record.has_completed() ? kit::HistoryEvent::COMPLETE : kit::HistoryEvent::STARTED);
-  *out.mutable_record() = record;
-  return out;
-}
-
-// Streams the history records. Filters are ignored because the client applies them too. Without `early_exit`,
-// the stream continues with changes.
-Task<RpcStatus> BuildKitServer::list_history(IncomingCall& call) {
-  const auto request = co_await read_message<kit::HistoryRequest>(call);
-  if (!request) co_return to_rpc_error(request.error());
-  const auto cancelled = std::make_shared<bool>(false);
-  call.cancel->on_cancel(cancelled.get(), [this, cancelled] {
-    *cancelled = true;
-    history_.changed().notify(deps_.loop);
-  });
-  std::map<std::string, std::string> sent_events;
-  do {
-    const auto records = history_.records();
-    for (const auto& [ref, record] : records) {
-      if ((!request->ref().empty() && ref != request->ref()) ||
-          (request->active_only() && record.has_completed()))
-        continue;
-      const std::string text = make_history_event(record).SerializeAsString();
-      if (std::exchange(sent_events[ref], text) == text) continue;
-      if (!co_await call.stream.write(text)) *cancelled = true;
-    }
-    for (auto it = sent_events.begin(); it != sent_events.end();) {
-      if (records.contains(it->first)) {
-        ++it;
-        continue;
-      }
-      kit::HistoryEvent deleted_event;
-      deleted_event.set_type(kit::HistoryEvent::DELETED);
-      deleted_event.mutable_record()->set_ref(it->first);
-      it = sent_events.erase(it);
-      if (!co_await call.stream.write(deleted_event.SerializeAsString())) *cancelled = true;
-    }
-    if (!request->early_exit() && !*cancelled) (void)co_await history_.changed().wait(deps_.loop);
-  } while (!request->early_exit() && !*cancelled);
-  call.cancel->remove_callback(cancelled.get());
-  co_return RpcStatus{};
-}
-
-Task<RpcStatus> BuildKitServer::update_history(IncomingCall& call) {
-  const auto request = co_await read_message<kit::HistoryUpdate>(call);
-  if (!request) co_return to_rpc_error(request.error());
-  Result<> updated;
-  if (request->remove())
-    updated = co_await history_.remove(request->ref());
-  else if (!request->finalize())  // a finished record is already final
-    updated = co_await history_.set_pinned(request->ref(), request->pinned());
-  if (!updated) co_return to_rpc_error(updated.error());
-  (void)co_await call.stream.write("");
-  co_return RpcStatus{};
-}
-
-Task<RpcStatus> BuildKitServer::replay_status(IncomingCall& call, std::string ref) {
-  auto chunks = co_await history_.read_progress(std::move(ref));
-  if (!chunks) co_return to_rpc_error(chunks.error());
-  for (auto& chunk : *chunks)
-    if (!co_await call.stream.write(std::move(chunk))) break;
-  co_return RpcStatus{};
-}
-
-// ---- Solves
 
 BuildKitServer::SolvePtr BuildKitServer::find_or_create_solve(const std::string& ref) {
   auto& out = solves_[ref];
@@ -306,10 +175,10 @@ Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, kit::SolveRespons
   while (!solve->returned && !solve->is_cancelled()) (void)co_await solve->changed.wait(deps_.loop);
   RpcStatus status;
   if (solve->is_cancelled()) {
-    status = {1, "context canceled", ""};
+    status = cancelled_rpc_status();
   } else if (solve->returned->has_failure()) {
     const kit::Failure& failure = solve->returned->failure();
-    status = {2, failure.message(), failure.SerializeAsString()};
+    status = {kBuildKitErrorCode, failure.message(), failure.SerializeAsString()};
   } else if (solve->has_build() && solve->subrequest_result().empty()) {
     auto result = co_await solve->run();
     if (result)
@@ -346,7 +215,7 @@ Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   if (!request) co_return to_rpc_error(request.error());
   if (const auto it = history_.records().find(request->ref());
       it != history_.records().end() && it->second.has_completed())
-    co_return co_await replay_status(call, request->ref());
+    co_return co_await replay_build_status(history_, call, request->ref());
   const SolvePtr solve = find_or_create_solve(request->ref());
   call.cancel->on_cancel(this, [solve] { solve->progress.abandon(); });
   while (auto chunk = co_await solve->progress.next())
@@ -385,9 +254,8 @@ Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const Inco
   co_return solve;
 }
 
-std::map<std::string, std::shared_ptr<SolveOutcome>> BuildKitServer::resolve_inputs(
-    const kit::FrontendRequest& request) {
-  std::map<std::string, std::shared_ptr<SolveOutcome>> out;
+SolveInputs BuildKitServer::resolve_inputs(const kit::FrontendRequest& request) {
+  SolveInputs out;
   for (const auto& [name, definition] : request.inputs())
     for (const auto& bytes : definition.ops()) {
       kit::Op op;
@@ -464,8 +332,7 @@ Task<RpcStatus> BuildKitServer::handle_return(IncomingCall& call) {
   if (!solve) co_return to_rpc_error(solve.error());
   (*solve)->returned = std::move(*returned);
   (*solve)->changed.notify(deps_.loop);
-  (void)co_await call.stream.write("");
-  co_return RpcStatus{};
+  co_return co_await send_empty_response(call);
 }
 
 }  // namespace panal

@@ -19,7 +19,8 @@ class BuildKitServer {
         sessions_(deps_.loop, deps_.grpc),
         contexts_(deps_.loop, deps_.dir + "/contexts", deps_.boot_id),
         history_(deps_.loop, deps_.dir + "/history"),
-        cache_(deps_.containers, deps_.images, deps_.layers, deps_.builder.cache_mounts(), contexts_) {}
+        cache_(deps_.loop, deps_.containers, deps_.images, deps_.layers, deps_.builder.cache_mounts(),
+               contexts_) {}
   // Serves POST /grpc until the client closes the connection.
   Task<void> serve(Stream& stream);
   // Serves POST /session until the client closes the connection.
@@ -49,17 +50,11 @@ class BuildKitServer {
   Task<RpcStatus> solve_frontend(IncomingCall& call);
   Task<RpcStatus> read_file(IncomingCall& call);
   Task<RpcStatus> handle_return(IncomingCall& call);
-  Task<RpcStatus> disk_usage(IncomingCall& call);
-  Task<RpcStatus> prune(IncomingCall& call);
-  Task<RpcStatus> list_history(IncomingCall& call);
-  Task<RpcStatus> update_history(IncomingCall& call);
-  Task<RpcStatus> replay_status(IncomingCall& call, std::string ref);
-  Task<RpcStatus> discard_call(IncomingCall& call);
   SolvePtr find_or_create_solve(const std::string& ref);
   kit::BuildRecord make_history_record(const kit::SolveRequest& request) const;
   // Returns the solve that an LLBBridge call belongs to. The call may arrive before Control.Solve.
   Task<Result<SolvePtr>> wait_for_solve(const IncomingCall& call);
-  std::map<std::string, std::shared_ptr<SolveOutcome>> resolve_inputs(const kit::FrontendRequest& request);
+  SolveInputs resolve_inputs(const kit::FrontendRequest& request);
 
   BuildKitDeps deps_;
   BuildKitSessions sessions_;

@@ -1,6 +1,7 @@
 #include "build/buildkit/step_reporter.h"
 
 #include "base/text.h"
+#include "build/buildkit/errors.h"
 
 namespace panal {
 
@@ -41,10 +42,10 @@ static bool has_vertex(const Instruction& step) {
          step.keyword == Keyword::kWorkdir;
 }
 
-void BuildKitStepReporter::plan(const Dockerfile& file, const BuildPlan& plan) {
+void BuildKitStepReporter::on_plan(const Dockerfile& file, const BuildPlan& plan) {
   for (size_t i = 0; i < file.stages.size(); ++i) {
     const Stage& stage = file.stages[i];
-    StageState state;
+    StageProgress state;
     state.label = platform_ + (!stage.name.empty()      ? stage.name + " "
                                : file.stages.size() > 1 ? "stage-" + std::to_string(i) + " "
                                                         : "");
@@ -64,7 +65,7 @@ Task<void> BuildKitStepReporter::on_warning(std::string text) {
 
 Task<void> BuildKitStepReporter::on_step_started(size_t stage, int, const Instruction& step,
                                                  const Variables& variables) {
-  StageState& state = stages_.at(stage);
+  StageProgress& state = stages_.at(stage);
   if (!(step.keyword == Keyword::kFrom ? state.has_from_vertex : has_vertex(step))) co_return;
   const std::string number = std::to_string(++state.current_step) + "/" + std::to_string(state.step_count);
   state.vertex = state.log_vertex =
@@ -90,11 +91,10 @@ Task<void> BuildKitStepReporter::on_step_finished(size_t stage, std::string) {
   co_return;
 }
 
-void BuildKitStepReporter::on_stage_failed(size_t stage, const Error& error) {
-  if (stage >= stages_.size()) return;
-  progress_.finish_vertex(std::exchange(stages_[stage].vertex, ""), error.code == Code::kCancelled
-                                                                        ? "context canceled"
-                                                                        : progress_.format_error(error));
+void BuildKitStepReporter::on_stage_failed(size_t stage, const BuildFailure& failure) {
+  const bool is_cancelled = failure.error.code == Code::kCancelled;
+  progress_.finish_vertex(std::exchange(stages_.at(stage).vertex, ""),
+                          is_cancelled ? "context canceled" : buildkit_message(failure));
 }
 
 }  // namespace panal

@@ -12,7 +12,7 @@ class BuildKitStepReporter final : public BuildReporter {
   explicit BuildKitStepReporter(BuildKitProgress& progress, const std::string& platform = {})
       : progress_(progress), platform_(platform.empty() ? "" : platform + " ") {}
 
-  void plan(const Dockerfile& file, const BuildPlan& plan) override;
+  void on_plan(const Dockerfile& file, const BuildPlan& plan) override;
   Task<void> on_warning(std::string text) override;
   Task<void> on_step_started(size_t stage, int number, const Instruction& step,
                              const Variables& variables) override;
@@ -23,11 +23,11 @@ class BuildKitStepReporter final : public BuildReporter {
   Task<void> on_container_removed(size_t, std::string) override { co_return; }
   void on_progress(size_t stage, const ProgressLine& line) override;
   Task<void> on_step_finished(size_t stage, std::string image_id) override;
-  void on_stage_failed(size_t stage, const Error& error) override;
+  void on_stage_failed(size_t stage, const BuildFailure& failure) override;
   void on_stage_finished(size_t, const std::string&) override {}
 
  private:
-  struct StageState {
+  struct StageProgress {
     std::string label;  // such as "builder ", before the step number
     int step_count = 0, current_step = 0;
     bool has_from_vertex = true;     // FROM names an image
@@ -35,7 +35,7 @@ class BuildKitStepReporter final : public BuildReporter {
   };
   BuildKitProgress& progress_;
   std::string platform_;
-  std::vector<StageState> stages_;
+  std::vector<StageProgress> stages_;
 };
 
 // Returns the text of a step with the variables that are set replaced by their values.

@@ -18,7 +18,7 @@ Task<std::vector<CacheUsage>> BuildCache::list_usage() {
   std::vector<CacheUsage> out;
   for (const auto& [id, image] : images_.all()) {
     if (!image.is_hidden()) continue;
-    const int64_t unique_bytes = images_.unique_size(image);
+    const int64_t unique_bytes = steps_.unique_size(image);
     CacheUsage usage{.id = cache_record_id(id), .type = "regular"};
     if (!image.history.empty()) usage.description = image.history.back().created_by;
     if (!image.parent.empty()) usage.parent = cache_record_id(image.parent);
@@ -67,14 +67,13 @@ Task<Result<BuildCache::PruneResult>> BuildCache::prune(PruneOptions options) {
   const bool bounded = options.reserved_bytes > 0 || options.max_used_bytes > 0 || options.min_free_bytes > 0;
   const int64_t keep = bounded ? bytes_to_keep(options, total) : 0;
   if (bounded && total <= keep) co_return PruneResult{};
-  Images::BuildPruneOptions image_options;
+  StepCache::PruneOptions image_options;
   image_options.all = options.all;
-  image_options.filter = [&candidates](const Image& image) {
-    return candidates.contains(cache_record_id(image.id));
+  image_options.can_remove = [&](const Image& image) {
+    return candidates.contains(cache_record_id(image.id)) && !has_container(image.id);
   };
-  image_options.in_use = [this](const std::string& id) { return has_container(id); };
   image_options.keep_bytes = std::max<int64_t>(keep - dir_bytes, 0);
-  CO_TRY(const Images::BuildPruneResult pruned, co_await images_.prune_builds(std::move(image_options)));
+  CO_TRY(const StepCache::PruneResult pruned, co_await steps_.prune(std::move(image_options)));
   PruneResult out{.bytes = pruned.bytes};
   for (const auto& id : pruned.ids) out.entries.emplace_back(id, candidates.at(cache_record_id(id)));
   const auto remove_dir = [&](const CacheDirectory& dir, auto& owner) -> Task<void> {

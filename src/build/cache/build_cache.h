@@ -1,25 +1,23 @@
 // Reports and prunes everything that builds keep for reuse: step images, cache mounts and copies of client
 // contexts. Pruning never removes an entry that is in use.
 #pragma once
-#include "build/builder.h"
 #include "build/cache/context_cache.h"
+#include "build/cache/step_cache.h"
+#include "build/cache/usage.h"
+#include "engine/containers/containers.h"
 
 namespace panal {
 
-struct CacheUsage {
-  std::string id, type, description, parent;  // `type` is BuildKit's record type
-  bool in_use = false, shared = false;
-  int64_t size_bytes = 0, usage_count = 1;
-  WallTime created;
-  std::optional<WallTime> last_used;
-  std::map<std::string, std::string> labels;
-};
-
 class BuildCache {
  public:
-  BuildCache(Containers& containers, Images& images, LayerStore& layers, CacheMounts& mounts,
+  BuildCache(Loop& loop, Containers& containers, Images& images, LayerStore& layers, CacheMounts& mounts,
              ContextCache& contexts)
-      : containers_(containers), images_(images), layers_(layers), mounts_(mounts), contexts_(contexts) {}
+      : containers_(containers),
+        images_(images),
+        steps_(loop, images),
+        layers_(layers),
+        mounts_(mounts),
+        contexts_(contexts) {}
   Task<std::vector<CacheUsage>> list_usage();
   struct PruneOptions {
     bool all = false;                                // includes the steps of listed images
@@ -38,6 +36,7 @@ class BuildCache {
   bool has_container(const std::string& image_id) const;
   Containers& containers_;
   Images& images_;
+  StepCache steps_;
   LayerStore& layers_;
   CacheMounts& mounts_;
   ContextCache& contexts_;

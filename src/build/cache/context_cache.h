@@ -4,8 +4,8 @@
 #pragma once
 #include <set>
 
-#include "build/buildkit/session/receive_files.h"
 #include "build/cache/mounts.h"
+#include "kit.pb.h"
 
 namespace panal {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "build/cache/build_cache.h"
+#include "build/cache/usage.h"
 
 namespace panal {
 

@@ -1,12 +1,10 @@
-// Creates an image with one new layer, for `docker import`, `docker commit` and build steps.
+#include "engine/images/commit.h"
+
 #include <filesystem>
 
 #include "base/text.h"
 #include "dockerfile/config.h"
-#include "engine/images/images.h"
-#include "image/config.h"
 #include "image/reference.h"
-#include "model/image_json.h"
 
 namespace panal {
 
@@ -60,158 +58,142 @@ class ChunkPipe {
 
 }  // namespace
 
-struct Images::NewLayer {
-  ArchiveFile blob;
+struct ImageCommitter::NewLayer {
+  ArchiveFile file;
+  LayerBlob blob;
   std::string diff_id, chain_id;
-  std::unique_ptr<Pin> pin;
+  std::unique_ptr<Images::Pin> pin;
 };
 
-// A client's stream is untrusted, so a process without other privileges stores it before it is unpacked.
-Task<Result<StoredLayer>> Images::store_layer(Source source, std::string file, int64_t number,
-                                              LayerOrigin origin) {
-  if (origin == LayerOrigin::kEngine) co_return co_await layers_.save_layer(std::move(source), file, number);
-  StoredLayer out;
-  CO_TRY(out.blob, co_await layers_.save_blob(std::move(source), file));
-  CO_TRY(out.unpacked, co_await layers_.unpack(out.blob.file, out.blob.digest, number, {}));
-  co_return out;
+static Result<std::vector<std::string>> tags_for_reference(const std::string& reference) {
+  if (reference.empty()) return std::vector<std::string>{};
+  TRY(const ImageRef ref, parse_tagged_reference(reference));
+  return std::vector{ref.familiar()};
 }
 
-Task<Result<Images::NewLayer>> Images::create_layer(Source source, std::string dir,
-                                                    std::string parent_chain_id, LayerOrigin origin) {
-  NewLayer out;
-  const int64_t number = next_layer_number_++;
-  CO_TRY(StoredLayer stored, co_await store_layer(std::move(source), dir + "/layer", number, origin));
-  out.blob = std::move(stored.blob);
-  out.diff_id = stored.unpacked.diff_id;
-  out.chain_id = parent_chain_id.empty() ? out.diff_id : layers_.sha256(parent_chain_id + " " + out.diff_id);
-  out.pin = std::make_unique<Pin>(*this, std::vector<std::string>{out.chain_id});
-  if (layer_records_.contains(out.chain_id) || unpacking_.contains(out.chain_id)) {
-    (void)co_await layers_.remove_layer(number);
-    co_return out;
-  }
-  const Layer record{out.chain_id, out.diff_id, out.blob.digest, number, stored.unpacked.size_bytes,
-                     boot_id_};
-  if (auto stored = co_await store(record); !stored) {
-    (void)co_await layers_.remove_layer(number);
-    co_return std::unexpected(stored.error());
-  }
-  layer_records_[record.chain_id] = record;
-  schedule_sync(unsynced_layers_, record.chain_id);
-  co_return out;
+Task<Result<ImageCommitter::NewLayer>> ImageCommitter::create_layer(Source source, std::string dir,
+                                                                    std::string parent_chain_id,
+                                                                    LayerTable::Origin origin) {
+  LayerTable& table = images_.layers();
+  CO_TRY(const LayerTable::Staged staged,
+         co_await table.stage(std::move(source), dir + "/layer", std::move(parent_chain_id), origin));
+  NewLayer layer{staged.blob,
+                 describe_layer_blob(staged.blob.file, staged.blob.digest, staged.blob.size_bytes),
+                 staged.record.diff_id, staged.record.chain_id};
+  layer.pin = std::make_unique<Images::Pin>(images_, std::vector{layer.chain_id});
+  CO_TRYV(co_await table.commit(staged.record));
+  co_return layer;
 }
 
-Task<Result<std::string>> Images::import(Source source, ImportOptions options) {
-  std::vector<std::string> tags;
-  if (!options.reference.empty()) {
-    CO_TRY(const ImageRef ref, parse_tagged_reference(options.reference));
-    tags.push_back(ref.familiar());
-  }
+Result<Image> ImageCommitter::make_image(const std::string& config,
+                                         const std::vector<LayerBlob>& blobs) const {
+  TRY(Image image, image_from_config(config, files_.sha256(config), files_));
+  for (const auto& blob : blobs) image.layer_digests.push_back(blob.digest);
+  image.manifest = make_manifest(image.id, config.size(), blobs);
+  image.manifest_digest = files_.sha256(image.manifest);
+  return image;
+}
+
+Task<Result<std::string>> ImageCommitter::import(Source source, ImageImportOptions options) {
+  CO_TRY(const auto tags, tags_for_reference(options.reference));
   ImageDraft draft;
   CO_TRYV(apply_changes(draft, options.changes));
-  const std::string dir = layers_.new_ingest_dir();
-  std::vector<std::string> chain;
-  auto work = [&]() -> Task<Result<std::string>> {
-    CO_TRY(const NewLayer layer, co_await create_layer(std::move(source), dir, "", LayerOrigin::kClient));
-    chain = {layer.chain_id};
+
+  const std::string dir = files_.new_ingest_dir();
+  std::vector<std::string> chain_ids;
+  const auto create_image = [&]() -> Task<Result<std::string>> {
+    CO_TRY(const NewLayer layer,
+           co_await create_layer(std::move(source), dir, "", LayerTable::Origin::kClient));
+    chain_ids = {layer.chain_id};
     const std::string config = make_import_config(layer.diff_id, draft.config, options.message,
                                                   rfc3339(loop_.wall_now()), options.platform);
-    CO_TRY(Image image, image_from_config(config, layers_.sha256(config), layers_));
-    image.layer_digests = {layer.blob.digest};
-    image.manifest =
-        make_manifest(image.id, config.size(),
-                      {describe_layer_blob(layer.blob.file, layer.blob.digest, layer.blob.size_bytes)});
-    image.manifest_digest = layers_.sha256(image.manifest);
+    CO_TRY(Image image, make_image(config, {layer.blob}));
     if (!tags.empty()) image.tagged_at = loop_.wall_now();
-    std::vector<ArchiveFile> layers = {layer.blob};
-    co_return co_await store_and_add(std::move(image), config, std::move(layers), tags);
+    std::vector<ArchiveFile> new_files = {layer.file};
+    co_return co_await images_.add(std::move(image), std::move(new_files), tags);
   };
-  auto id = co_await work();
-  co_await layers_.remove_ingest_dir(dir);
-  if (!id)
-    co_await remove_unreferenced(chain, {});
+  auto id = co_await create_image();
+  co_await files_.remove_ingest_dir(dir);
+  if (id)
+    images_.publish_event("import", *id, *id);
   else
-    publish_event("import", *id, *id);
+    co_await images_.discard(chain_ids, {});
   co_return id;
 }
 
-// Returns the history, platform and diff IDs that a new image inherits, and appends the inherited blobs to
-// `layers`.
-Result<CommitConfigInput> Images::inherit_from_parent(const CommitOptions& commit,
-                                                      std::vector<LayerBlob>& layers) const {
-  CommitConfigInput input{.platform = commit.platform.value_or(host_platform())};
-  for (const auto& id : commit.chain_ids) {
-    const Layer* record = layer(id);
-    if (!record || !layers_.has_blob(record->blob_digest))
+// Returns the history, platform and diff IDs that a new image inherits, and appends the inherited layers to
+// `blobs`.
+Result<CommitConfigInput> ImageCommitter::inherit_from_parent(const ImageCommitOptions& options,
+                                                              std::vector<LayerBlob>& blobs) const {
+  CommitConfigInput input{.platform = options.platform.value_or(host_platform())};
+  for (const auto& chain_id : options.chain_ids) {
+    const Layer* layer = images_.layer(chain_id);
+    if (!layer || !files_.has_blob(layer->blob_digest))
       return fail(Code::kInternal, "a layer of the container's image is missing");
     std::error_code error;
-    const std::string file = layers_.blob_path(record->blob_digest);
+    const std::string file = files_.blob_path(layer->blob_digest);
     const auto size = static_cast<int64_t>(std::filesystem::file_size(file, error));
-    input.diff_ids.push_back(record->diff_id);
-    layers.push_back(describe_layer_blob(file, record->blob_digest, size));
+    input.diff_ids.push_back(layer->diff_id);
+    blobs.push_back(describe_layer_blob(file, layer->blob_digest, size));
   }
-  if (const auto parent = images_.find(commit.parent); parent != images_.end()) {
-    input.history = parent->second.history;
-    input.platform = platform_of(parent->second);
+  if (const Image* parent = images_.catalog().get(options.parent)) {
+    input.history = parent->history;
+    input.platform = platform_of(*parent);
   }
-  input.history.insert(input.history.end(), commit.preceding_history.begin(), commit.preceding_history.end());
+  input.history.insert(input.history.end(), options.preceding_history.begin(),
+                       options.preceding_history.end());
   return input;
 }
 
-Task<Result<std::string>> Images::commit(CommitOptions options,
-                                         std::function<Task<Result<>>(Sink)> write_layer) {
-  std::vector<std::string> tags;
-  if (!options.reference.empty()) {
-    CO_TRY(const ImageRef ref, parse_tagged_reference(options.reference));
-    tags.push_back(ref.familiar());
-  }
+Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, LayerProducer write_layer) {
+  CO_TRY(const auto tags, tags_for_reference(options.reference));
   ImageDraft draft{.config = options.config, .author = options.author};
   CO_TRYV(apply_changes(draft, options.changes));
-  const std::string dir = layers_.new_ingest_dir();
-  std::vector<std::string> chain = options.chain_ids;
-  const Pin parent_pin(*this, chain);
+
+  const std::string dir = files_.new_ingest_dir();
+  std::vector<std::string> chain_ids = options.chain_ids;
+  const Images::Pin parent_pin(images_, chain_ids);
   ChunkPipe pipe(loop_);
-  Scope scope;
-  auto produce = [&]() -> Task<void> {
+  const auto produce = [&]() -> Task<void> {
+    Result<> written;
     const Sink sink = [&pipe](std::string_view chunk) { return pipe.write(chunk); };
-    pipe.close(co_await write_layer(sink));
+    if (write_layer) written = co_await write_layer(sink);
+    pipe.close(std::move(written));
   };
-  auto work = [&]() -> Task<Result<std::string>> {
+  const auto create_image = [&]() -> Task<Result<std::string>> {
     std::vector<LayerBlob> blobs;
     CO_TRY(CommitConfigInput input, inherit_from_parent(options, blobs));
     input.config = draft.config;
-    std::vector<ArchiveFile> layers;
-    std::optional<NewLayer> new_layer;
+    std::vector<ArchiveFile> new_files;
+    std::optional<NewLayer> layer;
     if (co_await pipe.has_data()) {
       const Source source = [&pipe] { return pipe.read(); };
-      CO_TRY(new_layer,
-             co_await create_layer(source, dir, chain.empty() ? "" : chain.back(), LayerOrigin::kEngine));
-      chain.push_back(new_layer->chain_id);
-      input.diff_ids.push_back(new_layer->diff_id);
-      blobs.push_back(
-          describe_layer_blob(new_layer->blob.file, new_layer->blob.digest, new_layer->blob.size_bytes));
-      layers.push_back(new_layer->blob);
+      const std::string parent_chain_id = chain_ids.empty() ? "" : chain_ids.back();
+      CO_TRY(layer, co_await create_layer(source, dir, parent_chain_id, LayerTable::Origin::kEngine));
+      chain_ids.push_back(layer->chain_id);
+      input.diff_ids.push_back(layer->diff_id);
+      blobs.push_back(layer->blob);
+      new_files.push_back(layer->file);
     }
     input.entry = {rfc3339(options.created.value_or(loop_.wall_now())), options.created_by, draft.author,
-                   options.comment, !new_layer && !options.layer_in_chain};
-    const std::string config = make_commit_config(std::move(input));
-    CO_TRY(Image image, image_from_config(config, layers_.sha256(config), layers_));
-    for (const auto& blob : blobs) image.layer_digests.push_back(blob.digest);
-    image.manifest = make_manifest(image.id, config.size(), blobs);
-    image.manifest_digest = layers_.sha256(image.manifest);
+                   options.comment, !layer && !options.layer_in_chain};
+    CO_TRY(Image image, make_image(make_commit_config(std::move(input)), blobs));
     image.parent = options.parent;
     image.build_key = options.build_key;
     image.build_step = !options.build_key.empty();
     image.used_at = loop_.wall_now();
     if (!tags.empty()) image.tagged_at = image.used_at;
-    co_return co_await store_and_add(std::move(image), config, std::move(layers), tags);
+    co_return co_await images_.add(std::move(image), std::move(new_files), tags);
   };
+
+  Scope scope;
   scope.spawn(produce());
-  auto id = co_await work();
+  auto id = co_await create_image();
   pipe.abandon();
   co_await scope.join();
-  co_await layers_.remove_ingest_dir(dir);
-  if (!id) co_await remove_unreferenced(chain, {});
-  if (id && !options.build_key.empty()) publish_event("create", *id, *id);
+  co_await files_.remove_ingest_dir(dir);
+  if (!id) co_await images_.discard(chain_ids, {});
+  if (id && !options.build_key.empty()) images_.publish_event("create", *id, *id);
   co_return id;
 }
 

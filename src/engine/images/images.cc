@@ -5,273 +5,187 @@
 #include "base/fd.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "image/config.h"
+#include "engine/images/removal_plan.h"
 #include "image/reference.h"
-#include "model/image_json.h"
 
 namespace panal {
 
+// Returns the digests of the image's layer blobs, config and manifest.
+static std::vector<std::string> blob_digests(const Image& image) {
+  std::vector<std::string> digests = image.layer_digests;
+  digests.insert(digests.end(), {image.id, image.manifest_digest});
+  return digests;
+}
+
+static std::vector<std::string> sorted_union(const std::vector<std::string>& a,
+                                             const std::vector<std::string>& b) {
+  std::set<std::string> all(a.begin(), a.end());
+  all.insert(b.begin(), b.end());
+  return {all.begin(), all.end()};
+}
+
+// An image that is added again keeps the names and origin of its previous record.
+static void merge_previous_record(Image& image, const Image& previous) {
+  image.tags = sorted_union(image.tags, previous.tags);
+  image.repo_digests = sorted_union(image.repo_digests, previous.repo_digests);
+  image.created_at = previous.created_at;
+  image.tagged_at = std::max(image.tagged_at, previous.tagged_at);
+  image.from_peer = image.from_peer && previous.from_peer;
+  image.pulled_for_tasks = image.pulled_for_tasks && previous.pulled_for_tasks;
+  image.build_step = image.build_step && previous.build_step;
+  if (image.index.empty()) image.index = previous.index;
+  if (image.pushed_manifest.empty()) {
+    image.pushed_manifest = previous.pushed_manifest;
+    image.pushed_digest = previous.pushed_digest;
+  }
+  if (image.build_key.empty()) {
+    image.build_key = previous.build_key;
+    image.parent = previous.parent;
+  }
+}
+
+Images::Pin::Pin(Images& images, std::vector<std::string> names) : images_(images), names_(std::move(names)) {
+  images_.pinned_.insert(names_.begin(), names_.end());
+}
+
+Images::Pin::~Pin() {
+  for (const auto& name : names_) images_.pinned_.erase(images_.pinned_.find(name));
+}
+
+// ---- Startup
+
 Result<> Images::load() {
-  // An unreadable record does not prevent loading the others. It disables garbage collection, because it may
-  // refer to any file.
-  const auto read = [this]<class T>(const std::vector<std::pair<std::string, std::string>>& records,
-                                    std::map<std::string, T>& table) {
-    for (const auto& [id, json] : records) {
-      if (auto record = decode_json<T>(json)) {
-        table[id] = std::move(*record);
-        continue;
-      }
-      log::error("msg=\"skipping an unreadable image or layer record\" id={}", id);
-      has_unreadable_records_ = true;
-    }
-  };
-  TRY(const auto layers, db_.list("layer"));
-  read(layers, layer_records_);
-  for (const auto& [id, layer] : layer_records_)
-    next_layer_number_ = std::max(next_layer_number_, layer.number + 1);
-  TRY(const auto images, db_.list("image"));
-  read(images, images_);
-  for (auto& [id, layer] : layer_records_)
-    if (!layers_.has_blob(layer.blob_digest)) repoint_layer_blob(layer);
+  TRY(const bool layers_readable, layers_.load());
+  TRY(const bool images_readable, catalog_.load());
+  has_unreadable_records_ = !layers_readable || !images_readable;
+  for (const auto& [chain_id, layer] : layers_.all())
+    if (!files_.has_blob(layer.blob_digest)) repoint_layer_blob(chain_id);
   return {};
 }
 
-Task<Result<>> Images::store(const Image& image) { co_return db_.put("image", image.id, encode_json(image)); }
+Task<void> Images::recover() {
+  const std::set<std::string> lost_layers = co_await layers_.recover();
+  const auto has_lost_layer = [&lost_layers](const Image& image) {
+    return std::ranges::any_of(image.chain_ids, [&](const auto& id) { return lost_layers.contains(id); });
+  };
+  std::vector<Image> suspect;
+  for (const auto& [id, image] : all()) {
+    if (sync_.is_unverified(image.boot_id) || has_lost_layer(image))
+      suspect.push_back(image);
+    else if (!image.boot_id.empty())
+      schedule_sync(id);
+  }
 
-const Layer* Images::layer(const std::string& chain_id) const {
-  auto it = layer_records_.find(chain_id);
-  return it == layer_records_.end() ? nullptr : &it->second;
-}
-
-const Image* Images::find_by_reference(const ImageRef& ref) const {
-  for (const auto& [id, image] : images_) {
-    if (ref.digest.empty()) {
-      if (std::ranges::find(image.tags, ref.familiar()) != image.tags.end()) return &image;
+  for (const Image& image : suspect) {
+    bool intact = !has_lost_layer(image);
+    for (const auto& digest : blob_digests(image)) intact = intact && co_await files_.verify_blob(digest);
+    // If either write below fails, the next startup checks the image again.
+    if (intact) {
+      (void)catalog_.update(image.id, [this](Image& record) {
+        record.boot_id = sync_.boot_id();
+        return true;
+      });
+      schedule_sync(image.id);
       continue;
     }
-    if (std::ranges::find(image.repo_digests, ref.familiar_name() + "@" + ref.digest) !=
-        image.repo_digests.end())
-      return &image;
-    if (!image.has_digest(ref.digest)) continue;
-    for (const auto& tag : image.tags)
-      if (auto t = parse_reference(tag); t && t->domain == ref.domain && t->path == ref.path) return &image;
+    log::error(
+        "msg=\"removed an image that was corrupted by a host crash; pull or build it again\" image={} "
+        "tags={}",
+        image.id, join(image.tags, ","));
+    (void)co_await erase(image.id);
   }
-  return nullptr;
 }
 
-// Builds print step IDs with this many digits. A shorter prefix matches only listed images.
-static constexpr size_t kShortIdDigits = 12;
+Task<void> Images::collect_garbage() {
+  if (has_unreadable_records_) co_return;
+  const std::vector<int64_t> orphaned_dirs = layers_.find_orphaned_dirs();
+  std::vector<std::string> chain_ids;
+  for (const auto& [chain_id, layer] : layers_.all()) chain_ids.push_back(chain_id);
+  const size_t count_before = chain_ids.size();
 
-// Returns null if no image matches, or if a prefix without "sha256:" is ambiguous.
-Result<const Image*> Images::find_by_id_prefix(const std::string& name) const {
-  if (!looks_like_id(name)) return nullptr;
-  const std::string prefix = name.starts_with("sha256:") ? name : "sha256:" + name;
-  const bool include_steps = prefix.size() - 7 >= kShortIdDigits;
-  const Image* found = nullptr;
-  for (auto it = images_.lower_bound(prefix); it != images_.end() && it->first.starts_with(prefix); ++it) {
-    if (it->second.is_hidden() && !include_steps) continue;
-    if (found && name.starts_with("sha256:"))
-      return fail(Code::kInvalid, "image ID prefix " + name + " is ambiguous");
-    if (found) return nullptr;
-    found = &it->second;
-  }
-  return found;
+  // Removing blobs does not suspend, so no new image can start to use them.
+  co_await discard({}, files_.stored_blobs());
+  co_await discard(std::move(chain_ids), {});
+  const size_t removed = count_before - layers_.all().size() + orphaned_dirs.size();
+  // The next startup retries a directory that cannot be removed.
+  for (const int64_t number : orphaned_dirs) (void)co_await files_.remove_layer(number);
+  if (removed)
+    log::info("msg=\"removed layers left over from an interrupted image load or removal\" count={}", removed);
 }
 
-// A name such as "db" or "cafe" is tried as a reference before it is tried as an ID prefix.
-Result<const Image*> Images::find(const std::string& name) const {
-  const auto exact = images_.find(name.starts_with("sha256:") ? name : "sha256:" + name);
-  if (exact != images_.end()) return &exact->second;
-  const auto ref = parse_tagged_reference(name);
-  if (ref)
-    if (const Image* image = find_by_reference(*ref)) return image;
-  TRY(const Image* by_id, find_by_id_prefix(name));
-  if (by_id) return by_id;
-  if (!ref && !name.starts_with("sha256:")) return std::unexpected(ref.error());
-  return fail(Code::kNotFound, "No such image: " + (ref ? ref->familiar() : name));
+// ---- Adding images
+
+void Images::schedule_sync(const std::string& id) {
+  sync_.schedule(DeferredSync::Record::kImage, id, [this, id] {
+    // The image may have been removed. A record that cannot be stored keeps its boot ID, so its files are
+    // verified after a reboot.
+    (void)catalog_.update(id, [](Image& image) {
+      image.boot_id.clear();
+      return true;
+    });
+  });
 }
 
-Result<const Image*> Images::find_content(const std::string& name) const {
-  auto found = find(name);
-  const auto ref = parse_tagged_reference(name);
-  if (found || !ref || ref->digest.empty()) return found;
-  for (const auto& [id, image] : images_)
-    if (image.has_digest(ref->digest)) return &image;
-  return found;
-}
-
-std::vector<int64_t> Images::layer_numbers(const Image& image) const {
-  std::vector<int64_t> out;
-  for (const auto& chain : image.chain_ids)
-    if (const Layer* record = layer(chain)) out.push_back(record->number);
-  return out;
-}
-
-// Each layer is unpacked once, even if several images need it concurrently.
-Task<Result<>> Images::unpack_layer(const Image& image, size_t layer_index,
-                                    std::function<void(int64_t)> progress) {
-  const std::string chain = image.chain_ids[layer_index], diff_id = image.diff_ids[layer_index],
-                    digest = image.layer_digests[layer_index];
-  while (unpacking_.contains(chain)) (void)co_await unpacked_.wait(loop_);
-  if (layer_records_.contains(chain)) co_return Result<>{};
-  unpacking_.insert(chain);
-  const int64_t number = next_layer_number_++;
-  auto unpacked = co_await layers_.unpack(layers_.blob_path(digest), digest, number, std::move(progress));
-  if (unpacked && unpacked->diff_id != diff_id)
-    unpacked = fail(Code::kInvalid, "layer " + digest + " has the diff ID " + unpacked->diff_id +
-                                        ", but the image config lists " + diff_id);
-  Result<> stored;
-  if (unpacked) {
-    Layer record{chain, diff_id, digest, number, unpacked->size_bytes, boot_id_};
-    stored = co_await store(record);
-    if (stored) {
-      layer_records_[chain] = record;
-      schedule_sync(unsynced_layers_, chain);
-    }
-  } else {
-    (void)co_await layers_.remove_layer(number);
-  }
-  unpacking_.erase(chain);
-  unpacked_.notify(loop_);
-  if (!unpacked) co_return std::unexpected(unpacked.error());
-  co_return stored;
-}
-
-Task<Result<std::string>> Images::add(Image image, std::vector<std::string> tags) {
+Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<std::string> tags) {
   if (image.diff_ids.size() != image.layer_digests.size())
     co_return fail(Code::kInvalid,
                    "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
                        " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
-  for (size_t i = 0; i < image.chain_ids.size(); ++i) CO_TRYV(co_await unpack_layer(image, i));
-  std::set<std::string> names;
-  std::vector<std::string> replaced;  // the previous blobs of the same image
-  for (const auto& tag : tags) {
+  for (size_t i = 0; i < image.chain_ids.size(); ++i) CO_TRYV(co_await layers_.unpack(image, i));
+  for (const auto& chain_id : image.chain_ids) image.size_bytes += layers_.all().at(chain_id).size_bytes;
+
+  for (auto& tag : tags) {
     CO_TRY(const ImageRef ref, parse_tagged_reference(tag));
-    names.insert(ref.familiar());
+    tag = ref.familiar();
   }
-  for (const auto& chain : image.chain_ids) image.size_bytes += layer_records_[chain].size_bytes;
-  if (auto it = images_.find(image.id); it != images_.end()) {
-    names.insert(it->second.tags.begin(), it->second.tags.end());
-    image.created_at = it->second.created_at;
-    image.from_peer = image.from_peer && it->second.from_peer;
-    image.pulled_for_tasks = image.pulled_for_tasks && it->second.pulled_for_tasks;
-    image.tagged_at = std::max(image.tagged_at, it->second.tagged_at);
-    std::set<std::string> digests(image.repo_digests.begin(), image.repo_digests.end());
-    digests.insert(it->second.repo_digests.begin(), it->second.repo_digests.end());
-    image.repo_digests.assign(digests.begin(), digests.end());
-    if (image.index.empty()) image.index = it->second.index;
-    if (image.pushed_manifest.empty()) {
-      image.pushed_manifest = it->second.pushed_manifest;
-      image.pushed_digest = it->second.pushed_digest;
-    }
-    if (image.build_key.empty()) {
-      image.build_key = it->second.build_key;
-      image.parent = it->second.parent;
-    }
-    image.build_step = image.build_step && it->second.build_step;
-    replaced = it->second.layer_digests;
-    replaced.push_back(it->second.manifest_digest);
+  image.tags = sorted_union(tags, {});
+  // The previous record may refer to blobs with another compression.
+  std::vector<std::string> replaced_blobs;
+  if (const Image* previous = catalog_.get(image.id)) {
+    merge_previous_record(image, *previous);
+    replaced_blobs = blob_digests(*previous);
   }
   if (image.created_at == WallTime{})
     image.created_at = parse_rfc3339(image.created).value_or(loop_.wall_now());
-  // A tag or repository digest refers to only one image.
-  for (auto& [id, other] : images_) {
-    if (id == image.id) continue;
-    const size_t before = other.tags.size() + other.repo_digests.size();
-    std::erase_if(other.tags, [&](const std::string& t) { return names.contains(t); });
-    std::erase_if(other.repo_digests, [&](const std::string& d) {
-      return std::ranges::find(image.repo_digests, d) != image.repo_digests.end();
-    });
-    if (other.tags.size() + other.repo_digests.size() != before) CO_TRYV(co_await store(other));
-  }
-  image.tags.assign(names.begin(), names.end());
-  image.boot_id = boot_id_;
-  CO_TRYV(co_await store(image));
+  image.boot_id = sync_.boot_id();
+
   const std::string id = image.id;
-  images_[id] = std::move(image);
-  schedule_sync(unsynced_images_, id);
-  co_await remove_unreferenced({}, std::move(replaced));
+  CO_TRYV(catalog_.reserve_names(id, sorted_union(image.tags, image.repo_digests)));
+  CO_TRYV(catalog_.put(std::move(image)));
+  schedule_sync(id);
+  co_await discard({}, std::move(replaced_blobs));
   co_return id;
 }
 
-// The archive's manifest is kept, which preserves its digest, unless it refers to other blobs.
-Task<Result<std::string>> Images::load_archive_image(ArchiveImage archived,
-                                                     std::optional<ImagePlatform> platform) {
-  CO_TRY(const std::string config, read_file(archived.config.file, 8 << 20));
-  CO_TRY(Image image, image_from_config(config, layers_.sha256(config), layers_));
-  if (platform && !is_platform_compatible(platform_of(image), *platform))
-    co_return fail(Code::kNotFound, "requested platform (" + platform->text() + ") not found: image is for " +
-                                        platform_of(image).text());
-  std::vector<LayerBlob> blobs;
-  for (const auto& file : archived.layers) {
-    image.layer_digests.push_back(file.digest);
-    blobs.push_back(describe_layer_blob(exists(file.file) ? file.file : layers_.blob_path(file.digest),
-                                        file.digest, file.size_bytes));
-  }
-  const auto archived_manifest = parse_manifest(archived.manifest);
-  const bool matches = archived_manifest && archived_manifest->config_digest == image.id &&
-                       archived_manifest->layer_digests == image.layer_digests;
-  image.manifest = matches ? archived.manifest : make_manifest(image.id, config.size(), blobs);
-  image.manifest_digest = layers_.sha256(image.manifest);
-  co_return co_await store_and_add(std::move(image), config, std::move(archived.layers),
-                                   std::move(archived.tags));
-}
-
-// Moves the blobs into the content store, unpacks the layers and stores the record. After a failure, it
-// removes what is unreferenced.
-Task<Result<std::string>> Images::store_and_add(Image image, const std::string& config,
-                                                std::vector<ArchiveFile> layers,
-                                                std::vector<std::string> tags) {
-  std::vector<std::string> digests = image.layer_digests;
-  digests.insert(digests.end(), {image.id, image.manifest_digest});
-  const std::vector<std::string> chains = image.chain_ids;
-  auto work = [&]() -> Task<Result<std::string>> {
-    const Pin blobs(*this, digests), unpacked(*this, chains);
-    for (const auto& file : layers)
-      if (exists(file.file)) CO_TRYV(layers_.adopt_blob(file.file, file.digest));
-    CO_TRYV(layers_.write_blob(image.id, config));
-    CO_TRYV(layers_.write_blob(image.manifest_digest, image.manifest));
-    co_return co_await add(std::move(image), std::move(tags));
+Task<Result<std::string>> Images::add(Image image, std::vector<ArchiveFile> blobs,
+                                      std::vector<std::string> tags) {
+  const std::vector<std::string> digests = blob_digests(image);
+  const std::vector<std::string> chain_ids = image.chain_ids;
+  const auto add_pinned = [&]() -> Task<Result<std::string>> {
+    const Pin blob_pin(*this, digests);
+    const Pin layer_pin(*this, chain_ids);
+    // A file is missing if an earlier image of the same archive has moved it.
+    for (const auto& blob : blobs)
+      if (exists(blob.file)) CO_TRYV(files_.adopt_blob(blob.file, blob.digest));
+    CO_TRYV(files_.write_blob(image.id, image.config_json));
+    CO_TRYV(files_.write_blob(image.manifest_digest, image.manifest));
+    co_return co_await unpack_and_register(std::move(image), std::move(tags));
   };
-  auto id = co_await work();
-  if (!id) co_await remove_unreferenced(chains, digests);
+  auto id = co_await add_pinned();
+  if (!id) co_await discard(chain_ids, digests);
   co_return id;
-}
-
-Task<Result<std::vector<std::string>>> Images::load_archive(Source source,
-                                                            std::optional<ImagePlatform> platform) {
-  const std::string dir = layers_.new_ingest_dir();
-  std::vector<std::string> lines;
-  auto work = [&]() -> Task<Result<>> {
-    CO_TRY(const auto files, co_await layers_.open_archive(std::move(source), dir));
-    CO_TRY(const auto found, images_in_archive(files, platform));
-    for (const auto& archived : found) {
-      CO_TRY(const std::string id, co_await load_archive_image(archived, platform));
-      if (archived.tags.empty()) lines.push_back("Loaded image ID: " + id);
-      for (const auto& tag : archived.tags) {
-        auto ref = parse_tagged_reference(tag);
-        lines.push_back("Loaded image: " + (ref ? ref->familiar() : tag));
-        publish_event("load", id, tag);
-      }
-    }
-    co_return Result<>{};
-  };
-  auto result = co_await work();
-  co_await layers_.remove_ingest_dir(dir);
-  if (!result) co_return std::unexpected(result.error());
-  co_return lines;
 }
 
 Task<Result<std::string>> Images::add_incoming(IncomingImage incoming) {
   CO_TRY(const ManifestInfo manifest_info, parse_manifest(incoming.manifest));
-  CO_TRY(Image image, image_from_config(incoming.config, layers_.sha256(incoming.config), layers_));
+  CO_TRY(Image image, image_from_config(incoming.config, files_.sha256(incoming.config), files_));
   if (image.id != manifest_info.config_digest)
     co_return fail(Code::kInvalid, "image config does not match its digest " + manifest_info.config_digest);
   image.layer_digests = manifest_info.layer_digests;
   image.manifest = std::move(incoming.manifest);
   image.index = std::move(incoming.index);
   image.repo_digests = std::move(incoming.repo_digests);
-  image.manifest_digest = layers_.sha256(image.manifest);
+  image.manifest_digest = files_.sha256(image.manifest);
   image.build_step = incoming.for_builds;
   image.from_peer = incoming.from_peer;
   image.pulled_for_tasks = incoming.for_tasks;
@@ -282,102 +196,125 @@ Task<Result<std::string>> Images::add_incoming(IncomingImage incoming) {
     if (pushed.config_digest != image.id)
       co_return fail(Code::kInvalid,
                      "image " + image.id + ": the pushed manifest belongs to a different image");
-    image.pushed_digest = layers_.sha256(incoming.pushed);
+    image.pushed_digest = files_.sha256(incoming.pushed);
     image.pushed_manifest = std::move(incoming.pushed);
   }
-  co_return co_await store_and_add(std::move(image), incoming.config, {}, std::move(incoming.tags));
+  co_return co_await add(std::move(image), {}, std::move(incoming.tags));
 }
 
 void Images::publish_event(std::string action, const std::string& id, std::string name) {
-  const auto it = images_.find(id);
-  auto attributes = it == images_.end() ? std::map<std::string, std::string>() : it->second.config.labels;
+  const Image* image = catalog_.get(id);
+  auto attributes = image ? image->config.labels : std::map<std::string, std::string>();
   attributes["name"] = std::move(name);
   events_.publish("image", std::move(action), id, std::move(attributes));
 }
 
+// ---- Names
+
+Result<> Images::tag(const std::string& name, const std::string& target, TaggedBy by) {
+  TRY(const Image* found, find(name));
+  TRY(const ImageRef ref, parse_tagged_reference(target));
+  if (!ref.digest.empty()) return fail(Code::kInvalid, "refusing to create a tag with a digest reference");
+  if (ref.familiar_name() == "sha256")
+    return fail(Code::kInvalid, "refusing to create an ambiguous tag using digest algorithm as name");
+
+  const std::string id = found->id;
+  const std::string new_tag = ref.familiar();
+  Image updated = *found;
+  updated.tags = sorted_union(updated.tags, {new_tag});
+  updated.tagged_at = loop_.wall_now();
+  updated.from_peer = false;
+  if (by == TaggedBy::kUser) updated.pulled_for_tasks = false;
+  TRYV(catalog_.put(std::move(updated)));
+  TRYV(catalog_.reserve_names(id, {new_tag}));
+  publish_event("tag", id, new_tag);
+  return {};
+}
+
+Result<> Images::claim_for_user(const std::string& id) {
+  if (!catalog_.get(id)) return {};
+  return catalog_.update(id, [](Image& image) { return std::exchange(image.pulled_for_tasks, false); });
+}
+
+int64_t Images::shared_size(const Image& image) const {
+  int64_t shared = 0;
+  for (size_t i = 0; i < image.chain_ids.size(); ++i) {
+    // A chain ID covers all layers below it, so it has the same position in every image.
+    const bool is_shared = std::ranges::any_of(all(), [&](const auto& entry) {
+      const Image& other = entry.second;
+      return i < other.chain_ids.size() && other.chain_ids[i] == image.chain_ids[i] && other.id != image.id;
+    });
+    if (!is_shared) break;
+    if (const Layer* record = layer(image.chain_ids[i])) shared += record->size_bytes;
+  }
+  return shared;
+}
+
+// ---- Removing images
+
 Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents parents, InUse in_use) {
   CO_TRY(const Image* found, find(name));
   const std::string id = found->id;
-  ImageRemoval out;
-  auto ref = parse_tagged_reference(name);
-  const bool by_digest = ref && !ref->digest.empty() && !found->tags.empty() &&
-                         std::ranges::find(found->repo_digests, ref->familiar_name() + "@" + ref->digest) !=
-                             found->repo_digests.end();
-  const bool by_tag =
-      by_digest || (ref && std::ranges::find(found->tags, ref->familiar()) != found->tags.end());
-  bool running = false;
-  const std::string container = in_use(id, running);
-  const std::string short_id = id.substr(7, 12);
-  if (!by_tag && found->tags.size() > 1 && !force)
-    co_return fail(Code::kConflict, "conflict: unable to delete " + short_id +
-                                        " (must be forced) - image is referenced in multiple repositories");
-  if (!by_digest && !(by_tag && found->tags.size() > 1) && !container.empty() &&
-      (by_tag ? !force : running || !force))
-    co_return fail(
-        Code::kConflict,
-        "conflict: unable to " +
-            std::string(by_tag ? "remove repository reference \"" + name + "\"" : "delete " + short_id) +
-            (running && !by_tag ? " (cannot be forced) - "
-             : by_tag           ? " (must force) - "
-                                : " (must be forced) - ") +
-            (by_tag ? "container " + container + " is using its referenced image " + short_id
-                    : std::string("image is being used by ") +
-                          (running ? "running container " : "stopped container ") + container));
-  std::vector<std::string> references = by_digest ? std::vector<std::string>{}
-                                        : by_tag  ? std::vector<std::string>{ref->familiar()}
-                                                  : found->tags;
-  // The digests of a repository are removed with its last tag.
-  const auto in_use_by_tag = [&](const std::string& repository) {
-    return std::ranges::any_of(found->tags, [&](const std::string& t) {
-      return t.substr(0, t.rfind(':')) == repository && std::ranges::find(references, t) == references.end();
-    });
-  };
-  for (const auto& digest : found->repo_digests) {
-    const std::string repository = digest.substr(0, digest.find('@'));
-    if (by_digest ? digest == repository + "@" + ref->digest && repository == ref->familiar_name()
-                  : !in_use_by_tag(repository) && (!by_tag || repository == ref->familiar_name()))
-      references.push_back(digest);
-  }
+  ImageUser user;
+  user.container = in_use(id, user.running);
+  CO_TRY(const ImageRemovalPlan plan, plan_image_removal(*found, name, force, user));
+
   Image updated = *found;
-  for (const auto& tag : references) {
-    std::erase(updated.tags, tag);
-    std::erase(updated.repo_digests, tag);
+  for (const auto& reference : plan.untag) {
+    std::erase(updated.tags, reference);
+    std::erase(updated.repo_digests, reference);
   }
-  CO_TRYV(co_await store(updated));
-  if (!images_.contains(id)) co_return out;  // removed concurrently
-  auto& image = images_[id] = std::move(updated);
-  for (const auto& tag : references) {
-    out.untagged.push_back(tag);
-    publish_event("untag", id, id);
-  }
-  // A stopped container retains its layers, but not the image's name and record.
-  if (!image.tags.empty() || (by_tag && !image.repo_digests.empty()) ||
-      (!container.empty() && (running || !force)))
-    co_return out;
-  std::string next = image.parent;
+  std::string parent_id = updated.parent;
+  CO_TRYV(catalog_.put(std::move(updated)));
+  ImageRemoval removal{.untagged = plan.untag};
+  for (size_t i = 0; i < plan.untag.size(); ++i) publish_event("untag", id, id);
+  if (!plan.deletes_image) co_return removal;
+
   CO_TRYV(co_await erase(id));
-  out.deleted.push_back(id);
+  removal.deleted.push_back(id);
   while (parents == Parents::kRemove) {
-    const auto step = images_.find(next);
-    if (step == images_.end() || !step->second.is_hidden() || has_children(next) || pinned_.contains(next) ||
-        !in_use(next, running).empty())
+    const Image* step = catalog_.get(parent_id);
+    if (!step || !step->is_hidden() || catalog_.has_children(parent_id) || is_pinned(parent_id) ||
+        !in_use(parent_id, user.running).empty())
       break;
-    out.deleted.push_back(next);
-    const std::string step_id = std::exchange(next, step->second.parent);
-    CO_TRYV(co_await erase(step_id));
+    removal.deleted.push_back(std::exchange(parent_id, step->parent));
+    CO_TRYV(co_await erase(removal.deleted.back()));
   }
-  co_return out;
+  co_return removal;
 }
 
 Task<Result<>> Images::erase(std::string id) {
-  CO_TRYV(db_.erase("image", id));
-  publish_event("delete", id, id);
-  const Image image = std::move(images_[id]);
-  images_.erase(id);
-  std::vector<std::string> digests = image.layer_digests;
-  digests.insert(digests.end(), {image.id, image.manifest_digest});
-  co_await remove_unreferenced(image.chain_ids, digests);
+  CO_TRY(const Image image, catalog_.erase(id));
+  auto attributes = image.config.labels;
+  attributes["name"] = id;
+  events_.publish("image", "delete", id, std::move(attributes));
+  co_await discard(image.chain_ids, blob_digests(image));
   co_return Result<>{};
+}
+
+// Points a layer whose blob is being removed to the blob of another image, which may use a different
+// compression.
+void Images::repoint_layer_blob(const std::string& chain_id) {
+  for (const auto& [id, image] : all()) {
+    const auto found = std::ranges::find(image.chain_ids, chain_id);
+    if (found == image.chain_ids.end()) continue;
+    layers_.set_blob(chain_id, image.layer_digests[static_cast<size_t>(found - image.chain_ids.begin())]);
+    return;
+  }
+}
+
+// References are checked again before each removal, because an image with the same layers may be added
+// meanwhile.
+Task<void> Images::discard(std::vector<std::string> chain_ids, std::vector<std::string> digests) {
+  if (has_unreadable_records_) co_return;
+  for (auto it = chain_ids.rbegin(); it != chain_ids.rend(); ++it)
+    if (!is_referenced(*it)) co_await layers_.remove(*it);
+  for (const auto& digest : digests) {
+    if (is_referenced(digest)) continue;
+    for (const auto& [chain_id, record] : layers_.all())
+      if (record.blob_digest == digest) repoint_layer_blob(chain_id);
+    files_.remove_blob(digest);
+  }
 }
 
 }  // namespace panal

@@ -338,7 +338,7 @@ Task<Result<std::string>> ImagePeers::ensure(std::string reference, RegistryFetc
                                              std::shared_ptr<CancelToken> cancel) {
   CO_TRY(const std::string id,
          co_await obtain(std::move(reference), std::move(from_registry), std::move(cancel)));
-  CO_TRYV(co_await images_.claim_for_user(id));
+  CO_TRYV(images_.claim_for_user(id));
   co_return id;
 }
 

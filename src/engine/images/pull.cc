@@ -9,6 +9,7 @@
 #include "engine/images/registry/request.h"
 #include "image/config.h"
 #include "image/reference.h"
+#include "image/url.h"
 
 namespace panal {
 
@@ -33,6 +34,11 @@ struct ImagePuller::Job {
                      int64_t total = 0) const {
     if (report) report({.id = line_id, .status = status, .current = current, .total = total});
   }
+  void report_layer_done(size_t layer_index, const std::string& status) const {
+    if (report)
+      report({.id = layer_id(layer_index), .status = status, .kind = ProgressLine::Kind::kLayerDone});
+  }
+  const std::string& reference() const { return ref.digest.empty() ? ref.tag : ref.digest; }
   std::string layer_id(size_t layer_index) const {
     return short_digest(manifest_info.layer_digests[layer_index]);
   }
@@ -48,12 +54,11 @@ static bool is_image_config_type(const std::string& type) {
 }
 
 static Error to_pull_error(const ImageRef& ref, Error error, const RegistryAuth& auth) {
-  const auto starts_with = [&](const char* prefix) { return error.message.starts_with(prefix); };
-  if (starts_with("manifest unknown"))
-    error.message = "manifest for " + ref.familiar() + " not found: " + error.message;
-  else if (starts_with("name unknown"))
-    error.message = "repository " + ref.familiar_name() + " not found: " + error.message;
-  else if (starts_with("denied") || (starts_with("unauthorized") && auth.empty()))
+  if (error.is(kManifestUnknown))
+    error = wrap("manifest for " + ref.familiar() + " not found", std::move(error));
+  else if (error.is(kRepositoryUnknown))
+    error = wrap("repository " + ref.familiar_name() + " not found", std::move(error));
+  else if (error.is(kRegistryDenied) || (error.is(kRegistryUnauthorized) && auth.empty()))
     error = {Code::kNotFound,
              "pull access denied for " + ref.familiar_name() +
                  ", repository does not exist or may require 'docker login': " + error.message};
@@ -62,11 +67,20 @@ static Error to_pull_error(const ImageRef& ref, Error error, const RegistryAuth&
   return error;
 }
 
+// Returns the text of a manifest or index that a local image came with, or "".
+std::string ImagePuller::find_local_manifest(const std::string& digest) const {
+  if (const Image* image = images_.catalog().find_by_manifest_digest(digest))
+    return image->manifest_digest == digest ? image->manifest : image->pushed_manifest;
+  for (const auto& [id, image] : images_.all())
+    if (!image.index.empty() && layers_.sha256(image.index) == digest) return image.index;
+  return "";
+}
+
 // A manifest that is known by its digest is not fetched again. An up-to-date image then costs one HEAD
 // request, which does not count against Docker Hub's rate limit.
 Task<Result<FetchedManifest>> ImagePuller::fetch_manifest(RegistrySession& session, std::string reference) {
   CO_TRY(const std::string digest, co_await client_.resolve_digest(session, reference));
-  if (std::string known = digest.empty() ? "" : images_.find_manifest(digest); !known.empty()) {
+  if (std::string known = digest.empty() ? "" : find_local_manifest(digest); !known.empty()) {
     std::string type = manifest_media_type(known);
     co_return FetchedManifest{std::move(known), digest, std::move(type)};
   }
@@ -81,7 +95,7 @@ Task<Result<std::string>> ImagePuller::fetch_config(RegistrySession& session,
 }
 
 Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job) {
-  const std::string reference = job.ref.digest.empty() ? job.ref.tag : job.ref.digest;
+  const std::string reference = job.reference();
   auto top = co_await fetch_manifest(session, reference);
   if (!top)
     co_return std::unexpected(
@@ -101,14 +115,14 @@ Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job)
       co_return fail(Code::kNotFound, "no matching manifest for " + job.options.platform.text() +
                                           " in the manifest list entries");
     digest = best->digest;
-    job.manifest = images_.find_manifest(digest);
+    job.manifest = find_local_manifest(digest);
     if (job.manifest.empty()) {
       CO_TRY(auto fetched, co_await client_.fetch_manifest(session, digest, best->size_bytes));
       job.manifest = std::move(fetched.text);
     }
   }
   // An image that was pushed from here may be stored with a different compression.
-  if (const Image* local = images_.find_by_manifest_digest(digest)) job.manifest = local->manifest;
+  if (const Image* local = images_.catalog().find_by_manifest_digest(digest)) job.manifest = local->manifest;
   CO_TRY(job.manifest_info, parse_manifest(job.manifest));
   const std::string& type = job.manifest_info.config_media_type;
   if (!is_image_config_type(type))
@@ -117,11 +131,16 @@ Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job)
 }
 
 Task<Result<>> ImagePuller::fetch(RegistrySession& session, Job& job) {
-  session.on_status = [&job](const std::string& status) {
-    job.report_status(job.ref.digest.empty() ? job.ref.tag : job.ref.digest, status);
-  };
+  session.on_status = [&job](const std::string& status) { job.report_status(job.reference(), status); };
   CO_TRYV(co_await resolve_manifest(session, job));
-  job.report_status(job.ref.digest.empty() ? job.ref.tag : job.ref.digest, "Pulling from " + job.ref.path);
+  log::debug("resolved the manifest", {{"image", job.ref.familiar()},
+                                       {"endpoint", redacted_url(session.endpoint.url)},
+                                       {"digest", job.top.digest},
+                                       {"layers", job.manifest_info.layer_digests.size()}});
+  if (job.report)
+    job.report({.id = job.reference(),
+                .status = "Pulling from " + job.ref.path,
+                .kind = ProgressLine::Kind::kPullStarted});
   CO_TRY(job.config, co_await fetch_config(session, job.manifest_info));
   CO_TRY(job.image, image_from_config(job.config, job.manifest_info.config_digest, layers_));
   Image& image = job.image;
@@ -175,7 +194,10 @@ Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
   for (size_t i = 0; i < count; ++i) {
     job.ready[i] = layers_.has_blob(job.image.layer_digests[i]);
     job.existed[i] = job.ready[i] && images_.layer(job.image.chain_ids[i]);
-    job.report_status(job.layer_id(i), job.existed[i] ? "Already exists" : "Pulling fs layer");
+    if (job.existed[i])
+      job.report_layer_done(i, "Already exists");
+    else
+      job.report_status(job.layer_id(i), "Pulling fs layer");
   }
   Scope scope;
   for (size_t i = 0; i < count; ++i)
@@ -197,14 +219,14 @@ Task<void> ImagePuller::unpack_layers(Job& job) {
     const auto progress = [&job, i, size](int64_t bytes) {
       job.report_status(job.layer_id(i), "Extracting", std::max<int64_t>(1, bytes), size);
     };
-    auto result = co_await images_.unpack_layer(job.image, i, progress);
+    auto result = co_await images_.layers().unpack(job.image, i, progress);
     if (!result) {
       if (job.result) job.result = fail(wrap("failed to register layer", result.error()));
       job.cancel->cancel();
       co_return;
     }
     job.report_status(job.layer_id(i), "Extracting", size, size);
-    job.report_status(job.layer_id(i), "Pull complete");
+    job.report_layer_done(i, "Pull complete");
   }
 }
 
@@ -266,6 +288,7 @@ Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& 
     HttpClientRequest request{
         .url = session.url("/blobs/" + digest), .save_file = file, .resume = true, .limit_bytes = size};
     request.progress = [&job, id, size](int64_t bytes) { job.report_status(id, "Downloading", bytes, size); };
+    log::debug("downloading a layer", {{"digest", digest}, {"offset", size_before}, {"size", size}});
     auto response = co_await client_.call(session, request, 1);
     if (response && (response->status == 200 || response->status == 206)) {
       job.report_status(id, "Verifying Checksum");
@@ -286,24 +309,38 @@ Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& 
       co_return response ? fail(response_error(*response, request.method, request.url))
                          : std::unexpected(response.error());
     CO_TRY(const Duration delay, client_.retry_delay(response, 1s * std::max(1, stalled_attempts)));
+    log::debug("retrying a layer download", {{"digest", digest},
+                                             {"stalled_attempts", stalled_attempts},
+                                             {"error", response ? "status " + std::to_string(response->status)
+                                                                : response.error().message}});
     job.report_status(id, retrying_text(delay));
     CO_TRYV(co_await client_.sleep_before_retry(session, delay));
   }
 }
 
-Task<Result<std::string>> ImagePuller::pull(ImageRef ref, PullOptions options, ProgressCallback report) {
-  Job job{.ref = ref, .options = options, .report = std::move(report)};
+static ProgressLine pull_summary(bool newer, const std::string& name) {
+  return {.status =
+              (newer ? "Status: Downloaded newer image for " : "Status: Image is up to date for ") + name};
+}
+
+// Pulls one tag or digest. The caller reports the summary.
+Task<Result<>> ImagePuller::run(Job& job) {
+  log::debug("pulling an image", {{"image", job.ref.familiar()}, {"platform", job.options.platform.text()}});
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return fetch(session, job);
   };
-  auto result = co_await client_.try_endpoints(ref, false, options.auth, options.cancel, work);
-  if (!result) co_return std::unexpected(result.error());
+  CO_TRYV(co_await client_.try_endpoints(job.ref, false, job.options.auth, job.options.cancel, work));
   job.report_status("", "Digest: " + job.top.digest);
-  job.report_status("",
-                    (job.newer ? "Status: Downloaded newer image for " : "Status: Image is up to date for ") +
-                        ref.familiar());
-  events_.publish("image", "pull", ref.familiar(), {{"name", ref.familiar_name()}});
-  log::info("msg=\"pulled image\" image={} digest={} newer={}", ref.familiar(), job.top.digest, job.newer);
+  events_.publish("image", "pull", job.ref.familiar(), {{"name", job.ref.familiar_name()}});
+  log::info("pulled image",
+            {{"image", job.ref.familiar()}, {"digest", job.top.digest}, {"newer", job.newer}});
+  co_return Result<>{};
+}
+
+Task<Result<std::string>> ImagePuller::pull(ImageRef ref, PullOptions options, ProgressCallback report) {
+  Job job{.ref = std::move(ref), .options = std::move(options), .report = std::move(report)};
+  CO_TRYV(co_await run(job));
+  if (job.report) job.report(pull_summary(job.newer, job.ref.familiar()));
   co_return job.id;
 }
 
@@ -317,18 +354,14 @@ Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, Progress
   auto listed = co_await client_.try_endpoints(ref, false, options.auth, options.cancel, work);
   if (!listed) co_return std::unexpected(to_pull_error(ref, listed.error(), options.auth));
   bool newer = false;
-  const ProgressCallback on_progress = [&](ProgressLine line) {
-    newer |= line.status.starts_with("Status: Downloaded");
-    if (!line.status.starts_with("Status: ")) report(std::move(line));
-  };
   for (const auto& tag : tags) {
     ref.tag = tag;
     ref.digest.clear();
-    auto result = co_await pull(ref, options, on_progress);
-    if (!result) co_return std::unexpected(result.error());
+    Job job{.ref = ref, .options = options, .report = report};
+    CO_TRYV(co_await run(job));
+    newer |= job.newer;
   }
-  report({.status = (newer ? "Status: Downloaded newer image for " : "Status: Image is up to date for ") +
-                    ref.familiar_name()});
+  report(pull_summary(newer, ref.familiar_name()));
   co_return Result<>{};
 }
 
@@ -347,7 +380,7 @@ Task<Result<std::string>> ImagePuller::pull_with_timeout(ImageRef ref, PullOptio
     pull_cancel->cancel();
   });
   const ProgressCallback on_progress = [&](const ProgressLine& line) {
-    if (timed_out || responded || !line.status.starts_with("Pulling from ")) return;
+    if (timed_out || responded || line.kind != ProgressLine::Kind::kPullStarted) return;
     responded = true;
     loop_.cancel(timer);
   };
@@ -370,8 +403,7 @@ Task<Result<std::string>> ImagePuller::pull_for_task(std::string reference, std:
   if (!ref.tag.empty() && !ref.digest.empty()) {  // a pinned image also gets its tag
     ref.digest.clear();
     const auto tagged = images_.find(ref.familiar());
-    if (!tagged || (*tagged)->id != id)
-      CO_TRYV(co_await images_.tag(id, ref.familiar(), Images::TaggedBy::kSwarm));
+    if (!tagged || (*tagged)->id != id) CO_TRYV(images_.tag(id, ref.familiar(), Images::TaggedBy::kSwarm));
   }
   co_return id;
 }
@@ -417,7 +449,7 @@ Task<Result<DistributionInfo>> ImagePuller::describe(ImageRef ref, RegistryAuth 
   DistributionInfo out;
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job,
                                                           &out](RegistrySession& session) -> Task<Result<>> {
-    auto top = co_await fetch_manifest(session, job.ref.digest.empty() ? job.ref.tag : job.ref.digest);
+    auto top = co_await fetch_manifest(session, job.reference());
     if (!top) co_return std::unexpected(to_pull_error(job.ref, top.error(), job.options.auth));
     out = {top->digest, top->media_type, top->text.size(), {}};
     CO_TRY(const auto entries, parse_index(top->text));

@@ -35,7 +35,7 @@ struct PullOptions {
   RegistryAuth auth;
   std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
   bool for_builds = false;  // stores it untagged, as part of the build cache
-  bool for_tasks = false;   // see Image::for_tasks
+  bool for_tasks = false;   // see Image::pulled_for_tasks
 };
 
 // The response of GET /distribution: a manifest's descriptor and its platforms.
@@ -67,6 +67,8 @@ class ImagePuller {
 
  private:
   struct Job;
+  Task<Result<>> run(Job& job);
+  std::string find_local_manifest(const std::string& digest) const;
   Task<Result<std::string>> pull_with_timeout(ImageRef ref, PullOptions options);
   Task<Result<>> fetch(RegistrySession& session, Job& job);
   Task<Result<>> fetch_layers(RegistrySession& session, Job& job);

@@ -18,13 +18,9 @@ struct ImagePusher::Job {
   Result<> result;
   std::string manifest;
 
-  void report_status(size_t layer_index, const std::string& status, int64_t current = 0,
-                     int64_t total = 0) const {
-    if (report)
-      report({.id = short_digest(content.layers[layer_index].diff_id),
-              .status = status,
-              .current = current,
-              .total = total});
+  void report_layer(size_t layer_index, ProgressLine line) const {
+    line.id = short_digest(content.layers[layer_index].diff_id);
+    if (report) report(std::move(line));
   }
 };
 
@@ -54,7 +50,7 @@ Result<> ImagePusher::prepare(Job& job) const {
     const auto size = static_cast<int64_t>(std::filesystem::file_size(file, error));
     BlobUpload upload{.blob = describe_layer_blob(file, layer.blob, size), .file = file, .file_bytes = size};
     if (upload.blob.compression.empty() && !job.content.as_stored) {
-      upload.blob = images_.find_pushed_layer(layer.diff_id);
+      upload.blob = images_.layers().find_pushed(layer.diff_id);
       upload.gzip_of = layer.diff_id;
     }
     if (const auto found = sources.find(upload.blob.digest); found != sources.end())
@@ -95,12 +91,11 @@ Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
 }
 
 Task<void> ImagePusher::send_layer(RegistrySession& session, Job& job, size_t layer_index) {
-  if (!slots_.has_free_slot()) job.report_status(layer_index, "Waiting");
+  if (!slots_.has_free_slot()) job.report_layer(layer_index, {.status = "Waiting"});
   co_await slots_.acquire(loop_);
   if (!session.cancel->is_cancelled()) {
-    const BlobUploader::StatusCallback on_status = [&job, layer_index](const std::string& status,
-                                                                       int64_t current, int64_t total) {
-      job.report_status(layer_index, status, current, total);
+    const ProgressCallback on_status = [&job, layer_index](ProgressLine line) {
+      job.report_layer(layer_index, std::move(line));
     };
     BlobUploader uploader(client_, session);
     auto sent = co_await uploader.send(job.uploads[layer_index], on_status);
@@ -132,8 +127,7 @@ Task<Result<>> ImagePusher::send(RegistrySession& session, Job& job) {
   if (job.cancel->is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
   CO_TRYV(job.result);
   for (size_t i = 0; i < job.uploads.size(); ++i)
-    if (!job.uploads[i].gzip_of.empty())
-      co_await images_.record_pushed_layer(job.uploads[i].gzip_of, job.sent[i]);
+    if (!job.uploads[i].gzip_of.empty()) images_.layers().record_pushed(job.uploads[i].gzip_of, job.sent[i]);
   CO_TRY(PushContent::Documents documents, job.content.documents(job.sent));
   BlobUploader uploader(client_, session);
   for (auto& text : documents.blobs) {
@@ -154,12 +148,32 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
   for (const auto& layer : job.content.layers) blobs.push_back(layer.blob);
   const Images::Pin pin(images_, blobs);
   CO_TRYV(prepare(job));
-  for (size_t i = job.content.layers.size(); i-- > 0;) job.report_status(i, "Preparing");
+  for (size_t i = job.content.layers.size(); i-- > 0;) job.report_layer(i, {.status = "Preparing"});
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return send(session, job);
   };
   CO_TRYV(co_await client_.try_endpoints(ref, true, std::move(auth), cancel, work));
   co_return std::move(job.manifest);
+}
+
+// Records that `repository`, such as "localhost:5000/app", has the image with this manifest.
+static Result<> record_push(ImageCatalog& catalog, const std::string& id, const std::string& repository,
+                            const std::string& manifest, const std::string& digest) {
+  if (!catalog.get(id)) return {};  // removed during the push
+  return catalog.update(id, [&](Image& image) {
+    const std::string repo_digest = repository + "@" + digest;
+    const bool is_new_name = std::ranges::find(image.repo_digests, repo_digest) == image.repo_digests.end();
+    const bool is_new_manifest = digest != image.manifest_digest && digest != image.pushed_digest;
+    if (is_new_name) {
+      image.repo_digests.push_back(repo_digest);
+      std::ranges::sort(image.repo_digests);
+    }
+    if (is_new_manifest) {
+      image.pushed_manifest = manifest;
+      image.pushed_digest = digest;
+    }
+    return is_new_name || is_new_manifest;
+  });
 }
 
 // A manifest from a registry is pushed unchanged, because users refer to the image by its digest.
@@ -184,7 +198,7 @@ Task<Result<std::string>> ImagePusher::push_image(std::string id, ImageRef ref, 
   };
   CO_TRY(const std::string manifest, co_await push_content(ref, std::move(content), std::move(auth),
                                                            std::move(cancel), std::move(report)));
-  CO_TRYV(co_await images_.record_push(image.id, ref.familiar_name(), manifest));
+  CO_TRYV(record_push(images_.catalog(), image.id, ref.familiar_name(), manifest, layers_.sha256(manifest)));
   co_return manifest;
 }
 

@@ -1,9 +1,9 @@
-// Implements `docker save`. The archive is valid both in Docker's format and as an OCI layout.
+#include "engine/images/save.h"
+
 #include <algorithm>
 
 #include "base/fd.h"
 #include "base/json.h"
-#include "engine/images/images.h"
 #include "image/config.h"
 #include "image/index.h"
 #include "image/reference.h"
@@ -17,7 +17,7 @@ class ImageArchive {
  public:
   ImageArchive(LayerStore& layers, std::string dir) : layers_(layers), dir_(std::move(dir)) {}
 
-  Result<> add(const std::vector<const Image*>& images, const Images::ArchiveEntry& entry) {
+  Result<> add(const std::vector<const Image*>& images, const ImageArchiveEntry& entry) {
     const std::set<std::string>& tags = entry.tags;
     has_index_ |= images.size() > 1;
     for (const Image* image : images) {
@@ -29,8 +29,8 @@ class ImageArchive {
     }
     std::vector<IndexEntry> entries;
     for (const Image* image : images) {
-      TRY(const IndexEntry entry, add_manifest(*image));
-      entries.push_back(entry);
+      TRY(IndexEntry manifest, add_manifest(*image));
+      entries.push_back(std::move(manifest));
     }
     JsonObject descriptor{
         {"mediaType", entries[0].media_type}, {"digest", entries[0].digest}, {"size", entries[0].size_bytes}};
@@ -52,7 +52,7 @@ class ImageArchive {
   }
 
   Result<std::vector<ArchiveFile>> files() {
-    // this format cannot represent several platforms
+    // Docker's format cannot represent several platforms.
     if (!has_index_) TRYV(add_document("manifest.json", dump(docker_manifests_)));
     TRYV(add_document("index.json", dump(JsonObject{{"schemaVersion", 2},
                                                     {"mediaType", kOciIndexMediaType},
@@ -95,39 +95,41 @@ class ImageArchive {
 
 }  // namespace
 
-Task<Result<>> Images::save(std::vector<std::string> names, Sink sink) {
-  std::map<std::string, ArchiveEntry> entries_by_id;
+Result<std::vector<ImageArchiveEntry>> archive_entries_for(const Images& images,
+                                                           const std::vector<std::string>& names) {
+  std::map<std::string, ImageArchiveEntry> entries_by_id;
   for (const auto& name : names) {
-    CO_TRY(const Image* image, find(name));
-    ArchiveEntry& entry = entries_by_id[image->id];
+    TRY(const Image* image, images.find(name));
+    ImageArchiveEntry& entry = entries_by_id[image->id];
     entry.ids = {image->id};
     if (auto ref = parse_tagged_reference(name);
         ref && std::ranges::find(image->tags, ref->familiar()) != image->tags.end())
       entry.tags.insert(ref->familiar());
   }
-  std::vector<ArchiveEntry> all;
+  std::vector<ImageArchiveEntry> all;
   for (auto& [id, entry] : entries_by_id) all.push_back(std::move(entry));
-  co_return co_await write_archive(std::move(all), std::move(sink));
+  return all;
 }
 
-Task<Result<>> Images::write_archive(std::vector<ArchiveEntry> entries, Sink sink) {
-  const std::string dir = layers_.new_ingest_dir();
-  ImageArchive archive(layers_, dir);
+Task<Result<>> save_image_archive(Images& images, LayerStore& layers, std::vector<ImageArchiveEntry> entries,
+                                  Sink sink) {
+  const std::string dir = layers.new_ingest_dir();
+  ImageArchive archive(layers, dir);
   const auto work = [&]() -> Task<Result<>> {
     for (const auto& entry : entries) {
-      std::vector<const Image*> images;
+      std::vector<const Image*> members;
       for (const auto& id : entry.ids) {
-        CO_TRY(const Image* image, find(id));
-        images.push_back(image);
+        CO_TRY(const Image* image, images.find(id));
+        members.push_back(image);
       }
-      CO_TRYV(archive.add(images, entry));
+      CO_TRYV(archive.add(members, entry));
     }
     CO_TRY(auto files, archive.files());
-    const Pin pin(*this, {archive.blobs().begin(), archive.blobs().end()});
-    co_return co_await layers_.write_archive(std::move(files), std::move(sink));
+    const Images::Pin pin(images, {archive.blobs().begin(), archive.blobs().end()});
+    co_return co_await layers.write_archive(std::move(files), std::move(sink));
   };
   auto result = co_await work();
-  co_await layers_.remove_ingest_dir(dir);
+  co_await layers.remove_ingest_dir(dir);
   co_return result;
 }
 

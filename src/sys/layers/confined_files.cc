@@ -123,6 +123,7 @@ static CopyJob copy_job(const CopyRequest& request) {
   job.exclude = request.exclude;
   job.parents = request.parents;
   job.buildkit_semantics = request.buildkit_semantics;
+  job.is_add = request.is_add;
   job.uid = request.owner.first;
   job.gid = request.owner.second;
   job.set_owner = request.has_owner;

@@ -323,8 +323,8 @@ Result<std::vector<ResolvedSource>> SourceResolver::resolve() {
   if (resolved_.size() > 1 && !job_.parents && !job_.destination.ends_with('/') &&
       base_name(job_.destination) != ".")
     return fail(Code::kInvalid,
-                "When using COPY with more than one source file, the destination must be a directory and end "
-                "with a /");
+                std::string("When using ") + (job_.is_add ? "ADD" : "COPY") +
+                    " with more than one source file, the destination must be a directory and end with a /");
   return std::move(resolved_);
 }
 

@@ -19,7 +19,11 @@ Error response_error(const HttpResponse& response, const std::string& method, co
   const std::string call = describe_request(method, redacted_url(response.url));
   const Error error = registry_error(response.status, response.body, call);
   const bool is_blob_store = !repository_of(response.url);
-  return is_blob_store && !error.message.starts_with(call) ? wrap(call, error) : error;
+  // registry_error() names the request only if it has neither a registry message nor a rate limit to report.
+  const bool names_request = response.status != 429 && registry_error_text(response.body).empty();
+  if (!is_blob_store || names_request) return error;
+  // A blob store's error code says nothing about the repository, so the reason is dropped.
+  return {error.code, call + ": " + error.message};
 }
 
 static std::vector<Challenge> challenges_of(const HttpResponse& response) {

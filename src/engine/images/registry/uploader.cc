@@ -81,9 +81,13 @@ Task<Result<HttpResponse>> BlobUploader::upload_compressed(std::string location,
   co_return co_await client_.call(session_, std::move(end), 1);
 }
 
-Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, StatusCallback on_status) {
+Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, ProgressCallback on_status) {
   const auto report_status = [&](const std::string& status, int64_t current = 0) {
-    if (on_status) on_status(status, current, current > 0 ? upload.file_bytes : 0);
+    if (on_status)
+      on_status({.status = status, .current = current, .total = current > 0 ? upload.file_bytes : 0});
+  };
+  const auto report_done = [&](const std::string& status) {
+    if (on_status) on_status({.status = status, .kind = ProgressLine::Kind::kLayerDone});
   };
   const auto progress = [&](int64_t current) { report_status("Pushing", std::max<int64_t>(1, current)); };
   LayerBlob sent = upload.blob;
@@ -91,13 +95,13 @@ Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, StatusCallback on_
     if (!sent.digest.empty()) {
       CO_TRY(const bool present, co_await has_blob(sent.digest));
       if (present) {
-        report_status(attempt == 1 ? "Layer already exists" : "Pushed");
+        report_done(attempt == 1 ? "Layer already exists" : "Pushed");
         co_return sent;
       }
     }
     std::string location;
     if (attempt == 1 && !upload.mount_from.empty() && co_await try_mount(upload, location)) {
-      report_status("Mounted from " + upload.mount_from);
+      report_done("Mounted from " + upload.mount_from);
       co_return sent;
     }
     if (location.empty()) {
@@ -108,7 +112,7 @@ Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, StatusCallback on_
                               ? co_await upload_monolithic(location, upload, progress)
                               : co_await upload_compressed(location, upload, sent, progress);
     if (is_upload_accepted(response)) {
-      report_status("Pushed");
+      report_done("Pushed");
       co_return sent;
     }
     const Error error = upload_error(response, session_.url("/blobs/uploads/"));

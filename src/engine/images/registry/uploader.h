@@ -4,6 +4,7 @@
 #pragma once
 #include "engine/images/registry/client.h"
 #include "image/config.h"
+#include "image/progress.h"
 
 namespace panal {
 
@@ -18,13 +19,10 @@ struct BlobUpload {
 
 class BlobUploader {
  public:
-  // Receives statuses such as "Pushing", "Pushed" and "Layer already exists". `current` counts the bytes read
-  // from the file.
-  using StatusCallback = std::function<void(const std::string& status, int64_t current, int64_t total)>;
-
   BlobUploader(RegistryClient& client, RegistrySession& session) : client_(client), session_(session) {}
-  // Returns the blob as the registry stores it.
-  Task<Result<LayerBlob>> send(BlobUpload upload, StatusCallback on_status = {});
+  // Returns the blob as the registry stores it. The progress lines have no ID, and count the bytes read from
+  // the file.
+  Task<Result<LayerBlob>> send(BlobUpload upload, ProgressCallback on_status = {});
   // `reference` is a tag or the manifest's digest.
   Task<Result<>> send_manifest(std::string reference, std::string text);
 

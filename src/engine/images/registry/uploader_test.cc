@@ -18,8 +18,8 @@ struct UploadFixture : RegistryFixture {
     BlobUploader uploader(client, session);
     statuses.clear();
     http.calls.clear();
-    return run(uploader.send(upload, [&](const std::string& text, int64_t, int64_t) {
-      if (statuses.empty() || statuses.back() != text) statuses.push_back(text);
+    return run(uploader.send(upload, [&](const ProgressLine& line) {
+      if (statuses.empty() || statuses.back() != line.status) statuses.push_back(line.status);
     }));
   }
   std::string requests() const {

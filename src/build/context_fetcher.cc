@@ -1,10 +1,10 @@
-// Loads a build context from a tar archive in the request, a URL or a Git repository.
+#include "build/context_fetcher.h"
+
 #include <fcntl.h>
 
 #include "base/archive_magic.h"
 #include "base/fd.h"
 #include "base/text.h"
-#include "build/builder.h"
 #include "engine/images/registry/redirects.h"
 #include "image/git_reference.h"
 #include "io/file_source.h"
@@ -51,8 +51,8 @@ static Task<Result<>> check_out_with_client_credentials(BuildDeps& deps, BuildCl
   co_return result;
 }
 
-Task<Result<std::string>> Build::check_out_repository(std::string remote, bool keep_git_dir,
-                                                      std::string commit) {
+Task<Result<std::string>> ContextFetcher::check_out(std::string remote, bool keep_git_dir,
+                                                    std::string commit) {
   CO_TRY(const GitReference reference, parse_git_reference(remote));
   if (!commit.empty() && !reference.commit.empty() && commit != reference.commit)
     co_return fail(Code::kInvalid,
@@ -61,19 +61,18 @@ Task<Result<std::string>> Build::check_out_repository(std::string remote, bool k
   options.url = reference.url;
   options.ref = reference.ref;
   options.commit = commit.empty() ? reference.commit : std::move(commit);
-  options.dir = new_path("repository");
+  CO_TRY(options.dir, workspace_.new_dir("repository", 0755));
   options.keep_git_dir = reference.keep_git_dir.value_or(keep_git_dir);
   options.submodules = reference.submodules;
-  CO_TRYV(make_dirs(options.dir, 0755));
   const std::string dir = options.dir;
   if (client_) {
-    options.private_dir = new_path("git");
+    options.private_dir = workspace_.new_path("git");
     CO_TRYV(co_await check_out_with_client_credentials(deps_, *client_, std::move(options)));
   } else {
     CO_TRYV(co_await deps_.repositories.checkout(std::move(options)));
   }
   if (reference.subdir.empty()) co_return dir;
-  const std::string subdir_mount = new_path("bind");
+  const std::string subdir_mount = workspace_.new_path("bind");
   CO_TRYV(deps_.layers.bind_in_root(dir, reference.subdir, subdir_mount));
   co_return subdir_mount;
 }
@@ -92,7 +91,7 @@ static Source pad_to_tar_blocks(Source body, Hasher& hasher) {
 }
 
 // All files of a context are owned by root.
-Task<Result<>> Build::extract_context(Source tar, std::string root) {
+Task<Result<>> ContextFetcher::extract(Source tar, std::string root) {
   RootfsView tree;
   tree.root = std::move(root);
   ExtractOptions extract_options;
@@ -118,58 +117,46 @@ static Source with_prefix(std::string prefix, Source rest) {
   };
 }
 
-Task<Result<>> Build::load_context(Source body) {
-  if (!request_.remote.empty()) co_return co_await load_remote_context();
-  if (client_) {  // BuildKit also accepts a Dockerfile in place of the archive
+Task<Result<BuildContext>> ContextFetcher::read_body(Source body) {
+  BuildContext context;
+  CO_TRY(context.root, workspace_.new_dir("context", 0755));
+  if (client_) {
     std::string head;
     CO_TRYV(co_await read_at_least(body, kArchiveMagicBytes, head));
     if (!is_archive(head)) {
       if (head.size() >= kArchiveMagicBytes) CO_TRYV(co_await read_at_least(body, kMaxDockerfileBytes, head));
       if (head.size() >= kMaxDockerfileBytes)
         co_return fail(Code::kTooLarge, "the build context is neither a tar archive nor a Dockerfile");
-      request_.dockerfile = "Dockerfile";
-      co_return write_file(context_.root + "/Dockerfile", head, 0644);
+      CO_TRYV(write_file(context.root + "/Dockerfile", head, 0644));
+      context.only_dockerfile = true;
+      co_return context;
     }
     body = with_prefix(std::move(head), std::move(body));
   }
+
   const auto hasher = deps_.layers.hasher();
-  CO_TRYV(co_await extract_context(pad_to_tar_blocks(std::move(body), *hasher), context_.root));
-  context_.identity = hasher->finish();
-  co_return Result<>{};
+  CO_TRYV(co_await extract(pad_to_tar_blocks(std::move(body), *hasher), context.root));
+  context.identity = hasher->finish();
+  co_return context;
 }
 
-Task<Result<>> Build::load_remote_context() {
-  const bool keep_git_dir = client_ && parse_bool(build_arg("BUILDKIT_CONTEXT_KEEP_GIT_DIR")) == true;
-  CO_TRY(context_, co_await fetch_context(request_.remote, keep_git_dir));
-  if (context_.only_dockerfile) request_.dockerfile = "Dockerfile";  // overrides the requested name
-  co_return Result<>{};
-}
-
-Task<Result<std::string>> Build::fetch_remote_context(std::string address, BuildClient& client) {
-  client_ = &client;
-  CO_TRYV(create_work_dir());
-  CO_TRY(const BuildContext context, co_await fetch_context(std::move(address)));
-  co_return context.root;
-}
-
-Task<Result<BuildContext>> Build::fetch_context(std::string url, bool keep_git_dir) {
+Task<Result<BuildContext>> ContextFetcher::fetch(std::string url, bool keep_git_dir) {
   BuildContext out;
   if (is_git_repository(url)) {
-    CO_TRY(out.root, co_await check_out_repository(url, keep_git_dir));
+    CO_TRY(out.root, co_await check_out(url, keep_git_dir));
     co_return out;
   }
   if (!url.starts_with("http://") && !url.starts_with("https://"))
     co_return fail(Code::kInvalid,
                    "remote context is neither a URL nor a git repository: " + url.substr(0, 256));
-  const std::string file = new_path("remote");
+  const std::string file = workspace_.new_path("remote");
   HttpClientRequest download{
       .url = url, .save_file = file, .limit_bytes = kMaxRemoteContextBytes, .cancel = cancel_};
   CO_TRY(HttpResponse response, co_await follow_redirects(deps_.http, std::move(download)));
   if (response.status != 200)
     co_return fail(Code::kInvalid,
                    "error downloading remote context " + url + ": status " + std::to_string(response.status));
-  out.root = new_path("context");
-  CO_TRYV(make_dirs(out.root, 0755));
+  CO_TRY(out.root, workspace_.new_dir("context", 0755));
   const auto fd = std::make_shared<Fd>(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   std::string head(kArchiveMagicBytes, '\0');
   if (!*fd || ::pread(fd->get(), head.data(), head.size(), 0) < 0)
@@ -181,7 +168,7 @@ Task<Result<BuildContext>> Build::fetch_context(std::string url, bool keep_git_d
     CO_TRYV(write_file(out.root + "/Dockerfile", text, 0644));
     co_return out;
   }
-  CO_TRYV(co_await extract_context(file_source(deps_.loop, fd), out.root));
+  CO_TRYV(co_await extract(file_source(deps_.loop, fd), out.root));
   co_return out;
 }
 

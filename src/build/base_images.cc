@@ -1,0 +1,62 @@
+#include "build/base_images.h"
+
+#include "base/log.h"
+#include "image/reference.h"
+
+namespace panal {
+
+// The credentials of a BuildKit client take precedence over those of X-Registry-Config.
+Task<RegistryAuth> BaseImages::credentials_for(std::string domain) {
+  if (client_) {
+    const auto auth = co_await client_->get_credentials(domain);
+    if (auth && (!auth->username.empty() || !auth->identity_token.empty())) co_return *auth;
+  }
+  RegistryAuth match;
+  for (const auto& [registry, auth] : request_.auths)
+    if (registry == domain || registry == "https://" + domain || registry.contains("//" + domain + "/") ||
+        (domain == "docker.io" && registry.contains("index.docker.io")))
+      match = auth;
+  co_return match;
+}
+
+Task<Result<std::string>> BaseImages::ensure(std::string name, std::optional<ImagePlatform> platform,
+                                             ProgressCallback report) {
+  const auto matches_platform = [&](const Image& image) {
+    return !platform || is_platform_compatible(platform_of(image), *platform);
+  };
+  const std::string key = name + " " + (platform ? platform->text() : "");
+  while (pulling_.contains(key)) (void)co_await pull_finished_.wait(deps_.loop);
+  if (const auto previous = pulled_.find(key); previous != pulled_.end())
+    if (deps_.images.find(previous->second)) co_return previous->second;
+  const auto local = deps_.images.find(name);
+  if (local && matches_platform(**local) && !request_.pull) co_return (*local)->id;
+
+  CO_TRY(const ImageRef ref, parse_tagged_reference(name));
+  PullOptions options;
+  options.for_builds = local && !matches_platform(**local);  // keeps the tag on the image for this platform
+  if (platform) {
+    options.platform = *platform;
+    options.platform_requested = true;
+  }
+  options.cancel = cancel_;
+
+  pulling_.insert(key);
+  log::debug("fetching a base image", {{"image", name}, {"platform", options.platform.text()}});
+  options.auth = co_await credentials_for(ref.domain);
+  std::optional<Error> pull_error;  // more useful than a failed peer lookup
+  const auto from_registry = [&]() -> Task<Result<std::string>> {
+    auto pulled = co_await deps_.pull.pull(ref, options, report);
+    if (!pulled) pull_error = pulled.error();
+    co_return pulled;
+  };
+  const bool use_peers = deps_.peers.has_peers() && !local && !request_.pull &&
+                         (!platform || is_platform_compatible(host_platform(), *platform));
+  auto id = use_peers ? co_await deps_.peers.ensure(name, from_registry, cancel_) : co_await from_registry();
+  if (!id && pull_error) id = std::unexpected(*pull_error);
+  pulling_.erase(key);
+  pull_finished_.notify(deps_.loop);
+  if (id) pulled_[key] = *id;
+  co_return id;
+}
+
+}  // namespace panal

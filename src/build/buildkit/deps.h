@@ -1,0 +1,24 @@
+// The components that the BuildKit server and its solves use. They outlive the server.
+#pragma once
+#include "build/builder.h"
+#include "engine/images/push.h"
+#include "io/rpc/grpc.h"
+
+namespace panal {
+
+struct BuildKitDeps {
+  Loop& loop;
+  Grpc& grpc;
+  Builder& builder;
+  Images& images;
+  ImagePuller& pull;
+  ImagePusher& push;
+  Containers& containers;
+  LayerStore& layers;
+  RootfsFiles& files;
+  std::string dir, boot_id;
+  std::function<std::vector<std::string>()> host_gateways;
+  ListenLocal listen;
+};
+
+}  // namespace panal

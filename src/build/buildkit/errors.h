@@ -1,0 +1,19 @@
+// Converts build failures to the messages and gRPC statuses that BuildKit clients expect. A status carries
+// the source around the failed instruction, which the client prints.
+#pragma once
+#include "build/buildkit/subrequests.h"
+#include "build/failure.h"
+#include "io/rpc/grpc.h"
+
+namespace panal {
+
+// Clients prefix a message with the name of any code other than "unknown", so all errors use that one.
+inline constexpr int kBuildKitErrorCode = 2;
+
+inline RpcStatus cancelled_rpc_status() { return {1, "context canceled", ""}; }
+RpcStatus to_rpc_error(const Error& error);
+// Returns the failure in BuildKit's wording, without the "Dockerfile:7: " prefix.
+std::string buildkit_message(const BuildFailure& failure);
+RpcStatus build_failure_status(const BuildFailure& failure, const DockerfileText& source);
+
+}  // namespace panal

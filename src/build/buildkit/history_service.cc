@@ -1,0 +1,71 @@
+#include "build/buildkit/history_service.h"
+
+#include "build/buildkit/errors.h"
+#include "build/buildkit/messages.h"
+
+namespace panal {
+
+static kit::HistoryEvent make_history_event(const kit::BuildRecord& record) {
+  kit::HistoryEvent out;
+  out.set_type(record.has_completed() ? kit::HistoryEvent::COMPLETE : kit::HistoryEvent::STARTED);
+  *out.mutable_record() = record;
+  return out;
+}
+
+Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCall& call) {
+  const auto request = co_await read_message<kit::HistoryRequest>(call);
+  if (!request) co_return to_rpc_error(request.error());
+  const auto cancelled = std::make_shared<bool>(false);
+  call.cancel->on_cancel(cancelled.get(), [&loop, &history, cancelled] {
+    *cancelled = true;
+    history.changed().notify(loop);
+  });
+  std::map<std::string, std::string> sent_events;
+  do {
+    const auto records = history.records();
+    for (const auto& [ref, record] : records) {
+      if ((!request->ref().empty() && ref != request->ref()) ||
+          (request->active_only() && record.has_completed()))
+        continue;
+      const std::string text = make_history_event(record).SerializeAsString();
+      if (std::exchange(sent_events[ref], text) == text) continue;
+      if (!co_await call.stream.write(text)) *cancelled = true;
+    }
+    for (auto it = sent_events.begin(); it != sent_events.end();) {
+      if (records.contains(it->first)) {
+        ++it;
+        continue;
+      }
+      kit::HistoryEvent deleted_event;
+      deleted_event.set_type(kit::HistoryEvent::DELETED);
+      deleted_event.mutable_record()->set_ref(it->first);
+      it = sent_events.erase(it);
+      if (!co_await call.stream.write(deleted_event.SerializeAsString())) *cancelled = true;
+    }
+    if (!request->early_exit() && !*cancelled) (void)co_await history.changed().wait(loop);
+  } while (!request->early_exit() && !*cancelled);
+  call.cancel->remove_callback(cancelled.get());
+  co_return RpcStatus{};
+}
+
+Task<RpcStatus> serve_update_history(BuildHistory& history, IncomingCall& call) {
+  const auto request = co_await read_message<kit::HistoryUpdate>(call);
+  if (!request) co_return to_rpc_error(request.error());
+  Result<> updated;
+  if (request->remove())
+    updated = co_await history.remove(request->ref());
+  else if (!request->finalize())  // a finished record is already final
+    updated = co_await history.set_pinned(request->ref(), request->pinned());
+  if (!updated) co_return to_rpc_error(updated.error());
+  co_return co_await send_empty_response(call);
+}
+
+Task<RpcStatus> replay_build_status(BuildHistory& history, IncomingCall& call, std::string ref) {
+  auto chunks = co_await history.read_progress(std::move(ref));
+  if (!chunks) co_return to_rpc_error(chunks.error());
+  for (auto& chunk : *chunks)
+    if (!co_await call.stream.write(std::move(chunk))) break;
+  co_return RpcStatus{};
+}
+
+}  // namespace panal

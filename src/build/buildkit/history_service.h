@@ -1,0 +1,15 @@
+// The gRPC methods behind `buildx history`.
+#pragma once
+#include "build/buildkit/history.h"
+#include "io/rpc/grpc.h"
+
+namespace panal {
+
+// Streams the records. Filters are ignored because the client applies them too. Without `early_exit`, the
+// stream continues with changes.
+Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCall& call);
+Task<RpcStatus> serve_update_history(BuildHistory& history, IncomingCall& call);
+// Streams the recorded progress of a finished build.
+Task<RpcStatus> replay_build_status(BuildHistory& history, IncomingCall& call, std::string ref);
+
+}  // namespace panal

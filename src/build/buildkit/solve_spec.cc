@@ -1,0 +1,73 @@
+#include "build/buildkit/solve_spec.h"
+
+#include <algorithm>
+
+#include "build/buildkit/session/services.h"
+
+namespace panal {
+
+static std::vector<std::string> image_tags(const std::vector<BuildOutput>& outputs) {
+  std::vector<std::string> out;
+  for (const auto& output : outputs)
+    if (output.kind == BuildOutput::Kind::kImage && !output.by_digest)
+      out.insert(out.end(), output.names.begin(), output.names.end());
+  return out;
+}
+
+static bool keeps_image(const std::vector<BuildOutput>& outputs) {
+  return std::ranges::any_of(outputs,
+                             [](const auto& output) { return output.kind == BuildOutput::Kind::kImage; });
+}
+
+static Result<> check_platforms(const std::vector<BuildOutput>& outputs, bool multi_platform) {
+  for (const auto& output : outputs) {
+    if (!multi_platform && !output.index_annotations.empty())
+      return fail(Code::kInvalid, "index annotations not supported for single platform export");
+    if (multi_platform && output.kind == BuildOutput::Kind::kImage && !output.push)
+      return fail(
+          Code::kUnsupported,
+          "the local image store cannot hold a multi-platform image: use --push or --output type=oci");
+    if (multi_platform && output.platform_split == false)
+      return fail(Code::kUnsupported,
+                  "--output with platform-split=false is not supported for multi-platform builds");
+  }
+  return {};
+}
+
+Result<SolveSpec> parse_solve_spec(const kit::SolveRequest& request, const FrontendOptions& options,
+                                   BuildRequest defaults) {
+  SolveSpec spec;
+  TRY(spec.outputs, parse_outputs(request));
+  TRY(spec.cache_exports, parse_cache_exports(request));
+  TRY(spec.cache_imports, parse_cache_imports(request, frontend_option(options, "cache-from")));
+  for (const auto& output : spec.outputs)
+    if (!output.source_date_epoch.empty()) defaults.args["SOURCE_DATE_EPOCH"] = output.source_date_epoch;
+  for (const auto& entitlement : request.entitlements())
+    if (entitlement == "network.host") defaults.allow_host_network = true;
+
+  TRY(FrontendBuilds frontend, parse_frontend_options(options, std::move(defaults)));
+  spec.builds = std::move(frontend.builds);
+  TRYV(check_platforms(spec.outputs, spec.is_multi_platform()));
+  const std::string url = frontend_option(options, "context");
+  if (spec.is_multi_platform() && is_upload(url))
+    return fail(Code::kUnsupported,
+                "multi-platform builds with a context from standard input are not supported yet");
+  for (auto& build : spec.builds) {
+    // The local store has no multi-platform images, so those are only pushed or exported.
+    build.keep_image = !spec.is_multi_platform() && keeps_image(spec.outputs);
+    if (!spec.is_multi_platform()) build.tags = image_tags(spec.outputs);
+    if (!url.empty() && !is_upload(url)) build.remote = url;
+  }
+
+  for (const auto& name : frontend.ignored)
+    spec.warnings.push_back("the build option " + name + " has no effect");
+  for (const auto& output : spec.outputs)
+    for (const auto& text : output.ignored)
+      spec.warnings.push_back("--output with " + text + " has no effect");
+  // For a remote context, buildx names a policy session even when it has found no policy.
+  if (!request.source_policy_session().empty() && url.empty())
+    spec.warnings.emplace_back("build policies are not enforced");
+  return spec;
+}
+
+}  // namespace panal

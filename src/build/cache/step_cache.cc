@@ -1,0 +1,69 @@
+#include "build/cache/step_cache.h"
+
+#include <algorithm>
+
+namespace panal {
+
+std::string StepCache::find(const std::string& parent, const std::string& build_key) {
+  const Image* newest = nullptr;
+  for (const auto& [id, image] : images_.all())
+    if (image.build_key == build_key && image.parent == parent &&
+        (!newest || image.used_at > newest->used_at))
+      newest = &image;
+  if (!newest) return "";
+
+  // After a restart, a precision of one minute is enough, so a failed write is harmless too.
+  (void)images_.catalog().update(newest->id, [now = loop_.wall_now()](Image& image) {
+    ++image.cache_hits;
+    return now - std::exchange(image.used_at, now) > 1min;
+  });
+  return newest->id;
+}
+
+Result<> StepCache::promote(const std::string& id) {
+  const Image* image = images_.catalog().get(id);
+  if (image && !image->build_step) return images_.claim_for_user(id);
+  return images_.catalog().update(id, [](Image& step) { return std::exchange(step.build_step, false); });
+}
+
+std::set<std::string> StepCache::ancestors_of_listed_images() const {
+  std::set<std::string> ancestors;
+  for (const auto& [id, image] : images_.all()) {
+    if (image.is_hidden()) continue;
+    const Image* ancestor = images_.catalog().get(image.parent);
+    while (ancestor && ancestors.insert(ancestor->id).second)
+      ancestor = images_.catalog().get(ancestor->parent);
+  }
+  return ancestors;
+}
+
+Task<Result<StepCache::PruneResult>> StepCache::prune(PruneOptions options) {
+  const auto kept = options.all ? std::set<std::string>{} : ancestors_of_listed_images();
+  std::vector<std::pair<WallTime, std::string>> candidates;
+  int64_t cache_bytes = 0;
+  for (const auto& [id, image] : images_.all()) {
+    if (!image.is_hidden()) continue;
+    if (options.keep_bytes > 0) cache_bytes += unique_size(image);
+    if (!kept.contains(id) && !images_.is_pinned(id) && options.can_remove(image))
+      candidates.emplace_back(image.used_at, id);
+  }
+  std::ranges::sort(candidates);
+
+  PruneResult result;
+  const int64_t bytes_before = images_.layers().total_bytes();
+  for (const auto& [used_at, id] : candidates) {
+    // Each removal suspends, so another request may have removed or pinned the image meanwhile.
+    const Image* image = images_.catalog().get(id);
+    if (!image || images_.is_pinned(id)) continue;
+    if (options.keep_bytes > 0) {
+      if (cache_bytes <= options.keep_bytes) break;
+      cache_bytes -= unique_size(*image);
+    }
+    CO_TRYV(co_await images_.erase(id));
+    result.ids.push_back(id);
+  }
+  result.bytes = bytes_before - images_.layers().total_bytes();
+  co_return result;
+}
+
+}  // namespace panal

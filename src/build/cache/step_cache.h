@@ -1,0 +1,39 @@
+// The cache of build steps. Each step is a hidden image in the image store, identified by its parent and its
+// `build_key`. This class finds such images, tracks their use and prunes the least recently used ones.
+#pragma once
+#include "engine/images/images.h"
+
+namespace panal {
+
+class StepCache {
+ public:
+  StepCache(Loop& loop, Images& images) : loop_(loop), images_(images) {}
+
+  // Returns the cached result of a step on `parent` ("" for scratch), or "" on a miss. A hit is recorded as a
+  // use.
+  std::string find(const std::string& parent, const std::string& build_key);
+  // Turns a step image into a regular image at the end of a build.
+  Result<> promote(const std::string& id);
+  // Returns the size of the layers that no other image uses.
+  int64_t unique_size(const Image& image) const { return image.size_bytes - images_.shared_size(image); }
+
+  struct PruneOptions {
+    bool all = false;                              // includes the steps of listed images
+    std::function<bool(const Image&)> can_remove;  // required
+    int64_t keep_bytes = 0;                        // the most recently used steps are kept up to this size
+  };
+  struct PruneResult {
+    std::vector<std::string> ids;
+    int64_t bytes = 0;
+  };
+  // Never removes a pinned image.
+  Task<Result<PruneResult>> prune(PruneOptions options);
+
+ private:
+  std::set<std::string> ancestors_of_listed_images() const;
+
+  Loop& loop_;
+  Images& images_;
+};
+
+}  // namespace panal

@@ -1,0 +1,42 @@
+// Executes one COPY or ADD instruction, and creates the directory of WORKDIR. The sources are hashed in
+// place, and a layer is written only on a cache miss. A source image is mounted only if its files must be
+// read.
+#pragma once
+#include "build/stage_state.h"
+
+namespace panal {
+
+class CopyStep {
+ public:
+  CopyStep(StageState& stage, const Instruction& instruction)
+      : stage_(stage), deps_(stage.deps()), instruction_(instruction) {}
+
+  // Call it once.
+  Task<Result<>> execute();
+
+ private:
+  bool is_add() const { return instruction_.keyword == Keyword::kAdd; }
+  Result<> parse_paths();
+  Result<> parse_flags();
+  Task<Result<>> fetch_remote_sources();
+  Task<Result<CopySource>> check_out(std::string remote);
+  Task<Result<CopySource>> download(std::string url);
+  Task<Result<>> mount_source();
+  Task<Result<CopyDigest>> compute_digest();
+  Task<Result<>> copy();
+  Task<Result<>> write_layer(StageImage::Step step, std::string chown);
+  std::unexpected<Error> copy_error(Error error) const;
+
+  StageState& stage_;
+  const StageDeps& deps_;
+  const Instruction& instruction_;
+  // Tree 0 is the context or the --from source. Each download adds another tree.
+  CopyRequest request_;
+  StepSource source_;
+  std::string source_mount_;  // set once the source image is mounted
+};
+
+// Creates the stage's working directory if it is missing.
+Task<Result<>> create_workdir(StageState& stage);
+
+}  // namespace panal

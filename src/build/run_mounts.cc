@@ -1,0 +1,246 @@
+#include "build/run_mounts.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/fd.h"
+#include "base/path.h"
+
+namespace panal {
+
+void RunMounts::add_host_path(const std::string& source, const std::string& target, bool read_only) {
+  Mount& mount = mounts_.emplace_back();
+  mount.type = "bind";
+  mount.source = source;
+  mount.target = target;
+  mount.read_only = read_only;
+}
+
+// Exposes `path` of `root` at a new host path. Symlinks in `path` cannot leave `root`.
+Result<std::string> RunMounts::bind_inside(const std::string& root, const std::string& path) {
+  const std::string bind = deps_.workspace.new_path("bind");
+  TRYV(layers_.bind_in_root(root, path, bind));
+  binds_.push_back(bind);
+  return bind;
+}
+
+Task<Result<>> RunMounts::add_bind(const RunMount& mount) {
+  CO_TRY(const StepSource source, co_await stage_.resolve_source(mount.from));
+  const std::string path = mount.source.empty() ? "/" : mount.source;
+  std::string root = source.directory ? source.directory->root : "";
+  if (!source.directory) {
+    CO_TRY(const std::string dir,
+           co_await deps_.workspace.mount_image(source.image_id, LayerStore::IdMapping::kMapped));
+    roots_.push_back(dir);
+    root = BuildWorkspace::rootfs_of(dir);
+  }
+
+  // Only the mounted files affect the cache key. The ID of an image stands for all of its files.
+  if (!source.directory && path == "/") {
+    cache_key_ += " bind:" + source.image_id;
+  } else {
+    CopyRequest request;
+    request.trees.push_back({root, {}, !source.directory});
+    request.sources.push_back({0, path, false});
+    request.destination = "/";
+    CO_TRY(const CopyDigest digest, co_await deps_.engine.files.copy_digest(std::move(request)));
+    cache_key_ += " bind:" + digest.digest;
+  }
+
+  if (source.directory && mount.read_only) {
+    root = layers_.mapped_path(root);
+  } else if (source.directory) {
+    // An overlay discards the command's writes.
+    CO_TRY(const std::string dir, deps_.workspace.new_dir("root", 0700));
+    CO_TRYV(co_await layers_.mount_directory_overlay(dir, root));
+    roots_.push_back(dir);
+    root = BuildWorkspace::rootfs_of(dir);
+  }
+  CO_TRY(const std::string bind, bind_inside(root, path));
+  add_host_path(bind, stage_.absolute_path(mount.target), mount.read_only);
+  co_return Result<>{};
+}
+
+static Result<> set_cache_owner(const std::string& dir, const RunMount& mount) {
+  if (::chown(dir.c_str(), mount.uid, mount.gid) != 0 || ::chmod(dir.c_str(), mount.mode.value_or(0755)) != 0)
+    return fail(sys_error(errno, "chown", dir));
+  return {};
+}
+
+// Fills an empty cache from the image of `from`. The files appear only once the copy is complete.
+Task<Result<>> RunMounts::seed_cache(const RunMount& mount, std::string cache_dir) {
+  CO_TRY(const StepSource source, co_await stage_.resolve_source(mount.from));
+  if (source.directory)
+    co_return fail(Code::kInvalid,
+                   "build context " + mount.from + " is a directory, but an image is required");
+  CO_TRY(const std::string dir, co_await deps_.workspace.mount_image(source.image_id));
+  roots_.push_back(dir);
+
+  CO_TRY(const std::string seed_dir, deps_.workspace.new_dir("cache", 0755));
+  const std::string path = mount.source.empty() ? "/" : mount.source;
+  CO_TRYV(co_await layers_.copy_up(BuildWorkspace::rootfs_of(dir), path, seed_dir));
+  CO_TRYV(set_cache_owner(seed_dir, mount));
+  // ENOTEMPTY means that another build has seeded the cache first.
+  if (::rename(seed_dir.c_str(), cache_dir.c_str()) != 0 && errno != ENOTEMPTY)
+    co_return fail(sys_error(errno, "rename", cache_dir));
+  co_return Result<>{};
+}
+
+Task<Result<>> RunMounts::add_cache(const RunMount& mount) {
+  std::string id = mount.id;
+  if (id.empty()) id = (mount.target.starts_with('/') ? "/" : "") + clean_path(mount.target);
+  const std::string cache_namespace = deps_.arguments.provided("BUILDKIT_CACHE_MOUNT_NS").value_or("");
+  if (!cache_namespace.empty()) id = cache_namespace + "/" + id;
+  CO_TRY(const CacheDirectory cache,
+         co_await deps_.cache_mounts.acquire(layers_.sha256(id).substr(7, 32), mount.sharing, deps_.cancel));
+  cache_names_.push_back(cache.name);
+
+  const bool is_empty = list_dir(cache.path).empty();
+  if (is_empty && mount.from.empty()) CO_TRYV(set_cache_owner(cache.path, mount));
+  if (is_empty && !mount.from.empty()) CO_TRYV(co_await seed_cache(mount, cache.path));
+
+  // Without `from`, `source` selects a subdirectory of the cache.
+  const bool use_subdir = mount.from.empty() && !mount.source.empty();
+  const std::string mapped_path = layers_.mapped_path(cache.path);
+  std::string host_path = cache.path;
+  if (use_subdir || mapped_path != cache.path) {
+    CO_TRY(host_path, bind_inside(mapped_path, use_subdir ? mount.source : "/"));
+  }
+  add_host_path(host_path, stage_.absolute_path(mount.target), mount.read_only);
+  co_return Result<>{};
+}
+
+void RunMounts::add_tmpfs(const RunMount& mount) {
+  Mount& tmpfs = mounts_.emplace_back();
+  tmpfs.type = "tmpfs";
+  tmpfs.target = stage_.absolute_path(mount.target);
+  tmpfs.tmpfs_size_bytes = mount.size_bytes;
+  tmpfs.tmpfs_mode = static_cast<int>(mount.mode.value_or(01777));
+  tmpfs.tmpfs_options = {{"exec"}};  // installers run programs from /tmp
+}
+
+// `dir` is a tmpfs owned by the container's root user, so its owner is the offset for user namespace
+// remapping.
+static Result<> set_owner_and_mode(const std::string& file, const std::string& dir, const RunMount& mount,
+                                   uint32_t mode) {
+  struct stat root{};
+  if (::stat(dir.c_str(), &root) != 0) return fail(sys_error(errno, "stat", dir));
+  if (mount.uid > INT32_MAX || mount.gid > INT32_MAX)  // The sums below would wrap around to root.
+    return fail(Code::kInvalid, "uids and gids must be in range 0-2147483647");
+  if (::chown(file.c_str(), root.st_uid + mount.uid, root.st_gid + mount.gid) != 0 ||
+      ::chmod(file.c_str(), mount.mode.value_or(mode)) != 0)
+    return fail(sys_error(errno, "chown", file));
+  return {};
+}
+
+Task<Result<>> RunMounts::add_ssh_agent(const RunMount& mount) {
+  const std::string dir = deps_.workspace.new_path("agent");
+  const std::string file = dir + "/agent";
+  CO_TRYV(layers_.mount_shm(dir, 64 << 10, LayerStore::IdMapping::kMapped));
+  tmpfs_dirs_.push_back(dir);
+  const std::string id = mount.id.empty() ? "default" : mount.id;
+  CO_TRY(auto listener, co_await deps_.client->forward_ssh_agent(id, file));
+  if (!listener && mount.required)
+    co_return fail(Code::kInvalid, "no SSH key \"" + id + "\" forwarded from the client");
+  if (!listener) co_return Result<>{};
+  const std::string target = mount.target.empty()
+                                 ? "/run/buildkit/ssh_agent." + std::to_string(agents_.size())
+                                 : stage_.absolute_path(mount.target);
+  agents_.push_back(std::move(listener));
+  if (agents_.size() == 1) environment_.push_back("SSH_AUTH_SOCK=" + target);
+  add_host_path(file, target, false);
+  co_return set_owner_and_mode(file, dir, mount, 0600);
+}
+
+Task<Result<>> RunMounts::add_secret(const RunMount& mount) {
+  const std::string id = secret_id(mount);
+  if (id.empty()) co_return fail(Code::kInvalid, "one of source, target required");
+  CO_TRY(const auto data, co_await deps_.client->get_secret(id));
+  if (!data && mount.required) co_return fail(Code::kNotFound, "secret " + id + ": not found");
+  if (!data) co_return Result<>{};
+  if (!mount.env.empty()) {
+    if (data->contains('\0'))
+      co_return fail(Code::kInvalid, "secret " + id +
+                                         " contains a NUL byte, so it cannot be the value of the variable " +
+                                         mount.env + "; mount it as a file");
+    secret_environment_.push_back(mount.env + "=" + *data);
+    if (mount.target.empty()) co_return Result<>{};
+  }
+  CO_TRY(const std::string dir, deps_.workspace.new_dir("secret", 0700));
+  CO_TRYV(layers_.mount_shm(dir, static_cast<int64_t>(data->size()) + (64 << 10),
+                            LayerStore::IdMapping::kMapped));
+  tmpfs_dirs_.push_back(dir);
+  const std::string file = dir + "/secret";
+  CO_TRYV(write_file(file, *data));
+  CO_TRYV(set_owner_and_mode(file, dir, mount, 0400));
+  const std::string target = mount.target.empty() ? "/run/secrets/" + id.substr(id.rfind('/') + 1)
+                                                  : stage_.absolute_path(mount.target);
+  add_host_path(file, target, true);
+  co_return Result<>{};
+}
+
+// The classic API cannot provide secrets or agents, so only an optional mount can be skipped.
+static Result<> skip_client_mount(const RunMount& mount) {
+  if (!mount.required) return {};
+  if (mount.type == RunMount::Type::kSsh)
+    return fail(
+        Code::kUnsupported,
+        "no SSH key \"" + (mount.id.empty() ? "default" : mount.id) +
+            "\" forwarded from the client: the classic builder does not support SSH mounts; use BuildKit");
+  return fail(Code::kUnsupported,
+              "secret " + (mount.id.empty() ? mount.target : mount.id) +
+                  ": not found: the classic builder does not support secrets; use BuildKit");
+}
+
+Task<Result<>> RunMounts::add(RunMount mount) {
+  using Type = RunMount::Type;
+  const bool comes_from_client = mount.type == Type::kSecret || mount.type == Type::kSsh;
+  if (comes_from_client && !deps_.client) co_return skip_client_mount(mount);
+  if (!comes_from_client && stage_.absolute_path(mount.target) == "/")
+    co_return fail(Code::kInvalid, "invalid mount target \"/\"");
+
+  switch (mount.type) {
+    case Type::kBind:
+      co_return co_await add_bind(mount);
+    case Type::kCache:
+      co_return co_await add_cache(mount);
+    case Type::kSecret:
+      co_return co_await add_secret(mount);
+    case Type::kSsh:
+      co_return co_await add_ssh_agent(mount);
+    case Type::kTmpfs:
+      add_tmpfs(mount);
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> RunMounts::prepare(const Instruction& instruction) {
+  const ExpandValue expand = [this](const std::string& word) { return stage_.expand(word); };
+  for (const auto& [flag, value] : instruction.flags) {
+    if (flag != "mount") continue;
+    CO_TRY(const std::string text, expand(value));
+    CO_TRY(RunMount mount, parse_run_mount(value, expand));
+    cache_key_ += " " + text;
+    CO_TRYV(co_await add(std::move(mount)));
+  }
+  co_return Result<>{};
+}
+
+Result<> RunMounts::add_script(const std::string& content, const std::string& target) {
+  const std::string file = deps_.workspace.new_path("script");
+  TRYV(write_file(file, content, 0755));
+  if (::chmod(file.c_str(), 0755) != 0) return fail(sys_error(errno, "chmod", file));
+  add_host_path(file, target, true);
+  return {};
+}
+
+Task<void> RunMounts::release() {
+  for (const auto& name : cache_names_) deps_.cache_mounts.release(name);
+  // BuildWorkspace::remove() tries again if an unmount fails.
+  for (const auto& bind : binds_) (void)layers_.unmount(bind);
+  for (const auto& agent : agents_) co_await agent->shutdown();
+  for (const auto& dir : tmpfs_dirs_) layers_.unmount_shm(dir);
+  for (const auto& root : roots_) co_await deps_.workspace.unmount_image(root);
+}
+
+}  // namespace panal

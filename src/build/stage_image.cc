@@ -1,0 +1,185 @@
+#include "build/stage_image.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "build/cache/step_cache.h"
+#include "container/oci_spec.h"
+
+namespace panal {
+
+static constexpr const char* kDefaultPathEnv =
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+// Every image stores the whole history and environment, so an image for each ARG or ENV would make time and
+// memory quadratic. After this many in a stage, consecutive steps without a layer share one image.
+static constexpr int kMaxConfigImages = 32;
+
+Result<> StageImage::set_base(const std::string& id, const ImagePlatform& platform) {
+  platform_ = platform;
+  draft_.verbatim_workdir = deps_.is_buildkit();
+  if (!id.empty()) {
+    advance(id);
+    TRY(const Image* image, deps_.engine.images.find(id));
+    draft_.config = image->config;
+    draft_.author = image->author;
+    platform_ = platform_of(*image);
+  }
+  set_env(draft_.config.env, kDefaultPathEnv, false);
+  return {};
+}
+
+void StageImage::pin(const std::string& id) {
+  pins_.push_back(std::make_unique<Images::Pin>(deps_.engine.images, std::vector{id}));
+}
+
+void StageImage::advance(const std::string& id) {
+  id_ = id;
+  pin(id);
+}
+
+// ---- Cache
+
+bool StageImage::uses_cache() const {
+  return !deps_.request.no_cache &&
+         !deps_.request.no_cache_stages.contains(deps_.file.stages[stage_index_].name);
+}
+
+// Returns whether an image of --cache-from is `id` or was built from it.
+bool StageImage::is_cache_source(const std::string& id) const {
+  const ImageCatalog& catalog = deps_.engine.images.catalog();
+  for (const auto& source : deps_.cache_images) {
+    std::set<std::string> seen;
+    for (const Image* image = catalog.get(source.image.id); image && seen.insert(image->id).second;
+         image = catalog.get(image->parent))
+      if (image->id == id) return true;
+  }
+  return false;
+}
+
+// In the classic builder, --cache-from replaces the local cache. In BuildKit it adds to it.
+bool StageImage::try_local_cache(const std::string& key) {
+  const std::string id = StepCache(deps_.engine.loop, deps_.engine.images).find(id_, key);
+  if (id.empty()) return false;
+  if (!deps_.is_buildkit() && !deps_.request.cache_from.empty() && !is_cache_source(id)) return false;
+  advance(id);
+  return true;
+}
+
+// Returns whether `candidate` has the history and layers of `current`, and continues with this step.
+static bool continues_with_step(const Image& candidate, const Image& current, const std::string& created_by) {
+  const size_t steps = current.history.size();
+  if (candidate.history.size() <= steps || candidate.history[steps].created_by != created_by) return false;
+  const size_t required_layers = current.chain_ids.size() + (candidate.history[steps].empty_layer ? 0 : 1);
+  const auto is_same_step = [](const HistoryEntry& a, const HistoryEntry& b) {
+    return a.created_by == b.created_by && a.empty_layer == b.empty_layer;
+  };
+  return candidate.chain_ids.size() >= required_layers &&
+         std::equal(current.chain_ids.begin(), current.chain_ids.end(), candidate.chain_ids.begin()) &&
+         std::equal(current.history.begin(), current.history.end(), candidate.history.begin(), is_same_step);
+}
+
+// Creates the step's image from the layer of a matching --cache-from image.
+Task<Result<bool>> StageImage::try_imported_cache(Step step) {
+  if (deps_.cache_images.empty()) co_return false;
+  Image current;  // empty for scratch
+  if (!id_.empty()) {
+    CO_TRY(const Image* image, deps_.engine.images.find(id_));
+    current = *image;
+  }
+
+  for (auto& cache_image : deps_.cache_images) {
+    const Image& candidate = cache_image.image;
+    if (!continues_with_step(candidate, current, step.created_by)) continue;
+    const HistoryEntry& entry = candidate.history[current.history.size()];
+    // The function is copied, because another stage may reset it during the call.
+    if (const auto fetch_layers = cache_image.fetch_layers; fetch_layers && !entry.empty_layer) {
+      if (const auto fetched = co_await fetch_layers(); !fetched) {
+        log::warn("failed to import build cache",
+                  {{"image", candidate.id}, {"error", fetched.error().message}});
+        continue;
+      }
+      cache_image.fetch_layers = nullptr;
+    }
+    CO_TRY(ImageCommitOptions options, commit_options(step));
+    options.created = parse_rfc3339(entry.created);
+    options.layer_in_chain = !entry.empty_layer;
+    if (options.layer_in_chain) options.chain_ids.push_back(candidate.chain_ids[current.chain_ids.size()]);
+    CO_TRYV(co_await create_image(std::move(options), nullptr));
+    co_return true;
+  }
+  co_return false;
+}
+
+Task<Result<bool>> StageImage::try_cache(Step step) {
+  if (!uses_cache()) co_return false;
+  bool hit = try_local_cache(step.key);
+  if (!hit) {
+    CO_TRY(hit, co_await try_imported_cache(step));
+  }
+  log::debug("looked up a build step in the cache",
+             {{"stage", stage_index_}, {"key", step.key}, {"hit", hit}});
+  if (hit) co_await deps_.reporter.on_cache_hit(stage_index_);
+  co_return hit;
+}
+
+// ---- Commits
+
+Result<ImageCommitOptions> StageImage::commit_options(const Step& step) const {
+  ImageCommitOptions options;
+  if (!id_.empty()) {
+    TRY(const Image* parent, deps_.engine.images.find(id_));
+    options.chain_ids = parent->chain_ids;
+  }
+  options.parent = id_;
+  options.config = draft_.config;
+  options.author = draft_.author;
+  options.created_by = step.created_by;
+  options.build_key = step.key;
+  options.platform = platform_;
+  return options;
+}
+
+Task<Result<>> StageImage::create_image(ImageCommitOptions options, LayerProducer write_layer) {
+  ImageCommitter committer(deps_.engine.loop, deps_.engine.images, deps_.engine.layers);
+  CO_TRY(const std::string id, co_await committer.commit(std::move(options), std::move(write_layer)));
+  log::debug("committed a build step", {{"stage", stage_index_}, {"image", id}});
+  advance(id);
+  co_return Result<>{};
+}
+
+Task<Result<>> StageImage::commit(Step step, LayerProducer write_layer) {
+  CO_TRY(ImageCommitOptions options, commit_options(step));
+  options.created = build_time(deps_.arguments, deps_.engine.loop);
+  options.preceding_history = std::exchange(deferred_history_, {});
+  co_return co_await create_image(std::move(options), std::move(write_layer));
+}
+
+Task<Result<>> StageImage::add_config_step(std::string created_by) {
+  if (config_image_count_ == kMaxConfigImages) {
+    const std::string created = rfc3339(build_time(deps_.arguments, deps_.engine.loop));
+    deferred_history_.push_back({created, std::move(created_by), draft_.author, "", true});
+    co_return Result<>{};
+  }
+  ++config_image_count_;
+  const Step step{created_by, deps_.engine.layers.sha256(created_by)};
+  CO_TRY(const bool hit, co_await try_cache(step));
+  if (hit) co_return Result<>{};
+  co_return co_await commit(step, nullptr);
+}
+
+Task<Result<>> StageImage::flush() {
+  if (deferred_history_.empty()) co_return Result<>{};
+  const auto hasher = deps_.engine.layers.hasher();
+  for (const auto& entry : deferred_history_) hasher->update(entry.created_by + '\0');
+  const Step last{deferred_history_.back().created_by, hasher->finish()};
+  if (uses_cache() && try_local_cache(last.key)) {
+    deferred_history_.clear();
+    co_return Result<>{};
+  }
+  deferred_history_.pop_back();
+  co_return co_await commit(last, nullptr);
+}
+
+}  // namespace panal

@@ -1,0 +1,56 @@
+// The image records of a node, in memory and in the database. The catalog resolves names to images. It
+// never touches layers or blobs, and no method suspends.
+#pragma once
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/result.h"
+#include "io/database.h"
+#include "model/image.h"
+
+namespace panal {
+
+class ImageCatalog {
+ public:
+  explicit ImageCatalog(Database& db) : db_(db) {}
+
+  // Returns false if a record was unreadable.
+  Result<bool> load();
+
+  const std::map<std::string, Image>& all() const { return images_; }
+  // Returns the image with exactly this ID, or null.
+  const Image* get(const std::string& id) const;
+  // Finds an image by ID, reference or unique ID prefix, in that order. The error is Docker's "No such image:
+  // NAME".
+  Result<const Image*> find(const std::string& name) const;
+  // Like find(), but also matches the digest of a reference regardless of the image's current name. A service
+  // keeps its image when the tag moves to another one.
+  Result<const Image*> find_content(const std::string& name) const;
+  // Returns the image whose local or pushed manifest has this digest, or null.
+  const Image* find_by_manifest_digest(const std::string& digest) const;
+  // Replaces each bare repository name with all of its tags, as `docker save` does.
+  std::vector<std::string> expand_repositories(const std::vector<std::string>& names) const;
+  bool has_children(const std::string& id) const;
+  // Returns whether any image refers to this chain ID or blob digest.
+  bool references(const std::string& name) const;
+
+  // Adds or replaces a record. After a failure, the previous record remains.
+  Result<> put(Image image);
+  // Removes these tags and repository digests from every other image, because a name refers to only one.
+  Result<> reserve_names(const std::string& owner_id, const std::vector<std::string>& names);
+  // Changes a record in place, and stores it if `change` returns true.
+  Result<> update(const std::string& id, const std::function<bool(Image&)>& change);
+  // Deletes a record and returns it.
+  Result<Image> erase(const std::string& id);
+
+ private:
+  const Image* find_by_reference(const ImageRef& ref) const;
+  Result<const Image*> find_by_id_prefix(const std::string& name) const;
+  Result<> store(const Image& image);
+
+  Database& db_;
+  std::map<std::string, Image> images_;  // by ID
+};
+
+}  // namespace panal
