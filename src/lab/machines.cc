@@ -19,6 +19,8 @@
 #include "client/client.h"
 #include "lab/mounts.h"
 #include "lab/process.h"
+#include "sys/netlink/link_kinds.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
 
 namespace panal {
@@ -140,7 +142,7 @@ Result<> LabMachines::create_switch() {
     (void)write_file(std::string("/proc/sys/net/bridge/bridge-nf-call-") + table, "0");
   TRY(auto rtnl, Rtnl::open());
   TRYV(rtnl.set_up("lo"));
-  TRYV(rtnl.add_bridge(kBridge, 0, kMtu));
+  TRYV(netlink::add_bridge(rtnl, kBridge, 0, kMtu));
   TRYV(rtnl.add_address(kBridge, "10.88.0.254/24"));
   return rtnl.set_up(kBridge);
 }
@@ -163,7 +165,7 @@ Result<> LabMachines::create_network(const LabNode& node) {
     const std::string mac = fmt::format("02:50:4c:00:00:{:02x}", node.number);
     TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
     TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.add_veth(switch_port(node), "eth0", target.get(), mac, kMtu, kBridge));
+    TRYV(netlink::add_veth(rtnl, switch_port(node), "eth0", target.get(), mac, kMtu, kBridge));
   }
   TRY(auto ns_guard, NamespaceGuard::enter(netns));
   TRY(auto rtnl, Rtnl::open());

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "sys/loop/unix_listener.h"
-#include "sys/netlink/rtnl.h"
+#include "sys/netlink/namespaces.h"
 
 namespace panal {
 

@@ -1,6 +1,9 @@
 // Iterates over netlink attributes. libmnl's own macros do not compile as C++.
 #pragma once
+#include <arpa/inet.h>
 #include <libmnl/libmnl.h>
+
+#include <string>
 
 namespace panal {
 
@@ -17,6 +20,11 @@ void each_nested(const nlattr* outer, F visit) {
   for (const auto* a = static_cast<const nlattr*>(mnl_attr_get_payload(outer));
        mnl_attr_ok(a, static_cast<int>(end - reinterpret_cast<const char*>(a))); a = mnl_attr_next(a))
     visit(a);
+}
+
+inline std::string address_text(const nlattr* attribute, int family) {
+  char text[INET6_ADDRSTRLEN];
+  return ::inet_ntop(family, mnl_attr_get_payload(attribute), text, sizeof text) ? text : "";
 }
 
 }  // namespace panal

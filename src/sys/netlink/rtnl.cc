@@ -1,76 +1,24 @@
 #include "sys/netlink/rtnl.h"
 
 #include <arpa/inet.h>
-#include <fcntl.h>
-#include <libmnl/libmnl.h>
 #include <linux/fib_rules.h>
+#include <linux/if_bridge.h>
 #include <linux/if_link.h>
-#include <linux/neighbour.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
-#include <sched.h>
-#include <sys/mount.h>
-#include <sys/statfs.h>
 
 #include <array>
 #include <cstring>
 
-#include "base/text.h"
 #include "sys/netlink/attributes.h"
 #include "sys/netlink/message.h"
 
 namespace panal {
 
-using namespace netlink;
-
-Result<NamespaceGuard> NamespaceGuard::enter(const std::string& path) {
-  if (path.empty()) return NamespaceGuard(Fd());
-  Fd original(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
-  if (!original) return fail(sys_error(errno, "open", "/proc/thread-self/ns/net"));
-  Fd target(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!target) return fail(sys_error(errno, "open", path));
-  if (::setns(target.get(), CLONE_NEWNET) != 0) return fail(sys_error(errno, "setns", path));
-  return NamespaceGuard(std::move(original));
-}
-
-NamespaceGuard::~NamespaceGuard() {
-  if (original_ && ::setns(original_.get(), CLONE_NEWNET) != 0)
-    std::abort();  // A pool thread must not continue in the wrong namespace.
-}
-
-bool is_namespace(const std::string& path) {
-  struct statfs s{};
-  return ::statfs(path.c_str(), &s) == 0 && s.f_type == 0x6e736673;  // NSFS_MAGIC
-}
-
-Result<> sysctl(const std::string& key, const std::string& value) {
-  return write_file("/proc/sys/" + key, value);
-}
-
-Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const std::string& value) {
-  const std::string directory = "net/ipv6/conf/" + interface;
-  return exists("/proc/sys/" + directory) ? sysctl(directory + "/" + key, value) : Result<>{};
-}
-
-Result<> create_net_namespace(const std::string& path) {
-  Fd file(::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0444));
-  if (!file) return fail(sys_error(errno, "open", path));
-  Fd original(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
-  if (!original) return fail(sys_error(errno, "open", "/proc/thread-self/ns/net"));
-  if (::unshare(CLONE_NEWNET) != 0) return fail(sys_error(errno, "unshare"));
-  const int mounted = ::mount("/proc/thread-self/ns/net", path.c_str(), "", MS_BIND, nullptr);
-  const int error = errno;
-  if (::setns(original.get(), CLONE_NEWNET) != 0) std::abort();
-  if (mounted != 0) return fail(sys_error(error, "mount", path));
-  return {};
-}
-
-Result<> remove_net_namespace(const std::string& path) {
-  if (::umount2(path.c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
-    return fail(sys_error(errno, "umount", path));
-  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return fail(sys_error(errno, "unlink", path));
-  return {};
-}
+using netlink::Address;
+using netlink::Message;
+using netlink::parse_address;
+using netlink::parse_mac;
 
 Result<Rtnl> Rtnl::open() {
   mnl_socket* socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
@@ -105,15 +53,14 @@ Result<> Rtnl::request(nlmsghdr* message, std::string_view what, const std::stri
   return {};
 }
 
-template <class F>
-Result<> Rtnl::dump(nlmsghdr* message, F visit) {
+Result<> Rtnl::dump(nlmsghdr* message, std::function<void(const nlmsghdr*)> visit) {
   message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
   message->nlmsg_seq = ++sequence_;
   if (mnl_socket_sendto(socket_, message, message->nlmsg_len) < 0)
     return fail(sys_error(errno, "netlink dump"));
   std::vector<char> buffer(32768);
   const auto callback = [](const nlmsghdr* h, void* data) -> int {
-    (*static_cast<F*>(data))(h);
+    (*static_cast<std::function<void(const nlmsghdr*)>*>(data))(h);
     return MNL_CB_OK;
   };
   for (;;) {
@@ -125,6 +72,172 @@ Result<> Rtnl::dump(nlmsghdr* message, F visit) {
     if (code < 0) return fail(sys_error(errno, "netlink dump"));
   }
 }
+
+// ---- Links
+
+Result<> Rtnl::move(const std::string& name, int ns, const std::string& new_name) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_NET_NS_FD, static_cast<uint32_t>(ns));
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, new_name.c_str());
+  return request(message.header, "move link", name);
+}
+
+Result<> Rtnl::rename(const std::string& name, const std::string& new_name) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, new_name.c_str());
+  return request(message.header, "rename link", name);
+}
+
+Result<> Rtnl::remove(const std::string& name) {
+  Message message(RTM_DELLINK);
+  const int at = index(name);
+  if (at == 0) return {};
+  message.body<ifinfomsg>()->ifi_index = at;
+  return request(message.header, "remove link", name, {ENODEV});
+}
+
+static void put_altname(Message& message, int index, const std::string& altname) {
+  message.body<ifinfomsg>()->ifi_index = index;
+  nlattr* list = mnl_attr_nest_start(message.header, IFLA_PROP_LIST | NLA_F_NESTED);
+  mnl_attr_put_strz(message.header, IFLA_ALT_IFNAME, altname.c_str());
+  mnl_attr_nest_end(message.header, list);
+}
+
+Result<> Rtnl::add_altname(const std::string& name, const std::string& altname) {
+  Message message(RTM_NEWLINKPROP, NLM_F_CREATE | NLM_F_EXCL | NLM_F_APPEND);
+  put_altname(message, index(name), altname);
+  return request(message.header, "add alternative name " + altname + " to", name);
+}
+
+Result<> Rtnl::remove_altname(const std::string& name, const std::string& altname) {
+  Message message(RTM_DELLINKPROP);
+  put_altname(message, index(name), altname);
+  return request(message.header, "remove alternative name " + altname + " from", name, {ENOENT});
+}
+
+Result<> Rtnl::set_up(const std::string& name) {
+  Message message(RTM_NEWLINK);
+  auto* body = message.body<ifinfomsg>();
+  body->ifi_index = index(name);
+  body->ifi_flags = IFF_UP;
+  body->ifi_change = IFF_UP;
+  return request(message.header, "set link up", name);
+}
+
+Result<> Rtnl::set_down(const std::string& name) {
+  Message message(RTM_NEWLINK);
+  auto* body = message.body<ifinfomsg>();
+  body->ifi_index = index(name);
+  body->ifi_flags = 0;
+  body->ifi_change = IFF_UP;
+  return request(message.header, "set link down", name);
+}
+
+Result<> Rtnl::set_master(const std::string& name, const std::string& master) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_MASTER, static_cast<uint32_t>(index(master)));
+  return request(message.header, "set master of", name);
+}
+
+Result<> Rtnl::set_mtu(const std::string& name, int mtu) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_MTU, static_cast<uint32_t>(mtu));
+  return request(message.header, "set mtu of", name);
+}
+
+Result<> Rtnl::set_mac(const std::string& name, const std::string& mac) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put(message.header, IFLA_ADDRESS, 6, parse_mac(mac).bytes.data());
+  return request(message.header, "set address of", name);
+}
+
+Result<> Rtnl::set_group(const std::string& name, uint32_t group) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_GROUP, group);
+  return request(message.header, "set group of", name);
+}
+
+Result<> Rtnl::set_port_flag(const std::string& name, uint16_t flag, std::string_view what) {
+  Message message(RTM_SETLINK);
+  auto* body = message.body<ifinfomsg>();
+  body->ifi_family = AF_BRIDGE;
+  body->ifi_index = index(name);
+  nlattr* port = mnl_attr_nest_start(message.header, IFLA_PROTINFO | NLA_F_NESTED);
+  mnl_attr_put_u8(message.header, flag, 1);
+  mnl_attr_nest_end(message.header, port);
+  return request(message.header, what, name);
+}
+
+Result<> Rtnl::set_isolated(const std::string& name) {
+  return set_port_flag(name, IFLA_BRPORT_ISOLATED, "isolate port");
+}
+
+Result<> Rtnl::set_hairpin(const std::string& name) {
+  return set_port_flag(name, IFLA_BRPORT_MODE, "enable hairpin mode on");
+}
+
+static void read_link_info(const nlattr* info, LinkInfo& link) {
+  bool is_bridge_port = false;
+  each_nested(info, [&](const nlattr* a) {
+    const int type = mnl_attr_get_type(a);
+    if (type == IFLA_INFO_KIND) link.kind = mnl_attr_get_str(a);
+    if (type == IFLA_INFO_SLAVE_KIND) is_bridge_port = std::string_view(mnl_attr_get_str(a)) == "bridge";
+    if (type != IFLA_INFO_SLAVE_DATA || !is_bridge_port) return;
+    each_nested(a, [&](const nlattr* option) {
+      if (mnl_attr_get_type(option) == IFLA_BRPORT_ISOLATED) link.is_isolated = mnl_attr_get_u8(option) != 0;
+    });
+  });
+}
+
+LinkInfo parse_link(const nlmsghdr* message) {
+  LinkInfo out;
+  out.index = static_cast<uint32_t>(static_cast<const ifinfomsg*>(mnl_nlmsg_get_payload(message))->ifi_index);
+  each_attribute(message, sizeof(ifinfomsg), [&](const nlattr* a) {
+    const int type = mnl_attr_get_type(a);
+    if (type == IFLA_IFNAME) out.name = mnl_attr_get_str(a);
+    if (type == IFLA_MASTER) out.master = mnl_attr_get_u32(a);
+    if (type == IFLA_GROUP) out.group = mnl_attr_get_u32(a);
+    if (type == IFLA_LINKINFO) read_link_info(a, out);
+  });
+  return out;
+}
+
+Result<std::vector<std::string>> Rtnl::link_names(const std::string& prefix) {
+  Message message(RTM_GETLINK);
+  message.body<ifinfomsg>();
+  std::vector<std::string> out;
+  TRYV(dump(message.header, [&](const nlmsghdr* h) {
+    each_attribute(h, sizeof(ifinfomsg), [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) != IFLA_IFNAME) return;
+      const std::string name = mnl_attr_get_str(a);
+      if (name.starts_with(prefix)) out.push_back(name);
+    });
+  }));
+  return out;
+}
+
+Result<std::vector<LinkInfo>> Rtnl::list_links() {
+  Message message(RTM_GETLINK);
+  message.body<ifinfomsg>();
+  std::vector<LinkInfo> out;
+  TRYV(dump(message.header, [&](const nlmsghdr* h) { out.push_back(parse_link(h)); }));
+  return out;
+}
+
+Result<std::map<std::string, std::string>> Rtnl::link_kinds() {
+  TRY(const auto link_names, list_links());
+  std::map<std::string, std::string> out;
+  for (const auto& link : link_names) out[link.name] = link.kind;
+  return out;
+}
+
+// ---- Addresses and routes
 
 Result<> Rtnl::add_address(const std::string& name, const std::string& cidr) {
   TRY(const Address a, parse_address(cidr));
@@ -143,6 +256,24 @@ Result<> Rtnl::add_address(const std::string& name, const std::string& cidr) {
     mnl_attr_put(message.header, IFA_BROADCAST, 4, &broadcast);
   }
   return request(message.header, "add address " + cidr + " to", name, {EEXIST});
+}
+
+Result<std::vector<std::string>> Rtnl::addresses(const std::string& name) {
+  Message message(RTM_GETADDR);
+  message.body<ifaddrmsg>();
+  std::vector<std::string> out;
+  const auto wanted = static_cast<uint32_t>(index(name));
+  TRYV(dump(message.header, [&](const nlmsghdr* h) {
+    const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(h));
+    if (body->ifa_index != wanted || body->ifa_scope >= RT_SCOPE_LINK) return;
+    std::string local, address;  // If both are present, `address` is the peer's.
+    each_attribute(h, sizeof(ifaddrmsg), [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) == IFA_LOCAL) local = address_text(a, body->ifa_family);
+      if (mnl_attr_get_type(a) == IFA_ADDRESS) address = address_text(a, body->ifa_family);
+    });
+    out.push_back((local.empty() ? address : local) + "/" + std::to_string(body->ifa_prefixlen));
+  }));
+  return out;
 }
 
 static Result<> fill_route(Rtnl& rtnl, Message& message, const Route& route) {
@@ -181,6 +312,7 @@ Result<> Rtnl::add_route(const Route& route) {
   return request(message.header, "add route", route.destination.empty() ? "default" : route.destination,
                  {EEXIST});
 }
+
 Result<> Rtnl::remove_route(const Route& route) {
   Message message(RTM_DELROUTE);
   TRYV(fill_route(*this, message, route));
@@ -203,81 +335,6 @@ Result<> Rtnl::add_rule(const PolicyRule& rule) {
   return request(message.header, "add rule", std::to_string(rule.table), {EEXIST});
 }
 
-Result<> Rtnl::change_neighbor(int type, int family, const std::string& name, const std::string& address,
-                               const std::string& mac, bool fdb) {
-  Message message(type, type == RTM_NEWNEIGH ? NLM_F_CREATE | NLM_F_REPLACE : 0);
-  auto* body = message.body<ndmsg>();
-  *body = {.ndm_ifindex = index(name),
-           .ndm_state = NUD_PERMANENT,
-           .ndm_flags = static_cast<uint8_t>(fdb ? NTF_SELF : 0)};
-  std::optional<Address> a;
-  if (!address.empty()) {
-    TRY(a, parse_address(address));
-  }
-  body->ndm_family = static_cast<uint8_t>(fdb ? AF_BRIDGE : a ? a->family : family);
-  if (a) mnl_attr_put(message.header, NDA_DST, a->size(), a->bytes.data());
-  if (!mac.empty()) mnl_attr_put(message.header, NDA_LLADDR, 6, parse_mac(mac).bytes.data());
-  if (type == RTM_NEWNEIGH) return request(message.header, "set neighbour " + address + " on", name);
-  return request(message.header, "remove neighbour " + address + " on", name, {ENOENT});
-}
-
-Result<> Rtnl::set_neighbor(const std::string& name, const std::string& address, const std::string& mac) {
-  return change_neighbor(RTM_NEWNEIGH, AF_INET, name, address, mac, false);
-}
-Result<> Rtnl::remove_neighbor(const std::string& name, const std::string& address) {
-  return change_neighbor(RTM_DELNEIGH, AF_INET, name, address, "", false);
-}
-Result<> Rtnl::set_fdb(const std::string& name, const std::string& mac, const std::string& destination) {
-  return change_neighbor(RTM_NEWNEIGH, AF_BRIDGE, name, destination, mac, true);
-}
-Result<> Rtnl::remove_fdb(const std::string& name, const std::string& mac, const std::string& destination) {
-  return change_neighbor(RTM_DELNEIGH, AF_BRIDGE, name, destination, mac, true);
-}
-
-static std::string address_text(const nlattr* attribute, int family) {
-  char text[INET6_ADDRSTRLEN];
-  return ::inet_ntop(family, mnl_attr_get_payload(attribute), text, sizeof text) ? text : "";
-}
-
-Result<std::set<FdbEntry>> Rtnl::fdb(const std::string& name) {
-  Message message(RTM_GETNEIGH);
-  message.body<ndmsg>()->ndm_family = AF_BRIDGE;
-  std::set<FdbEntry> out;
-  const int wanted = index(name);
-  TRYV(dump(message.header, [&](const nlmsghdr* h) {
-    const auto* body = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
-    if (body->ndm_ifindex != wanted || !(body->ndm_flags & NTF_SELF)) return;
-    FdbEntry entry;
-    each_attribute(h, sizeof(ndmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NDA_LLADDR)
-        entry.mac = format_mac(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
-      if (mnl_attr_get_type(a) == NDA_DST)
-        entry.destination = address_text(a, mnl_attr_get_payload_len(a) == 4 ? AF_INET : AF_INET6);
-    });
-    if (!entry.destination.empty()) out.insert(entry);
-  }));
-  return out;
-}
-
-Result<std::map<std::string, std::string>> Rtnl::neighbors(const std::string& name) {
-  Message message(RTM_GETNEIGH);
-  message.body<ndmsg>()->ndm_family = AF_UNSPEC;
-  std::map<std::string, std::string> out;
-  const int wanted = index(name);
-  TRYV(dump(message.header, [&](const nlmsghdr* h) {
-    const auto* body = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
-    if (body->ndm_ifindex != wanted || !(body->ndm_state & NUD_PERMANENT)) return;
-    std::string address, mac;
-    each_attribute(h, sizeof(ndmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == NDA_LLADDR)
-        mac = format_mac(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
-      if (mnl_attr_get_type(a) == NDA_DST) address = address_text(a, body->ndm_family);
-    });
-    out[address] = mac;
-  }));
-  return out;
-}
-
 Result<std::vector<std::string>> Rtnl::routes_through(const std::string& name, int family) {
   Message message(RTM_GETROUTE);
   message.body<rtmsg>()->rtm_family = static_cast<uint8_t>(family);
@@ -297,53 +354,7 @@ Result<std::vector<std::string>> Rtnl::routes_through(const std::string& name, i
   }));
   return out;
 }
+
 Result<std::vector<std::string>> Rtnl::routes() { return routes_through(""); }
-
-Result<std::vector<std::string>> Rtnl::link_names(const std::string& prefix) {
-  Message message(RTM_GETLINK);
-  message.body<ifinfomsg>();
-  std::vector<std::string> out;
-  TRYV(dump(message.header, [&](const nlmsghdr* h) {
-    each_attribute(h, sizeof(ifinfomsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) != IFLA_IFNAME) return;
-      const std::string name = mnl_attr_get_str(a);
-      if (name.starts_with(prefix)) out.push_back(name);
-    });
-  }));
-  return out;
-}
-
-Result<std::vector<LinkInfo>> Rtnl::list_links() {
-  Message message(RTM_GETLINK);
-  message.body<ifinfomsg>();
-  std::vector<LinkInfo> out;
-  TRYV(dump(message.header, [&](const nlmsghdr* h) { out.push_back(parse_link(h)); }));
-  return out;
-}
-
-Result<std::map<std::string, std::string>> Rtnl::link_kinds() {
-  TRY(const auto link_names, list_links());
-  std::map<std::string, std::string> out;
-  for (const auto& link : link_names) out[link.name] = link.kind;
-  return out;
-}
-
-Result<std::vector<std::string>> Rtnl::addresses(const std::string& name) {
-  Message message(RTM_GETADDR);
-  message.body<ifaddrmsg>();
-  std::vector<std::string> out;
-  const auto wanted = static_cast<uint32_t>(index(name));
-  TRYV(dump(message.header, [&](const nlmsghdr* h) {
-    const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(h));
-    if (body->ifa_index != wanted || body->ifa_scope >= RT_SCOPE_LINK) return;
-    std::string local, address;  // If both are present, `address` is the peer's.
-    each_attribute(h, sizeof(ifaddrmsg), [&](const nlattr* a) {
-      if (mnl_attr_get_type(a) == IFA_LOCAL) local = address_text(a, body->ifa_family);
-      if (mnl_attr_get_type(a) == IFA_ADDRESS) address = address_text(a, body->ifa_family);
-    });
-    out.push_back((local.empty() ? address : local) + "/" + std::to_string(body->ifa_prefixlen));
-  }));
-  return out;
-}
 
 }  // namespace panal

@@ -7,7 +7,9 @@
 #include <algorithm>
 
 #include "network/subnet.h"
+#include "sys/netlink/link_kinds.h"
 #include "sys/netlink/message.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/network/interfaces.h"
 #include "sys/nft/tables.h"
@@ -36,7 +38,7 @@ static Result<> configure_bridge(const BridgePlan& plan, bool has_ipv6_gateway) 
   if (plan.is_external && rtnl.index(plan.name) != 0) {
     TRYV(rtnl.set_group(plan.name, nft::kBridgeGroup));
   } else {
-    TRYV(rtnl.add_bridge(plan.name, nft::kBridgeGroup, plan.mtu));
+    TRYV(netlink::add_bridge(rtnl, plan.name, nft::kBridgeGroup, plan.mtu));
     TRYV(pin_mac_address(rtnl, plan.name));
     // Otherwise a container could become the host's IPv6 router.
     TRYV(ipv6_sysctl(plan.name, "accept_ra", "0"));

@@ -1,6 +1,6 @@
 #include "sys/network/conntrack_purge.h"
 
-#include "sys/netlink/rtnl.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/nft/conntrack.h"
 
 namespace panal {

@@ -1,6 +1,6 @@
 #include "sys/network/container_rules.h"
 
-#include "sys/netlink/rtnl.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/network/conntrack_purge.h"
 #include "sys/network/ruleset_watch.h"
 #include "sys/nft/conntrack.h"

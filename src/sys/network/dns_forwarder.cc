@@ -8,7 +8,7 @@
 #include <array>
 
 #include "sys/loop/async_fd.h"
-#include "sys/netlink/rtnl.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/network/dns_framing.h"
 
 namespace panal {

@@ -7,7 +7,7 @@
 #include <array>
 
 #include "base/log.h"
-#include "sys/netlink/rtnl.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/network/dns_framing.h"
 #include "sys/nft/dns_iptables.h"
 #include "sys/nft/dns_rules.h"

@@ -10,6 +10,8 @@
 #include <algorithm>
 
 #include "network/subnet.h"
+#include "sys/netlink/link_kinds.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/network/subinterfaces.h"
 #include "sys/process/user_namespace.h"
@@ -44,7 +46,7 @@ static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortI
     return fail(Code::kInternal,
                 "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
   TRYV(rtnl.remove(plan.host_name));
-  TRYV(rtnl.add_veth(plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
+  TRYV(netlink::add_veth(rtnl, plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
   auto configured = configure_bridge_port(rtnl, plan, isolation);
   // A running container could bring it up without isolation.
   if (!configured) TRYV(rtnl.remove(plan.host_name));

@@ -3,6 +3,8 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "sys/netlink/message.h"
+#include "sys/netlink/namespaces.h"
+#include "sys/netlink/neighbors.h"
 #include "sys/nft/tables.h"
 
 namespace panal::mesh6 {
@@ -46,7 +48,7 @@ Result<> configure_sandbox(Rtnl& rtnl, const MeshTable& table, const std::string
   TRYV(rtnl.add_address("gw0", std::string(kSandboxSide) + "/126"));
   TRYV(rtnl.add_route({.via = kNodeSide, .device = "gw0"}));
   TRYV(rtnl.add_address("mesh0", ipv6_of(table.self.mesh_address) + "/128"));
-  TRYV(rtnl.set_neighbor("mesh0", ipv6_of(hop), mac));
+  TRYV(netlink::set_neighbor(rtnl, "mesh0", ipv6_of(hop), mac));
   TRYV(rtnl.add_rule({.source = "::/0", .mark = kSteeringMark, .table = kSteeringTable}));
   TRYV(rtnl.add_route({.via = ipv6_of(hop), .device = "mesh0", .table = kSteeringTable, .onlink = true}));
   return rtnl.add_route(
@@ -64,7 +66,7 @@ Result<> program_routes(Rtnl& rtnl, const MeshTable& table, const NeighborTable&
   for (const auto& node : table.nodes) {
     const std::string mac = netlink::mesh_mac(node.mesh_address), address = ipv6_of(node.mesh_address);
     nodes[node.index] = address;
-    if (!has_neighbor(neighbors, address, mac)) TRYV(rtnl.set_neighbor("mesh0", address, mac));
+    if (!has_neighbor(neighbors, address, mac)) TRYV(netlink::set_neighbor(rtnl, "mesh0", address, mac));
   }
   TRY(const auto old, rtnl.routes_through("mesh0", AF_INET6));
   std::set<std::string> stale;
@@ -88,7 +90,7 @@ Result<> add_sandbox_end(Rtnl& rtnl, const std::string& device, const std::strin
   const std::string gateway = task.substr(0, task.rfind('.')) + ".1";
   TRYV(rtnl.add_address(device, ipv6_of(gateway) + "/128"));
   TRYV(rtnl.add_route({.destination = ipv6_of(task) + "/128", .device = device}));
-  return rtnl.set_neighbor(device, ipv6_of(task), netlink::mesh_mac(task));
+  return netlink::set_neighbor(rtnl, device, ipv6_of(task), netlink::mesh_mac(task));
 }
 
 Result<> add_task_end(Rtnl& rtnl, const std::string& device, const std::string& task,
@@ -96,7 +98,7 @@ Result<> add_task_end(Rtnl& rtnl, const std::string& device, const std::string& 
   if (!is_available()) return {};
   const std::string own = ipv6_of(task) + "/128";
   if (!rtnl.add_address(device, own)) return {};  // The user disabled IPv6 in the container.
-  TRYV(rtnl.set_neighbor(device, ipv6_of(gateway), netlink::mesh_mac(gateway)));
+  TRYV(netlink::set_neighbor(rtnl, device, ipv6_of(gateway), netlink::mesh_mac(gateway)));
   TRYV(rtnl.add_route({.via = ipv6_of(gateway), .device = device, .table = kReplyTable, .onlink = true}));
   return rtnl.add_rule({.source = own, .table = kReplyTable});
 }

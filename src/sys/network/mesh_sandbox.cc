@@ -6,7 +6,10 @@
 #include <algorithm>
 #include <cstring>
 
+#include "sys/netlink/link_kinds.h"
 #include "sys/netlink/message.h"
+#include "sys/netlink/namespaces.h"
+#include "sys/netlink/neighbors.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/network/mesh_ipv6.h"
 #include "sys/nft/conntrack.h"
@@ -52,7 +55,7 @@ static Result<> configure_sandbox(const MeshTable& table) {
   TRYV(rtnl.set_up("mesh0"));
 
   const std::string hop = table.subnet.substr(0, table.subnet.rfind('.')) + ".254";
-  TRYV(rtnl.set_neighbor("mesh0", hop, kDummyHopMac));
+  TRYV(netlink::set_neighbor(rtnl, "mesh0", hop, kDummyHopMac));
   TRYV(rtnl.add_rule({.mark = kMarkBase, .table = 100}));
   TRYV(rtnl.add_route({.via = hop, .device = "mesh0", .table = 100, .onlink = true}));
   TRYV(rtnl.add_route({.destination = table.subnet, .metric = 4000, .unreachable = true}));
@@ -79,7 +82,7 @@ Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& tabl
   TRY(auto node, Rtnl::open());
   if (!has_gateway) {
     TRYV(node.remove(kMeshGatewayInterface));
-    TRYV(node.add_veth(kMeshGatewayInterface, "gw0", sandbox_fd.get(), "", 1500, ""));
+    TRYV(netlink::add_veth(node, kMeshGatewayInterface, "gw0", sandbox_fd.get(), "", 1500, ""));
     TRYV(node.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
     TRYV(node.add_address(kMeshGatewayInterface, std::string(kGateway) + "/30"));
     TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
@@ -87,8 +90,8 @@ Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& tabl
   TRYV(mesh6::configure_node(node));
   if (!has_mesh) {
     TRYV(node.remove("panal-mesh"));
-    TRYV(node.add_vxlan("panal-mesh", kMeshVni, table.port, table.self.node_address, false,
-                        mesh_mac(table.self.mesh_address)));
+    TRYV(netlink::add_vxlan(node, "panal-mesh", kMeshVni, table.port, table.self.node_address, false,
+                            mesh_mac(table.self.mesh_address)));
     TRYV(node.move("panal-mesh", sandbox_fd.get(), "mesh0"));
   }
 
@@ -173,17 +176,17 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
 
 // There may be thousands of nodes, so only missing FDB and neighbor entries are added.
 static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
-  TRY(auto fdb, rtnl.fdb("mesh0"));
-  TRY(const mesh6::NeighborTable known, rtnl.neighbors("mesh0"));
+  TRY(auto fdb, netlink::list_fdb(rtnl, "mesh0"));
+  TRY(const mesh6::NeighborTable known, netlink::list_neighbors(rtnl, "mesh0"));
   std::map<uint32_t, std::string> mesh_address;
   for (const auto& node : table.nodes) {
     mesh_address[node.index] = node.mesh_address;
-    const FdbEntry entry{mesh_mac(node.mesh_address), node.node_address};
-    if (!fdb.erase(entry)) TRYV(rtnl.set_fdb("mesh0", entry.mac, entry.destination));
+    const netlink::FdbEntry entry{mesh_mac(node.mesh_address), node.node_address};
+    if (!fdb.erase(entry)) TRYV(netlink::set_fdb(rtnl, "mesh0", entry.mac, entry.destination));
     if (!mesh6::has_neighbor(known, node.mesh_address, entry.mac))
-      TRYV(rtnl.set_neighbor("mesh0", node.mesh_address, entry.mac));
+      TRYV(netlink::set_neighbor(rtnl, "mesh0", node.mesh_address, entry.mac));
   }
-  for (const auto& entry : fdb) TRYV(rtnl.remove_fdb("mesh0", entry.mac, entry.destination));
+  for (const auto& entry : fdb) TRYV(netlink::remove_fdb(rtnl, "mesh0", entry.mac, entry.destination));
   TRY(auto old, rtnl.routes_through("mesh0"));
   std::set<std::string> stale(old.begin(), old.end());
   for (const auto& task : table.tasks) {
@@ -201,8 +204,8 @@ static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
 
 // Returns whether everything that program_mesh_routes() adds is present.
 static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) {
-  TRY(const auto fdb, rtnl.fdb("mesh0"));
-  TRY(const auto neighbors, rtnl.neighbors("mesh0"));
+  TRY(const auto fdb, netlink::list_fdb(rtnl, "mesh0"));
+  TRY(const auto neighbors, netlink::list_neighbors(rtnl, "mesh0"));
   TRY(const auto routes, rtnl.routes_through("mesh0"));
   for (const auto& node : table.nodes) {
     const std::string mac = mesh_mac(node.mesh_address);
@@ -303,20 +306,20 @@ Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_
     TRY(auto ns, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove(host_name));
-    TRYV(rtnl.add_veth(host_name, name, container.get(), mesh_mac(address), 1450, ""));
+    TRYV(netlink::add_veth(rtnl, host_name, name, container.get(), mesh_mac(address), 1450, ""));
     TRYV(sysctl("net/ipv4/conf/" + host_name + "/rp_filter", "0"));
     TRYV(rtnl.set_mac(host_name, mesh_mac(gateway)));
     TRYV(rtnl.add_address(host_name, gateway + "/32"));
     TRYV(rtnl.set_up(host_name));
     TRYV(rtnl.add_route({.destination = address + "/32", .device = host_name, .link_scope = true}));
-    TRYV(rtnl.set_neighbor(host_name, address, mesh_mac(address)));
+    TRYV(netlink::set_neighbor(rtnl, host_name, address, mesh_mac(address)));
     TRYV(mesh6::add_sandbox_end(rtnl, host_name, address));
   }
   TRY(auto ns, NamespaceGuard::enter(ns_path));
   TRY(auto rtnl, Rtnl::open());
   TRYV(rtnl.add_address(name, address + "/32"));
   TRYV(rtnl.set_up(name));
-  TRYV(rtnl.set_neighbor(name, gateway, mesh_mac(gateway)));
+  TRYV(netlink::set_neighbor(rtnl, name, gateway, mesh_mac(gateway)));
   TRYV(rtnl.add_route({.via = gateway, .device = name, .onlink = true}));
   TRYV(route_responses_through_mesh(rtnl, name, address, gateway));
   return mesh6::add_task_end(rtnl, name, address, gateway);

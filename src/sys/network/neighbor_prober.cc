@@ -9,7 +9,7 @@
 #include <array>
 
 #include "sys/netlink/message.h"
-#include "sys/netlink/rtnl.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/nft/elements.h"
 #include "sys/nft/tables.h"
 

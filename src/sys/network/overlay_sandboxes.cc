@@ -3,6 +3,9 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include "sys/netlink/link_kinds.h"
+#include "sys/netlink/namespaces.h"
+#include "sys/netlink/neighbors.h"
 #include "sys/netlink/rtnl.h"
 
 namespace panal {
@@ -19,7 +22,7 @@ static Result<bool> create_overlay(const OverlayPlan& plan) {
     for (const char* table : {"iptables", "ip6tables", "arptables"})
       (void)sysctl(std::string("net/bridge/bridge-nf-call-") + table, "0");
     TRYV(rtnl.set_up("lo"));
-    TRYV(rtnl.add_bridge("br0", 0, plan.mtu));
+    TRYV(netlink::add_bridge(rtnl, "br0", 0, plan.mtu));
     TRYV(rtnl.set_up("br0"));
     if (rtnl.index("vxlan0") != 0) return true;
   }
@@ -27,7 +30,7 @@ static Result<bool> create_overlay(const OverlayPlan& plan) {
   // Short enough for an interface name.
   const std::string temporary = fmt::format("panal-vx{:x}", plan.vni);
   TRYV(rtnl.remove(temporary));
-  TRYV(rtnl.add_vxlan(temporary, plan.vni, plan.port, plan.underlay_address, true, ""));
+  TRYV(netlink::add_vxlan(rtnl, temporary, plan.vni, plan.port, plan.underlay_address, true, ""));
   TRYV(rtnl.move(temporary, sandbox.get(), "vxlan0"));
   TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
   TRY(auto sandbox_rtnl, Rtnl::open());
@@ -41,28 +44,28 @@ static Result<bool> create_overlay(const OverlayPlan& plan) {
 static Result<bool> program_peers(const std::string& sandbox, const std::vector<OverlayPeer>& peers) {
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRY(auto rtnl, Rtnl::open());
-  TRY(const auto fdb, rtnl.fdb("vxlan0"));
-  TRY(auto neighbors, rtnl.neighbors("vxlan0"));
+  TRY(const auto fdb, netlink::list_fdb(rtnl, "vxlan0"));
+  TRY(auto neighbors, netlink::list_neighbors(rtnl, "vxlan0"));
   bool changed = false;
-  std::set<FdbEntry> wanted;
+  std::set<netlink::FdbEntry> wanted;
   for (const auto& peer : peers) {
     wanted.insert({peer.mac, peer.node_address});
     if (!fdb.contains({peer.mac, peer.node_address})) {
-      TRYV(rtnl.set_fdb("vxlan0", peer.mac, peer.node_address));
+      TRYV(netlink::set_fdb(rtnl, "vxlan0", peer.mac, peer.node_address));
       changed = true;
     }
     if (auto it = neighbors.find(peer.address); it == neighbors.end() || it->second != peer.mac) {
-      TRYV(rtnl.set_neighbor("vxlan0", peer.address, peer.mac));
+      TRYV(netlink::set_neighbor(rtnl, "vxlan0", peer.address, peer.mac));
       changed = true;
     }
     neighbors.erase(peer.address);
   }
   for (const auto& entry : fdb)
     if (!wanted.contains(entry)) {
-      TRYV(rtnl.remove_fdb("vxlan0", entry.mac, entry.destination));
+      TRYV(netlink::remove_fdb(rtnl, "vxlan0", entry.mac, entry.destination));
       changed = true;
     }
-  for (const auto& [address, mac] : neighbors) TRYV(rtnl.remove_neighbor("vxlan0", address));
+  for (const auto& [address, mac] : neighbors) TRYV(netlink::remove_neighbor(rtnl, "vxlan0", address));
   return changed || !neighbors.empty();
 }
 

@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "sys/netlink/rtnl.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/process/spawn.h"
 
 namespace panal {

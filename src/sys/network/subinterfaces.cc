@@ -4,6 +4,8 @@
 
 #include <map>
 
+#include "sys/netlink/link_kinds.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
 
 namespace panal {
@@ -19,10 +21,10 @@ static Result<> add_subinterface(Rtnl& rtnl, const AttachPlan& plan, int contain
       {"bridge", 0}, {"private", IPVLAN_F_PRIVATE}, {"vepa", IPVLAN_F_VEPA}};
   const ParentPlan& parent = plan.parent;
   if (parent.kind == "macvlan")
-    return rtnl.add_macvlan(plan.host_name, parent.name, container_ns, kMacvlanModes.at(parent.mode),
-                            plan.mac, plan.mtu);
-  return rtnl.add_ipvlan(plan.host_name, parent.name, container_ns, kIpvlanModes.at(parent.mode),
-                         kIpvlanFlags.at(parent.flag), plan.mtu);
+    return netlink::add_macvlan(rtnl, plan.host_name, parent.name, container_ns,
+                                kMacvlanModes.at(parent.mode), plan.mac, plan.mtu);
+  return netlink::add_ipvlan(rtnl, plan.host_name, parent.name, container_ns, kIpvlanModes.at(parent.mode),
+                             kIpvlanFlags.at(parent.flag), plan.mtu);
 }
 
 Result<> attach_to_parent(const AttachPlan& plan, int container_ns) {
@@ -60,14 +62,14 @@ Result<> create_vlan_parent(const std::string& name, const std::string& parent, 
   if (rtnl.index(name) != 0) return {};
   if (rtnl.index(parent) == 0)
     return fail(Code::kInvalid, "-o parent interface was not found on the host: " + parent);
-  TRYV(rtnl.add_vlan(name, parent, id));
+  TRYV(netlink::add_vlan(rtnl, name, parent, id));
   return rtnl.set_up(name);
 }
 
 Result<> create_dummy_parent(const std::string& name) {
   TRY(auto rtnl, Rtnl::open());
   if (rtnl.index(name) != 0) return {};
-  TRYV(rtnl.add_dummy(name));
+  TRYV(netlink::add_dummy(rtnl, name));
   return rtnl.set_up(name);
 }
 

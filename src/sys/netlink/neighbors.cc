@@ -1,0 +1,89 @@
+#include "sys/netlink/neighbors.h"
+
+#include <linux/neighbour.h>
+#include <linux/rtnetlink.h>
+
+#include <optional>
+
+#include "sys/netlink/attributes.h"
+#include "sys/netlink/message.h"
+
+namespace panal::netlink {
+
+static Result<> change_neighbor(Rtnl& rtnl, int type, int family, const std::string& name,
+                                const std::string& address, const std::string& mac, bool is_fdb) {
+  Message message(type, type == RTM_NEWNEIGH ? NLM_F_CREATE | NLM_F_REPLACE : 0);
+  auto* body = message.body<ndmsg>();
+  *body = {.ndm_ifindex = rtnl.index(name),
+           .ndm_state = NUD_PERMANENT,
+           .ndm_flags = static_cast<uint8_t>(is_fdb ? NTF_SELF : 0)};
+  std::optional<Address> parsed;
+  if (!address.empty()) {
+    TRY(parsed, parse_address(address));
+  }
+  body->ndm_family = static_cast<uint8_t>(is_fdb ? AF_BRIDGE : parsed ? parsed->family : family);
+  if (parsed) mnl_attr_put(message.header, NDA_DST, parsed->size(), parsed->bytes.data());
+  if (!mac.empty()) mnl_attr_put(message.header, NDA_LLADDR, 6, parse_mac(mac).bytes.data());
+  if (type == RTM_NEWNEIGH) return rtnl.request(message.header, "set neighbour " + address + " on", name);
+  return rtnl.request(message.header, "remove neighbour " + address + " on", name, {ENOENT});
+}
+
+Result<> set_neighbor(Rtnl& rtnl, const std::string& name, const std::string& address,
+                      const std::string& mac) {
+  return change_neighbor(rtnl, RTM_NEWNEIGH, AF_INET, name, address, mac, false);
+}
+
+Result<> remove_neighbor(Rtnl& rtnl, const std::string& name, const std::string& address) {
+  return change_neighbor(rtnl, RTM_DELNEIGH, AF_INET, name, address, "", false);
+}
+
+Result<> set_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac,
+                 const std::string& destination) {
+  return change_neighbor(rtnl, RTM_NEWNEIGH, AF_BRIDGE, name, destination, mac, true);
+}
+
+Result<> remove_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac,
+                    const std::string& destination) {
+  return change_neighbor(rtnl, RTM_DELNEIGH, AF_BRIDGE, name, destination, mac, true);
+}
+
+Result<std::set<FdbEntry>> list_fdb(Rtnl& rtnl, const std::string& name) {
+  Message message(RTM_GETNEIGH);
+  message.body<ndmsg>()->ndm_family = AF_BRIDGE;
+  std::set<FdbEntry> out;
+  const int wanted = rtnl.index(name);
+  TRYV(rtnl.dump(message.header, [&](const nlmsghdr* h) {
+    const auto* body = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
+    if (body->ndm_ifindex != wanted || !(body->ndm_flags & NTF_SELF)) return;
+    FdbEntry entry;
+    each_attribute(h, sizeof(ndmsg), [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) == NDA_LLADDR)
+        entry.mac = format_mac(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
+      if (mnl_attr_get_type(a) == NDA_DST)
+        entry.destination = address_text(a, mnl_attr_get_payload_len(a) == 4 ? AF_INET : AF_INET6);
+    });
+    if (!entry.destination.empty()) out.insert(entry);
+  }));
+  return out;
+}
+
+Result<std::map<std::string, std::string>> list_neighbors(Rtnl& rtnl, const std::string& name) {
+  Message message(RTM_GETNEIGH);
+  message.body<ndmsg>()->ndm_family = AF_UNSPEC;
+  std::map<std::string, std::string> out;
+  const int wanted = rtnl.index(name);
+  TRYV(rtnl.dump(message.header, [&](const nlmsghdr* h) {
+    const auto* body = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
+    if (body->ndm_ifindex != wanted || !(body->ndm_state & NUD_PERMANENT)) return;
+    std::string address, mac;
+    each_attribute(h, sizeof(ndmsg), [&](const nlattr* a) {
+      if (mnl_attr_get_type(a) == NDA_LLADDR)
+        mac = format_mac(static_cast<const uint8_t*>(mnl_attr_get_payload(a)));
+      if (mnl_attr_get_type(a) == NDA_DST) address = address_text(a, body->ndm_family);
+    });
+    out[address] = mac;
+  }));
+  return out;
+}
+
+}  // namespace panal::netlink
