@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/scoped_fs_user.h"
 #include "base/text.h"
-#include "image/overlay.h"
+#include "sys/layers/overlay_mount.h"
 #include "sys/process/unpack_process.h"
 
 namespace panal {
@@ -26,9 +26,13 @@ std::string sha256_hex(std::string_view data) {
   return hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
-DiskLayerStore::DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root,
-                               std::string run_unpack_command)
-    : loop_(loop), entropy_(entropy), root_(std::move(root)), unpack_path_(std::move(run_unpack_command)) {}
+DiskLayerStore::DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root, std::string unpack_path)
+    : loop_(loop),
+      entropy_(entropy),
+      root_(std::move(root)),
+      unpack_path_(std::move(unpack_path)),
+      mapped_root_(root_),
+      populator_(loop, std::bind_front(&DiskLayerStore::copy_directory, this)) {}
 
 // Leftovers of a killed daemon are removed in the background. The ingest directory itself is kept, because a
 // full disk would have no space to recreate it.
@@ -240,36 +244,6 @@ Task<void> DiskLayerStore::remove_ingest_dir(std::string dir) {
   (void)co_await blocking(loop_, work, Lane::kLong);  // open() removes what is left.
 }
 
-// The kernel creates this directory for a volatile mount and refuses to mount again while it exists. Removing
-// it is safe, because such a container is removed after a host crash and never mounted again.
-static constexpr const char* kVolatileMarker = "/work/work/incompat/volatile";
-
-static constexpr std::string_view kVolatileOption = ",volatile";
-static constexpr size_t kMaxMountOptionsBytes = 4096;
-
-static Result<> mount_overlay(const std::string& dir, std::string options, bool is_durable,
-                              const IdMap& id_map) {
-  for (const char* part : {"/diff", "/work", "/merged"}) TRYV(make_dirs(dir + part, 0755));
-  const std::string merged = dir + "/merged";
-  struct stat inside, outside;
-  if (::stat(merged.c_str(), &inside) == 0 && ::stat(dir.c_str(), &outside) == 0 &&
-      inside.st_dev != outside.st_dev)
-    return {};
-  TRYV(remove_tree(dir + kVolatileMarker));
-  // overlayfs writes with the credentials of the mounting user, who must exist in the ID map.
-  const ScopedFsUser mapped(id_map.root_uid(), id_map.root_gid());
-  const auto try_mount = [&] {
-    return ::mount("overlay", merged.c_str(), "overlay", 0, options.c_str()) == 0;
-  };
-  if (!is_durable) {
-    const std::string durable_options = std::exchange(options, options + std::string(kVolatileOption));
-    if (try_mount()) return {};
-    options = durable_options;  // The option needs Linux 5.10.
-  }
-  if (!try_mount()) return fail(sys_error(errno, "mount overlay", merged));
-  return {};
-}
-
 Task<Result<>> DiskLayerStore::mount_rootfs(std::string dir, std::vector<int64_t> layers,
                                             Durability durability, IdMapping mapping) {
   const auto visible_path = [&](const std::string& path) {
@@ -292,35 +266,13 @@ Task<Result<>> DiskLayerStore::mount_directory_overlay(std::string dir, std::str
 
 Task<Result<>> DiskLayerStore::mount_layers(std::string dir, std::string lower, Durability durability,
                                             IdMapping mapping) {
-  const std::string visible_dir = mapping == IdMapping::kMapped ? mapped_path(dir) : dir;
-  // With index=on, the default of some kernels, the topmost lower layer may not change between two mounts.
-  const std::string upper = ",index=off,upperdir=" + visible_dir + "/diff,workdir=" + visible_dir + "/work" +
-                            (in_user_namespace() ? ",userxattr" : "");
-  auto work = [dir, lower, upper, durability, map = id_map_for(mapping)]() -> Result<> {
-    const std::string options = "lowerdir=" + lower + upper;
-    if (options.size() + kVolatileOption.size() < kMaxMountOptionsBytes)
-      return mount_overlay(dir, options, durability == Durability::kDurable, map);
-    std::vector<Fd> lower_fds;  // Mount options must fit in one page, so use the shorter /proc/self/fd paths.
-    std::string short_paths;
-    for (const auto& path : split(lower, ':')) {
-      lower_fds.emplace_back(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-      if (!lower_fds.back()) return fail(sys_error(errno, "open", path));
-      short_paths +=
-          (short_paths.empty() ? "" : ":") + ("/proc/self/fd/" + std::to_string(lower_fds.back().get()));
-    }
-    if (short_paths.size() + upper.size() + kVolatileOption.size() + 9 >= kMaxMountOptionsBytes)
-      return fail(Code::kInvalid, "max depth exceeded: the image has too many layers");
-    return mount_overlay(dir, "lowerdir=" + short_paths + upper, durability == Durability::kDurable, map);
-  };
+  const OverlayMount mount{.dir = dir,
+                           .visible_dir = mapping == IdMapping::kMapped ? mapped_path(dir) : dir,
+                           .lower = std::move(lower),
+                           .is_durable = durability == Durability::kDurable,
+                           .ids = id_map_for(mapping)};
+  auto work = [mount] { return mount_overlay(mount); };
   co_return co_await blocking(loop_, work);
-}
-
-// Call it on the thread pool. Unless the mount is volatile, the kernel first syncs the whole filesystem,
-// which can take seconds.
-static Result<> unmount_overlay(const std::string& dir) {
-  if (::umount2((dir + "/merged").c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
-    return fail(sys_error(errno, "umount", dir));
-  return {};
 }
 
 Task<Result<>> DiskLayerStore::unmount_rootfs(std::string dir) {
@@ -357,52 +309,22 @@ Result<std::string> DiskLayerStore::make_dir_in_root(const std::string& root, co
   return path_of(fd);
 }
 
-// A marker file exists next to the volume during the copy, so that an interrupted copy is not mistaken for
-// the user's data.
-static std::string copy_marker_path(const std::string& target) {
-  const size_t slash = target.rfind('/');
-  return target.substr(0, slash + 1) + ".filling-" + target.substr(slash + 1);
+const IdMap& DiskLayerStore::id_map_for(IdMapping mapping) const {
+  static const IdMap kNoMapping;
+  return mapping == IdMapping::kMapped ? mapped_root_.ids() : kNoMapping;
 }
 
-// A marker that remains would make the next start delete the volume's data.
-static Result<> remove_marker(const std::string& marker) {
-  if (::unlink(marker.c_str()) != 0) return fail(sys_error(errno, "unlink", marker));
-  return {};
+Task<Result<>> DiskLayerStore::mount_device(std::string device, std::string type, std::string options,
+                                            std::string target) {
+  return blocking(loop_, [=] { return mount_volume_device(device, type, options, target); }, Lane::kRemote);
 }
 
-static Result<> empty_directory(const std::string& dir) {
-  for (const auto& name : list_dir(dir)) TRYV(remove_tree(dir + "/" + name));
-  return {};
+Task<Result<>> DiskLayerStore::unmount_device(std::string target) {
+  return blocking(loop_, [=] { return unmount_all(target); }, Lane::kRemote);
 }
 
-// Containers that share a new volume may start at the same time. Each waits for the first one's copy.
-Task<Result<>> DiskLayerStore::copy_up(std::string root, std::string path, std::string target) {
-  while (!populating_.insert(target).second) (void)co_await populated_.wait(loop_);
-  auto done = co_await populate_if_empty(std::move(root), std::move(path), target);
-  populating_.erase(target);
-  populated_.notify(loop_);
-  co_return done;
-}
-
-Task<Result<>> DiskLayerStore::populate_if_empty(std::string root, std::string path, std::string target) {
-  const std::string marker = copy_marker_path(target);
-  auto clear = [target] { return empty_directory(target); };
-  if (exists(marker)) {
-    CO_TRYV(co_await blocking(loop_, clear, Lane::kLong));
-    CO_TRYV(remove_marker(marker));
-  }
-  std::error_code error;
-  if (!std::filesystem::is_empty(target, error) || error) co_return Result<>{};
-  CO_TRY(const Fd root_fd, open_root(root));
-  if (!open_in_root(root_fd.get(), path, O_PATH | O_DIRECTORY))
-    co_return Result<>{};  // The image has no such directory.
-
-  CO_TRYV(write_file(marker, ""));
-  const auto copied = co_await run_unpack_command({"populate", root, path, target}, {});
-  // If the partial copy cannot be removed, the marker remains, and the next start tries again.
-  if (copied || co_await blocking(loop_, clear, Lane::kLong)) CO_TRYV(remove_marker(marker));
-  if (!copied)
-    co_return fail(Code::kInternal, "copy " + path + " into the volume: " + copied.error().message);
+Task<Result<>> DiskLayerStore::copy_directory(std::string root, std::string path, std::string target) {
+  CO_TRYV(co_await run_unpack_command({"populate", root, path, target}, {}));
   co_return Result<>{};
 }
 

@@ -4,22 +4,23 @@
 //   layers/<n>/         Unpacked layers, which are overlayfs lower directories.
 //   ingest/<id>/        Work in progress, which is removed at startup.
 #pragma once
-#include <set>
 
 #include "io/entropy.h"
 #include "io/layer_store.h"
-#include "model/id_map.h"
+#include "sys/layers/id_mapping.h"
+#include "sys/layers/volume_mounts.h"
+#include "sys/layers/volume_populator.h"
 #include "sys/loop/asio_loop.h"
 
 namespace panal {
 
 class DiskLayerStore final : public LayerStore {
  public:
-  DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root, std::string run_unpack_command);
+  DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root, std::string unpack_path);
   // Creates the directories and removes unfinished ingests.
   Result<> open();
   // Sets the ID map for IdMapping::kMapped. Call it after open(). It creates its mounts in `dir`.
-  Result<> map_ids(const IdMap& id_map, const std::string& dir);
+  Result<> map_ids(const IdMap& id_map, const std::string& dir) { return mapped_root_.mount(id_map, dir); }
 
   Task<Result<std::vector<ArchiveFile>>> open_archive(Source source, std::string ingest_dir) override;
   Task<Result<ArchiveFile>> save_blob(Source source, std::string file) override;
@@ -43,20 +44,25 @@ class DiskLayerStore final : public LayerStore {
   Task<Result<>> mount_rootfs(std::string dir, std::vector<int64_t> layers, Durability durability,
                               IdMapping mapping) override;
   Task<Result<>> mount_directory_overlay(std::string dir, std::string lower) override;
-  std::string mapped_path(const std::string& path) const override;
+  std::string mapped_path(const std::string& path) const override { return mapped_root_.mapped_path(path); }
   Task<Result<>> unmount_rootfs(std::string dir) override;
   Task<Result<>> remove_rootfs(std::string dir) override;
   Result<> mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) override;
   void unmount_shm(const std::string& dir) override;
   Task<Result<>> mount_device(std::string device, std::string type, std::string options,
                               std::string target) override;
-  Result<> unmount(const std::string& target) override;
-  Result<> bind_in_root(const std::string& root, const std::string& path, const std::string& target) override;
+  Result<> unmount(const std::string& target) override { return unmount_all(target); }
+  Result<> bind_in_root(const std::string& root, const std::string& path,
+                        const std::string& target) override {
+    return mount_subpath(root, path, target);
+  }
   Result<std::string> read_in_root(const std::string& root, const std::string& path) override;
   Result<std::string> make_dir_in_root(const std::string& root, const std::string& path,
                                        IdMapping mapping) override;
   Task<Result<>> unmount_device(std::string target) override;
-  Task<Result<>> copy_up(std::string root, std::string path, std::string target) override;
+  Task<Result<>> copy_up(std::string root, std::string path, std::string target) override {
+    return populator_.populate(std::move(root), std::move(path), std::move(target));
+  }
   std::string sha256(std::string_view data) const override;
   std::unique_ptr<Hasher> hasher() const override;
   Task<int64_t> disk_usage(std::string dir) override;
@@ -65,7 +71,7 @@ class DiskLayerStore final : public LayerStore {
   // `args` are the panal-unpack command and the arguments that precede the layer's directory.
   Task<Result<StoredLayer>> unpack_into_layer(std::vector<std::string> args, int64_t number, Source source,
                                               std::function<void(int64_t)> progress);
-  Task<Result<>> populate_if_empty(std::string root, std::string path, std::string target);
+  Task<Result<>> copy_directory(std::string root, std::string path, std::string target);
   // Runs panal-unpack with `source` as its standard input, and returns its standard output.
   Task<Result<std::string>> run_unpack_command(std::vector<std::string> args, Source source);
   const IdMap& id_map_for(IdMapping mapping) const;
@@ -74,10 +80,8 @@ class DiskLayerStore final : public LayerStore {
   AsioLoop& loop_;
   Entropy& entropy_;
   std::string root_, unpack_path_;
-  IdMap id_map_;
-  std::string mapped_root_;           // The data root with mapped owners.
-  std::set<std::string> populating_;  // The targets of copy_up() calls in progress.
-  Event populated_;
+  IdMappedRoot mapped_root_;
+  VolumePopulator populator_;
 };
 
 std::string sha256_hex(std::string_view data);

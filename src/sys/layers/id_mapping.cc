@@ -1,12 +1,10 @@
-// Implements userns-remap with one ID-mapped mount of the data root. The overlays of remapped containers are
-// built on that mount, so no owner changes on disk. Only root may enter its directory, because the mount
-// gives the remapped users root's access.
+#include "sys/layers/id_mapping.h"
+
 #include <fcntl.h>
 #include <sys/mount.h>
-#include <sys/stat.h>
 
 #include "base/fd.h"
-#include "sys/layers/disk_layer_store.h"
+#include "sys/layers/volume_mounts.h"
 #include "sys/process/user_namespace.h"
 
 namespace panal {
@@ -29,12 +27,14 @@ static Result<> mount_mapped(const std::string& source, const std::string& user_
   return {};
 }
 
-Result<> DiskLayerStore::map_ids(const IdMap& ids, const std::string& dir) {
-  const std::string user = dir + "/user", view = dir + "/view";
+Result<> IdMappedRoot::mount(const IdMap& ids, const std::string& dir) {
+  const std::string user = dir + "/user";
+  const std::string view = dir + "/view";
   // An earlier daemon may have used another map. Running containers keep their mounts.
-  TRYV(unmount(view));
-  TRYV(unmount(user));
+  TRYV(unmount_all(view));
+  TRYV(unmount_all(user));
   if (ids.empty()) return {};
+
   TRYV(make_dirs(dir, 0700));
   TRYV(make_dirs(view, 0700));
   if (auto created = create_user_namespace(ids, "", user, ""); !created)
@@ -45,14 +45,9 @@ Result<> DiskLayerStore::map_ids(const IdMap& ids, const std::string& dir) {
   return {};
 }
 
-const IdMap& DiskLayerStore::id_map_for(IdMapping ids) const {
-  static const IdMap kNone;
-  return ids == IdMapping::kMapped ? id_map_ : kNone;
-}
-
-std::string DiskLayerStore::mapped_path(const std::string& path) const {
-  return mapped_root_.empty() || !path.starts_with(root_ + "/") ? path
-                                                                : mapped_root_ + path.substr(root_.size());
+std::string IdMappedRoot::mapped_path(const std::string& path) const {
+  if (mapped_root_.empty() || !path.starts_with(root_ + "/")) return path;
+  return mapped_root_ + path.substr(root_.size());
 }
 
 }  // namespace panal

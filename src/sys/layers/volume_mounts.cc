@@ -1,11 +1,11 @@
-// The mounts that volumes need: the device or share in the local driver's options, and subpaths of volumes.
+#include "sys/layers/volume_mounts.h"
+
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 
 #include "base/in_root.h"
 #include "base/text.h"
-#include "sys/layers/disk_layer_store.h"
 #include "sys/loop/async_fd.h"
 
 namespace panal {
@@ -96,51 +96,42 @@ static Result<> resolve_address(const std::string& type, std::string& data) {
   return {};
 }
 
-Task<Result<>> DiskLayerStore::mount_device(std::string device, std::string type, std::string options,
-                                            std::string target) {
-  const auto work = [&]() -> Result<> {
-    MountOptions parsed = parse_options(options);
-    TRYV(resolve_address(type, parsed.data));
-    TRYV(unmount(target));  // An earlier daemon process may have left it mounted.
-    if (::mount(device.c_str(), target.c_str(), type.c_str(), parsed.flags, parsed.data.c_str()) != 0)
-      return fail(
-          sys_error(errno, "mount " + device + ":" + target + ", data: " + without_password(parsed.data)));
-    const bool needs_remount =
-        parsed.flags & MS_BIND && parsed.flags & ~static_cast<unsigned long>(MS_BIND | MS_REC);
-    if ((needs_remount && ::mount("", target.c_str(), "", parsed.flags | MS_REMOUNT, nullptr) != 0) ||
-        (parsed.propagation && ::mount("", target.c_str(), "", parsed.propagation, nullptr) != 0)) {
-      auto error = sys_error(errno, "mount " + device + ":" + target);
-      (void)unmount(target);  // The mount has failed, so no container uses it.
-      return fail(std::move(error));
-    }
-    return {};
-  };
-  co_return co_await blocking(loop_, work, Lane::kRemote);
-}
-
-Result<> DiskLayerStore::unmount(const std::string& target) {
-  while (::umount2(target.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
+Result<> mount_volume_device(const std::string& device, const std::string& type, const std::string& options,
+                             const std::string& target) {
+  MountOptions parsed = parse_options(options);
+  TRYV(resolve_address(type, parsed.data));
+  TRYV(unmount_all(target));  // An earlier daemon process may have left it mounted.
+  if (::mount(device.c_str(), target.c_str(), type.c_str(), parsed.flags, parsed.data.c_str()) != 0)
+    return fail(
+        sys_error(errno, "mount " + device + ":" + target + ", data: " + without_password(parsed.data)));
+  const bool needs_remount =
+      parsed.flags & MS_BIND && parsed.flags & ~static_cast<unsigned long>(MS_BIND | MS_REC);
+  if ((needs_remount && ::mount("", target.c_str(), "", parsed.flags | MS_REMOUNT, nullptr) != 0) ||
+      (parsed.propagation && ::mount("", target.c_str(), "", parsed.propagation, nullptr) != 0)) {
+    auto error = sys_error(errno, "mount " + device + ":" + target);
+    (void)unmount_all(target);  // The mount has failed, so no container uses it.
+    return fail(std::move(error));
   }
-  if (errno != EINVAL && errno != ENOENT) return fail(sys_error(errno, "umount", target));
   return {};
 }
 
-Task<Result<>> DiskLayerStore::unmount_device(std::string target) {
-  const auto work = [this, &target] { return unmount(target); };
-  co_return co_await blocking(loop_, work, Lane::kRemote);
-}
-
-Result<> DiskLayerStore::bind_in_root(const std::string& root, const std::string& path,
-                                      const std::string& target) {
+Result<> mount_subpath(const std::string& root, const std::string& path, const std::string& target) {
   TRY(const Fd root_fd, open_root(root));
   TRY(const Fd found, open_in_root(root_fd.get(), path, O_PATH));
-  struct stat s{};
-  if (::fstat(found.get(), &s) != 0) return fail(sys_error(errno, "stat", path));
-  TRYV(unmount(target));
-  TRYV(S_ISDIR(s.st_mode) ? make_dirs(target, 0700) : write_file(target, "", 0600));
+  struct stat info{};
+  if (::fstat(found.get(), &info) != 0) return fail(sys_error(errno, "stat", path));
+  TRYV(unmount_all(target));
+  TRYV(S_ISDIR(info.st_mode) ? make_dirs(target, 0700) : write_file(target, "", 0600));
   const std::string source = "/proc/self/fd/" + std::to_string(found.get());
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
     return fail(sys_error(errno, "mount", target));
+  return {};
+}
+
+Result<> unmount_all(const std::string& target) {
+  while (::umount2(target.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
+  }
+  if (errno != EINVAL && errno != ENOENT) return fail(sys_error(errno, "umount", target));
   return {};
 }
 
