@@ -132,16 +132,6 @@ static Result<> check_templates(TaskContainer container, const TemplateScope& sc
   return outcome;
 }
 
-ClusterTask make_sample_task(const ServiceSpec& spec) {
-  ClusterTask t;
-  t.meta.id = t.service_id = std::string(25, 'x');
-  t.service_name = spec.name;
-  t.service_labels = spec.labels;
-  t.slot = 1;
-  t.spec = spec.task;
-  return t;
-}
-
 Result<> check_runnable(const ServiceSpec& spec) {
   const ClusterTask sample = make_sample_task(spec);
   NodeDescription node;

@@ -18,9 +18,6 @@ struct TaskContainer {
 TaskContainer make_task_container(const ClusterTask& task, const std::string& node_id,
                                   const NodeDescription& node);
 
-// Returns a placeholder task for validating the spec.
-ClusterTask make_sample_task(const ServiceSpec& spec);
-
 // Fails if every node would reject the service's tasks, with the error that the node would report.
 Result<> check_runnable(const ServiceSpec& spec);
 

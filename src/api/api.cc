@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-#include "api/cluster/task_proxy.h"
-#include "api/ui/node_query.h"
-#include "api/ui/routes.h"
+#include "api/task_proxy.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -14,35 +12,7 @@ namespace panal {
 
 std::string error_json(std::string_view message) { return dump(JsonObject{{"message", message}}) + "\n"; }
 
-Api::Api(ApiDeps deps) : deps_(std::move(deps)) {
-  add_system_routes(*this);
-  add_unsupported_routes(*this);  // Must precede DELETE /containers/{*}, which matches any path.
-  add_event_routes(*this);
-  add_disk_usage_routes(*this);
-  add_container_routes(*this);
-  add_container_stream_routes(*this);
-  add_container_log_routes(*this);
-  add_container_stats_routes(*this);
-  add_exec_routes(*this);
-  add_file_routes(*this);
-  add_image_routes(*this);
-  add_image_transfer_routes(*this);
-  add_search_routes(*this);
-  add_network_routes(*this);
-  add_volume_routes(*this);
-  if (deps_.swarm) {
-    add_swarm_routes(*this);
-    add_service_routes(*this);
-    add_task_request_routes(*this);
-    add_change_routes(*this);
-    add_task_stats_routes(*this);
-    add_node_resource_routes(*this);
-    serve_node_queries(deps_);
-  }
-  add_build_routes(*this);
-  add_buildkit_routes(*this);
-  add_ui_asset_routes(*this);
-}
+Api::Api(ApiDeps deps) : deps_(std::move(deps)) {}
 
 void Api::route(std::string method, std::string pattern, Handler handler, RouteScope scope) {
   routes_.push_back({std::move(method), split(pattern.substr(1), '/'), std::move(handler), scope});

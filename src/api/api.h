@@ -137,8 +137,6 @@ void add_volume_routes(Api&);
 void add_build_routes(Api&);
 void add_buildkit_routes(Api&);
 void add_unsupported_routes(Api&);
-void add_swarm_routes(Api&);
-void add_service_routes(Api&);
 void add_task_request_routes(Api&);
 
 // Returns the body of an error response.

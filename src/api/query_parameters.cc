@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "api/api.h"
-#include "api/containers/streams.h"
+#include "api/query_parameters.h"
 #include "base/json.h"
 #include "base/text.h"
 

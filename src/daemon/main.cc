@@ -12,6 +12,7 @@
 #include <filesystem>
 
 #include "agent/task_executor.h"
+#include "api/server/routes.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
@@ -360,6 +361,7 @@ Result<> run(DaemonOptions options) {
   Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, info, http,
            registry, image_pull, image_push, build_services.builder, build_services.buildkit, &swarm,
            make_component_lookup(loop), make_http_handler(loop)});
+  add_all_routes(api);
   DiskUsage disk({loop, images, layers, containers, volumes, options.data_root});
   api.deps().disk = &disk;
   ImageCollector image_collector({loop, images, layers, image_pull, containers, swarm, options.data_root,

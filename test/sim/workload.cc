@@ -5,10 +5,13 @@
 #include "base/log.h"
 #include "model/cluster_json.h"
 #include "node/unlock_key.h"
+#include "sim/control.h"
 #include "sim/policies/policy_checker.h"
 #include "sim/services/specs.h"
-#include "swarm/allocator/allocator.h"
-#include "swarm/orchestrator/service_update.h"
+#include "swarm/control/networks.h"
+#include "swarm/control/nodes.h"
+#include "swarm/control/services.h"
+#include "swarm/control/swarm_settings.h"
 #include "swarm/policy/manager_count.h"
 #include "swarm/spec/policies.h"
 
@@ -36,66 +39,56 @@ void Workload::schedule_next() {
 }
 
 std::optional<Command> Workload::create_service(SimNode& manager_node) {
-  Service s;
-  s.meta.id = manager_node.process->entropy.swarm_id();
-  set_initial_spec(s, random_spec(random_, manager_node.manager()->store()),
-                   manager_node.process->loop.wall_now());
-  world_.registry.pin(s.spec);
-  s.spec.name = "s" + std::to_string(++names_);
-  Command c;
-  c.put(Kind::kService, std::move(s), 0);
-  return c;
+  const control::Context context = control_context(manager_node);
+  ServiceSpec spec = random_spec(random_, context.store);
+  spec.name = "s" + std::to_string(++names_);
+  world_.registry.pin(spec);
+  control::normalize_service_spec(context, spec);
+  const auto service = if_valid(control::new_service(context, std::move(spec)));
+  return service ? if_valid(control::create_service(context, *service)) : std::nullopt;
+}
+
+ServiceSpec Workload::replacement_spec(const control::Context& context, const ServiceSpec& current) {
+  ServiceSpec spec = random_spec(random_, context.store, current.mode);
+  spec.name = current.name;
+  world_.registry.pin(spec);
+  if (is_job(spec.mode)) spec.task.container.image = "batch:1";
+  if (random_.chance(0.5)) {
+    spec.task.networks = current.task.networks;
+    spec.ports = current.ports;
+  }
+  control::normalize_service_spec(context, spec);
+  return spec;
 }
 
 std::optional<Command> Workload::change_service(SimNode& manager_node) {
-  const Store& store = manager_node.manager()->store();
-  if (store.services.empty()) return std::nullopt;
-  auto it = store.services.begin();
-  std::advance(it, static_cast<long>(random_.below(store.services.size())));
-  Service s = it->second;
-  const uint64_t version = s.meta.version;
+  const control::Context context = control_context(manager_node);
+  if (context.store.services.empty()) return std::nullopt;
+  const Service& service = pick_object(context.store.services, random_);
   const auto roll = random_.below(10);
-  Command c;
-  if (roll < 2) {
-    c.remove(Kind::kService, s.meta.id);
-    return c;
-  }
-  const WallTime now = manager_node.process->loop.wall_now();
-  ServiceSpec next = s.spec;
-  if (roll < 5 && s.spec.mode == ServiceMode::kReplicated) {
-    next.replicas = random_.below(8);
-  } else if (roll == 5 && s.previous) {
-    next = *s.previous;
-  } else if (roll == 6) {  // Resumes a paused update, or forces a new one.
-    next.task.force_update += random_.chance(0.5);
-  } else {
-    next = random_spec(random_, store);
-    next.name = s.spec.name;
-    next.mode = s.spec.mode;
-    world_.registry.pin(next);
-    if (is_job(next.mode)) next.task.container.image = "batch:1";
-    if (random_.chance(0.5)) {
-      next.task.networks = s.spec.task.networks;
-      next.ports = s.spec.ports;
-    }
-  }
-  change_spec(s, std::move(next), roll == 5 && s.previous ? SpecChange::kRollback : SpecChange::kUpdate, now);
-  c.put(Kind::kService, std::move(s), version);
-  return c;
+  if (roll < 2) return if_valid(control::remove_service(context, service.meta.id));
+
+  control::ServiceUpdate update{.version = service.meta.version, .spec = service.spec};
+  if (roll < 5 && service.spec.mode == ServiceMode::kReplicated)
+    update.spec->replicas = random_.below(8);
+  else if (roll == 5 && service.previous)
+    update.spec.reset();  // Rolls back.
+  else if (roll == 6)
+    update.spec->task.force_update += random_.chance(0.5);  // Resumes a paused update, or forces a new one.
+  else
+    update.spec = replacement_spec(context, service.spec);
+  return if_valid(control::update_service(context, service.meta.id, update));
 }
 
 std::optional<Command> Workload::change_node(SimNode& manager_node) {
-  const Store& store = manager_node.manager()->store();
-  if (store.nodes.empty()) return std::nullopt;
-  auto it = store.nodes.begin();
-  std::advance(it, static_cast<long>(random_.below(store.nodes.size())));
-  Node n = it->second;
-  const Availability choices[] = {Availability::kActive, Availability::kActive, Availability::kPause,
-                                  Availability::kDrain};
-  n.spec.availability = choices[random_.below(4)];
-  Command c;
-  c.put(Kind::kNode, n, it->second.meta.version);
-  return c;
+  static constexpr Availability kChoices[] = {Availability::kActive, Availability::kActive,
+                                              Availability::kPause, Availability::kDrain};
+  const control::Context context = control_context(manager_node);
+  if (context.store.nodes.empty()) return std::nullopt;
+  const Node& node = pick_object(context.store.nodes, random_);
+  NodeSpec spec = node.spec;
+  spec.availability = kChoices[random_.below(4)];
+  return if_valid(control::update_node(context, node.meta.id, node.meta.version, spec));
 }
 
 // As the API requires, a node that has left is first demoted, and removed once it is down.
@@ -160,62 +153,58 @@ std::optional<Command> Workload::change_members(SimNode& manager_node) {
     return std::nullopt;
   }
   if (store.nodes.empty()) return std::nullopt;
-  auto it = store.nodes.begin();
-  std::advance(it, static_cast<long>(random_.below(store.nodes.size())));
-  Command c;
-  Node n = it->second;
-  if (std::ranges::none_of(members, [&](const SimNode* m) { return m->node_id() == n.meta.id; })) {
-    if (auto change = remove_departed(n)) c.changes.push_back(std::move(*change));
-  } else if (roll == 2 && n.spec.role == NodeRole::kWorker && n.raft_id == 0 && members.size() > 3) {
-    c.remove(Kind::kNode, n.meta.id);  // Like `docker node rm --force`.
-  } else if (n.spec.role == NodeRole::kWorker ? managers < 5
-                                              : manager_node.manager()->check_can_demote(n).has_value()) {
-    n.spec.role = n.spec.role == NodeRole::kWorker ? NodeRole::kManager : NodeRole::kWorker;
-    c.put(Kind::kNode, n, it->second.meta.version);
+  const control::Context context = control_context(manager_node);
+  const Node& node = pick_object(store.nodes, random_);
+  if (std::ranges::none_of(members,
+                           [&](const SimNode* member) { return member->node_id() == node.meta.id; })) {
+    Command command;
+    if (auto change = remove_departed(node)) command.changes.push_back(std::move(*change));
+    return command.empty() ? std::nullopt : std::optional(std::move(command));
   }
-  return c.empty() ? std::nullopt : std::optional(std::move(c));
+  const bool is_worker = node.spec.role == NodeRole::kWorker;
+  if (roll == 2 && is_worker && node.raft_id == 0 && members.size() > 3)
+    return if_valid(control::remove_node(context, node.meta.id, control::NodeRemoval::kForce));
+  if (is_worker && managers >= 5) return std::nullopt;
+  NodeSpec spec = node.spec;
+  spec.role = is_worker ? NodeRole::kManager : NodeRole::kWorker;
+  return if_valid(control::update_node(context, node.meta.id, node.meta.version, spec));
 }
 
 // Like `docker swarm ca --rotate`, to a generated root or to the external CA.
 std::optional<Command> Workload::rotate_ca(SimNode& manager_node) {
-  ClusterSettings next = manager_node.manager()->store().cluster;
-  if (next.meta.version == 0) return std::nullopt;  // The API would wait for this manager to catch up.
-  CaConfig config{{}, next.external_cas, true};
+  const control::Context context = control_context(manager_node);
+  control::SwarmUpdate update = control::unchanged_swarm(context.store);
+  if (update.version == 0) return std::nullopt;  // The API would wait for this manager to catch up.
+  CaConfig config{{}, update.settings.external_cas, true};
   if (random_.chance(0.4)) {
     const std::string& external_root = world_.external_ca.ca.certificate;
     config = {{external_root, ""}, {{"cfssl", SimExternalCa::kUrl, external_root, {}}}, false};
   }
-  if (!manager_node.process->swarm.apply_ca_config(next, config)) return std::nullopt;
-  Command c;
-  const uint64_t version = next.meta.version;
-  c.put(Kind::kCluster, std::move(next), version);
-  return c;
+  update.apply_ca_config = [&](ClusterSettings& settings) {
+    return manager_node.process->swarm.apply_ca_config(settings, config);
+  };
+  return if_valid(control::update_swarm(context, std::move(update)));
 }
 
 // Like `docker swarm update --autolock` and `docker swarm unlock-key --rotate`.
 std::optional<Command> Workload::change_autolock(SimNode& manager_node) {
-  ClusterSettings next = manager_node.manager()->store().cluster;
-  if (next.meta.version == 0) return std::nullopt;  // The manager has not caught up.
-  const bool enable = next.unlock_key.empty() || random_.chance(0.6);
-  next.unlock_key = enable ? make_unlock_key(manager_node.process->entropy) : "";
-  Command c;
-  const uint64_t version = next.meta.version;
-  c.put(Kind::kCluster, std::move(next), version);
-  return c;
+  const control::Context context = control_context(manager_node);
+  control::SwarmUpdate update = control::unchanged_swarm(context.store);
+  if (update.version == 0) return std::nullopt;  // The manager has not caught up.
+  update.autolock = !update.autolock || random_.chance(0.6);
+  update.rotate_unlock_key = true;
+  update.spare_unlock_key = make_unlock_key(context.entropy);
+  return if_valid(control::update_swarm(context, std::move(update)));
 }
 
 std::optional<Command> Workload::create_network(SimNode& manager_node) {
-  const Store& store = manager_node.manager()->store();
-  if (store.networks.size() > 3) return std::nullopt;
-  ClusterNetwork n;
-  n.meta.id = manager_node.process->entropy.swarm_id();
-  n.network.name = "net" + std::to_string(++names_);
-  n.network.driver = "overlay";
-  n.network.scope = "swarm";
-  if (!choose_overlay_subnet(store, n)) return std::nullopt;
-  Command c;
-  c.put(Kind::kNetwork, n, 0);
-  return c;
+  const control::Context context = control_context(manager_node);
+  if (context.store.networks.size() > 3) return std::nullopt;
+  Network requested;
+  requested.name = "net" + std::to_string(++names_);
+  requested.driver = "overlay";
+  const auto network = if_valid(control::new_network(context, std::move(requested)));
+  return network ? if_valid(control::create_network(context, *network)) : std::nullopt;
 }
 
 // Uses the features that Panal adds to Docker Swarm.

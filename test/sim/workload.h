@@ -2,6 +2,7 @@
 // failures of a FaultPlan. Both can be stopped, so that the cluster can converge.
 #pragma once
 #include "sim/checkers.h"
+#include "swarm/control/context.h"
 
 namespace panal::sim {
 
@@ -23,7 +24,7 @@ struct FaultPlan {
   std::string text() const;
 };
 
-// Creates, updates and removes services, networks and nodes, as users do through the API.
+// Creates, updates and removes services, networks and nodes through the control API, as real users do.
 class Workload {
  public:
   Workload(SimWorld& world, RaftChecker& raft, const FaultPlan& plan);
@@ -39,6 +40,7 @@ class Workload {
   void schedule_next();
   void send_random_request(SimNode& manager_node);
   std::optional<Command> create_service(SimNode& manager_node);
+  ServiceSpec replacement_spec(const control::Context& context, const ServiceSpec& current);
   std::optional<Command> change_service(SimNode& manager_node);
   std::optional<Command> change_node(SimNode& manager_node);
   std::optional<Command> create_network(SimNode& manager_node);

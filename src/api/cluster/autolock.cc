@@ -2,20 +2,9 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
-#include "node/unlock_key.h"
-#include "swarm/spec/feature_gates.h"
+#include "api/cluster/routes.h"
 
 namespace panal {
-
-Result<> set_autolock(Api& api, const Store& store, ClusterSettings& settings, bool enabled, bool rotate) {
-  if (!enabled) {
-    settings.unlock_key.clear();
-  } else if (rotate || settings.unlock_key.empty()) {
-    TRYV(check_managers_support(store, "autolock", kRelease5));
-    settings.unlock_key = make_unlock_key(api.deps().entropy);
-  }
-  return {};
-}
 
 struct UnlockRequest {
   std::string key;

@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/cluster/routes.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "engine/networks/networks.h"

@@ -2,7 +2,6 @@
 
 #include "base/time.h"
 #include "swarm/orchestrator/jobs.h"
-#include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -29,14 +28,6 @@ std::string_view displayed_desired_state(const ClusterTask& task) {
     return name_of(TaskState::kShutdown);
   return name_of(task.belongs_to_job && task.desired_state == TaskState::kRunning ? TaskState::kComplete
                                                                                   : task.desired_state);
-}
-
-Result<> check_job(const Store& store, const ServiceSpec& spec) {
-  if (!is_job(spec.mode)) return {};
-  if (spec.update)
-    return fail(Code::kInvalid,
-                "rpc error: code = InvalidArgument desc = Jobs may not have an update config");
-  return check_managers_support(store, "jobs");
 }
 
 // A client waits for a job until its current run is complete, unless the service reports a completed update.

@@ -11,9 +11,6 @@ std::string mode_name(ServiceMode mode);
 uint64_t job_iteration(uint64_t spec_version);
 // Returns the DesiredState that the API shows. For a job's task, it is "complete" instead of "running".
 std::string_view displayed_desired_state(const ClusterTask& task);
-// Rejects options that jobs do not allow, and jobs that a manager does not support. Other services always
-// pass.
-Result<> check_job(const Store& store, const ServiceSpec& spec);
 // Adds the job's fields to a service response.
 void add_job_status(const Store& store, const Service& job, JsonObject& response);
 

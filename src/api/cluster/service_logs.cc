@@ -5,11 +5,13 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/cluster/routes.h"
 #include "api/containers/streams.h"
 #include "base/host_port.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
 #include "model/swarm_ports.h"
+#include "swarm/control/lookup.h"
 
 namespace panal {
 
@@ -327,7 +329,7 @@ static void add_source(const Manager& manager, const ClusterTask& task, Sources&
 
 static Task<Result<>> service_logs(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const Service* service, find_service(*manager, call.arg()));
+  CO_TRY(const Service* service, control::find_service(manager->store(), call.arg()));
   const auto sources = [id = service->meta.id](const Manager& current) {
     Sources out{{}, current.store().service(id) != nullptr, {}};
     for (const auto& task_id : current.store().indexes.tasks_by_service(id))
@@ -340,7 +342,7 @@ static Task<Result<>> service_logs(Api& api, Call& call) {
 
 static Task<Result<>> task_logs(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const ClusterTask* task, find_task(*manager, call.arg()));
+  CO_TRY(const ClusterTask* task, control::find_task(manager->store(), call.arg()));
   const auto sources = [id = task->meta.id](const Manager& current) {
     const ClusterTask* task = current.store().task(id);
     Sources out{{}, task && !is_terminal(task->status.state), {}};

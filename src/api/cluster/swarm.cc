@@ -1,78 +1,16 @@
-// Handles /swarm and /nodes.
-#include <algorithm>
-
+// Handles /swarm: creating, joining, leaving, inspecting and updating a swarm.
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
-#include "api/plugins.h"
+#include "api/cluster/routes.h"
+#include "api/cluster/swarm_spec.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
 #include "node/swarm_info.h"
 #include "node/unlock_key.h"
-#include "swarm/policy/manager_count.h"
-#include "swarm/spec/feature_gates.h"
-#include "swarm/spec/label_scope.h"
+#include "swarm/control/swarm_settings.h"
 
 namespace panal {
-
-Task<Result<ManagerPtr>> synced_manager(Api& api) {
-  SwarmNode* node = api.deps().swarm;
-  const ManagerPtr manager = node->manager();
-  if (!manager) co_return std::unexpected(node->not_manager_error());
-  CO_TRYV(co_await manager->catch_up());
-  // demoted while it waited
-  if (node->manager() != manager) co_return std::unexpected(node->not_manager_error());
-  co_return manager;
-}
-
-Task<Result<>> update_object(Api& api, Manager& manager, Kind kind, uint64_t version,
-                             std::function<Result<Object>()> next) {
-  const auto write = [&]() -> Result<Command> {
-    TRY(Object object, next());
-    const Meta current = std::visit([](const auto& object) { return object.meta; }, object);
-    if (version < current.user_version || version > current.version) return out_of_sequence();
-    Command command;
-    command.time = api.deps().loop.wall_now();
-    command.put(kind, std::move(object), current.version);
-    return command;
-  };
-  co_return co_await propose_with_retry(manager, write);
-}
-
-Task<Result<>> propose_with_retry(Manager& manager, std::function<Result<Command>()> next) {
-  for (int attempts = 0;; ++attempts) {
-    CO_TRY(Command command, next());
-    auto result = co_await manager.propose(std::move(command));
-    if (result || result.error().message != out_of_sequence().error().message || attempts == 20)
-      co_return result;
-    CO_TRYV(co_await manager.catch_up());
-  }
-}
-
-Result<uint64_t> parse_version_param(const HttpRequest& request, std::string_view kind) {
-  const std::string text = request.param("version");
-  const auto version = parse_int(text);
-  if (!version || *version < 0)
-    return fail(Code::kInvalid, "invalid " + std::string(kind) + " version '" + text +
-                                    "': strconv.ParseUint: parsing \"" + text + "\": invalid syntax");
-  return static_cast<uint64_t>(*version);
-}
-
-Result<bool> parse_rollback_param(const HttpRequest& request) {
-  const std::string value = request.param("rollback");
-  if (!value.empty() && value != "none" && value != "previous")
-    return fail(Code::kInvalid, "unrecognized rollback option " + value);
-  return value == "previous";
-}
-
-Json meta_json(const Meta& meta) {
-  return JsonObject{{"ID", meta.id},
-                    {"Version", JsonObject{{"Index", meta.version}}},
-                    {"CreatedAt", rfc3339(meta.created)},
-                    {"UpdatedAt", rfc3339(meta.updated)}};
-}
-
-// ---- /swarm
 
 struct SwarmInitRequest {
   std::string listen, advertise, data_path;
@@ -100,13 +38,6 @@ void fields(A& a, SwarmInitRequest& request) {
 static Result<std::string> check_listen_address(const std::string& input) {
   if (input.empty()) return fail(Code::kInvalid, "invalid ListenAddr \"\": invalid empty address");
   return input;
-}
-
-std::set<std::string> managed_bridges(const Networks& networks) {
-  std::set<std::string> out;
-  for (const auto& [id, network] : networks.all())
-    if (network.driver == "bridge" && !network.interface_preexists) out.insert(network.bridge);
-  return out;
 }
 
 static Task<Result<>> handle_init(Api& api, Call& call) {
@@ -176,8 +107,7 @@ static Task<Result<>> handle_leave(Api& api, Call& call) {
 }
 
 static Task<Result<>> handle_inspect_swarm(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  (void)manager;
+  CO_TRYV(co_await synced_manager(api));
   Json info = swarm_info(api.deps().swarm);
   Json out = info.get_object()["Cluster"];
   out.get_object()["JoinTokens"] = JsonObject{{"Worker", api.deps().swarm->join_token(NodeRole::kWorker)},
@@ -186,202 +116,41 @@ static Task<Result<>> handle_inspect_swarm(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// Merges a request into the stored settings. `ca_config` receives the request's CA configuration.
+static Result<control::SwarmUpdate> merge_swarm_spec(const Store& store, const Json& json,
+                                                     CaConfig& ca_config) {
+  control::SwarmUpdate update = control::unchanged_swarm(store);
+  TRYV(read_swarm_spec(json, update.settings, ca_config, update.autolock));
+  ca_config.generate_root = update.settings.force_rotate > store.cluster.force_rotate;
+  return update;
+}
+
 static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
+  const HttpRequest& request = call.request();
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const uint64_t version, parse_version_param(call.request(), "swarm"));
+  CO_TRY(const uint64_t version, parse_version_param(request, "swarm"));
   CO_TRY(const Json json, co_await read_json_body(call));
-  const bool rotate_worker_token = call.request().flag("rotateWorkerToken"),
-             rotate_manager_token = call.request().flag("rotateManagerToken"),
-             rotate_unlock_key = call.request().flag("rotateManagerUnlockKey");
+
+  // Validating the CA configuration may contact an external CA, so it happens only once.
   CaConfig requested_ca;
-  ClusterSettings requested_settings = manager->store().cluster;
-  bool autolock = !requested_settings.unlock_key.empty();
-  CO_TRYV(read_swarm_spec(json, requested_settings, requested_ca, autolock));
-  requested_ca.generate_root = requested_settings.force_rotate > manager->store().cluster.force_rotate;
-  CO_TRY(CaConfig ca_options,
+  CO_TRYV(merge_swarm_spec(manager->store(), json, requested_ca));
+  CO_TRY(CaConfig ca_config,
          co_await api.deps().swarm->validate_ca_config(requested_ca, manager->store().cluster));
-  const auto next = [&]() -> Result<Object> {
-    ClusterSettings settings = manager->store().cluster;
-    const uint64_t rotations = settings.force_rotate;
-    autolock = !settings.unlock_key.empty();
-    TRYV(read_swarm_spec(json, settings, requested_ca, autolock));
-    if (settings.log_driver)
-      TRYV(check_managers_support(manager->store(), "a default log driver for tasks", kRelease5));
-    if (settings.snapshot_interval || settings.trailing_entries)
-      TRYV(check_managers_support(manager->store(), "Raft log settings", kRelease5));
-    if (settings.labels.contains(kManagersLabel))
-      TRYV(check_managers_support(manager->store(), "label panal.managers", kRelease5));
-    TRYV(set_autolock(api, manager->store(), settings, autolock, rotate_unlock_key));
-    ca_options.generate_root = settings.force_rotate > rotations;
-    TRYV(api.deps().swarm->apply_ca_config(settings, ca_options));
-    settings.force_rotate = std::max(settings.force_rotate, rotations);
-    if (rotate_worker_token) settings.worker_secret = api.deps().entropy.swarm_id();
-    if (rotate_manager_token) settings.manager_secret = api.deps().entropy.swarm_id();
-    return settings;
+
+  const auto build = [&](const control::Context& context) -> Result<Command> {
+    TRY(control::SwarmUpdate update, merge_swarm_spec(context.store, json, requested_ca));
+    update.version = version;
+    update.spare_unlock_key = make_unlock_key(context.entropy);
+    update.rotate_unlock_key = request.flag("rotateManagerUnlockKey");
+    update.rotate_worker_token = request.flag("rotateWorkerToken");
+    update.rotate_manager_token = request.flag("rotateManagerToken");
+    ca_config.generate_root = requested_ca.generate_root;
+    update.apply_ca_config = [&](ClusterSettings& settings) {
+      return api.deps().swarm->apply_ca_config(settings, ca_config);
+    };
+    return control::update_swarm(context, std::move(update));
   };
-  CO_TRYV(co_await update_object(api, *manager, Kind::kCluster, version, next));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
-}
-
-// ---- /nodes
-
-// Every node reports the swarm's root CA as its TLSInfo.
-static Json swarm_tls_info(const SwarmNode& swarm) {
-  return swarm.manager() ? tls_info(swarm) : Json(JsonObject{});
-}
-
-static JsonArray sorted_plugins() {
-  JsonArray plugins = node_plugins();
-  std::ranges::stable_sort(plugins, {}, [](const Json& plugin) { return str(plugin.at("Type")); });
-  return plugins;
-}
-
-static Json node_json(const Json& tls, const Manager& manager, const Node& node) {
-  Json out = meta_json(node.meta);
-  auto& object = out.get_object();
-  object["Spec"] = to_json(node.spec);
-  const auto& description = node.description;
-  const std::string architecture = description.architecture == "amd64"   ? "x86_64"
-                                   : description.architecture == "arm64" ? "aarch64"
-                                                                         : description.architecture;
-  object["Description"] =
-      JsonObject{{"Hostname", description.hostname},
-                 {"Platform", JsonObject{{"Architecture", architecture}, {"OS", description.os}}},
-                 {"Resources",
-                  JsonObject{{"NanoCPUs", description.nano_cpus}, {"MemoryBytes", description.memory_bytes}}},
-                 {"Engine", JsonObject{{"EngineVersion", description.engine_version},
-                                       {"Labels", to_json(description.engine_labels)},
-                                       {"Plugins", sorted_plugins()}}},
-                 {"TLSInfo", tls}};
-  if (!description.generic_resources.empty())
-    object["Description"].get_object()["Resources"].get_object()["GenericResources"] =
-        to_json(description.generic_resources);
-  object["Status"] = JsonObject{{"State", name_of(node.state)}, {"Addr", node.address}};
-  if (!node.message.empty()) object["Status"].get_object()["Message"] = node.message;
-  if (node.raft_id != 0) {
-    const bool leader = const_cast<Manager&>(manager).replica().leader_id() == node.raft_id;
-    // The stored flag cannot be updated once full disks have cost the quorum.
-    const std::string log_error = manager.log_error(node.raft_id);
-    const bool reachable = leader || (node.reachable && log_error.empty());
-    if (!log_error.empty())
-      object["Status"].get_object()["Message"] = "cannot write its Raft log: " + log_error;
-    object["ManagerStatus"] =
-        JsonObject{{"Reachability", reachable ? "reachable" : "unreachable"}, {"Addr", node.manager_address}};
-    if (leader) object["ManagerStatus"].get_object()["Leader"] = true;
-  }
-  return out;
-}
-
-Result<const Node*> find_node(Api& api, const Manager& manager, const std::string& input) {
-  const std::string name = input == "self" ? api.deps().swarm->node_id() : input;
-  const Node* found = nullptr;
-  int by_name = 0, by_prefix = 0;
-  const Node* prefix = nullptr;
-  for (const auto& [id, node] : manager.store().nodes) {
-    if (id == name) return &node;
-    if (node.description.hostname == name || node.spec.name == name) {
-      found = &node;
-      ++by_name;
-    }
-    if (!name.empty() && id.starts_with(name)) {
-      prefix = &node;
-      ++by_prefix;
-    }
-  }
-  if (by_name == 1) return found;
-  if (by_name > 1)
-    return fail(Code::kInvalid, "rpc error: code = Unknown desc = node " + name + " is ambiguous (" +
-                                    std::to_string(by_name) + " matches found)");
-  if (by_prefix == 1) return prefix;
-  if (by_prefix > 1)
-    return fail(Code::kInvalid, "rpc error: code = Unknown desc = node " + name + " is ambiguous (" +
-                                    std::to_string(by_prefix) + " matches found)");
-  return fail(Code::kNotFound, "node " + name + " not found");
-}
-
-static Task<Result<>> list_nodes(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(Filters filters,
-         Filters::parse(call.request(), {"id", "label", "node.label", "membership", "name", "role"}));
-  CO_TRYV(filters.restrict_to("role", {"worker", "manager"}));
-  CO_TRYV(filters.restrict_to("membership", {"accepted", "pending"}));
-  const Json tls = swarm_tls_info(*api.deps().swarm);
-  JsonArray out;
-  for (const auto& [id, node] : manager->store().nodes) {
-    const bool is_match =
-        filters.matches_any("id", [&, &key = id](const std::string& v) { return key.starts_with(v); }) &&
-        filters.matches_any("name",
-                            [&](const std::string& v) { return node.description.hostname.starts_with(v); }) &&
-        filters.matches_exactly("role", std::string(name_of(node.spec.role))) &&
-        filters.matches_exactly("membership", "accepted") &&
-        filters.matches_labels("label", node.description.engine_labels) &&
-        filters.matches_labels("node.label", node.spec.labels);
-    if (is_match) out.push_back(node_json(tls, *manager, node));
-  }
-  co_await call.http.reply(200, dump(out));
-  co_return Result<>{};
-}
-
-static Task<Result<>> inspect_node(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const Node* node, find_node(api, *manager, call.arg()));
-  co_await call.http.reply(200, dump(node_json(swarm_tls_info(*api.deps().swarm), *manager, *node)));
-  co_return Result<>{};
-}
-
-// An update replaces the whole node spec, so the role and the availability are required.
-static Result<NodeSpec> parse_node_spec(Json json) {
-  for (const char* name : {"Role", "Availability"}) {
-    const Json* input = json.is_object() ? find_field(json.get_object(), name) : nullptr;
-    if (!input || input->is_null() || (input->is_string() && input->get_string().empty()))
-      return fail(Code::kInvalid, std::string("invalid ") + name + ": \"\"");
-    if (!input->is_string()) continue;
-    const std::string value = lower(str(*input));
-    json.get_object()[name] = value;
-  }
-  return from_json<NodeSpec>(json);
-}
-
-static Task<Result<>> update_node(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const uint64_t version, parse_version_param(call.request(), "node"));
-  CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(const NodeSpec spec, parse_node_spec(json));
-  const auto next = [&]() -> Result<Object> {
-    TRY(const Node* found, find_node(api, *manager, call.arg()));
-    Node node = *found;
-    if (node.spec.role == NodeRole::kManager && spec.role == NodeRole::kWorker)
-      TRYV(manager->check_can_demote(node));
-    if (node.spec.role == NodeRole::kWorker && spec.role == NodeRole::kManager)
-      TRYV(check_manager_release(manager->store(), node.description.hostname,
-                                 node.description.engine_version));
-    TRYV(check_label_scope(spec.labels, node.spec.labels, LabelScope::kNode));
-    if (spec.labels != node.spec.labels) TRYV(is_manager_candidate(spec.labels));
-    node.spec = spec;
-    return node;
-  };
-  CO_TRYV(co_await update_object(api, *manager, Kind::kNode, version, next));
-  co_await call.http.reply(200, "");
-  co_return Result<>{};
-}
-
-static Task<Result<>> remove_node(Api& api, Call& call) {
-  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const Node* found, find_node(api, *manager, call.arg()));
-  const Node node = *found;
-  const bool force = call.request().flag("force");
-  if (node.raft_id != 0 && node.spec.role == NodeRole::kManager)
-    co_return fail(Code::kInvalid, "rpc error: code = FailedPrecondition desc = node " + node.meta.id +
-                                       " is a cluster manager and is a member of the raft cluster. It must "
-                                       "be demoted to worker before removal");
-  if (node.state == NodeState::kReady && !force)
-    co_return fail(Code::kInvalid, "rpc error: code = FailedPrecondition desc = node " + node.meta.id +
-                                       " is not down and can't be removed");
-  Command command;
-  command.time = api.deps().loop.wall_now();
-  command.remove(Kind::kNode, node.meta.id);
-  CO_TRYV(co_await manager->propose(std::move(command)));
+  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
@@ -392,12 +161,6 @@ void add_swarm_routes(Api& api) {
   api.route("POST", "/swarm/join", [&api](Call& c) { return handle_join(api, c); });
   api.route("POST", "/swarm/leave", [&api](Call& c) { return handle_leave(api, c); });
   api.route("POST", "/swarm/update", [&api](Call& c) { return handle_update_swarm(api, c); });
-  add_autolock_routes(api);
-  add_backup_routes(api);
-  api.route("GET", "/nodes", [&api](Call& c) { return list_nodes(api, c); });
-  api.route("GET", "/nodes/{}", [&api](Call& c) { return inspect_node(api, c); });
-  api.route("POST", "/nodes/{}/update", [&api](Call& c) { return update_node(api, c); });
-  api.route("DELETE", "/nodes/{}", [&api](Call& c) { return remove_node(api, c); });
 }
 
 }  // namespace panal

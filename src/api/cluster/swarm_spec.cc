@@ -1,10 +1,8 @@
-// Parses and validates the Spec in requests to /swarm/init and /swarm/update.
-#include "api/api.h"
-#include "api/cluster/common.h"
-#include "container/logs/log_options.h"
+#include "api/cluster/swarm_spec.h"
+
 #include "model/cluster_json.h"
 #include "node/swarm_info.h"
-#include "swarm/policy/manager_count.h"
+#include "swarm/control/swarm_settings.h"
 
 namespace panal {
 
@@ -24,14 +22,14 @@ void fields(A& a, DispatcherSection& section) {
 }
 struct CaSection {
   ClusterSettings& settings;
-  CaConfig& ca_options;
+  CaConfig& ca_config;
 };
 template <class A>
 void fields(A& a, CaSection& section) {
   a("NodeCertExpiry", section.settings.cert_expiry_ns);
-  a("ExternalCAs", section.ca_options.external);
-  a("SigningCACert", section.ca_options.root.certificate);
-  a("SigningCAKey", section.ca_options.root.key);
+  a("ExternalCAs", section.ca_config.external);
+  a("SigningCACert", section.ca_config.root.certificate);
+  a("SigningCAKey", section.ca_config.root.key);
   a("ForceRotate", section.settings.force_rotate);
 }
 struct EncryptionSection {
@@ -59,7 +57,7 @@ void fields(A& a, TaskDefaultsSection& section) {
 }
 struct SwarmSpecSection {
   ClusterSettings& settings;
-  CaConfig& ca_options;
+  CaConfig& ca_config;
   bool& autolock;
   RaftSection raft = {};
 };
@@ -67,7 +65,7 @@ template <class A>
 void fields(A& a, SwarmSpecSection& section) {
   OrchestrationSection orchestration{section.settings};
   DispatcherSection dispatcher{section.settings};
-  CaSection ca{section.settings, section.ca_options};
+  CaSection ca{section.settings, section.ca_config};
   EncryptionSection encryption{section.autolock};
   TaskDefaultsSection defaults{section.settings};
   a("Name", section.settings.name);
@@ -80,15 +78,7 @@ void fields(A& a, SwarmSpecSection& section) {
   a("TaskDefaults", defaults);
 }
 
-static constexpr int64_t kMaxHeartbeatNs = 86'400'000'000'000;
 static constexpr int64_t kMaxRaftLogEntries = 1'000'000;  // every manager keeps them in memory
-
-// Rejects a default log driver that no container could be created with.
-static Result<> check_log_driver(ClusterSettings& settings) {
-  if (settings.log_driver == LogDriver{}) settings.log_driver.reset();
-  if (settings.log_driver) TRYV(make_log_plan({settings.log_driver->name, settings.log_driver->options}));
-  return {};
-}
 
 // Go clients send zero for a setting that they leave unchanged, except where zero is the default.
 static Result<> apply_raft_settings(const RaftSection& raft, ClusterSettings& settings) {
@@ -110,28 +100,16 @@ static Result<> apply_raft_settings(const RaftSection& raft, ClusterSettings& se
   return {};
 }
 
-Result<> read_swarm_spec(const Json& json, ClusterSettings& settings, CaConfig& ca_options, bool& autolock) {
+Result<> read_swarm_spec(const Json& json, ClusterSettings& settings, CaConfig& ca_config, bool& autolock) {
   if (json.is_null()) return {};
   std::optional<Error> error;
   if (!json.is_object()) return fail(Code::kInvalid, "invalid JSON: Spec must be an object");
   JsonReader reader(json.get_object(), "Spec", error);
-  SwarmSpecSection section{settings, ca_options, autolock};
+  SwarmSpecSection section{settings, ca_config, autolock};
   fields(reader, section);
   if (error) return std::unexpected(*error);
   TRYV(apply_raft_settings(section.raft, settings));
-  TRYV(check_log_driver(settings));
-  if (settings.heartbeat_ns == 0) settings.heartbeat_ns = 5'000'000'000;
-  if (settings.heartbeat_ns < 0 || settings.heartbeat_ns > kMaxHeartbeatNs)
-    return fail(Code::kInvalid,
-                "rpc error: code = InvalidArgument desc = heartbeat period must be between 0 and 24 hours");
-  if (settings.cert_expiry_ns == 0) settings.cert_expiry_ns = 7'776'000'000'000'000;
-  if (settings.cert_expiry_ns < 3'600'000'000'000)
-    return fail(Code::kInvalid,
-                "rpc error: code = InvalidArgument desc = minimum certificate expiry time is: 1h0m0s");
-  if (settings.name.empty()) settings.name = "default";
-  if (const auto managers = desired_manager_count(settings.labels); !managers)
-    return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = " + managers.error().message);
-  return {};
+  return control::normalize_swarm_settings(settings);
 }
 
 }  // namespace panal

@@ -4,31 +4,16 @@
 #include "api/api.h"
 #include "api/cluster/common.h"
 #include "api/cluster/job_status.h"
+#include "api/cluster/routes.h"
 #include "api/cluster/spec_view.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
 #include "swarm/allocator/encryption_keys.h"
+#include "swarm/control/lookup.h"
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/spec/restart_policy.h"
 
 namespace panal {
-
-Result<const ClusterTask*> find_task(const Manager& manager, const std::string& name) {
-  if (const ClusterTask* task = manager.store().task(name)) return task;
-  const ClusterTask* prefix = nullptr;
-  int matches = 0;
-  const auto& tasks = manager.store().tasks;
-  for (auto it = tasks.lower_bound(name); !name.empty() && it != tasks.end() && it->first.starts_with(name);
-       ++it) {
-    prefix = &it->second;
-    ++matches;
-  }
-  if (matches == 1) return prefix;
-  if (matches > 1)
-    return fail(Code::kInvalid, "rpc error: code = Unknown desc = task " + name + " is ambiguous (" +
-                                    std::to_string(matches) + " matches found)");
-  return fail(Code::kNotFound, "task " + name + " not found");
-}
 
 static std::string backoff_note(const ClusterTask& task) {
   if (task.desired_state > TaskState::kRunning ||
@@ -160,7 +145,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
                                          "_up-to-date", "runtime"}));
   const auto matches_node = [&](const ClusterTask& task) {
     return filters.matches_any("node", [&](const std::string& input) {
-      const std::string v = input == "self" ? api.deps().swarm->node_id() : input;
+      const std::string v = resolve_self(api.deps(), input);
       const Node* node = manager->store().node(task.node_id);
       return task.node_id == v || (node && node->description.hostname == v) ||
              (!v.empty() && task.node_id.starts_with(v));
@@ -172,11 +157,12 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
     return service ? service->spec.labels : task.spec.container.labels;
   };
   for (const auto& name : filters.get("node"))
-    if (const auto node = find_node(api, *manager, name); !node && node.error().code == Code::kNotFound)
+    if (const auto node = control::find_node(manager->store(), resolve_self(api.deps(), name));
+        !node && node.error().code == Code::kNotFound)
       if (manager->store().indexes.tasks_by_node(name).empty()) co_return std::unexpected(node.error());
   Index::Ids service_tasks;  // a service filter avoids a scan of all tasks
   for (const auto& name : filters.get("service")) {
-    CO_TRY(const Service* service, find_service(*manager, name));
+    CO_TRY(const Service* service, control::find_service(manager->store(), name));
     const auto& tasks = manager->store().indexes.tasks_by_service(service->meta.id);
     service_tasks.insert(tasks.begin(), tasks.end());
   }
@@ -208,7 +194,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
 
 static Task<Result<>> handle_inspect_task(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  CO_TRY(const ClusterTask* task, find_task(*manager, call.arg()));
+  CO_TRY(const ClusterTask* task, control::find_task(manager->store(), call.arg()));
   co_await call.http.reply(200, dump(task_json(*manager, *task)));
   co_return Result<>{};
 }

@@ -3,8 +3,8 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/task_proxy.h"
 #include "api/containers/streams.h"
+#include "api/task_proxy.h"
 #include "base/text.h"
 #include "io/websocket.h"
 

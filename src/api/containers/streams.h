@@ -2,6 +2,7 @@
 // share these functions.
 #pragma once
 #include "api/api.h"
+#include "api/query_parameters.h"
 #include "engine/logs/log_reader.h"
 
 namespace panal {
@@ -15,17 +16,9 @@ Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input);
 std::string stream_type(const HttpRequest& request, bool tty);
 // Delays the first output for clients that lose data which arrives together with the response headers.
 Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request);
-// Converts a key list such as "ctrl-p,ctrl-q" to the bytes that a terminal sends.
-std::string parse_detach_keys(const std::string& text, std::string& error);
 
-struct LogQuery {
-  bool out = true, err = true, follow = false, timestamps = false, details = false;
-  std::optional<size_t> tail;
-  std::optional<WallTime> since, until;
-};
 // Fails if the container's log driver stores nothing.
 Result<> check_log_readable(const Container& c);
-Result<LogQuery> parse_log_query(const HttpRequest& request, WallTime now);
 using LogWriter = std::function<Task<Result<>>(const LogLine&, const std::string& text)>;
 using LogFlush = std::function<Task<Result<>>()>;
 // Writes the log lines that match `query`. When following, returns once the container exits or `is_cancelled`

@@ -5,17 +5,20 @@
 #include "api/ui/node_query.h"
 #include "api/ui/routes.h"
 #include "api/ui/rows.h"
+#include "swarm/control/lookup.h"
 
 namespace panal {
 
 static constexpr Duration kSampleInterval = 2s;
+
+using TaskSelector = std::function<Index::Ids(const Store&)>;
 
 namespace {
 
 // Computes rates from the difference between consecutive samples.
 class TaskStatsSampler {
  public:
-  TaskStatsSampler(ApiDeps& deps, std::function<Index::Ids(const Store&)> select_tasks)
+  TaskStatsSampler(ApiDeps& deps, TaskSelector select_tasks)
       : deps_(deps), select_tasks_(std::move(select_tasks)) {}
 
   Task<std::string> next_line() {
@@ -75,7 +78,7 @@ class TaskStatsSampler {
   }
 
   ApiDeps& deps_;
-  const std::function<Index::Ids(const Store&)> select_tasks_;
+  const TaskSelector select_tasks_;
   std::map<std::string, std::string> tasks_;  // task IDs by container ID
   std::map<std::string, Sample> last_;        // by container ID
 };
@@ -83,14 +86,13 @@ class TaskStatsSampler {
 }  // namespace
 
 // Returns a function that selects the tasks of the requested node or service.
-static Result<std::function<Index::Ids(const Store&)>> task_selector(const Manager& manager,
-                                                                     const HttpRequest& request) {
+static Result<TaskSelector> task_selector(const Manager& manager, const HttpRequest& request) {
   const std::string node = request.param("node");
   if (!node.empty()) {
     if (!manager.store().node(node)) return fail(Code::kNotFound, "node " + node + " not found");
     return [node](const Store& store) { return store.indexes.tasks_by_node(node); };
   }
-  TRY(const Service* service, find_service(manager, request.param("service")));
+  TRY(const Service* service, control::find_service(manager.store(), request.param("service")));
   return [id = service->meta.id](const Store& store) { return store.indexes.tasks_by_service(id); };
 }
 

@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "store/references.h"
+#include "swarm/control/context.h"
+#include "swarm/control/lookup.h"
 #include "swarm/orchestrator/service_update.h"
 
 namespace panal {
@@ -15,15 +17,10 @@ Result<std::optional<uint64_t>> parse_version_limit(const Labels& labels) {
   if (label == labels.end()) return std::nullopt;
   const auto n = parse_int(trim(label->second));
   if (!n || *n < 1 || *n > kMaxVersions)
-    return fail(Code::kInvalid, "rpc error: code = InvalidArgument desc = invalid label " +
-                                    std::string(kVersionsLabel) + "=" + label->second +
-                                    ": the number of previous versions to keep must be from 1 to " +
-                                    std::to_string(kMaxVersions));
+    return control::invalid_argument("invalid label " + std::string(kVersionsLabel) + "=" + label->second +
+                                     ": the number of previous versions to keep must be from 1 to " +
+                                     std::to_string(kMaxVersions));
   return static_cast<uint64_t>(*n);
-}
-
-static const std::map<std::string, SecretObject>& table_of(const Store& store, Kind kind) {
-  return kind == Kind::kSecret ? store.secrets : store.configs;
 }
 
 // Returns the previous versions of `name`, by version number.
@@ -31,7 +28,7 @@ static std::map<int64_t, const SecretObject*> earlier_versions(const Store& stor
                                                                const std::string& name) {
   std::map<int64_t, const SecretObject*> out;
   const std::string prefix = name + ".v";
-  for (const auto& [id, object] : table_of(store, kind)) {
+  for (const auto& [id, object] : control::secret_table(store, kind)) {
     const auto version_of = object.labels.find(kVersionOfLabel);
     if (version_of == object.labels.end() || version_of->second != name || !object.name.starts_with(prefix))
       continue;
@@ -88,10 +85,10 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
                                Entropy& entropy, WallTime time) {
   TRY(const auto limit, parse_version_limit(next.labels));
   if (!limit)
-    return fail(Code::kInvalid,
-                "rpc error: code = InvalidArgument desc = only updates to Labels are allowed; to update the "
-                "content, add the label " +
-                    std::string(kVersionsLabel) + "=5, which keeps 5 previous versions");
+    return control::invalid_argument(
+        "only updates to Labels are allowed; to update the "
+        "content, add the label " +
+        std::string(kVersionsLabel) + "=5, which keeps 5 previous versions");
   Command command;
   command.time = time;
   next.meta = Meta{.id = entropy.swarm_id()};

@@ -85,4 +85,14 @@ Result<> check_file_template(const std::string& text) {
   return {};
 }
 
+ClusterTask make_sample_task(const ServiceSpec& spec) {
+  ClusterTask task;
+  task.meta.id = task.service_id = std::string(25, 'x');
+  task.service_name = spec.name;
+  task.service_labels = spec.labels;
+  task.slot = 1;
+  task.spec = spec.task;
+  return task;
+}
+
 }  // namespace panal

@@ -27,4 +27,7 @@ Result<std::string> expand_file_template(const std::string& text, const Template
 // Checks a template's syntax and function names without expanding it.
 Result<> check_file_template(const std::string& text);
 
+// Returns a placeholder task for validating the spec.
+ClusterTask make_sample_task(const ServiceSpec& spec);
+
 }  // namespace panal

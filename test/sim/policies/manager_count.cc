@@ -1,5 +1,8 @@
 #include "sim/policies/manager_count.h"
 
+#include "sim/control.h"
+#include "swarm/control/nodes.h"
+#include "swarm/control/swarm_settings.h"
 #include "swarm/policy/manager_count.h"
 
 namespace panal::sim {
@@ -10,22 +13,20 @@ static Node with_candidate_label(Node node, bool is_candidate) {
 }
 
 std::optional<Command> random_manager_policy_write(SimNode& manager_node, Random& random) {
-  const Store& store = manager_node.manager()->store();
-  // the manager has not caught up
-  if (store.cluster.meta.version == 0 || store.nodes.empty()) return std::nullopt;
-  Command command;
+  const control::Context context = control_context(manager_node);
+  const Store& store = context.store;
+  const bool has_caught_up = store.cluster.meta.version != 0 && !store.nodes.empty();
+  if (!has_caught_up) return std::nullopt;
   if (random.chance(0.3)) {
-    ClusterSettings next = store.cluster;
-    const uint64_t desired = random.below(4);
-    next.labels.erase(kManagersLabel);
-    if (desired > 0) next.labels[kManagersLabel] = std::to_string(desired * 2 - 1);
-    command.put(Kind::kCluster, std::move(next), store.cluster.meta.version);
-    return command;
+    control::SwarmUpdate update = control::unchanged_swarm(store);
+    const uint64_t choice = random.below(4);
+    update.settings.labels.erase(kManagersLabel);
+    if (choice > 0) update.settings.labels[kManagersLabel] = std::to_string(choice * 2 - 1);
+    return if_valid(control::update_swarm(context, std::move(update)));
   }
-  auto it = store.nodes.begin();
-  std::advance(it, static_cast<long>(random.below(store.nodes.size())));
-  command.put(Kind::kNode, with_candidate_label(it->second, random.chance(0.7)), it->second.meta.version);
-  return command;
+  const Node& node = pick_object(store.nodes, random);
+  const NodeSpec spec = with_candidate_label(node, random.chance(0.7)).spec;
+  return if_valid(control::update_node(context, node.meta.id, node.meta.version, spec));
 }
 
 std::optional<Command> make_all_nodes_candidates(const Store& store) {

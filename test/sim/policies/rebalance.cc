@@ -1,22 +1,16 @@
 #include "sim/policies/rebalance.h"
 
+#include "model/cluster_state.h"
+#include "sim/control.h"
 #include "sim/services/rollout_checker.h"
-#include "swarm/orchestrator/service_update.h"
-#include "swarm/policy/rebalance.h"
+#include "swarm/control/services.h"
 
 namespace panal::sim {
 
 std::optional<Command> random_rebalance_request(SimNode& node, Random& random) {
-  const Store& store = node.manager()->store();
-  if (store.services.empty()) return std::nullopt;
-  auto it = store.services.begin();
-  std::advance(it, static_cast<long>(random.below(store.services.size())));
-  if (!check_rebalanceable(it->second)) return std::nullopt;
-  Service service = it->second;
-  service.rebalance = RebalanceStatus{.started = node.process->loop.wall_now()};
-  Command command;
-  command.put(Kind::kService, std::move(service), it->second.meta.version);
-  return command;
+  const control::Context context = control_context(node);
+  if (context.store.services.empty()) return std::nullopt;
+  return if_valid(control::rebalance_service(context, pick_object(context.store.services, random).meta.id));
 }
 
 static bool is_pinned(const Store& store, const ClusterTask& task) {

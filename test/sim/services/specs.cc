@@ -50,7 +50,7 @@ static void make_job(Random& random, ServiceSpec& spec) {
   spec.rollback.reset();
 }
 
-ServiceSpec random_spec(Random& random, const Store& store) {
+ServiceSpec random_spec(Random& random, const Store& store, std::optional<ServiceMode> mode) {
   ServiceSpec spec;
   spec.task.container.image = random_image(random);
   spec.replicas = random.below(6);
@@ -68,7 +68,8 @@ ServiceSpec random_spec(Random& random, const Store& store) {
     if (spec.rollback->failure_action == FailureAction::kRollback)
       spec.rollback->failure_action = FailureAction::kPause;
   }
-  if (random.chance(0.1)) make_job(random, spec);
+  if (random.chance(0.1) || (mode && is_job(*mode))) make_job(random, spec);
+  spec.mode = mode.value_or(spec.mode);
   add_random_policies(spec, random);
   add_random_secrets(spec, random, store);
   if (random.chance(0.25)) {

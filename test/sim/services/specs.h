@@ -5,8 +5,9 @@
 
 namespace panal::sim {
 
-// Returns a spec without a name. It may refer to the networks, secrets and configs in `store`.
-ServiceSpec random_spec(Random& random, const Store& store);
+// Returns a spec without a name. It may refer to the networks, secrets and configs in `store`. The mode is
+// random unless it is given.
+ServiceSpec random_spec(Random& random, const Store& store, std::optional<ServiceMode> mode = std::nullopt);
 // Whether the service's tasks run until they are stopped. Other services need not have a running task in
 // every slot.
 bool runs_indefinitely(const ServiceSpec& spec);

@@ -3,8 +3,8 @@
 
 #include "api/api.h"
 #include "api/body.h"
-#include "api/cluster/cluster_networks.h"
-#include "api/cluster/network_inspect.h"
+#include "api/networks/cluster_networks.h"
+#include "api/networks/network_inspect.h"
 #include "model/image_json.h"
 #include "network/bridge_options.h"
 #include "node/swarm_node.h"

@@ -1,10 +1,11 @@
-#include "api/cluster/task_proxy.h"
+#include "api/task_proxy.h"
 #include "base/host_port.h"
 #include "model/swarm_ports.h"
 
 #include <array>
 
 #include "base/text.h"
+#include "io/request_head.h"
 #include "io/rpc/rpc_byte_stream.h"
 #include "node/swarm_node.h"
 
@@ -111,10 +112,10 @@ static std::string serialize_request_head(const HttpRequest& request, const std:
   for (const auto& [name, value] : request.query)
     query += (query.empty() ? "?" : "&") + url_encode(name) + "=" + url_encode(value);
   const std::string version = request.api_version.empty() ? "" : "/v" + request.api_version;
-  std::string out = request.method + " " + version + path + query + " HTTP/1.1\r\n";
+  RequestHead head(request.method, version + path + query);
   for (const auto& [name, value] : request.headers)
-    if (name != "connection") out += name + ": " + value + "\r\n";
-  return out + "connection: close" + (request.headers.contains("upgrade") ? ", upgrade" : "") + "\r\n\r\n";
+    if (name != "connection") head.add(name, value);
+  return head.add("connection", request.headers.contains("upgrade") ? "close, upgrade" : "close").text();
 }
 
 static std::string expand_path(const std::vector<std::string>& pattern, const std::string& id) {

@@ -1,4 +1,4 @@
-#include "api/cluster/network_inspect.h"
+#include "api/networks/network_inspect.h"
 
 #include <algorithm>
 

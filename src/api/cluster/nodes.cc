@@ -1,0 +1,139 @@
+// Handles /nodes.
+#include "swarm/control/nodes.h"
+
+#include <algorithm>
+
+#include "api/body.h"
+#include "api/cluster/common.h"
+#include "api/cluster/routes.h"
+#include "api/plugins.h"
+#include "base/text.h"
+#include "model/cluster_json.h"
+#include "node/swarm_info.h"
+#include "swarm/control/lookup.h"
+
+namespace panal {
+
+// Every node reports the swarm's root CA as its TLSInfo.
+static Json swarm_tls_info(const SwarmNode& swarm) {
+  return swarm.manager() ? tls_info(swarm) : Json(JsonObject{});
+}
+
+static JsonArray sorted_plugins() {
+  JsonArray plugins = node_plugins();
+  std::ranges::stable_sort(plugins, {}, [](const Json& plugin) { return str(plugin.at("Type")); });
+  return plugins;
+}
+
+static Json node_json(const Json& tls, const Manager& manager, const Node& node) {
+  Json out = meta_json(node.meta);
+  auto& object = out.get_object();
+  object["Spec"] = to_json(node.spec);
+  const auto& description = node.description;
+  const std::string architecture = description.architecture == "amd64"   ? "x86_64"
+                                   : description.architecture == "arm64" ? "aarch64"
+                                                                         : description.architecture;
+  object["Description"] =
+      JsonObject{{"Hostname", description.hostname},
+                 {"Platform", JsonObject{{"Architecture", architecture}, {"OS", description.os}}},
+                 {"Resources",
+                  JsonObject{{"NanoCPUs", description.nano_cpus}, {"MemoryBytes", description.memory_bytes}}},
+                 {"Engine", JsonObject{{"EngineVersion", description.engine_version},
+                                       {"Labels", to_json(description.engine_labels)},
+                                       {"Plugins", sorted_plugins()}}},
+                 {"TLSInfo", tls}};
+  if (!description.generic_resources.empty())
+    object["Description"].get_object()["Resources"].get_object()["GenericResources"] =
+        to_json(description.generic_resources);
+  object["Status"] = JsonObject{{"State", name_of(node.state)}, {"Addr", node.address}};
+  if (!node.message.empty()) object["Status"].get_object()["Message"] = node.message;
+  if (node.raft_id != 0) {
+    const bool leader = const_cast<Manager&>(manager).replica().leader_id() == node.raft_id;
+    // The stored flag cannot be updated once full disks have cost the quorum.
+    const std::string log_error = manager.log_error(node.raft_id);
+    const bool reachable = leader || (node.reachable && log_error.empty());
+    if (!log_error.empty())
+      object["Status"].get_object()["Message"] = "cannot write its Raft log: " + log_error;
+    object["ManagerStatus"] =
+        JsonObject{{"Reachability", reachable ? "reachable" : "unreachable"}, {"Addr", node.manager_address}};
+    if (leader) object["ManagerStatus"].get_object()["Leader"] = true;
+  }
+  return out;
+}
+
+static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(Filters filters,
+         Filters::parse(call.request(), {"id", "label", "node.label", "membership", "name", "role"}));
+  CO_TRYV(filters.restrict_to("role", {"worker", "manager"}));
+  CO_TRYV(filters.restrict_to("membership", {"accepted", "pending"}));
+  const Json tls = swarm_tls_info(*api.deps().swarm);
+  JsonArray out;
+  for (const auto& [id, node] : manager->store().nodes) {
+    const bool is_match =
+        filters.matches_any("id", [&, &key = id](const std::string& v) { return key.starts_with(v); }) &&
+        filters.matches_any("name",
+                            [&](const std::string& v) { return node.description.hostname.starts_with(v); }) &&
+        filters.matches_exactly("role", std::string(name_of(node.spec.role))) &&
+        filters.matches_exactly("membership", "accepted") &&
+        filters.matches_labels("label", node.description.engine_labels) &&
+        filters.matches_labels("node.label", node.spec.labels);
+    if (is_match) out.push_back(node_json(tls, *manager, node));
+  }
+  co_await call.http.reply(200, dump(out));
+  co_return Result<>{};
+}
+
+static Task<Result<>> handle_inspect_node(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const Node* node, control::find_node(manager->store(), resolve_self(api.deps(), call.arg())));
+  co_await call.http.reply(200, dump(node_json(swarm_tls_info(*api.deps().swarm), *manager, *node)));
+  co_return Result<>{};
+}
+
+// An update replaces the whole node spec, so the role and the availability are required.
+static Result<NodeSpec> parse_node_spec(Json json) {
+  for (const char* name : {"Role", "Availability"}) {
+    const Json* input = json.is_object() ? find_field(json.get_object(), name) : nullptr;
+    if (!input || input->is_null() || (input->is_string() && input->get_string().empty()))
+      return fail(Code::kInvalid, std::string("invalid ") + name + ": \"\"");
+    if (!input->is_string()) continue;
+    const std::string value = lower(str(*input));
+    json.get_object()[name] = value;
+  }
+  return from_json<NodeSpec>(json);
+}
+
+static Task<Result<>> handle_update_node(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  CO_TRY(const uint64_t version, parse_version_param(call.request(), "node"));
+  CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(const NodeSpec spec, parse_node_spec(json));
+  const std::string name = resolve_self(api.deps(), call.arg());
+  const auto build = [&](const control::Context& context) {
+    return control::update_node(context, name, version, spec);
+  };
+  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
+  co_await call.http.reply(200, "");
+  co_return Result<>{};
+}
+
+static Task<Result<>> handle_remove_node(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const std::string name = resolve_self(api.deps(), call.arg());
+  const auto mode =
+      call.request().flag("force") ? control::NodeRemoval::kForce : control::NodeRemoval::kIfDown;
+  CO_TRY(Command command, control::remove_node(control_context(api.deps(), *manager), name, mode));
+  CO_TRYV(co_await manager->propose(std::move(command)));
+  co_await call.http.reply(200, "");
+  co_return Result<>{};
+}
+
+void add_node_routes(Api& api) {
+  api.route("GET", "/nodes", [&api](Call& c) { return handle_list_nodes(api, c); });
+  api.route("GET", "/nodes/{}", [&api](Call& c) { return handle_inspect_node(api, c); });
+  api.route("POST", "/nodes/{}/update", [&api](Call& c) { return handle_update_node(api, c); });
+  api.route("DELETE", "/nodes/{}", [&api](Call& c) { return handle_remove_node(api, c); });
+}
+
+}  // namespace panal

@@ -1,0 +1,86 @@
+#include "api/networks/cluster_networks.h"
+
+#include "api/cluster/common.h"
+#include "node/swarm_node.h"
+#include "store/rules.h"
+#include "swarm/allocator/encryption_keys.h"
+#include "swarm/allocator/ipv6_pool.h"
+#include "swarm/control/networks.h"
+
+namespace panal {
+
+static ManagerPtr local_manager(ApiDeps& deps) { return deps.swarm ? deps.swarm->manager() : nullptr; }
+
+std::vector<Network> cluster_networks(ApiDeps& deps) {
+  std::vector<Network> out;
+  if (const ManagerPtr manager = local_manager(deps))
+    for (const auto& [id, network] : manager->store().networks) {
+      Network view = network.network;
+      view.pools = all_pools(network);
+      view.id = id;
+      view.scope = "swarm";
+      if (spans_nodes(network))
+        view.options["com.docker.network.driver.overlay.vxlanid_list"] =
+            std::to_string(wire_vni(network.vni));
+      out.push_back(std::move(view));
+    }
+  return out;
+}
+
+std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::string& name) {
+  if (!deps.swarm || !deps.swarm->manager()) return std::nullopt;
+  const auto local = deps.networks.find(name);
+  if (!local || !is_predefined_network((*local)->name)) return std::nullopt;
+  Network view = **local;
+  view.id = view.name;  // the real ID differs on each node
+  view.scope = "swarm";
+  view.pools.clear();
+  view.options.clear();
+  return view;
+}
+
+Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options) {
+  const ManagerPtr manager = local_manager(deps);
+  if (!deps.swarm->is_active() && !deps.swarm->lock_error())  // Docker responds with 403 on this route
+    co_return fail(Code::kForbidden, deps.swarm->not_manager_error().message);
+  if (!manager) co_return std::unexpected(deps.swarm->not_manager_error());
+
+  CO_TRY(const ClusterNetwork network,
+         control::new_network(control_context(deps, *manager), std::move(options.network)));
+  for (int retries = 0;; ++retries) {
+    CO_TRY(Command command, control::create_network(control_context(deps, *manager), network));
+    const bool is_exclusive = command.base_index.has_value();
+    auto result = co_await manager->propose(std::move(command));
+    if (result) co_return network.meta.id;
+    if (!is_exclusive || result.error().code != Code::kConflict || retries == kMaxProposalRetries)
+      co_return std::unexpected(result.error());
+    CO_TRYV(co_await manager->catch_up());
+  }
+}
+
+bool is_cluster_network_name(ApiDeps& deps, const std::string& name) {
+  const ManagerPtr manager = local_manager(deps);
+  return manager && !manager->store().indexes.networks_by_name(name).empty();
+}
+
+Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout) {
+  const ManagerPtr manager = local_manager(deps);
+  if (!manager) co_return std::unexpected(deps.swarm->not_manager_error());
+  // An agent reports the removal of an attached container with a short delay. The loop rechecks after a
+  // timeout.
+  const auto is_detaching = [&] {
+    const ClusterNetwork* network = manager->store().network(id);
+    const ClusterTask* task = network && !find_service_using(manager->store(), *network)
+                                  ? find_task_using(manager->store(), *network)
+                                  : nullptr;
+    return task && is_attachment(*task);
+  };
+  for (const MonoTime deadline = deps.loop.now() + timeout; is_detaching() && deps.loop.now() < deadline;)
+    (void)co_await manager->changed().wait(deps.loop, std::min<Duration>(deadline - deps.loop.now(), 200ms));
+  const auto build = [&](const control::Context& context) { return control::remove_network(context, id); };
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  deps.networks.retire_cluster_network(id);  // frees the name immediately
+  co_return Result<>{};
+}
+
+}  // namespace panal

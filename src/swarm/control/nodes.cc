@@ -1,0 +1,40 @@
+#include "swarm/control/nodes.h"
+
+#include "swarm/control/lookup.h"
+#include "swarm/policy/manager_count.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/spec/label_scope.h"
+
+namespace panal::control {
+
+static Result<> check_role_change(const Context& context, const Node& node, NodeRole role) {
+  if (role == node.spec.role) return {};
+  if (role == NodeRole::kManager)
+    return check_manager_release(context.store, node.description.hostname, node.description.engine_version);
+  return context.check_demotion ? context.check_demotion(node) : Result<>{};
+}
+
+Result<Command> update_node(const Context& context, const std::string& name, uint64_t version,
+                            const NodeSpec& spec) {
+  TRY(const Node* current, find_node(context.store, name));
+  TRYV(check_role_change(context, *current, spec.role));
+  TRYV(check_label_scope(spec.labels, current->spec.labels, LabelScope::kNode));
+  if (spec.labels != current->spec.labels) TRYV(is_manager_candidate(spec.labels));
+  Node node = *current;
+  node.spec = spec;
+  return replacement(context, Kind::kNode, std::move(node), version);
+}
+
+Result<Command> remove_node(const Context& context, const std::string& name, NodeRemoval mode) {
+  TRY(const Node* node, find_node(context.store, name));
+  const std::string& id = node->meta.id;
+  if (node->raft_id != 0 && node->spec.role == NodeRole::kManager)
+    return failed_precondition("node " + id +
+                               " is a cluster manager and is a member of the raft cluster. It must be "
+                               "demoted to worker before removal");
+  if (node->state == NodeState::kReady && mode != NodeRemoval::kForce)
+    return failed_precondition("node " + id + " is not down and can't be removed");
+  return removal(context, Kind::kNode, id);
+}
+
+}  // namespace panal::control

@@ -1,0 +1,109 @@
+#include "swarm/control/secrets.h"
+
+#include <fmt/core.h>
+
+#include "base/path.h"
+#include "base/text.h"
+#include "swarm/control/lookup.h"
+#include "swarm/control/secret_versions.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/spec/label_scope.h"
+#include "swarm/spec/task_template.h"
+
+namespace panal::control {
+
+static constexpr size_t kMaxSecretNameLength = 64;
+static constexpr size_t kMaxSecretBytes = size_t{500} * 1024;
+static constexpr size_t kMaxConfigBytes = size_t{1000} * 1024;
+
+static Result<> check_content(const Store& store, Kind kind, const SecretObject& secret) {
+  const size_t limit = kind == Kind::kSecret ? kMaxSecretBytes : kMaxConfigBytes;
+  if (secret.data.empty() || secret.data.size() >= limit)
+    return invalid_argument(
+        fmt::format("{} data must be larger than 0 and less than {} bytes", name_of(kind), limit));
+
+  if (secret.templating.empty()) return {};
+  if (secret.templating != "golang")
+    return fail(Code::kUnsupported,
+                "template driver \"" + secret.templating + "\" is not supported yet: use \"golang\"");
+  TRYV(check_managers_support(store, "templated secrets and configs"));
+  if (const auto parsed = check_file_template(secret.data); !parsed)
+    return invalid_argument(parsed.error().message);
+  return {};
+}
+
+static Result<> check_secret_labels(const Labels& labels, const Labels& before) {
+  TRYV(parse_version_limit(labels));
+  return check_label_scope(labels, before, LabelScope::kSecret);
+}
+
+Result<Command> create_secret(const Context& context, Kind kind, const SecretSpec& spec) {
+  const auto data = base64_decode(spec.data);
+  if (!data) return fail(Code::kInvalid, "invalid JSON: Data must be base64");
+  // Unlike the name of a container, this name may be a single character.
+  if (!is_valid_name(spec.name + "0") || spec.name.size() > kMaxSecretNameLength)
+    return invalid_argument(
+        "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be "
+        "[a-zA-Z0-9]");
+  SecretObject secret{
+      .name = spec.name, .data = *data, .labels = spec.labels, .templating = spec.template_driver};
+  TRYV(check_content(context.store, kind, secret));
+  TRYV(check_secret_labels(secret.labels, {}));
+
+  secret.meta.id = context.entropy.swarm_id();
+  Command command = creation(context, kind, std::move(secret));
+  detach_versions(context.store, kind, spec.name, command);
+  return command;
+}
+
+static Result<SecretObject> with_previous_content(const Store& store, Kind kind, SecretObject secret) {
+  const SecretObject* previous = previous_version(store, kind, secret);
+  if (!previous)
+    return failed_precondition(
+        fmt::format("{} {} does not have a previous version", name_of(kind), secret.name));
+  secret.data = previous->data;
+  return secret;
+}
+
+static Result<SecretObject> with_spec(const Store& store, Kind kind, SecretObject secret,
+                                      const SecretSpec& spec) {
+  const auto data = base64_decode(spec.data);
+  if (spec.name != secret.name || !data) return invalid_argument("only updates to Labels are allowed");
+  TRYV(check_secret_labels(spec.labels, secret.labels));
+  secret.labels = spec.labels;
+  if (data->empty()) return secret;
+  secret.data = *data;
+  TRYV(check_content(store, kind, secret));
+  return secret;
+}
+
+Result<Command> update_secret(const Context& context, Kind kind, const std::string& name,
+                              const SecretUpdate& update) {
+  const Store& store = context.store;
+  TRY(const SecretObject* current, find_secret(store, kind, name));
+  TRYV(check_version(current->meta, update.version));
+  auto updated = update.spec ? with_spec(store, kind, *current, *update.spec)
+                             : with_previous_content(store, kind, *current);
+  TRY(SecretObject next, std::move(updated));
+  if (next.data == current->data) return replacement(context, kind, std::move(next), update.version);
+  return change_content(store, kind, *current, std::move(next), context.entropy, context.now);
+}
+
+Result<SecretRemoval> remove_secret(const Context& context, Kind kind, const std::string& name) {
+  const Store& store = context.store;
+  TRY(const SecretObject* secret, find_secret(store, kind, name));
+  const Index& users =
+      kind == Kind::kSecret ? store.indexes.services_by_secret : store.indexes.services_by_config;
+  std::vector<std::string> services;
+  for (const auto& service_id : users(secret->meta.id))
+    services.push_back(store.service(service_id)->spec.name);
+  if (!services.empty())
+    return invalid_argument(fmt::format("{} '{}' is in use by the following service{}: {}", name_of(kind),
+                                        secret->name, services.size() > 1 ? "s" : "", join(services, ", ")));
+
+  SecretRemoval result{removal(context, kind, secret->meta.id), {}};
+  result.versions = remove_versions(store, kind, secret->name, result.command);
+  return result;
+}
+
+}  // namespace panal::control

@@ -1,0 +1,94 @@
+#include "swarm/control/services.h"
+
+#include "base/text.h"
+#include "store/rules.h"
+#include "swarm/control/lookup.h"
+#include "swarm/control/service_validation.h"
+#include "swarm/orchestrator/service_update.h"
+#include "swarm/policy/rebalance.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal::control {
+
+static void fill_update_defaults(std::optional<UpdateConfig>& config) {
+  if (!config) return;
+  if (!config->order.is_set()) config->order = UpdateOrder::kStopFirst;
+  if (!config->failure_action.is_set()) config->failure_action = FailureAction::kPause;
+}
+
+void normalize_service_spec(const Context& context, ServiceSpec& spec) {
+  fill_update_defaults(spec.update);
+  fill_update_defaults(spec.rollback);
+  if (spec.endpoint_mode.empty()) spec.endpoint_mode = "vip";
+  for (PortConfig& port : spec.ports) {
+    port.protocol = port.protocol.empty() ? "tcp" : lower(port.protocol);
+    port.mode = port.mode.empty() ? "ingress" : lower(port.mode);
+  }
+
+  TaskSpec& task = spec.task;
+  if (!task.restart.condition.is_set()) task.restart.condition = RestartCondition::kAny;
+  if (task.runtime.empty()) task.runtime = "container";
+  for (Mount& mount : task.container.mounts) mount.type = mount.type.empty() ? "bind" : lower(mount.type);
+  if (lower(task.container.isolation) == "default") task.container.isolation.clear();
+  std::erase(task.placement.spread, "");  // a preference without a Spread
+
+  for (NetworkAttachment& attachment : task.networks) {
+    const Network* local = context.local_network(attachment.target);
+    if (local && is_predefined_network(local->name)) attachment.target = local->name;
+  }
+}
+
+ServiceSpec with_network_ids(const Store& store, ServiceSpec spec) {
+  for (NetworkAttachment& attachment : spec.task.networks)
+    if (const ClusterNetwork* network = find_network(store, attachment.target))
+      attachment.target = network->meta.id;
+  return spec;
+}
+
+Result<Service> new_service(const Context& context, ServiceSpec spec) {
+  TRYV(validate_service(context, spec, nullptr));
+  Service service;
+  service.meta.id = context.entropy.swarm_id();
+  set_initial_spec(service, with_network_ids(context.store, std::move(spec)), context.now);
+  return service;
+}
+
+Result<Command> create_service(const Context& context, const Service& service) {
+  TRYV(check_service_spec(context, service.spec, ""));
+  return creation(context, Kind::kService, service);
+}
+
+Result<Command> update_service(const Context& context, const std::string& name, const ServiceUpdate& update) {
+  TRY(const Service* current, find_service(context.store, name));
+  if (!update.spec && !current->previous)
+    return failed_precondition("service " + current->spec.name + " does not have a previous spec");
+  const ServiceSpec& spec = update.spec ? *update.spec : *current->previous;
+  TRYV(validate_service(context, spec, current));
+
+  // Both specs use network IDs, so that a change of notation does not replace the tasks.
+  Service service = *current;
+  service.spec = with_network_ids(context.store, current->spec);
+  change_spec(service, with_network_ids(context.store, spec),
+              update.spec ? SpecChange::kUpdate : SpecChange::kRollback, context.now);
+  if (!update.registry_auth.empty())
+    service.registry_auth = update.registry_auth;
+  else if (update.uses_previous_auth)
+    service.registry_auth = current->previous_auth;
+  return replacement(context, Kind::kService, std::move(service), update.version);
+}
+
+Result<Command> rebalance_service(const Context& context, const std::string& name) {
+  TRY(const Service* current, find_service(context.store, name));
+  TRYV(check_rebalanceable(*current));
+  TRYV(check_managers_support(context.store, "task rebalancing", kRelease5));
+  Service service = *current;
+  service.rebalance = RebalanceStatus{.started = context.now};
+  return replacement(context, Kind::kService, std::move(service), current->meta.version);
+}
+
+Result<Command> remove_service(const Context& context, const std::string& name) {
+  TRY(const Service* service, find_service(context.store, name));
+  return removal(context, Kind::kService, service->meta.id);
+}
+
+}  // namespace panal::control

@@ -1,0 +1,66 @@
+#include "swarm/control/swarm_settings.h"
+
+#include <algorithm>
+
+#include "container/logs/log_options.h"
+#include "swarm/policy/manager_count.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal::control {
+
+static constexpr Duration kMaxHeartbeatPeriod = 24h;
+static constexpr Duration kMinCertificateExpiry = 1h;
+
+Result<> normalize_swarm_settings(ClusterSettings& settings) {
+  const ClusterSettings defaults;
+  if (settings.name.empty()) settings.name = defaults.name;
+  if (settings.heartbeat_ns == 0) settings.heartbeat_ns = defaults.heartbeat_ns;
+  if (settings.cert_expiry_ns == 0) settings.cert_expiry_ns = defaults.cert_expiry_ns;
+  if (settings.log_driver == LogDriver{}) settings.log_driver.reset();
+
+  if (settings.log_driver) TRYV(make_log_plan({settings.log_driver->name, settings.log_driver->options}));
+  if (settings.heartbeat_ns < 0 || Duration(settings.heartbeat_ns) > kMaxHeartbeatPeriod)
+    return invalid_argument("heartbeat period must be between 0 and 24 hours");
+  if (Duration(settings.cert_expiry_ns) < kMinCertificateExpiry)
+    return invalid_argument("minimum certificate expiry time is: 1h0m0s");
+  if (const auto managers = desired_manager_count(settings.labels); !managers)
+    return invalid_argument(managers.error().message);
+  return {};
+}
+
+SwarmUpdate unchanged_swarm(const Store& store) {
+  return {.version = store.cluster.meta.version,
+          .settings = store.cluster,
+          .autolock = !store.cluster.unlock_key.empty()};
+}
+
+static Result<> check_settings_are_supported(const Store& store, const ClusterSettings& settings) {
+  if (settings.log_driver) TRYV(check_managers_support(store, "a default log driver for tasks", kRelease5));
+  if (settings.snapshot_interval || settings.trailing_entries)
+    TRYV(check_managers_support(store, "Raft log settings", kRelease5));
+  if (settings.labels.contains(kManagersLabel))
+    TRYV(check_managers_support(store, "label panal.managers", kRelease5));
+  return {};
+}
+
+Result<Command> update_swarm(const Context& context, SwarmUpdate update) {
+  ClusterSettings& settings = update.settings;
+  TRYV(check_settings_are_supported(context.store, settings));
+
+  if (!update.autolock) {
+    settings.unlock_key.clear();
+  } else if (update.rotate_unlock_key || settings.unlock_key.empty()) {
+    TRYV(check_managers_support(context.store, "autolock", kRelease5));
+    settings.unlock_key = update.spare_unlock_key;
+  }
+
+  if (update.apply_ca_config) TRYV(update.apply_ca_config(settings));
+  // A client that omits the rotation counter must not reset it.
+  settings.force_rotate = std::max(settings.force_rotate, context.store.cluster.force_rotate);
+
+  if (update.rotate_worker_token) settings.worker_secret = context.entropy.swarm_id();
+  if (update.rotate_manager_token) settings.manager_secret = context.entropy.swarm_id();
+  return replacement(context, Kind::kCluster, std::move(settings), update.version);
+}
+
+}  // namespace panal::control
