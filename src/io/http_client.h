@@ -11,33 +11,9 @@
 
 #include "base/result.h"
 #include "base/task.h"
+#include "io/cancel_token.h"
 
 namespace panal {
-
-// Cancels an operation, for example when its client disconnects. All steps of the operation share one token.
-class CancelToken {
- public:
-  bool is_cancelled() const { return cancelled_; }
-  void cancel() {
-    cancelled_ = true;
-    const auto callbacks = std::move(callbacks_);
-    callbacks_.clear();
-    for (const auto& [key, callback] : callbacks) callback();
-  }
-  // Registers a callback that cancel() calls once, unless it is removed first. If the token is already
-  // cancelled, the callback runs immediately.
-  void on_cancel(const void* key, std::function<void()> callback) {
-    if (cancelled_)
-      callback();
-    else
-      callbacks_[key] = std::move(callback);
-  }
-  void remove_callback(const void* key) { callbacks_.erase(key); }
-
- private:
-  bool cancelled_ = false;
-  std::map<const void*, std::function<void()>> callbacks_;
-};
 
 struct HttpClientRequest {
   std::string method = "GET", url;

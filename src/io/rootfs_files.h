@@ -34,8 +34,8 @@ struct RootfsView {
 
 struct ExtractOptions {
   bool no_overwrite_dir_non_dir = false;  // Never replace a directory with a file or vice versa.
-  std::optional<std::pair<uint32_t, uint32_t>>
-      owner;  // UID and GID of all files; by default, those in the archive.
+  // The UID and GID of all files. By default, those in the archive are used.
+  std::optional<std::pair<uint32_t, uint32_t>> owner;
 };
 
 // One source of a Dockerfile's COPY or ADD instruction.

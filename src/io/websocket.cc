@@ -9,7 +9,11 @@
 namespace panal {
 
 static constexpr size_t kMaxPayload = 1 << 20;
-static constexpr int kText = 1, kBinary = 2, kClose = 8, kPing = 9, kPong = 10;
+static constexpr int kText = 1;
+static constexpr int kBinary = 2;
+static constexpr int kClose = 8;
+static constexpr int kPing = 9;
+static constexpr int kPong = 10;
 
 std::string websocket_accept(const std::string& key) {
   const std::string text = key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
@@ -50,7 +54,8 @@ Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   if (byte(0) & 0x70 || !(byte(1) & 0x80))
     return fail(Code::kInvalid, "websocket: the frame is unmasked or uses an unsupported extension");
   uint64_t size = byte(1) & 0x7f;
-  const size_t extra = size < 126 ? 0 : size == 126 ? 2 : 8, header_size = 2 + extra + 4;
+  const size_t extra = size < 126 ? 0 : size == 126 ? 2 : 8;
+  const size_t header_size = 2 + extra + 4;
   if (buffer_.size() < header_size) return std::nullopt;
   if (extra) size = 0;
   for (size_t i = 0; i < extra; ++i) size = size << 8 | byte(2 + i);
@@ -106,6 +111,7 @@ Task<Result<>> WebSocketStream::write(std::string_view data) {
 
 Task<void> WebSocketStream::send_close() {
   if (std::exchange(close_sent_, true)) co_return;
+  // The client may have disconnected already. 0x03e8 is the status for a normal closure.
   (void)co_await inner_.write(websocket_frame(kClose, std::string_view("\x03\xe8", 2)));
 }
 

@@ -129,8 +129,8 @@ std::optional<RecordScan> scan_records(std::string_view packet, size_t max_size)
     offset += 4;
   }
   out.answers_end = offset;
-  const unsigned answers = read_u16(packet, 6),
-                 records = answers + read_u16(packet, 8) + read_u16(packet, 10);
+  const unsigned answers = read_u16(packet, 6);
+  const unsigned records = answers + read_u16(packet, 8) + read_u16(packet, 10);
   for (unsigned i = 0; i < records; ++i) {
     offset = skip_name(packet, offset);
     if (offset == std::string_view::npos || offset + 10 > packet.size()) break;
@@ -168,7 +168,8 @@ std::string truncate_dns_response(std::string response, size_t max_size) {
 }
 
 std::optional<std::string> address_of_reverse_name(std::string_view name) {
-  static constexpr std::string_view kSuffix = ".in-addr.arpa", kSuffix6 = ".ip6.arpa";
+  static constexpr std::string_view kSuffix = ".in-addr.arpa";
+  static constexpr std::string_view kSuffix6 = ".ip6.arpa";
   if (name.ends_with(kSuffix6)) {
     const auto digits = split(name.substr(0, name.size() - kSuffix6.size()), '.');
     if (digits.size() != 32) return std::nullopt;

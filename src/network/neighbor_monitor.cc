@@ -4,13 +4,16 @@
 
 namespace panal {
 
-static constexpr int kMissedRounds = 3, kRecoveryRounds = 3,
-                     kMaxRecoveryDoublings = 6;  // Of kRecoveryRounds.
+// Of kRecoveryRounds.
+static constexpr int kMissedRounds = 3;
+static constexpr int kRecoveryRounds = 3;
+static constexpr int kMaxRecoveryDoublings = 6;
 static constexpr int kRetryProbes = 3;
 static constexpr Duration kFailureResetTime = 5min;  // Without a change of state.
 static constexpr std::chrono::seconds kIdleProbeInterval = 1s;
 static constexpr int kMaxIdleDoublings = 6;  // Of kIdleProbeInterval.
-static constexpr Duration kMaxLatency = 1s, kIdleProbeSpacing = 100ms;
+static constexpr Duration kMaxLatency = 1s;
+static constexpr Duration kIdleProbeSpacing = 100ms;
 
 void NeighborMonitor::record_response(const std::string& name, Node& node, MonoTime now) {
   if (!node.has_measured_latency) node.latency_rounds = node.missed_rounds;

@@ -4,8 +4,10 @@
 
 namespace panal {
 
-static constexpr int kVxlanOverhead = 50, kMinMtu = 68;  // RFC 791
-static constexpr int kEspOverhead = 38;                  // The header, padding and trailer of ESP.
+// RFC 791
+static constexpr int kVxlanOverhead = 50;
+static constexpr int kMinMtu = 68;
+static constexpr int kEspOverhead = 38;  // The header, padding and trailer of ESP.
 
 Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options) {
   OverlayOptions out;

@@ -11,7 +11,7 @@ TEST_CASE("macvlan and ipvlan options have the same meaning as in Docker") {
   const auto macvlan = parse_parent_options("macvlan", {{"parent", "eth0.50"},
                                                         {"macvlan_mode", "passthru"},
                                                         {"com.docker.network.driver.mtu", "1400"},
-                                                        {"of.somebody", "else"}});
+                                                        {"com.example.label", "ignored"}});
   REQUIRE(macvlan.has_value());
   CHECK((macvlan->parent == "eth0.50" && macvlan->mode == "passthru" && macvlan->mtu == 1400));
   const auto l2 = parse_parent_options("ipvlan", {{"ipvlan_mode", ""}});

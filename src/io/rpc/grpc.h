@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "io/http_client.h"
+#include "io/cancel_token.h"
 #include "io/rpc/transport.h"
 #include "io/stream.h"
 

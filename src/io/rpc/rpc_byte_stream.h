@@ -17,6 +17,7 @@ class RpcByteStream final : public Stream {
   auto join() { return scope_.join(); }
 
  private:
+  // If the write fails, the call has ended anyway.
   Task<void> send_eof() { (void)co_await call_.write(""); }
 
   RpcStream& call_;

@@ -12,7 +12,11 @@
 namespace panal {
 namespace {
 
-constexpr size_t kNonceBytes = 12, kTagBytes = 16, kSecretBytes = 32, kSaltBytes = 16, kKeyIdLength = 16;
+constexpr size_t kNonceBytes = 12;
+constexpr size_t kTagBytes = 16;
+constexpr size_t kSecretBytes = 32;
+constexpr size_t kSaltBytes = 16;
+constexpr size_t kKeyIdLength = 16;
 // No record of an unencrypted file starts with a zero byte.
 constexpr std::string_view kSealNamePrefix{"\0panal sealed 1 ", 16};
 

@@ -19,7 +19,8 @@ namespace {
 using raft::Entry;
 using raft::Index;
 
-constexpr size_t kSegmentBytes = 64 << 20, kMaxBufferedBytes = 256 << 20;
+constexpr size_t kSegmentBytes = 64 << 20;
+constexpr size_t kMaxBufferedBytes = 256 << 20;
 
 class RaftFiles final : public raft::Disk {
  public:
@@ -373,7 +374,7 @@ class RaftFiles final : public raft::Disk {
           const bool is_current =
               generation == log_generation_ && std::ranges::find(segments_, number) != segments_.end();
           if (!*done || !is_current || !files_->rename(path + ".new", path) || !files_->sync_dir(dir_))
-            (void)files_->remove(path + ".new");
+            (void)files_->remove(path + ".new");  // load() removes what is left.
           reencrypt_next();
         },
         Lane::kLong);
@@ -401,7 +402,7 @@ class RaftFiles final : public raft::Disk {
           if (!work->done) return finish_key_rotation();
           if (number == snapshot_generation_ &&
               static_cast<const RaftSnapshotFile&>(**work->done).move_to(dir_ + "/snapshot"))
-            (void)files_->sync_dir(dir_);
+            (void)files_->sync_dir(dir_);  // The vault syncs it again before it deletes a key.
           reencrypt_next();
         },
         Lane::kLong);

@@ -15,7 +15,8 @@ static uint32_t checksum(std::string_view data) {
 
 std::string encode_record(std::string_view body) {
   std::string out(kRecordHeaderBytes, '\0');
-  const uint32_t size = static_cast<uint32_t>(body.size()), sum = checksum(body);
+  const uint32_t size = static_cast<uint32_t>(body.size());
+  const uint32_t sum = checksum(body);
   std::memcpy(out.data(), &size, 4);
   std::memcpy(out.data() + 4, &sum, 4);
   return out.append(body);

@@ -71,7 +71,7 @@ Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshotFile::open(std::shar
 }
 
 RaftSnapshotFile::~RaftSnapshotFile() {
-  if (!path_.empty()) (void)files_->remove(path_);
+  if (!path_.empty()) (void)files_->remove(path_);  // The next load removes what is left.
 }
 
 Result<> RaftSnapshotFile::move_to(const std::string& path) const {

@@ -1,6 +1,6 @@
-// The file of a Raft snapshot: one record with the metadata (RaftSnapshot), one for each chunk of the state
-// (RaftPiece), and an end marker. Releases up to 0.3.0 stored the state in the first record, which is read as
-// a single chunk. Reads decrypt transparently.
+// The file of a Raft snapshot: one record with the metadata (RaftSnapshot), one for each chunk of the state,
+// and an end marker. Releases up to 0.3.0 stored the state in the first record, which is read as a single
+// chunk. Reads decrypt transparently.
 #pragma once
 #include "io/durable_files.h"
 #include "io/vault.h"

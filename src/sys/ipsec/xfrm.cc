@@ -18,7 +18,9 @@ namespace {
 
 constexpr const char* kCipher = "rfc4106(gcm(aes))";
 constexpr uint32_t kTagBits = 128;
-constexpr uint32_t kAllowPriority = 1000, kBlockPriority = 2000;  // The lower number wins.
+// The lower number wins.
+constexpr uint32_t kAllowPriority = 1000;
+constexpr uint32_t kBlockPriority = 2000;
 
 // A netlink socket for XFRM requests and dumps.
 class Xfrm {

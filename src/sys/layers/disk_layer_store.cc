@@ -196,7 +196,8 @@ Task<Result<>> DiskLayerStore::sync() {
 }
 
 Task<Result<>> DiskLayerStore::remove_layer(int64_t number) {
-  const std::string dir = layer_dir(number), trash = new_ingest_dir();
+  const std::string dir = layer_dir(number);
+  const std::string trash = new_ingest_dir();
   const bool moved = ::rename(dir.c_str(), (trash + "/layer").c_str()) == 0;
   co_await remove_ingest_dir(trash);
   if (moved || !exists(dir)) co_return Result<>{};

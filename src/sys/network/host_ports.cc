@@ -83,7 +83,9 @@ enum class Stack { kSingle, kDual };
 
 static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack stack = Stack::kSingle) {
   sockaddr_storage address{};
-  const bool ipv6 = is_ipv6_address(port.host_ip), udp = port.protocol == "udp", tcp = port.protocol == "tcp";
+  const bool ipv6 = is_ipv6_address(port.host_ip);
+  const bool udp = port.protocol == "udp";
+  const bool tcp = port.protocol == "tcp";
   const socklen_t length = to_sockaddr(port.host_ip, port.host_port, address);
   if (length == 0) return fail(Code::kInvalid, "invalid IP address: " + port.host_ip);
   for (const int reuse :
@@ -93,7 +95,8 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
     if (!fd && errno == EPROTONOSUPPORT)
       return fail(Code::kUnsupported, "this kernel does not support " + port.protocol);
     if (!fd) return fail(sys_error(errno, "socket"));
-    const int none = 0, one = 1;
+    const int none = 0;
+    const int one = 1;
     if (ipv6)
       ::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, stack == Stack::kDual ? &none : &one, sizeof one);
     if (reuse) ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
@@ -232,7 +235,8 @@ Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd cli
 // ---- UDP. A datagram that cannot be sent immediately is dropped.
 
 Task<void> HostPorts::relay_udp_requests(std::shared_ptr<Relay> relay) {
-  const int fd = relay->listener.get(), one = 1;
+  const int fd = relay->listener.get();
+  const int one = 1;
   ::setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &one, sizeof one);
   datagram_.resize(65536);
   while (co_await relay->listener.readable() != AsyncFd::Ready::kClosed)

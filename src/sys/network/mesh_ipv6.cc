@@ -9,7 +9,9 @@
 
 namespace panal::mesh6 {
 
-static constexpr uint32_t kSteeringMark = 0x10000, kSteeringTable = 100, kReplyTable = 100;
+static constexpr uint32_t kSteeringMark = 0x10000;
+static constexpr uint32_t kSteeringTable = 100;
+static constexpr uint32_t kReplyTable = 100;
 
 std::string ipv6_of(const std::string& ipv4) {
   const auto address = netlink::parse_address(ipv4);
@@ -64,7 +66,8 @@ Result<> program_routes(Rtnl& rtnl, const MeshTable& table, const NeighborTable&
   if (!is_available()) return {};
   std::map<uint32_t, std::string> nodes;
   for (const auto& node : table.nodes) {
-    const std::string mac = netlink::mesh_mac(node.mesh_address), address = ipv6_of(node.mesh_address);
+    const std::string mac = netlink::mesh_mac(node.mesh_address);
+    const std::string address = ipv6_of(node.mesh_address);
     nodes[node.index] = address;
     if (!has_neighbor(neighbors, address, mac)) TRYV(netlink::set_neighbor(rtnl, "mesh0", address, mac));
   }

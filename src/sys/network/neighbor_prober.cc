@@ -17,7 +17,9 @@ namespace panal {
 
 namespace {
 
-constexpr uint16_t kEthernet = 1, kRequest = 1, kReply = 2;
+constexpr uint16_t kEthernet = 1;
+constexpr uint16_t kRequest = 1;
+constexpr uint16_t kReply = 2;
 
 // RFC 826, for Ethernet and IPv4.
 struct [[gnu::packed]] ArpFrame {

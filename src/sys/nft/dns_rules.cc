@@ -12,7 +12,9 @@ namespace panal::nft {
 namespace {
 
 constexpr const char* kTable = "panal-dns";
-constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // In the IPv4 header.
+// In the IPv4 header.
+constexpr uint32_t kSourceAddressOffset = 12;
+constexpr uint32_t kDestinationAddressOffset = 16;
 
 class DnsRule : public Rule {
  public:
@@ -34,7 +36,8 @@ class DnsRule : public Rule {
   }
   // Replaces the port `from` at `offset` with `to`, and corrects the checksum at the offset `checksum`.
   DnsRule& rewrite(uint32_t offset, uint16_t from, uint16_t to, uint32_t checksum) {
-    const uint16_t old_port = htons(from), new_port = htons(to);
+    const uint16_t old_port = htons(from);
+    const uint16_t new_port = htons(to);
     load(NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2).equals(&old_port, 2);
     expression("immediate", [&] {
       u32(NFTA_IMMEDIATE_DREG, NFT_REG_1);
@@ -84,7 +87,9 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
       r.end();
     });
   };
-  constexpr uint32_t kUdpChecksum = 6, kTcpChecksum = 16, kIcmpChecksum = 2;
+  constexpr uint32_t kUdpChecksum = 6;
+  constexpr uint32_t kTcpChecksum = 16;
+  constexpr uint32_t kIcmpChecksum = 2;
   rule([&](DnsRule& r) {
     r.address(kDestinationAddressOffset).protocol(IPPROTO_UDP).rewrite(2, 53, udp_port, kUdpChecksum);
   });

@@ -16,13 +16,24 @@ namespace {
 
 constexpr const char* kRefusing = "refusing";
 constexpr uint64_t kRefusalTimeoutMs = 5000;  // Long enough for the managers to notice a failed task.
-constexpr uint32_t kFirstWord = NFT_REG32_00, kSecondWord = NFT_REG32_01;
-constexpr uint32_t kSourceAddressOffset = 12, kDestinationAddressOffset = 16;  // In the IPv4 header.
-constexpr uint32_t kSourcePortOffset = 0, kDestinationPortOffset = 2, kSequenceOffset = 4,
-                   kFlagsOffset = 13;                                // In the TCP header.
-constexpr uint8_t kSynRstAck = 0x16, kRstAck = 0x14;                 // TCP flags.
-constexpr uint32_t kAddressType = 7, kPortType = 13, kTypeBits = 6;  // nft's type IDs.
-constexpr uint8_t kReply = 1;                                        // IP_CT_DIR_REPLY
+constexpr uint32_t kFirstWord = NFT_REG32_00;
+constexpr uint32_t kSecondWord = NFT_REG32_01;
+// In the IPv4 header.
+constexpr uint32_t kSourceAddressOffset = 12;
+constexpr uint32_t kDestinationAddressOffset = 16;
+// In the TCP header.
+constexpr uint32_t kSourcePortOffset = 0;
+constexpr uint32_t kDestinationPortOffset = 2;
+constexpr uint32_t kSequenceOffset = 4;
+constexpr uint32_t kFlagsOffset = 13;
+// TCP flags.
+constexpr uint8_t kSynRstAck = 0x16;
+constexpr uint8_t kRstAck = 0x14;
+// nft's type IDs.
+constexpr uint32_t kAddressType = 7;
+constexpr uint32_t kPortType = 13;
+constexpr uint32_t kTypeBits = 6;
+constexpr uint8_t kReply = 1;  // IP_CT_DIR_REPLY
 
 // One attempt chooses randomly among `slots` slots, starting at `first`.
 struct SlotRange {

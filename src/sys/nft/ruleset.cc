@@ -41,6 +41,7 @@ const char* family_text(Family family) {
 
 std::optional<std::string> table_comment(const TableName& table) {
   std::optional<std::string> out;
+  // After a failure the table counts as missing, and reloading it is harmless.
   (void)dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETTABLE, table.first, [&](const nlmsghdr* h) {
     if (table_of(h) != table) return;
     out = "";
@@ -102,7 +103,8 @@ RulesetChanges read_changes(int fd, const std::set<TableName>& own_tables) {
 
 namespace {
 
-constexpr int kInSide = 1, kOutSide = 2;
+constexpr int kInSide = 1;
+constexpr int kOutSide = 2;
 
 struct ForwardChain {
   TableName table;
@@ -196,7 +198,8 @@ Result<std::vector<ClosedChain>> closed_forward_chains() {
   std::vector<ClosedChain> out;
   for (const auto& c : chains) {
     if ((!c.drops && !c.last_rule_drops_all) || c.accepted == (kInSide | kOutSide)) continue;
-    const std::string family = family_text(c.table.first), table = family + " " + c.table.second;
+    const std::string family = family_text(c.table.first);
+    const std::string table = family + " " + c.table.second;
     const bool iptables = c.table.second == "filter" && c.name == "FORWARD" && c.table.first != Family::kInet;
     std::string remedy;
     for (const std::string side : {"in", "out"}) {

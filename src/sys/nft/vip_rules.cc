@@ -12,9 +12,12 @@ namespace panal::nft {
 
 namespace {
 
-constexpr uint32_t kDestinationAddressOffset = 16;                   // In the IPv4 header.
-constexpr uint32_t kAddressType = 7, kMarkType = 19, kTypeBits = 6;  // nft's type IDs, for `nft list`.
-constexpr uint32_t kAfterAddress = NFT_REG32_01;                     // The second word of register 1.
+constexpr uint32_t kDestinationAddressOffset = 16;  // In the IPv4 header.
+// nft's type IDs, for `nft list`.
+constexpr uint32_t kAddressType = 7;
+constexpr uint32_t kMarkType = 19;
+constexpr uint32_t kTypeBits = 6;
+constexpr uint32_t kAfterAddress = NFT_REG32_01;  // The second word of register 1.
 
 class VipRule : public Rule {
  public:

@@ -92,7 +92,7 @@ Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> t
   auto exited = co_await wait_pid(loop, pid, timeout);
   if (!exited && exited.error().code == Code::kTimeout) {
     ::kill(pid, SIGKILL);
-    (void)co_await wait_pid(loop, pid);
+    (void)co_await wait_pid(loop, pid);  // waitpid() below also waits.
     int status = 0;
     ::waitpid(pid, &status, 0);
     co_return std::unexpected(exited.error());
@@ -119,7 +119,7 @@ static Task<void> read_output(AsioLoop& loop, Fd fd, std::string& output) {
 
 static Task<void> write_input(AsioLoop& loop, Fd fd, std::string data) {
   FdStream stream(loop, std::move(fd));
-  (void)co_await stream.write(data);
+  (void)co_await stream.write(data);  // The program need not read all of its input.
 }
 
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input,

@@ -13,7 +13,8 @@
 
 namespace panal {
 
-static constexpr int kFirstFd = 3, kMaxListenFds = 256;
+static constexpr int kFirstFd = 3;
+static constexpr int kMaxListenFds = 256;
 
 static std::string variable(const char* name) {
   const char* value = std::getenv(name);

@@ -66,6 +66,7 @@ Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source 
   CO_TRY(auto in, make_pipe());
   CO_TRY(auto out, make_pipe());
   CO_TRY(auto err, make_pipe());
+  // Larger pipes only improve the throughput.
   for (const Fd* end : {&in.second, &out.second}) (void)::fcntl(end->get(), F_SETPIPE_SZ, kPipeBytes);
   SpawnOptions options;
   options.argv = std::move(argv);

@@ -11,7 +11,8 @@
 
 namespace panal {
 
-static constexpr Duration kOldIdentityGracePeriod = 30s, kDialTimeout = 10s;
+static constexpr Duration kOldIdentityGracePeriod = 30s;
+static constexpr Duration kDialTimeout = 10s;
 // Managers send each other snapshots. A worker's largest message holds the statuses of all its tasks. A peer
 // without a certificate only needs to request one.
 static constexpr size_t kMaxTlsRecordBytes = 16 << 10;  // A single read never returns more.
@@ -31,14 +32,17 @@ namespace {
 // After `idle_time` the kernel sends keepalive probes, and it closes the connection if the peer does not
 // respond for five seconds.
 void set_keepalive_idle(int fd, std::chrono::seconds idle_time) {
-  const int idle = static_cast<int>(idle_time.count()), timeout_ms = (idle + 5) * 1000;
+  const int idle = static_cast<int>(idle_time.count());
+  const int timeout_ms = (idle + 5) * 1000;
   ::setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
   ::setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
 }
 
 // Detects a vanished peer within ten seconds, even on an idle connection.
 void enable_keepalive(int fd) {
-  const int one = 1, interval = 2, count = 3;
+  const int one = 1;
+  const int interval = 2;
+  const int count = 3;
   ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
   ::setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
   ::setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);

@@ -11,8 +11,12 @@
 namespace panal {
 
 // nghttp2 accepts headers of up to 64 KiB each. A request may have one for each line of a .dockerignore file.
-static constexpr size_t kMaxHeaderBytes = 2 << 20, kHeaderOverheadBytes = 128, kMaxSentHeaderBytes = 16 << 20;
-static constexpr size_t kStreamWindow = 1 << 20, kConnectionWindow = 16 << 20, kMaxQueued = 256 << 10;
+static constexpr size_t kMaxHeaderBytes = 2 << 20;
+static constexpr size_t kHeaderOverheadBytes = 128;
+static constexpr size_t kMaxSentHeaderBytes = 16 << 20;
+static constexpr size_t kStreamWindow = 1 << 20;
+static constexpr size_t kConnectionWindow = 16 << 20;
+static constexpr size_t kMaxQueued = 256 << 10;
 // Larger buffers are freed when empty, because a manager has thousands of mostly idle streams.
 static constexpr size_t kMaxRetainedBytes = 4 << 10;
 
@@ -186,8 +190,8 @@ struct Callbacks {
     stream->out_offset = 0;
     if (stream->reply_status >= 0) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-      const std::string status = std::to_string(stream->reply_status),
-                        message = url_encode(stream->reply_message);
+      const std::string status = std::to_string(stream->reply_status);
+      const std::string message = url_encode(stream->reply_message);
       const std::string details = base64_encode(stream->reply_details);
       std::vector<nghttp2_nv> trailers = {header("grpc-status", status), header("grpc-message", message)};
       if (!details.empty()) trailers.push_back(header("grpc-status-details-bin", details));

@@ -213,8 +213,8 @@ class OpensslCrypto final : public Crypto {
       return out;
     };
     unsigned char *subject = nullptr, *key = nullptr;
-    const int subject_size = i2d_X509_NAME(X509_get_subject_name(cert.get()), &subject),
-              key_size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(cert.get()), &key);
+    const int subject_size = i2d_X509_NAME(X509_get_subject_name(cert.get()), &subject);
+    const int key_size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(cert.get()), &key);
     return IssuerInfo{der(subject_size, subject), der(key_size, key)};
   }
 
@@ -260,8 +260,8 @@ class OpensslCrypto final : public Crypto {
     };
     // WallTime counts nanoseconds and would overflow at later dates.
     static constexpr int64_t kMaxUnixSeconds = 9'000'000'000;
-    const int64_t from = seconds(X509_get0_notBefore(cert.get())),
-                  until = std::min<int64_t>(seconds(X509_get0_notAfter(cert.get())), kMaxUnixSeconds);
+    const int64_t from = seconds(X509_get0_notBefore(cert.get()));
+    const int64_t until = std::min<int64_t>(seconds(X509_get0_notAfter(cert.get())), kMaxUnixSeconds);
     // An external CA may backdate less, and may issue certificates that are valid for less than that.
     s.issued =
         WallTime(std::chrono::seconds(from + kBackdateSeconds < until ? from + kBackdateSeconds : from));
