@@ -186,16 +186,16 @@ if(FMT_VERSION VERSION_LESS 10)
   set(FMT_LIBRARIES panal_fmt)
 endif()
 
-# The web UI, as page/build has bundled it.
-file(GLOB_RECURSE page_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/page/built/*)
-add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/gen/page_files.cc
-  COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/page.py ${CMAKE_SOURCE_DIR}/page/built ${CMAKE_BINARY_DIR}/gen/page_files.cc
-  DEPENDS ${page_files} ${CMAKE_SOURCE_DIR}/cmake/page.py)
-add_library(panal_page STATIC ${CMAKE_BINARY_DIR}/gen/page_files.cc)
+# The web UI, as ui/build has bundled it.
+file(GLOB_RECURSE ui_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/ui/built/*)
+add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/gen/ui_files.cc
+  COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/embed_ui.py ${CMAKE_SOURCE_DIR}/ui/built ${CMAKE_BINARY_DIR}/gen/ui_files.cc
+  DEPENDS ${ui_files} ${CMAKE_SOURCE_DIR}/cmake/embed_ui.py)
+add_library(panal_ui_files STATIC ${CMAKE_BINARY_DIR}/gen/ui_files.cc)
 
 panal_floor(base USES ${FMT_LIBRARIES} PkgConfig::YAML)
 panal_floor(model USES panal_base panal_wire)
-panal_floor(io USES panal_model panal_page z)
+panal_floor(io USES panal_model panal_ui_files z)
 panal_floor(compose USES panal_model)
 panal_floor(filesync USES panal_io)
 panal_floor(raft USES panal_io)

@@ -6,14 +6,14 @@
 
 namespace panal {
 
-static Result<const PageFile*> find_ui_file(const std::string& name) {
-  const auto file = std::ranges::find(page_files(), name, &PageFile::name);
-  if (file == page_files().end()) return fail(Code::kNotFound, "the web UI has no file " + name);
+static Result<const UiFile*> find_ui_file(const std::string& name) {
+  const auto file = std::ranges::find(ui_files(), name, &UiFile::name);
+  if (file == ui_files().end()) return fail(Code::kNotFound, "the web UI has no file " + name);
   return &*file;
 }
 
 Result<std::string> read_ui_file(const std::string& name) {
-  TRY(const PageFile* file, find_ui_file(name));
+  TRY(const UiFile* file, find_ui_file(name));
   std::string out(file->size_bytes, '\0');
   z_stream stream{};
   if (::inflateInit2(&stream, 16 + MAX_WBITS) != Z_OK)
@@ -31,7 +31,7 @@ Result<std::string> read_ui_file(const std::string& name) {
 }
 
 Task<Result<>> send_ui_file(HttpExchange& http, std::string name) {
-  CO_TRY(const PageFile* file, find_ui_file(name));
+  CO_TRY(const UiFile* file, find_ui_file(name));
   const std::string etag = "\"" + std::string(file->etag) + "\"";
   http.add_header("ETag", etag);
   http.add_header("Vary", "Accept-Encoding");

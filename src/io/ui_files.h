@@ -9,14 +9,14 @@
 
 namespace panal {
 
-struct PageFile {
+struct UiFile {
   std::string_view name;        // Relative to the UI's build directory.
   std::string_view type;        // For Content-Type.
   std::string_view etag;        // A hash of the content.
   std::string_view compressed;  // With gzip.
   size_t size_bytes = 0;        // Uncompressed.
 };
-std::span<const PageFile> page_files();
+std::span<const UiFile> ui_files();
 
 /// The uncompressed content of a file.
 Result<std::string> read_ui_file(const std::string& name);

@@ -1,7 +1,7 @@
 // How smooth the page is with 500 nodes and 5,000 tasks, of which some fail and start anew all the time:
 //   test/browser/run --frames
-import { crowd, stir } from '../../page/mock/people';
-import { serve } from '../../page/mock/server';
+import { crowd, stir } from '../../ui/mock/fixtures';
+import { serve } from '../../ui/mock/server';
 import { launch } from './browser';
 import { enter } from './mock';
 
@@ -9,7 +9,7 @@ const failuresPerSecond = 20;
 const frames = 600;
 
 const world = crowd(500, 5000, true);
-const mock = await serve(world, 'page/built', 0);
+const mock = await serve(world, 'ui/built', 0);
 const browser = await launch();
 const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, locale: 'en' });
 await page.goto(mock.url);

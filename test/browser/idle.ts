@@ -3,7 +3,7 @@
 //   test/browser/run --idle
 import { readFileSync, readdirSync } from 'node:fs';
 import { launch } from './browser';
-import { engineLab, enterCode, lab, openPage } from './playground';
+import { engineLab, enterCode, lab, openPage } from './lab';
 
 const minuteMs = 60_000;
 const ticksPerSecond = 100;

@@ -1,9 +1,9 @@
 // The page with the mock's cluster, entered.
 import type { Page } from 'playwright-core';
-import { household } from '../../page/mock/people';
-import { MockLab } from '../../page/mock/playground';
-import { code, serve } from '../../page/mock/server';
-import type { World } from '../../page/mock/world';
+import { household } from '../../ui/mock/fixtures';
+import { MockLab } from '../../ui/mock/lab';
+import { code, serve } from '../../ui/mock/server';
+import type { World } from '../../ui/mock/world';
 import { type Wishes, onPage } from './browser';
 
 export async function enter(page: Page): Promise<void> {
@@ -15,7 +15,7 @@ export async function enter(page: Page): Promise<void> {
 /** What a viewer sees, as `panal ui --show` serves it. */
 export function toViewer(title: string, wishes: Omit<Partial<Wishes>, 'serve'>, run: (page: Page, world: World) => Promise<void>): void {
   const world = household(false, true);
-  onPage(title, { ...wishes, serve: () => serve(world, 'page/built', 0, new MockLab(), true) }, async (page) => {
+  onPage(title, { ...wishes, serve: () => serve(world, 'ui/built', 0, new MockLab(), true) }, async (page) => {
     await page.locator('.verdict').waitFor();
     await run(page, world);
   });
@@ -31,7 +31,7 @@ export function inCluster(title: string, { at = '', world: make = () => househol
   let world: World | undefined;
   const start = async () => {
     world = make();
-    const mock = await serve(world, 'page/built', 0);
+    const mock = await serve(world, 'ui/built', 0);
     return { ...mock, url: mock.url + at };
   };
   onPage(title, { ...wishes, serve: start }, async (page) => {

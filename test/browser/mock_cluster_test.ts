@@ -1,8 +1,8 @@
 // The cluster's view, against the mock.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { crowd, household } from '../../page/mock/people';
-import { serve } from '../../page/mock/server';
+import { crowd, household } from '../../ui/mock/fixtures';
+import { serve } from '../../ui/mock/server';
 import { onPage, soon } from './browser';
 import { enter, inCluster } from './mock';
 
@@ -10,7 +10,7 @@ const headline = (page: Page) => page.locator('.verdict h1');
 const cards = (page: Page, service: string) => page.locator('.nodes .card', { has: page.locator('.name', { hasText: new RegExp(`^${service}\\.`) }) });
 const node = (page: Page, name: string) => page.locator('.node', { has: page.locator('b', { hasText: name }) });
 
-onPage('the code from the terminal opens the page, another does not', { serve: () => serve(household(true, true), 'page/built', 0), mayComplain: /403/ }, async (page) => {
+onPage('the code from the terminal opens the page, another does not', { serve: () => serve(household(true, true), 'ui/built', 0), mayComplain: /403/ }, async (page) => {
   await page.getByRole('textbox').fill('WRONGONE');
   await page.keyboard.press('Enter');
   await page.getByRole('alert').waitFor();

@@ -1,7 +1,7 @@
 // A service's other settings: created and changed by clicks, against the mock.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import type { World } from '../../page/mock/world';
+import type { World } from '../../ui/mock/world';
 import { soon } from './browser';
 import { inCluster } from './mock';
 

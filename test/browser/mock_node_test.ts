@@ -1,7 +1,7 @@
 // What one may do with a node, against the mock.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { household } from '../../page/mock/people';
+import { household } from '../../ui/mock/fixtures';
 import { soon } from './browser';
 import { inCluster } from './mock';
 

@@ -1,7 +1,7 @@
 // A service's view and what one may do, against the mock.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { alone, household } from '../../page/mock/people';
+import { alone, household } from '../../ui/mock/fixtures';
 import { soon } from './browser';
 import { inCluster } from './mock';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { onSamePage, soon } from './browser';
-import { type Opened, enterCode, lab, openPage } from './playground';
+import { type Opened, enterCode, lab, openPage } from './lab';
 
 const longestMs = 120_000;
 const engineLab = 'browser-stacks';

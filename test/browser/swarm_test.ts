@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { onSamePage, soon } from './browser';
-import { type Opened, enterCode, lab, openPage } from './playground';
-import { type Shifts, watchShifts } from './shifts';
+import { type Opened, enterCode, lab, openPage } from './lab';
+import { type Shifts, watchShifts } from './layout_shifts';
 
 /** A node counts as lost only after a while, and its tasks take theirs to start elsewhere. */
 const longestMs = 120_000;

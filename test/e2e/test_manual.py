@@ -119,7 +119,7 @@ class NoticesTest(_Case):
                 return file.read()
 
         static = re.findall(r"find_library\(\w+ (lib[\w-]+)\.a\b", read("CMakeLists.txt"))
-        bundled = re.findall(r"^(@[\w/-]+|[a-z][\w-]*)$", read("page/built/licenses.txt"), re.M)
+        bundled = re.findall(r"^(@[\w/-]+|[a-z][\w-]*)$", read("ui/built/licenses.txt"), re.M)
         self.assertIn("libraft", static)
         self.assertIn("preact", bundled)
         notices = read("packaging/deb/copyright")

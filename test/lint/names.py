@@ -39,7 +39,7 @@ _HOST = re.compile(rb"(?<![\w-])[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+")
 
 SOURCES = cpp_text.CODE + cpp_text.HEADERS + (
     ".proto", ".cmake", "CMakeLists.txt", ".py", ".sh", ".ts", ".tsx", ".js", ".mjs", ".css", ".html", ".sql")
-FREE_FOLDERS = ("docs/", "test/", "page/")  # may hold any Unicode: the page speaks Spanish, too
+FREE_FOLDERS = ("docs/", "test/", "ui/")  # may hold any Unicode: the web UI has Spanish text
 
 
 def registry_of(host):

@@ -1,0 +1,37 @@
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { serveBehind } from './proxy';
+import { alone, crowd, household, stir } from './fixtures';
+import { MockLab } from './lab';
+import { code, serve } from './server';
+
+const { values } = parseArgs({
+  options: {
+    behind: { type: 'string' },
+    port: { type: 'string', default: '8099' },
+    nodes: { type: 'string' },
+    tasks: { type: 'string' },
+    changes: { type: 'string' },
+    well: { type: 'boolean', default: false },
+    alone: { type: 'boolean', default: false },
+    viewer: { type: 'boolean', default: false },
+    still: { type: 'boolean', default: false },
+  },
+});
+const built = join(__dirname, '../../built');
+const port = Number(values.port);
+
+async function start(): Promise<void> {
+  if (values.behind) {
+    const { url } = await serveBehind(values.behind, built, port);
+    return console.log(`${url}  proxying to ${values.behind}`);
+  }
+  const nodes = Number(values.nodes ?? 0);
+  const small = values.alone ? alone() : household(values.well, values.still);
+  const world = nodes ? crowd(nodes, Number(values.tasks ?? 10 * nodes), values.still) : small;
+  if (values.changes) stir(world, Number(values.changes));
+  const { url } = await serve(world, built, port, new MockLab(), values.viewer);
+  return console.log(`${url}  code ${code}`);
+}
+
+void start();

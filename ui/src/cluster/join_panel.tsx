@@ -1,0 +1,29 @@
+// How another machine joins. The token that lets it in is a secret, so a terminal shows it, not the page.
+import { Command } from '../components/command';
+import { speak } from '../text/messages';
+
+const say = speak({
+  title: ['Add a node', 'Agregar un nodo'],
+  what: ['Run this on a manager to print the join command:', 'Ejecuta esto en un manager para obtener el comando de unión:'],
+  then: ['Run the printed command on the new machine, with Panal already running. The node then appears here.', 'Ejecuta ese comando en la máquina nueva, con Panal ya en marcha. El nodo aparecerá aquí.'],
+  manager: ['To add a manager', 'Para agregar un manager'],
+  odd: ['Use three or five managers: more than half of them must be reachable.', 'Usa tres o cinco managers: más de la mitad debe estar accesible.'],
+});
+
+export function JoinPanel() {
+  return (
+    <div class="detail">
+      <h2 tabIndex={-1}><span>{say('title')}</span></h2>
+      <section>
+        <p>{say('what')}</p>
+        <Command line="docker swarm join-token worker" />
+        <p>{say('then')}</p>
+      </section>
+      <section>
+        <h3>{say('manager')}</h3>
+        <Command line="docker swarm join-token manager" />
+        <p class="muted">{say('odd')}</p>
+      </section>
+    </div>
+  );
+}

@@ -1,0 +1,85 @@
+// Stacks: those that the swarm has, and the file of the one that is open. A swarm keeps no file: of a stack that was
+// deployed earlier the page shows the services, and takes a new file for it.
+import { useEffect, useState } from 'preact/hooks';
+import { stack as open } from '../app/router';
+import { Command } from '../components/command';
+import { Icon } from '../components/icon';
+import { useDesk } from '../state/view_state';
+import type { ServiceRow } from '../state/rows';
+import { speak } from '../text/messages';
+import { drafts } from './stack_api';
+import { StackPanel } from './stack_panel';
+
+const say = speak({
+  title: ['Stacks', 'Stacks'],
+  create: ['New stack', 'Stack nuevo'],
+  services: ['{n} service|{n} services', '{n} servicio|{n} servicios'],
+  none: ['No stacks yet. A stack is a group of services defined in a Compose file.', 'Todavía no hay stacks. Un stack es un grupo de servicios definidos en un archivo Compose.'],
+  needsSwarm: ['Stacks require a swarm', 'Los stacks requieren un swarm'],
+  needsSwarmWhy: ['This node is not in a swarm. To create one, run:', 'Este nodo no está en un swarm. Para crear uno, ejecuta:'],
+  worker: ['Only managers can deploy stacks', 'Solo los managers pueden desplegar stacks'],
+  workerWhy: ['This node is a worker. Open the web UI on a manager: {managers}.', 'Este nodo es un worker. Abre la interfaz en un manager: {managers}.'],
+});
+
+export function stacksOf(services: readonly ServiceRow[]): Map<string, ServiceRow[]> {
+  const out = new Map<string, ServiceRow[]>();
+  for (const service of services) if (service.stack) out.set(service.stack, [...(out.get(service.stack) ?? []), service]);
+  return new Map([...out].sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+const sum = (services: readonly ServiceRow[], of: 'running' | 'wanted'): number => services.reduce((all, one) => all + (one[of] ?? 0), 0);
+
+function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
+  const { cluster } = useDesk();
+  return (
+    <nav class="stack-list" aria-label={say('title')}>
+      <div class="title">
+        <h2>{say('title')} <span class="muted">{stacks.size || ''}</span></h2>
+        <a class="quiet" href="#/stacks" aria-current={open.value ? undefined : 'page'}>{say('create')}</a>
+      </div>
+      {!stacks.size && <p class="muted">{say('none')}</p>}
+      <ul>
+        {[...stacks].map(([name, services]) => (
+          <li key={name}>
+            <a href={`#/stacks/${encodeURIComponent(name)}`} aria-current={open.value === name ? 'page' : undefined}>
+              <b class="cut">{name}</b>
+              <span class={`count ${sum(services, 'running') ? '' : 'bad'}`}>{sum(services, 'running')}/{sum(services, 'wanted')}</span>
+              <span class="under muted small">
+                {services.slice(0, 8).map((service) => <span key={service.id} class={`tinted h${cluster.hue(service.id)}`}><Icon of="run" /></span>)}
+                {say('services', { n: services.length })}
+              </span>
+            </a>
+          </li>
+        ))}
+      </ul>
+    </nav>
+  );
+}
+
+export function StacksView() {
+  const { cluster } = useDesk();
+  const about = cluster.about.value;
+  const stacks = stacksOf(cluster.services.value);
+  // The panel of a new stack goes on as that of the stack that it has become.
+  const [panel, setPanel] = useState({ stack: open.value, key: 0 });
+  useEffect(() => {
+    if (panel.stack !== open.value) setPanel({ stack: open.value, key: panel.key + 1 });
+  }, [open.value]);
+  if (about?.swarm === 'none') {
+    return <section class="notice-page"><h1>{say('needsSwarm')}</h1><p>{say('needsSwarmWhy')}</p><Command line="docker swarm init" /></section>;
+  }
+  if (about?.swarm === 'worker') {
+    return <section class="notice-page"><h1>{say('worker')}</h1><p>{say('workerWhy', { managers: about.managers.join(', ') })}</p></section>;
+  }
+  const become = (stack: string) => {
+    setPanel({ ...panel, stack });
+    open.value = stack;
+  };
+  const isKnown = stacks.has(panel.stack) || drafts.value.has(panel.stack);
+  return (
+    <div class="stacks">
+      <List stacks={stacks} />
+      <StackPanel key={panel.key} stack={panel.stack} services={stacks.get(panel.stack) ?? []} taken={[...stacks.keys()]} isGone={panel.stack !== '' && !isKnown} become={become} />
+    </div>
+  );
+}

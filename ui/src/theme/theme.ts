@@ -1,0 +1,25 @@
+// Light or dark: as the system has it, until somebody says otherwise.
+import { computed, effect, signal } from '@preact/signals';
+import { keep, kept } from '../state/preferences';
+
+const choices = ['auto', 'light', 'dark'] as const;
+export type Theme = (typeof choices)[number];
+
+export const theme = signal<Theme>(kept('theme', choices) ?? 'auto');
+
+const system = matchMedia('(prefers-color-scheme: dark)');
+const systemDark = signal(system.matches);
+system.addEventListener('change', () => {
+  systemDark.value = system.matches;
+});
+export const dark = computed(() => (theme.value === 'auto' ? systemDark.value : theme.value === 'dark'));
+
+effect(() => {
+  if (theme.value === 'auto') delete document.documentElement.dataset['theme'];
+  else document.documentElement.dataset['theme'] = theme.value;
+  keep('theme', theme.value);
+});
+
+export function nextTheme(): void {
+  theme.value = choices[(choices.indexOf(theme.value) + 1) % choices.length] ?? 'auto';
+}
