@@ -1,27 +1,27 @@
-// Makes ui/built/ of ui/src/: the same bytes from the same sources, on every machine. Called by ui/build.
+// Builds ui/built/ from ui/src/. The output is reproducible across machines. Run it through ui/build.
 import { build } from 'esbuild';
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync, cpSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-// The daemon carries the page, and phones fetch it: everything together stays below this, packed.
-const mostBytes = 250_000;
+// The limit for all compressed files together. The daemon embeds them, and phones download them.
+const maxBytes = 250_000;
 const check = process.argv.includes('--check');
 const out = check ? mkdtempSync(join(tmpdir(), 'panal-ui-')) : 'built';
 
 /**
- * The content policy allows no inline style, and xterm writes some: its <style> elements become <panal-sheet>, which
- * src/terminal/sheet.ts turns into constructed style sheets, and its style attributes go through the CSSOM.
+ * The Content Security Policy forbids inline styles, but xterm writes some. This plugin renames its <style> elements to
+ * <panal-sheet> (see src/terminal/sheet.ts) and routes its style attributes through the CSSOM.
  */
 const styleWithoutInline = {
   name: 'style-without-inline',
-  setup(building) {
-    building.onLoad({ filter: /@xterm[/\\]xterm[/\\]lib[/\\]xterm\.mjs$/ }, ({ path }) => {
+  setup(builder) {
+    builder.onLoad({ filter: /@xterm[/\\]xterm[/\\]lib[/\\]xterm\.mjs$/ }, ({ path }) => {
       let text = readFileSync(path, 'utf8');
-      const replace = (from, to, times) => {
+      const replace = (from, to, expected) => {
         const found = text.split(from).length - 1;
-        if (found !== times) throw new Error(`expected ${times} occurrences of ${from} in xterm, found ${found}: update the patch in ui/bundle.mjs`);
+        if (found !== expected) throw new Error(`expected ${expected} occurrences of ${from} in xterm, found ${found}: update the patch in ui/bundle.mjs`);
         text = text.replaceAll(from, to);
       };
       replace('createElement("style")', 'createElement("panal-sheet")', 3);
@@ -32,12 +32,12 @@ const styleWithoutInline = {
 };
 
 function licenses() {
-  const parts = ['preact', '@preact/signals', '@preact/signals-core', '@xterm/xterm', '@xterm/addon-fit'].map((name) => {
-    const folder = join('node_modules', name);
-    const file = readdirSync(folder).find((f) => /^licen[sc]e/i.test(f));
-    return `${name}\n\n${readFileSync(join(folder, file), 'utf8').trim()}\n`;
+  const notices = ['preact', '@preact/signals', '@preact/signals-core', '@xterm/xterm', '@xterm/addon-fit'].map((name) => {
+    const directory = join('node_modules', name);
+    const file = readdirSync(directory).find((f) => /^licen[sc]e/i.test(f));
+    return `${name}\n\n${readFileSync(join(directory, file), 'utf8').trim()}\n`;
   });
-  return `The page contains these libraries.\n\n${parts.join('\n\n')}`;
+  return `The web UI contains these libraries.\n\n${notices.join('\n\n')}`;
 }
 
 rmSync(out, { recursive: true, force: true });
@@ -48,12 +48,12 @@ await build({
   splitting: true,
   chunkNames: '[name]',
   format: 'esm',
-  target: ['chrome123', 'firefox121', 'safari17.5'], // light-dark() and what else the look relies on
+  target: ['chrome123', 'firefox121', 'safari17.5'], // The theme requires light-dark().
   jsx: 'automatic',
   jsxImportSource: 'preact',
   minify: true,
   charset: 'ascii',
-  legalComments: 'none', // they stand in licenses.txt
+  legalComments: 'none', // They are collected in licenses.txt.
   plugins: [styleWithoutInline],
   logLevel: 'warning',
 });
@@ -67,15 +67,15 @@ for (const name of files) {
   bytes += size;
   if (!check) console.log(`${(size / 1000).toFixed(1).padStart(7)} KB  ${name}`);
 }
-console.log(`${(bytes / 1000).toFixed(1).padStart(7)} KB compressed (limit ${mostBytes / 1000} KB)`);
-if (bytes > mostBytes) throw new Error('the web UI exceeds its size limit');
+console.log(`${(bytes / 1000).toFixed(1).padStart(7)} KB compressed (limit ${maxBytes / 1000} KB)`);
+if (bytes > maxBytes) throw new Error('the web UI exceeds its size limit');
 
 if (check) {
-  const same = (name) => existsSync(join('built', name)) && readFileSync(join('built', name)).equals(readFileSync(join(out, name)));
-  const wrong = [...new Set([...files, ...readdirSync('built')])].filter((name) => !files.includes(name) || !same(name));
+  const isCurrent = (name) => existsSync(join('built', name)) && readFileSync(join('built', name)).equals(readFileSync(join(out, name)));
+  const stale = [...new Set([...files, ...readdirSync('built')])].filter((name) => !files.includes(name) || !isCurrent(name));
   rmSync(out, { recursive: true });
-  if (wrong.length) {
-    console.error(`ui/built/ is out of date: ${wrong.join(', ')}. Run ui/build and commit the result.`);
+  if (stale.length) {
+    console.error(`ui/built/ is out of date: ${stale.join(', ')}. Run ui/build and commit the result.`);
     process.exit(1);
   }
   console.log('ui/built/ is up to date');

@@ -1,12 +1,12 @@
-// One browser for all tests. A page that writes an error, or breaks its content policy, fails its test.
+// The test harness. All tests share one browser. A console error or a Content Security Policy violation fails the test.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { after, describe, test } from 'node:test';
 import { type Browser, type BrowserContextOptions, type Page, chromium } from 'playwright-core';
 
-const log = 'build/log/browser';
-const patienceMs = 30_000;
+const screenshotDir = 'build/log/browser';
+const timeoutMs = 30_000;
 let browser: Promise<Browser> | undefined;
 
 export function launch(): Promise<Browser> {
@@ -24,32 +24,32 @@ export interface Served {
   close?: () => void;
 }
 
-export interface Wishes extends BrowserContextOptions {
+export interface PageOptions extends BrowserContextOptions {
   serve: () => Promise<Served>;
-  /** What the page may write as an error. */
-  mayComplain?: RegExp;
+  /** Console errors that the test expects. */
+  allowedErrors?: RegExp;
 }
 
 interface Opened {
   page: Page;
-  complaints: string[];
+  errors: string[];
   close: () => Promise<void>;
 }
 
-async function open({ serve, mayComplain, ...options }: Wishes): Promise<Opened> {
+async function open({ serve, allowedErrors, ...options }: PageOptions): Promise<Opened> {
   const served = await serve();
   browser ??= launch();
   const context = await (await browser).newContext({ viewport: { width: 1440, height: 900 }, locale: 'en', reducedMotion: 'reduce', ...options });
   const page = await context.newPage();
-  page.setDefaultTimeout(patienceMs);
-  const complaints: string[] = [];
-  page.on('pageerror', (error) => complaints.push(String(error)));
+  page.setDefaultTimeout(timeoutMs);
+  const errors: string[] = [];
+  page.on('pageerror', (error) => errors.push(String(error)));
   page.on('dialog', (dialog) => {
-    complaints.push(`a dialog: ${dialog.message()}`);
+    errors.push(`a dialog: ${dialog.message()}`);
     void dialog.dismiss();
   });
   page.on('console', (message) => {
-    if (message.type() === 'error' && !mayComplain?.test(message.text())) complaints.push(message.text());
+    if (message.type() === 'error' && !allowedErrors?.test(message.text())) errors.push(message.text());
   });
   const close = async () => {
     await context.close();
@@ -61,39 +61,39 @@ async function open({ serve, mayComplain, ...options }: Wishes): Promise<Opened>
     await close();
     throw error;
   }
-  return { page, complaints, close };
+  return { page, errors, close };
 }
 
 type Run = (page: Page) => Promise<void>;
 
-async function watched(title: string, { page, complaints }: Opened, run: Run): Promise<void> {
+async function runAndCheck(title: string, { page, errors }: Opened, run: Run): Promise<void> {
   try {
     await run(page);
-    assert.deepEqual(complaints.splice(0), []);
+    assert.deepEqual(errors.splice(0), []);
   } catch (error) {
-    mkdirSync(log, { recursive: true });
-    await page.screenshot({ path: `${log}/${title.replace(/\W+/g, '-')}.png` }).catch(() => undefined);
+    mkdirSync(screenshotDir, { recursive: true });
+    await page.screenshot({ path: `${screenshotDir}/${title.replace(/\W+/g, '-')}.png` }).catch(() => undefined);
     throw error;
   }
 }
 
-/** They mostly wait: for the page, for tasks. */
-const atOnce = 3;
+/** Tests spend most of their time waiting. */
+const concurrency = 3;
 const suites: (() => void)[] = [];
 
-/** Called once, when every file has told its tests. */
+/** Runs the tests. Called once, after every file has registered its own. */
 export function start(): void {
-  void describe('the page', { concurrency: atOnce }, () => {
+  void describe('web UI', { concurrency }, () => {
     for (const suite of suites) suite();
   });
 }
 
-/** A test with a page of its own. */
-export function onPage(title: string, wishes: Wishes, run: Run): void {
+/** Registers a test that gets its own page. */
+export function pageTest(title: string, options: PageOptions, run: Run): void {
   suites.push(() => void test(title, async () => {
-    const opened = await open(wishes);
+    const opened = await open(options);
     try {
-      await watched(title, opened, run);
+      await runAndCheck(title, opened, run);
     } finally {
       await opened.close();
     }
@@ -101,40 +101,40 @@ export function onPage(title: string, wishes: Wishes, run: Run): void {
 }
 
 /**
- * Tests that go on, one after the other, with the same page: for what takes long to start. After a failure the rest fails
- * at once. `name` runs them all together.
+ * Returns a function that registers sequential tests on one shared page, for setups that are slow to start. After a
+ * failure, the remaining tests fail immediately. Selecting `name` runs them all.
  */
-export function onSamePage(name: string, wishes: Wishes): (title: string, run: Run) => void {
+export function pageSuite(name: string, options: PageOptions): (title: string, run: Run) => void {
   const steps: [string, Run][] = [];
   let opened: Promise<Opened> | undefined;
-  let broken = '';
-  const go = async (title: string, run: Run) => {
-    assert.equal(broken, '', 'the test that failed before this one');
-    broken = title;
-    opened ??= open(wishes);
-    await watched(title, await opened, run);
-    broken = '';
+  let failedStep = '';
+  const runStep = async (title: string, run: Run) => {
+    assert.equal(failedStep, '', 'the test that failed before this one');
+    failedStep = title;
+    opened ??= open(options);
+    await runAndCheck(title, await opened, run);
+    failedStep = '';
   };
   suites.push(() => void describe(name, { concurrency: 1 }, () => {
-    for (const [title, run] of steps) void test(title, () => go(title, run));
+    for (const [title, run] of steps) void test(title, () => runStep(title, run));
     after(async () => (await opened)?.close());
   }));
   return (title, run) => void steps.push([title, run]);
 }
 
-/** Waits until something holds, as a person would who looks at the page. A look that finds nothing yet may throw. */
-export async function soon<T>(what: string, look: () => Promise<T>, holds: (seen: T) => boolean, waitMs = patienceMs): Promise<T> {
-  const end = Date.now() + waitMs;
+/** Polls `read` until its value satisfies `predicate`. An exception from `read` counts as not yet satisfied. */
+export async function waitUntil<T>(description: string, read: () => Promise<T>, predicate: (value: T) => boolean, waitMs = timeoutMs): Promise<T> {
+  const deadline = Date.now() + waitMs;
   for (;;) {
     let last: string;
     try {
-      const seen = await look();
-      if (holds(seen)) return seen;
-      last = `it was ${JSON.stringify(seen)}`;
+      const value = await read();
+      if (predicate(value)) return value;
+      last = `it was ${JSON.stringify(value)}`;
     } catch (error) {
       last = String(error);
     }
-    if (Date.now() > end) throw new Error(`${what}; ${last}`);
+    if (Date.now() > deadline) throw new Error(`${description}; ${last}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

@@ -1,42 +1,41 @@
-// What an idle page costs the engine behind it: the processor share of its daemon over a minute each, without the page and
-// with it, on a playground that runs a service. Needs root and a build:
-//   test/browser/run --idle
+// Measures the daemon's CPU use with and without an idle web UI, in a lab that runs one service. It needs root and a
+// build. Run it with test/browser/run --idle.
 import { readFileSync, readdirSync } from 'node:fs';
 import { launch } from './browser';
-import { engineLab, enterCode, lab, openPage } from './lab';
+import { engineLab, enterCode, lab, startUi } from './lab';
 
 const minuteMs = 60_000;
 const ticksPerSecond = 100;
-const turns = 3;
+const rounds = 3;
 
-/** The daemon of the playground's first node, which the page talks to. */
+/** Returns the PID of the daemon that the UI is connected to. */
 function daemon(): string {
-  const isIt = (pid: string) => {
+  const isDaemon = (pid: string) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`/${engineLab}/node1/`) && readFileSync(`/proc/${pid}/comm`, 'utf8').startsWith('panald');
     } catch {
-      return false; // it has just ended
+      return false; // The process has exited.
     }
   };
-  const found = readdirSync('/proc').filter((name) => /^\d+$/.test(name)).find(isIt);
-  if (!found) throw new Error('the playground has no daemon');
+  const found = readdirSync('/proc').filter((name) => /^\d+$/.test(name)).find(isDaemon);
+  if (!found) throw new Error('the lab has no daemon');
   return found;
 }
 
-/** Seconds of processor time since it began. */
-function used(pid: string): number {
+/** Returns the CPU time that a process has used. */
+function cpuSeconds(pid: string): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /, '').split(' ');
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
-async function share(pid: string): Promise<number> {
-  const before = used(pid);
+async function cpuPercent(pid: string): Promise<number> {
+  const before = cpuSeconds(pid);
   const began = performance.now();
   await new Promise((resolve) => setTimeout(resolve, minuteMs));
-  return (100 * 1000 * (used(pid) - before)) / (performance.now() - began);
+  return (100 * 1000 * (cpuSeconds(pid) - before)) / (performance.now() - began);
 }
 
-const opened = await openPage(3, 2);
+const opened = await startUi(3, 2);
 const browser = await launch();
 try {
   lab(engineLab, 'exec', 'node1', 'sh', '-c', 'docker service create --quiet --name web --replicas 10 --publish 3000:3000 saludos:1');
@@ -46,14 +45,14 @@ try {
   const pid = daemon();
   const without: number[] = [];
   const withPage: number[] = [];
-  for (let turn = 0; turn < turns; turn += 1) {
+  for (let round = 0; round < rounds; round += 1) {
     await page.goto('about:blank');
-    without.push(await share(pid));
+    without.push(await cpuPercent(pid));
     await page.goto(opened.url);
-    await page.locator('.verdict').waitFor();
-    withPage.push(await share(pid));
+    await page.locator('.health-summary').waitFor();
+    withPage.push(await cpuPercent(pid));
   }
-  const text = (all: readonly number[]) => all.map((one) => one.toFixed(2)).join(', ');
+  const text = (all: readonly number[]) => all.map((item) => item.toFixed(2)).join(', ');
   console.log(`CPU use of the manager's daemon, in percent of one CPU, one minute per sample: without the web UI ${text(without)}; with it ${text(withPage)}`);
 } finally {
   await browser.close();

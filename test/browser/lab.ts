@@ -1,26 +1,26 @@
-// `panal ui` as its user starts it, with an engine of its own behind it: the only node of a small playground. Needs root
-// and build/bin. What is started here is taken away again, also by the next run after one that was killed.
+// Starts a real `panal ui` that is connected to the first node of a lab. It needs root and build/bin. Labs are removed
+// afterwards, and also before a run in case the previous one was killed.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import type { Page } from 'playwright-core';
-import { serveBehind } from '../../ui/mock/proxy';
+import { serveProxy } from '../../ui/mock/proxy';
 import type { Served } from './browser';
 
 const panal = `${process.cwd()}/build/bin/panal`;
 export const engineLab = 'browser-engine';
-/** The playground that the page itself starts and removes. */
-export const pageLab = 'browser-page';
+/** The lab that the web UI itself starts and removes. */
+export const uiLabName = 'browser-page';
 
-export const lab = (name: string, ...words: string[]): string => execFileSync(panal, ['lab', '--name', name, ...words], { encoding: 'utf8' });
+export const lab = (name: string, ...args: string[]): string => execFileSync(panal, ['lab', '--name', name, ...args], { encoding: 'utf8' });
 
 export interface Opened extends Served {
   code: string;
-  /** The address for those who may only look. */
+  /** The URL of the read-only view. */
   viewers: string;
 }
 
-/** One that nobody has just now. */
+/** Returns a port that is currently unused. */
 function freePort(): Promise<number> {
   const server = createServer();
   return new Promise((resolve) => {
@@ -33,37 +33,37 @@ function freePort(): Promise<number> {
 
 function codeOf(ui: ChildProcess): Promise<{ url: string; code: string; viewers: string }> {
   return new Promise((resolve, reject) => {
-    let said = '';
-    const hear = (piece: Buffer) => {
-      said += String(piece);
-      const [url] = /http:\/\/127\.0\.0\.1:\d+/.exec(said) ?? [];
-      const [, code] = /^Code: +(\w+)$/m.exec(said) ?? [];
-      const [, viewers] = /Read-only view: +(\S+)\n/.exec(said) ?? [];
+    let output = '';
+    const onData = (chunk: Buffer) => {
+      output += String(chunk);
+      const [url] = /http:\/\/127\.0\.0\.1:\d+/.exec(output) ?? [];
+      const [, code] = /^Code: +(\w+)$/m.exec(output) ?? [];
+      const [, viewers] = /Read-only view: +(\S+)\n/.exec(output) ?? [];
       if (url && code && viewers) resolve({ url, code, viewers });
     };
-    ui.stdout?.on('data', hear);
-    ui.stderr?.on('data', hear);
-    ui.on('exit', () => reject(new Error(`panal ui has ended: ${said}`)));
+    ui.stdout?.on('data', onData);
+    ui.stderr?.on('data', onData);
+    ui.on('exit', () => reject(new Error(`panal ui has ended: ${output}`)));
   });
 }
 
 /**
- * `managers`: of the engine's cluster, which is what the first tab shows. Tests run at the same time: each names its own
- * playgrounds, that of the engine and that of the page.
+ * `managers` and `workers` size the cluster in the Cluster tab. Tests run concurrently, so each needs its own names for
+ * that cluster's lab and for the lab in the Lab tab.
  */
-export async function openPage(managers = 1, workers = 0, [engine, own] = [engineLab, pageLab]): Promise<Opened> {
-  for (const name of [engine, own]) lab(name, 'down');
+export async function startUi(managers = 1, workers = 0, [engine, uiLab] = [engineLab, uiLabName]): Promise<Opened> {
+  for (const name of [engine, uiLab]) lab(name, 'down');
   lab(engine, 'up', '--managers', String(managers), '--workers', String(workers));
   const host = `unix:///var/lib/panal-lab/${engine}/node1/docker.sock`;
-  const ui = spawn(panal, ['--host', host, 'ui', '--no-browser', '--lab', own, '--show', `127.0.0.1:${await freePort()}`], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, DOCKER_HOST: host } });
+  const ui = spawn(panal, ['--host', host, 'ui', '--no-browser', '--lab', uiLab, '--show', `127.0.0.1:${await freePort()}`], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, DOCKER_HOST: host } });
   const close = () => {
     ui.removeAllListeners('exit');
     ui.kill('SIGINT');
-    for (const name of [engine, own]) lab(name, 'down');
+    for (const name of [engine, uiLab]) lab(name, 'down');
   };
   try {
     const { url, code, viewers } = await codeOf(ui);
-    const front = process.env['PANAL_UI'] === 'now' ? await serveBehind(url, 'ui/built', 0) : { url, close: () => undefined };
+    const front = process.env['PANAL_UI'] === 'now' ? await serveProxy(url, 'ui/built', 0) : { url, close: () => undefined };
     const closeBoth = () => {
       front.close();
       close();

@@ -1,9 +1,9 @@
-// What moves on the page by itself, as Chromium counts it: the share of the screen that jumps, times how far.
+// Measures Chromium's layout shift score: the share of the viewport that moves, times the distance.
 import type { Page } from 'playwright-core';
 
 export interface Shifts {
   sum: number;
-  /** The elements that jumped, with how much each time. */
+  /** The elements that moved, with the score of each shift. */
   what: string[];
 }
 
@@ -13,7 +13,7 @@ interface Shift extends PerformanceEntry {
   sources: { node?: Node | null }[];
 }
 
-/** From now on; what follows a click within half a second is its answer and does not count. */
+/** Starts measuring. Shifts within half a second of user input are not counted. */
 export async function watchShifts(page: Page): Promise<() => Promise<Shifts>> {
   await page.evaluate(() => {
     const seen: Shifts = { sum: 0, what: [] };

@@ -1,41 +1,41 @@
-// The page with the mock's cluster, entered.
+// Registers tests that run against the mock cluster.
 import type { Page } from 'playwright-core';
-import { household } from '../../ui/mock/fixtures';
+import { homeCluster } from '../../ui/mock/fixtures';
 import { MockLab } from '../../ui/mock/lab';
 import { code, serve } from '../../ui/mock/server';
 import type { World } from '../../ui/mock/world';
-import { type Wishes, onPage } from './browser';
+import { type PageOptions, pageTest } from './browser';
 
-export async function enter(page: Page): Promise<void> {
+export async function signIn(page: Page): Promise<void> {
   await page.getByRole('textbox').fill(code);
   await page.keyboard.press('Enter');
-  await page.locator('.verdict, .stock, .stacks').first().waitFor();
+  await page.locator('.health-summary, .resources, .stacks').first().waitFor();
 }
 
-/** What a viewer sees, as `panal ui --show` serves it. */
-export function toViewer(title: string, wishes: Omit<Partial<Wishes>, 'serve'>, run: (page: Page, world: World) => Promise<void>): void {
-  const world = household(false, true);
-  onPage(title, { ...wishes, serve: () => serve(world, 'ui/built', 0, new MockLab(), true) }, async (page) => {
-    await page.locator('.verdict').waitFor();
+/** Registers a test of the read-only view that `panal ui --show` serves. */
+export function viewerTest(title: string, options: Omit<Partial<PageOptions>, 'serve'>, run: (page: Page, world: World) => Promise<void>): void {
+  const world = homeCluster(false, true);
+  pageTest(title, { ...options, serve: () => serve(world, 'ui/built', 0, new MockLab(), true) }, async (page) => {
+    await page.locator('.health-summary').waitFor();
     await run(page, world);
   });
 }
 
-interface Wanted extends Omit<Partial<Wishes>, 'serve'> {
-  /** What stands behind the address, like '#/stock'. */
-  at?: string;
+interface ClusterTestOptions extends Omit<Partial<PageOptions>, 'serve'> {
+  /** The initial URL fragment, such as '#/stock'. */
+  hash?: string;
   world?: () => World;
 }
 
-export function inCluster(title: string, { at = '', world: make = () => household(true, true), ...wishes }: Wanted, run: (page: Page, world: World) => Promise<void>): void {
+export function clusterTest(title: string, { hash = '', world: make = () => homeCluster(true, true), ...options }: ClusterTestOptions, run: (page: Page, world: World) => Promise<void>): void {
   let world: World | undefined;
   const start = async () => {
     world = make();
     const mock = await serve(world, 'ui/built', 0);
-    return { ...mock, url: mock.url + at };
+    return { ...mock, url: mock.url + hash };
   };
-  onPage(title, { ...wishes, serve: start }, async (page) => {
-    await enter(page);
+  pageTest(title, { ...options, serve: start }, async (page) => {
+    await signIn(page);
     if (world) await run(page, world);
   });
 }

@@ -1,46 +1,46 @@
-// The tour against the mock: each lesson is learned by what the cluster does, and only then.
+// Tests the lab and its tour against the mock.
 import assert from 'node:assert/strict';
-import { household } from '../../ui/mock/fixtures';
+import { homeCluster } from '../../ui/mock/fixtures';
 import { serve } from '../../ui/mock/server';
-import { onPage } from './browser';
-import { enter } from './mock';
-import { button, dropFile, startPlayground, takeTour } from './tour';
+import { pageTest } from './browser';
+import { signIn } from './mock';
+import { button, dropFile, startLab, takeTour } from './tour';
 
-const start = () => serve(household(true, true), 'ui/built', 0);
+const start = () => serve(homeCluster(true, true), 'ui/built', 0);
 
-onPage('the tour of the playground, in Spanish', { serve: start, locale: 'es' }, async (page) => {
-  await enter(page);
-  await startPlayground(page, 'Laboratorio', '3 managers, 2 workers');
+pageTest('the tour can be completed in Spanish', { serve: start, locale: 'es' }, async (page) => {
+  await signIn(page);
+  await startLab(page, 'Laboratorio', '3 managers, 2 workers');
   await page.locator('.tour').waitFor();
   assert.equal(await page.locator('[data-key="tour-next"]').isEnabled(), false);
   await takeTour(page);
   await page.getByRole('heading', { name: 'Recorrido completado' }).waitFor();
-  await page.reload(); // who loads it again goes on where they were
+  await page.reload(); // Progress survives a reload.
   await page.getByRole('heading', { name: 'Recorrido completado' }).waitFor();
 });
 
-onPage('an image is brought into the playground, in Spanish', { serve: start, locale: 'es' }, async (page) => {
-  await enter(page);
-  await startPlayground(page, 'Laboratorio', '1 manager, 2 workers');
-  await button(page, 'send-files').waitFor(); // the machines are there, and the page moves no more
+pageTest('an image is imported into the lab in Spanish', { serve: start, locale: 'es' }, async (page) => {
+  await signIn(page);
+  await startLab(page, 'Laboratorio', '1 manager, 2 workers');
+  await button(page, 'send-files').waitFor(); // Wait until the layout has settled.
   const name = page.getByRole('textbox', { name: 'Imagen de esta computadora o de un registro' });
   await name.fill('nginx:1.29');
   await page.locator('[data-key="lab-bring"]:enabled').waitFor();
   await name.press('Enter');
   await page.getByText('Se importó nginx:1.29 al laboratorio').waitFor();
   await page.getByText('panal lab load nginx:1.29').waitFor();
-  await name.fill('nobody');
+  await name.fill('missing');
   await button(page, 'lab-bring').click();
-  await page.getByRole('alert').getByText('nobody: not found').waitFor();
+  await page.getByRole('alert').getByText('missing: not found').waitFor();
 });
 
-onPage('files are sent to a machine, and replace none without a word', { serve: start, mayComplain: /409/ }, async (page) => {
-  await enter(page);
-  await startPlayground(page, 'Lab', '1 manager, 2 workers');
+pageTest('an upload replaces a file only after confirmation', { serve: start, allowedErrors: /409/ }, async (page) => {
+  await signIn(page);
+  await startLab(page, 'Lab', '1 manager, 2 workers');
   await button(page, 'send-files').waitFor();
   await dropFile(page, '.one-terminal', 'notes.txt', 'one');
   await page.getByText('Uploaded notes.txt (3 B) to /root on node1.').waitFor();
-  await page.locator('.sending input').setInputFiles([{ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('other') }, { name: 'b.txt', mimeType: 'text/plain', buffer: Buffer.from('b') }]);
+  await page.locator('.uploads input').setInputFiles([{ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('other') }, { name: 'b.txt', mimeType: 'text/plain', buffer: Buffer.from('b') }]);
   await page.getByText('Uploaded b.txt (1 B) to /root on node1.').waitFor();
   await page.getByText('notes.txt already exists.').waitFor();
   await page.getByRole('button', { name: 'Replace' }).click();

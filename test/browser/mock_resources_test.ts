@@ -1,12 +1,12 @@
-// Secrets, configs, networks and volumes made and removed, against the mock.
+// Tests the Resources tab against the mock.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { inCluster } from './mock';
+import { clusterTest } from './mock';
 
-const section = (page: Page, name: string) => page.locator('.stock section', { has: page.getByRole('heading', { name }) });
+const section = (page: Page, name: string) => page.locator('.resources section', { has: page.getByRole('heading', { name }) });
 const row = (page: Page, table: string, name: string) => section(page, table).locator('tr:not(.asked)', { hasText: name });
 
-inCluster('a secret is sent once, and stands nowhere on the page afterwards', { at: '#/stock' }, async (page, world) => {
+clusterTest('a secret is sent once and does not remain in the document', { hash: '#/stock' }, async (page, world) => {
   await page.getByRole('button', { name: 'New secret' }).click();
   const form = page.getByRole('form', { name: 'New secret' });
   await form.getByRole('textbox', { name: 'Name' }).fill('llave');
@@ -14,14 +14,14 @@ inCluster('a secret is sent once, and stands nowhere on the page afterwards', { 
   await form.getByText('docker secret create llave -').waitFor();
   await form.getByRole('button', { name: 'Create llave' }).click();
   await row(page, 'Secrets', 'llave').waitFor();
-  assert.equal(Buffer.from((world.stock.sent[0] as { Data: string }).Data, 'base64').toString(), 'muy secreta, ñ');
+  assert.equal(Buffer.from((world.resources.sent[0] as { Data: string }).Data, 'base64').toString(), 'muy secreta, ñ');
   await page.getByRole('button', { name: 'New secret' }).click();
   assert.equal(await form.getByRole('textbox', { name: 'Content' }).inputValue(), '');
   const kept = await page.evaluate(() => document.documentElement.outerHTML + JSON.stringify({ ...localStorage, ...sessionStorage }));
   assert.ok(!kept.includes('muy secreta'));
 });
 
-inCluster('what is in use says by whom and cannot be removed; the rest can', { at: '#/stock' }, async (page) => {
+clusterTest('a resource that is in use lists its users and cannot be removed', { hash: '#/stock' }, async (page) => {
   const used = row(page, 'Secrets', 'db-password');
   await used.getByText('postgres').waitFor();
   assert.equal(await used.getByRole('button', { name: /^Remove/ }).getAttribute('title'), 'In use by postgres');
@@ -32,12 +32,12 @@ inCluster('what is in use says by whom and cannot be removed; the rest can', { a
   await row(page, 'Networks', 'vieja').waitFor({ state: 'detached' });
 });
 
-inCluster('a config from a file, and a network with its options', { at: '#/stock' }, async (page, world) => {
+clusterTest('a config is created from a file, and a network with options', { hash: '#/stock' }, async (page, world) => {
   await page.getByRole('button', { name: 'New config' }).click();
   await page.getByRole('form', { name: 'New config' }).locator('input[type=file]').setInputFiles({ name: 'app.conf', mimeType: 'text/plain', buffer: Buffer.from([0, 255, 10]) });
   await page.getByRole('button', { name: 'Create app.conf' }).click();
   await row(page, 'Configs', 'app.conf').waitFor();
-  assert.deepEqual(world.stock.sent[0], { Name: 'app.conf', Labels: {}, Data: 'AP8K' });
+  assert.deepEqual(world.resources.sent[0], { Name: 'app.conf', Labels: {}, Data: 'AP8K' });
   await page.getByRole('button', { name: 'New network' }).click();
   const form = page.getByRole('form', { name: 'New network' });
   await form.getByRole('textbox', { name: 'Name' }).fill('cofre');
@@ -48,7 +48,7 @@ inCluster('a config from a file, and a network with its options', { at: '#/stock
   await row(page, 'Networks', 'cofre').getByText('10.7.0.0/24').waitFor();
 });
 
-inCluster('a volume is made on the engine that the page talks to; a refusal is said in its words', { at: '#/stock', mayComplain: /404/ }, async (page) => {
+clusterTest('a volume is created on the connected node, and errors are shown', { hash: '#/stock', allowedErrors: /404/ }, async (page) => {
   await page.getByRole('button', { name: 'New volume' }).click();
   const form = page.getByRole('form', { name: 'New volume' });
   await form.getByText('The volume will be created on laptop-ana').waitFor();
@@ -61,10 +61,10 @@ inCluster('a volume is made on the engine that the page talks to; a refusal is s
   await row(page, 'Volumes', 'fotos').waitFor();
   await row(page, 'Volumes', 'oficina').getByRole('button', { name: /^Remove/ }).click();
   await page.getByText('Run this command on oficina:').waitFor();
-  assert.equal(await page.locator('.question .go').count(), 0);
+  assert.equal(await page.locator('.confirm-form .go').count(), 0);
 });
 
-inCluster('an image is fetched, with how far it is; what the registry says stands there', { at: '#/stock' }, async (page) => {
+clusterTest('an image pull shows its progress and registry errors', { hash: '#/stock' }, async (page) => {
   const fetch = async (name: string) => {
     await page.getByRole('button', { name: 'Pull an image' }).click();
     const form = page.getByRole('form', { name: 'Pull an image' });
@@ -75,27 +75,27 @@ inCluster('an image is fetched, with how far it is; what the registry says stand
   };
   await fetch('caddy');
   await page.locator('.pulls li', { hasText: 'caddy' }).getByText(/ of 92 MB$/).waitFor();
-  await fetch('nobody/x:1');
+  await fetch('missing/x:1');
   await row(page, 'Images', 'caddy:latest').getByText('laptop-ana').waitFor();
-  await page.getByRole('alert').getByText('manifest for nobody/x:1 not found').waitFor();
+  await page.getByRole('alert').getByText('manifest for missing/x:1 not found').waitFor();
   await page.getByRole('status').getByText('The image is now on laptop-ana.').waitFor();
   await fetch('big:1');
   await page.getByRole('button', { name: 'Stop big:1' }).click();
-  for (const name of ['nobody/x:1', 'caddy']) await page.getByRole('button', { name: `Close ${name}` }).click();
+  for (const name of ['missing/x:1', 'caddy']) await page.getByRole('button', { name: `Close ${name}` }).click();
   await page.locator('.pulls').waitFor({ state: 'detached' });
 });
 
-inCluster('an image is removed here, named for elsewhere, kept where a container uses it; the unused ones go together', { at: '#/stock' }, async (page) => {
+clusterTest('images are removed from the connected node and pruned', { hash: '#/stock' }, async (page) => {
   const remove = (name: string) => row(page, 'Images', name).getByRole('button', { name: /^Remove/ });
   await row(page, 'Images', 'postgres:16.4').getByText('postgres', { exact: true }).waitFor();
   assert.equal(await remove('postgres:16.4').getAttribute('title'), 'In use by postgres');
   await remove('redis:7.2').click();
   await page.getByText('Run this command on oficina:').waitFor();
-  assert.equal(await page.locator('.question .go').count(), 0);
+  assert.equal(await page.locator('.confirm-form .go').count(), 0);
   await page.getByRole('button', { name: 'Cancel' }).click();
   await remove('tienda:1.7.0').click();
   await page.getByText('docker rmi registro.casa:5000/tienda:1.7.0').waitFor();
-  await page.locator('.question .go').click();
+  await page.locator('.confirm-form .go').click();
   await row(page, 'Images', 'tienda:1.7.0').waitFor({ state: 'detached' });
 
   await page.getByRole('button', { name: 'Remove unused' }).click();

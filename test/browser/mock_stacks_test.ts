@@ -1,8 +1,8 @@
-// Stacks from a file, against the mock.
+// Tests stack deployment against the mock.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { soon } from './browser';
-import { inCluster } from './mock';
+import { waitUntil } from './browser';
+import { clusterTest } from './mock';
 
 const file = `services:
   web:
@@ -15,26 +15,26 @@ const editor = (page: Page) => page.getByRole('textbox', { name: 'Compose file' 
 const beside = (page: Page) => page.locator('.beside');
 const deploy = (page: Page) => beside(page).locator('.go');
 
-inCluster('a stack from pasted text: a typo is marked in its line, and mended', { at: '#/stacks' }, async (page, world) => {
+clusterTest('a typo in a pasted file is marked, corrected and deployed', { hash: '#/stacks' }, async (page, world) => {
   await page.getByRole('textbox', { name: 'Name' }).fill('tienda');
   await editor(page).fill(file.replace('image: redis', 'imagee: redis'));
-  const fault = beside(page).getByRole('alert');
-  assert.match(await fault.innerText(), /Line 6, column 5\s+.*did you mean "image"/);
+  const problem = beside(page).getByRole('alert');
+  assert.match(await problem.innerText(), /Line 6, column 5\s+.*did you mean "image"/);
   assert.ok(await deploy(page).isDisabled());
-  await fault.getByRole('button').click();
-  const at = await editor(page).evaluate((area: HTMLTextAreaElement) => area.value.slice(area.selectionStart, area.selectionStart + 6));
-  assert.equal(at, 'imagee');
+  await problem.getByRole('button').click();
+  const index = await editor(page).evaluate((area: HTMLTextAreaElement) => area.value.slice(area.selectionStart, area.selectionStart + 6));
+  assert.equal(index, 'imagee');
   await editor(page).fill(file);
   await page.getByRole('heading', { name: 'Will be created' }).waitFor();
   assert.match(await beside(page).innerText(), /web service saludos:1/);
   await page.getByText('panal stack deploy --compose-file compose.yaml tienda').waitFor();
   await deploy(page).click();
   await beside(page).getByText('Creating service tienda_web').waitFor();
-  await soon('three tasks run', () => page.locator('.stack-list .count').innerText(), (text) => text === '3/3');
+  await waitUntil('three tasks run', () => page.locator('.stack-list .count').innerText(), (text) => text === '3/3');
   assert.equal([...world.services.values()].filter((service) => service.stack === 'tienda').length, 2);
 });
 
-inCluster('a changed file: it says what changes and what stays, and removes only what one ticks', { at: '#/stacks' }, async (page, world) => {
+clusterTest('a changed file shows its plan and prunes only on request', { hash: '#/stacks' }, async (page, world) => {
   const names = () => [...world.services.values()].flatMap((service) => (service.stack ? service.name : [])).sort();
   await page.getByRole('textbox', { name: 'Name' }).fill('tienda');
   await editor(page).fill(file);
@@ -50,10 +50,10 @@ inCluster('a changed file: it says what changes and what stays, and removes only
   await page.getByRole('checkbox', { name: 'Remove these services' }).check();
   await page.getByText('--prune tienda').waitFor();
   await page.getByRole('button', { name: 'Update tienda' }).click();
-  await soon('one is left', () => Promise.resolve(names()), (all) => all.join() === 'tienda_web');
+  await waitUntil('one is left', () => Promise.resolve(names()), (all) => all.join() === 'tienda_web');
 });
 
-inCluster('after a reload the page has no file, and says so; the stack can be removed', { at: '#/stacks' }, async (page, world) => {
+clusterTest('a stack can be removed after a reload has discarded its file', { hash: '#/stacks' }, async (page, world) => {
   await page.getByRole('textbox', { name: 'Name' }).fill('tienda');
   await editor(page).fill(file);
   await deploy(page).click();
@@ -63,15 +63,15 @@ inCluster('after a reload the page has no file, and says so; the stack can be re
   assert.equal(await editor(page).inputValue(), '');
   await beside(page).locator('.service', { hasText: 'web' }).waitFor();
   await page.getByRole('button', { name: 'Remove the stack' }).click();
-  await page.locator('.question', { hasText: 'tienda_default' }).getByText('Volumes and their data are kept').waitFor();
+  await page.locator('.confirm-form', { hasText: 'tienda_default' }).getByText('Volumes and their data are kept').waitFor();
   await page.getByRole('button', { name: 'Remove stack' }).click();
   await page.getByText('No stacks yet.').waitFor();
   assert.equal([...world.services.values()].filter((service) => service.stack).length, 0);
 });
 
-inCluster('a file that is chosen or dropped gives its text and its name; one that needs others is for the terminal', { at: '#/stacks' }, async (page) => {
+clusterTest('a chosen or dropped file is loaded, unless it refers to other files', { hash: '#/stacks' }, async (page) => {
   await page.locator('.editor-tools input').setInputFiles({ name: 'blog.yaml', mimeType: 'text/yaml', buffer: Buffer.from(file) });
-  await soon('its name', () => page.getByRole('textbox', { name: 'Name' }).inputValue(), (name) => name === 'blog');
+  await waitUntil('its name', () => page.getByRole('textbox', { name: 'Name' }).inputValue(), (name) => name === 'blog');
   await page.getByText('--compose-file blog.yaml blog').waitFor();
   const dropped = await page.evaluateHandle((text) => {
     const data = new DataTransfer();
@@ -83,11 +83,11 @@ inCluster('a file that is chosen or dropped gives its text and its name; one tha
   assert.ok(await deploy(page).isDisabled());
 });
 
-inCluster('a variable without a value is asked for', { at: '#/stacks' }, async (page) => {
+clusterTest('a variable without a value must be filled in', { hash: '#/stacks' }, async (page) => {
   await page.getByRole('textbox', { name: 'Name' }).fill('blog');
   await editor(page).fill('services:\n  web:\n    image: ${IMAGEN}\n');
   await page.getByText('These variables need a value: IMAGEN.').waitFor();
   assert.ok(await deploy(page).isDisabled());
   await page.getByRole('textbox', { name: 'IMAGEN' }).fill('nginx');
-  await soon('it may go', () => deploy(page).isEnabled(), (may) => may);
+  await waitUntil('it may go', () => deploy(page).isEnabled(), (may) => may);
 });

@@ -1,23 +1,23 @@
-// What those see who may only look: all that goes on, and nothing to do.
+// Tests the read-only view against the mock.
 import assert from 'node:assert/strict';
-import { toViewer } from './mock';
+import { viewerTest } from './mock';
 
-toViewer('a viewer sees why something does not run, and no button that acts', {}, async (page) => {
-  for (const place of ['#/service/s-informes', '#/service/s-tienda', '#/node/n-pi-cocina', '#/network/net1', '#/stock', '#/playground']) {
-    await page.evaluate((hash) => { location.hash = hash; }, place);
-    await page.locator('.rail h2:visible').first().waitFor();
-    assert.equal(await page.locator('.acts, .log, .settings, .command, .tabs a, .stock, .lab-start, [data-key^=do-], [data-key=join]').count(), 0, place);
+viewerTest('a viewer sees problems but no actions', {}, async (page) => {
+  for (const route of ['#/service/s-informes', '#/service/s-tienda', '#/node/n-pi-cocina', '#/network/net1', '#/stock', '#/playground']) {
+    await page.evaluate((hash) => { location.hash = hash; }, route);
+    await page.locator('.sidebar h2:visible').first().waitFor();
+    assert.equal(await page.locator('.action-bar, .log, .settings, .command, .tabs a, .resources, .lab-start, [data-key^=do-], [data-key=join]').count(), 0, route);
   }
   await page.evaluate(() => { location.hash = '#/service/s-informes'; });
   await page.locator('.reason', { hasText: 'has been pending' }).getByText('disk=ssd').first().waitFor();
 });
 
-toViewer('who lacks the key is told where it stands, and a new address opens over the old one', { locale: 'es' }, async (page) => {
+viewerTest('a viewer without the key gets instructions and can then open the full URL', { locale: 'es' }, async (page) => {
   const { hash } = new URL(page.url());
   await page.evaluate(() => sessionStorage.clear());
   await page.goto(page.url().replace(/#.*/, '#/'));
   await page.reload();
   await page.getByRole('heading', { name: 'Abre la URL completa' }).waitFor();
   await page.evaluate((key) => { location.hash = key; }, hash);
-  await page.locator('.verdict').waitFor();
+  await page.locator('.health-summary').waitFor();
 });

@@ -1,14 +1,14 @@
-// A line for each test, what a failed one said, what can be run again by itself, and the counts at the end.
+// A test reporter that prints one line per test, the errors of failed tests, the tests to retry, and the totals.
 export default async function* report(events) {
   let passed = 0;
   let failed = 0;
   let skipped = 0;
-  const again = [];
+  const retryable = [];
   for await (const { type, data } of events) {
     if (type === 'test:stdout' || type === 'test:stderr') yield data.message;
-    // Below 'the page' stand single tests, and groups that go on with one page; beside it those without a browser.
-    const isOne = data.nesting === 1 || (data.nesting === 0 && data.details?.type !== 'suite');
-    if (type === 'test:fail' && isOne) again.push(data.name);
+    // Single tests and shared-page suites are at level 1. Unit tests are at level 0.
+    const isRetryable = data.nesting === 1 || (data.nesting === 0 && data.details?.type !== 'suite');
+    if (type === 'test:fail' && isRetryable) retryable.push(data.name);
     if ((type !== 'test:pass' && type !== 'test:fail') || data.details.type === 'suite') continue;
     const seconds = (data.details.duration_ms / 1000).toFixed(1);
     if (data.skip !== undefined) {
@@ -24,6 +24,6 @@ export default async function* report(events) {
       yield `FAIL ${data.name} (${seconds} s)\n${String(cause.stack ?? cause).replace(/^/gm, '     ')}\n`;
     }
   }
-  for (const name of again) yield `to repeat: ${name.replace(/[^\w ,:]/g, '.')}\n`;
+  for (const name of retryable) yield `to repeat: ${name.replace(/[^\w ,:]/g, '.')}\n`;
   yield `${passed} passed, ${failed} failed${skipped ? `, ${skipped} skipped` : ''}\n`;
 }

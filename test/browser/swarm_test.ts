@@ -1,151 +1,151 @@
-// The cluster's page on real nodes: each test goes on with what the one before has left.
+// Tests the cluster view on real nodes. Each test continues from the state that the previous one left.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { onSamePage, soon } from './browser';
-import { type Opened, enterCode, lab, openPage } from './lab';
+import { pageSuite, waitUntil } from './browser';
+import { type Opened, enterCode, lab, startUi } from './lab';
 import { type Shifts, watchShifts } from './layout_shifts';
 
-/** A node counts as lost only after a while, and its tasks take theirs to start elsewhere. */
-const longestMs = 120_000;
+/** Detecting a failed node and rescheduling its tasks both take time. */
+const timeoutMs = 120_000;
 
 const engineLab = 'browser-swarm';
 let opened: Opened | undefined;
 let shifts: () => Promise<Shifts>;
-/** Of what moves by itself while a service is deployed and scaled, while a node dies and returns. */
-const mostShifts = 0.02;
+/** The limit on layout shifts while a service is deployed or a node fails and returns. */
+const maxLayoutShift = 0.02;
 const halfScreen = { width: 1024, height: 768 };
-const whole = { width: 1440, height: 900 };
+const fullScreen = { width: 1440, height: 900 };
 
-async function isCalm(seen: () => Promise<Shifts>, before: Shifts, when: string): Promise<void> {
+async function assertStableLayout(seen: () => Promise<Shifts>, before: Shifts, when: string): Promise<void> {
   const { sum, what } = await seen();
-  assert.ok(sum - before.sum < mostShifts, `nothing jumps ${when}, but ${sum - before.sum}: ${what.slice(before.what.length).join('; ')}`);
+  assert.ok(sum - before.sum < maxLayoutShift, `nothing jumps ${when}, but ${sum - before.sum}: ${what.slice(before.what.length).join('; ')}`);
 }
 
-/** The same once more, in a window of half a screen. */
+/** Opens the same view in a half-screen window. */
 async function openBeside(page: Page): Promise<Page> {
   const token = await page.evaluate(() => sessionStorage.getItem('panal-session') ?? '');
   const other = await page.context().newPage();
   await other.setViewportSize(halfScreen);
   await other.addInitScript((kept) => sessionStorage.setItem('panal-session', kept), token);
   await other.goto(page.url());
-  await other.locator('.figures', { hasText: /\d [KM]B/ }).waitFor();
+  await other.locator('.stats', { hasText: /\d [KM]B/ }).waitFor();
   return other;
 }
 const serve = async () => {
-  opened = await openPage(3, 1, [engineLab, engineLab]); // as `panal lab ui` does it
+  opened = await startUi(3, 1, [engineLab, engineLab]); // one lab for both tabs, as in `panal lab ui`
   return opened;
 };
-const then = onSamePage('on a real cluster', { serve, mayComplain: /status of (400|403|404|500|503)/ });
+const step = pageSuite('on a real cluster', { serve, allowedErrors: /status of (400|403|404|500|503)/ });
 
-const act = (page: Page, name: string) => page.locator('.acts').getByRole('button', { name, exact: true }).click();
-const question = (page: Page) => page.locator('.ask');
+const act = (page: Page, name: string) => page.locator('.action-bar').getByRole('button', { name, exact: true }).click();
+const dialog = (page: Page) => page.locator('.action-dialog');
 const openGroup = (page: Page, name: string) => page.locator(`[data-group=${name}] summary`).click();
 const running = (page: Page) => page.locator('.detail h3', { hasText: 'Tasks' }).innerText();
-const headline = (page: Page) => page.locator('.verdict h1').innerText();
-const wellAgain = (page: Page) => soon('all is well', () => headline(page), (text) => text === 'Healthy', longestMs);
+const headline = (page: Page) => page.locator('.health-summary h1').innerText();
+const waitUntilHealthy = (page: Page) => waitUntil('all is well', () => headline(page), (text) => text === 'Healthy', timeoutMs);
 
-then('the code from the terminal opens a real cluster', async (page) => {
+step('the access code signs in to a real cluster', async (page) => {
   await enterCode(page, opened?.code ?? '');
-  await soon('four nodes', () => page.locator('.node').count(), (n) => n === 4);
+  await waitUntil('four nodes', () => page.locator('.node').count(), (n) => n === 4);
   assert.equal(await headline(page), 'Healthy');
   shifts = await watchShifts(page);
 });
 
-then('a service is deployed and answers at its port', async (page) => {
+step('a service is deployed and responds on its port', async (page) => {
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
   await page.getByRole('textbox', { name: 'Name' }).fill('<img onerror=alert(1)>');
   await page.getByRole('textbox', { name: 'Port' }).fill('3000');
   await page.getByRole('button', { name: 'Create <img' }).click();
-  assert.match(await page.getByRole('alert').innerText(), /name/); // the engine's refusal, as text
+  assert.match(await page.getByRole('alert').innerText(), /name/); // The daemon's error is rendered as text.
   await page.getByRole('textbox', { name: 'Name' }).fill('web');
   await page.getByRole('button', { name: 'Create web' }).click();
-  await soon('it runs', () => running(page), (text) => text === 'Tasks 1 of 1', longestMs);
+  await waitUntil('it runs', () => running(page), (text) => text === 'Tasks 1 of 1', timeoutMs);
   assert.match(lab(engineLab, 'exec', 'switch', 'curl', '-s', 'http://10.88.0.2:3000/'), /Saludos/);
   const link = page.locator('.meta a');
-  const address = await soon('a link that this computer reaches', () => link.getAttribute('href'), (found) => found?.startsWith('http://127.0.0.1:') ?? false);
+  const address = await waitUntil('a link that this computer reaches', () => link.getAttribute('href'), (found) => found?.startsWith('http://127.0.0.1:') ?? false);
   assert.match(await (await fetch(address ?? '')).text(), /Saludos/);
 });
 
-then('scaled by clicks, its tasks stand on the nodes', async (page) => {
+step('a scaled service has its tasks on the nodes', async (page) => {
   await act(page, 'Scale');
   await page.getByLabel('Replicas').fill('4');
   await page.getByRole('button', { name: 'Scale to 4' }).click();
-  await soon('four run', () => running(page), (text) => text === 'Tasks 4 of 4', longestMs);
+  await waitUntil('four run', () => running(page), (text) => text === 'Tasks 4 of 4', timeoutMs);
   assert.equal(await page.locator('.node .card.is-run').count(), 4);
-  await wellAgain(page);
-  await isCalm(shifts, { sum: 0, what: [] }, 'while a service is deployed');
+  await waitUntilHealthy(page);
+  await assertStableLayout(shifts, { sum: 0, what: [] }, 'while a service is deployed');
 });
 
-then('others see the same at an address of their own, and can do nothing', async (page) => {
+step('viewers see the same cluster and cannot change it', async (page) => {
   const other = await page.context().newPage();
   await other.goto(opened?.viewers ?? '');
-  await soon('the same cards', () => other.locator('.node .card.is-run').count(), (n) => n === 4);
+  await waitUntil('the same cards', () => other.locator('.node .card.is-run').count(), (n) => n === 4);
   await other.locator('.service', { hasText: 'web' }).click();
-  await other.locator('.figures', { hasText: /\d [KM]B/ }).waitFor();
-  assert.equal(await other.locator('.acts, .log, .settings, .tabs a, .command').count(), 0);
+  await other.locator('.stats', { hasText: /\d [KM]B/ }).waitFor();
+  assert.equal(await other.locator('.action-bar, .log, .settings, .tabs a, .command').count(), 0);
   const refused = await other.evaluate(async () => {
     const headers = { 'X-Panal-Session': sessionStorage.getItem('panal-session') ?? '' };
-    const ask = async (method: string, path: string) => (await fetch(path, { method, headers })).status;
-    return [await ask('GET', '/engine/services'), await ask('DELETE', '/engine/services/web'), await ask('GET', '/lab'), await ask('GET', '/engine/services/web/logs?stdout=1')];
+    const statusOf = async (method: string, path: string) => (await fetch(path, { method, headers })).status;
+    return [await statusOf('GET', '/engine/services'), await statusOf('DELETE', '/engine/services/web'), await statusOf('GET', '/lab'), await statusOf('GET', '/engine/services/web/logs?stdout=1')];
   });
   assert.deepEqual(refused, [403, 403, 403, 403]);
   await other.close();
 });
 
-then('a terminal into a task on another node, and its log', async (page) => {
+step('a task on another node has a terminal and logs', async (page) => {
   const task = page.locator('.task', { hasText: 'node4' }).first();
   await task.click();
   await page.locator('.about').getByRole('button', { name: /^Terminal/ }).click();
   const screen = page.locator('.xterm-rows');
-  await soon('a prompt', () => screen.innerText(), (text) => /[#$]/.test(text));
+  await waitUntil('a prompt', () => screen.innerText(), (text) => /[#$]/.test(text));
   await page.keyboard.type("echo $VERSION'<img src=x onerror=alert(1)>'\n");
-  await soon('it answers, as text', () => screen.innerText(), (text) => text.replaceAll('\u00a0', ' ').includes('\n1<img src=x onerror=alert(1)>'));
+  await waitUntil('it answers, as text', () => screen.innerText(), (text) => text.replaceAll('\u00a0', ' ').includes('\n1<img src=x onerror=alert(1)>'));
   await page.getByRole('button', { name: 'Close' }).click();
   await page.locator('.log', { hasText: 'saludos, version 1' }).waitFor();
 });
 
-then('a bad update stops, the page says why, and brings back what ran', async (page) => {
+step('a failed update pauses and is rolled back on a real cluster', async (page) => {
   await act(page, 'Update');
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:3');
   await page.getByRole('button', { name: 'Update to 3' }).click();
-  await page.locator('.reason', { hasText: 'The update is paused' }).waitFor({ timeout: longestMs });
+  await page.locator('.reason', { hasText: 'The update is paused' }).waitFor({ timeout: timeoutMs });
   await act(page, 'Roll back');
-  await question(page).locator('.go').click();
-  await soon('four run again', () => running(page), (text) => text === 'Tasks 4 of 4', longestMs);
+  await dialog(page).locator('.go').click();
+  await waitUntil('four run again', () => running(page), (text) => text === 'Tasks 4 of 4', timeoutMs);
   await page.locator('.meta', { hasText: 'saludos:1' }).waitFor();
 });
 
-then('a node dies: its tasks start elsewhere, and it returns', async (page) => {
+step('tasks are rescheduled when a node fails, and the node returns', async (page) => {
   const before = await shifts();
   const beside = await openBeside(page);
   const shiftsBeside = await watchShifts(beside);
   lab(engineLab, 'kill', 'node4');
-  await page.locator('.notice', { hasText: 'node4 is down' }).waitFor({ timeout: longestMs });
-  await soon('four run elsewhere', () => page.locator('.node:not(.silent) .card.is-run').count(), (n) => n === 4, longestMs);
+  await page.locator('.notice', { hasText: 'node4 is down' }).waitFor({ timeout: timeoutMs });
+  await waitUntil('four run elsewhere', () => page.locator('.node:not(.silent) .card.is-run').count(), (n) => n === 4, timeoutMs);
   await page.locator('.node.silent .card.is-gone').first().waitFor();
   lab(engineLab, 'start', 'node4');
-  await page.locator('.node.silent').waitFor({ state: 'detached', timeout: longestMs });
-  await isCalm(shifts, before, 'while a node dies');
-  await isCalm(shiftsBeside, { sum: 0, what: [] }, 'in half a screen');
+  await page.locator('.node.silent').waitFor({ state: 'detached', timeout: timeoutMs });
+  await assertStableLayout(shifts, before, 'while a node dies');
+  await assertStableLayout(shiftsBeside, { sum: 0, what: [] }, 'in half a screen');
   await beside.close();
 });
 
-then('a drained node gives its tasks away', async (page) => {
+step('a drained node loses its tasks', async (page) => {
   await page.locator('.node .head', { hasText: 'node2' }).click();
   await act(page, 'Drain');
-  await question(page).getByRole('button', { name: 'Drain' }).click();
+  await dialog(page).getByRole('button', { name: 'Drain' }).click();
   const tasks = page.locator('.node', { has: page.locator('b', { hasText: 'node2' }) }).locator('.card.is-run');
-  await soon('none runs there', () => tasks.count(), (n) => n === 0, longestMs);
+  await waitUntil('none runs there', () => tasks.count(), (n) => n === 0, timeoutMs);
   await act(page, 'Activate');
-  await question(page).locator('.go').click();
-  await page.locator('.acts').getByRole('button', { name: 'Drain' }).waitFor();
+  await dialog(page).locator('.go').click();
+  await page.locator('.action-bar').getByRole('button', { name: 'Drain' }).waitFor();
 });
 
 const inNode = (node: string, line: string) => lab(engineLab, 'exec', node, 'sh', '-c', line).trim();
 const tasksNow = () => inNode('node1', "panal service ps notes --filter desired-state=running --format '{{.ID}}'").split('\n').sort();
 
-then('a service with a volume, a limit and a place, in half a screen', async (page) => {
+step('a service is created with a volume, a limit and a constraint in a small window', async (page) => {
   await page.setViewportSize(halfScreen);
   const before = await shifts();
   await page.evaluate(() => { location.hash = '#/'; });
@@ -162,44 +162,44 @@ then('a service with a volume, a limit and a place, in half a screen', async (pa
   await openGroup(page, 'placement');
   await page.locator('#placement').fill('node.hostname==node3');
   await page.getByRole('button', { name: 'Create notes' }).click();
-  await soon('it runs', () => running(page), (text) => text === 'Tasks 1 of 1', longestMs);
+  await waitUntil('it runs', () => running(page), (text) => text === 'Tasks 1 of 1', timeoutMs);
   await page.locator('.task', { hasText: 'node3' }).waitFor();
-  await isCalm(shifts, before, 'while a service is deployed in half a screen');
-  await page.setViewportSize(whole);
+  await assertStableLayout(shifts, before, 'while a service is deployed in half a screen');
+  await page.setViewportSize(fullScreen);
   const id = inNode('node3', 'panal ps --quiet --filter name=notes');
   assert.equal(inNode('node3', `panal inspect --format '{{.HostConfig.Memory}} {{(index .Mounts 0).Name}}' ${id}`), `${64 * 2 ** 20} notes`);
 });
 
-then('a label leaves its task alone, another limit replaces it, and the volume stays', async (page) => {
+step('a label change keeps the task, and a limit change replaces it', async (page) => {
   const before = tasksNow();
   await act(page, 'Edit');
   await openGroup(page, 'labels');
   await page.locator('#labels').fill('team=notes');
-  await question(page).getByText('These changes apply without replacing tasks: Labels.').waitFor();
+  await dialog(page).getByText('These changes apply without replacing tasks: Labels.').waitFor();
   await page.getByRole('button', { name: 'Save notes' }).click();
-  await question(page).waitFor({ state: 'detached' });
+  await dialog(page).waitFor({ state: 'detached' });
   assert.equal(inNode('node1', "panal service inspect --format '{{.Spec.Labels}}' notes"), 'map[team:notes]');
   assert.deepEqual(tasksNow(), before);
 
   await act(page, 'Edit');
   await openGroup(page, 'resources');
   await page.getByLabel('Memory limit').fill('96M');
-  await question(page).getByText('These changes replace the tasks: Resources. The only task will be replaced.').waitFor();
+  await dialog(page).getByText('These changes replace the tasks: Resources. The only task will be replaced.').waitFor();
   await page.getByRole('button', { name: 'Save notes' }).click();
-  await question(page).waitFor({ state: 'detached' });
-  await soon('another task', () => Promise.resolve(tasksNow()), (now) => now.length === 1 && now[0] !== before[0], longestMs);
-  await soon('it runs', () => running(page), (text) => text === 'Tasks 1 of 1', longestMs);
-  const id = await soon('its container', () => Promise.resolve(inNode('node3', 'panal ps --quiet --filter name=notes')), (ids) => /^\w+$/.test(ids), longestMs);
+  await dialog(page).waitFor({ state: 'detached' });
+  await waitUntil('another task', () => Promise.resolve(tasksNow()), (now) => now.length === 1 && now[0] !== before[0], timeoutMs);
+  await waitUntil('it runs', () => running(page), (text) => text === 'Tasks 1 of 1', timeoutMs);
+  const id = await waitUntil('its container', () => Promise.resolve(inNode('node3', 'panal ps --quiet --filter name=notes')), (ids) => /^\w+$/.test(ids), timeoutMs);
   assert.equal(inNode('node3', `panal inspect --format '{{.HostConfig.Memory}} {{(index .Mounts 0).Name}}' ${id}`), `${96 * 2 ** 20} notes`);
 });
 
-then('restarted it has another task, removed it has none', async (page) => {
+step('a restart replaces the task, and a removal stops it', async (page) => {
   const before = tasksNow();
   await act(page, 'Restart');
-  await question(page).getByRole('button', { name: 'Restart' }).click();
-  await soon('another task', () => Promise.resolve(tasksNow()), (now) => now.length === 1 && now[0] !== before[0], longestMs);
+  await dialog(page).getByRole('button', { name: 'Restart' }).click();
+  await waitUntil('another task', () => Promise.resolve(tasksNow()), (now) => now.length === 1 && now[0] !== before[0], timeoutMs);
   await act(page, 'Remove');
-  await question(page).getByRole('button', { name: 'Remove service' }).click();
+  await dialog(page).getByRole('button', { name: 'Remove service' }).click();
   await page.locator('.services').getByText('notes', { exact: true }).waitFor({ state: 'detached' });
   assert.doesNotMatch(inNode('node1', 'panal service ls'), /notes/);
 });
@@ -207,25 +207,25 @@ then('restarted it has another task, removed it has none', async (page) => {
 interface Inspected {
   Spec: { Name: string; Labels: unknown; EndpointSpec: unknown; UpdateConfig?: unknown; TaskTemplate: { ContainerSpec: Record<string, unknown>; Resources: unknown; RestartPolicy: unknown; Placement: unknown; Networks: unknown } };
 }
-/** What the form writes of a spec. */
-const wishesOf = (name: string): unknown => {
+/** Returns the parts of a service's spec that the form writes. */
+const editableSpecOf = (name: string): unknown => {
   const [{ Spec }] = JSON.parse(inNode('node1', `docker service inspect ${name}`)) as [Inspected];
   const { ContainerSpec, Resources, RestartPolicy, Placement, Networks } = Spec.TaskTemplate;
   const { Args, Env, Mounts, Secrets, Configs } = ContainerSpec;
   return { Args, Env, Mounts, Secrets, Configs, Resources, RestartPolicy, Placement, Networks, labels: Spec.Labels, ports: Spec.EndpointSpec, update: Spec.UpdateConfig };
 };
 
-/** The form is there once the service has been read. */
+/** Waits for the form to load, and expands all of its sections. */
 async function openGroups(page: Page): Promise<void> {
   const groups = page.locator('.group summary');
   await groups.first().waitFor();
   for (const group of await groups.all()) await group.click();
 }
 
-then('the command that the form shows does the same', async (page) => {
+step('the displayed command produces the same spec as the form', async (page) => {
   inNode('node1', "printf geheim | docker secret create key - && printf on=1 | docker config create conf - && docker network create --driver overlay inner");
-  const shown = () => question(page).locator('.command code').innerText();
-  /** The same for another service. */
+  const shown = () => dialog(page).locator('.command code').innerText();
+  /** Runs the displayed command for a second service named "typed". */
   const typed = (line: string) => inNode('node1', line.replaceAll('\n', ' ').replaceAll('docker service update', 'docker service update --detach').replace('create --name form', 'create --detach --name typed').replaceAll(/ form( &&|$)/g, ' typed$1'));
   const fill = (id: string, text: string) => page.locator(`[id="${id}"]`).fill(text);
   const choose = (id: string, label: string) => page.locator(`[id="${id}"]`).selectOption({ label });
@@ -266,8 +266,8 @@ then('the command that the form shows does the same', async (page) => {
   await fill('labels', 'team=a & b');
   typed(await shown());
   await page.getByRole('button', { name: 'Create form' }).click();
-  await question(page).waitFor({ state: 'detached' });
-  assert.deepEqual(wishesOf('form'), wishesOf('typed'));
+  await dialog(page).waitFor({ state: 'detached' });
+  assert.deepEqual(editableSpecOf('form'), editableSpecOf('typed'));
 
   await act(page, 'Edit');
   await openGroups(page);
@@ -285,12 +285,12 @@ then('the command that the form shows does the same', async (page) => {
   await fill('labels', '');
   typed(await shown());
   await page.getByRole('button', { name: 'Save form' }).click();
-  await question(page).waitFor({ state: 'detached' });
-  assert.deepEqual(wishesOf('form'), wishesOf('typed'));
+  await dialog(page).waitFor({ state: 'detached' });
+  assert.deepEqual(editableSpecOf('form'), editableSpecOf('typed'));
   inNode('node1', 'docker service rm form typed');
 });
 
-then('a job ends, and a service on every node has one there', async (page) => {
+step('a job completes, and a global service runs on every node', async (page) => {
   await page.evaluate(() => { location.hash = '#/'; });
   await page.getByRole('button', { name: 'New service' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('saludos:1');
@@ -302,7 +302,7 @@ then('a job ends, and a service on every node has one there', async (page) => {
   await openGroup(page, 'command');
   await page.locator('#command').fill("sh -c 'echo counted'");
   await page.getByRole('button', { name: 'Create count' }).click();
-  await soon('three have ended', () => running(page), (text) => text === 'Tasks 3 of 3 completed', longestMs);
+  await waitUntil('three have ended', () => running(page), (text) => text === 'Tasks 3 of 3 completed', timeoutMs);
   inNode('node1', 'docker service rm count');
 
   await page.evaluate(() => { location.hash = '#/'; });
@@ -311,55 +311,55 @@ then('a job ends, and a service on every node has one there', async (page) => {
   await page.getByRole('textbox', { name: 'Name' }).fill('each');
   await page.getByLabel('Mode').selectOption({ label: 'global (one per node)' });
   await page.getByRole('button', { name: 'Create each' }).click();
-  await soon('one on each', () => page.locator('.detail .task').count(), (n) => n === 4, longestMs);
+  await waitUntil('one on each', () => page.locator('.detail .task').count(), (n) => n === 4, timeoutMs);
   inNode('node1', 'docker service rm each');
 });
 
-then('a node is promoted and demoted, and what it is called by stays', async (page) => {
+step('a node keeps its labels through promotion and demotion', async (page) => {
   await page.locator('.node .head', { hasText: 'node4' }).click();
   await act(page, 'Labels');
   await page.getByLabel('Labels, one per line').fill('disk=ssd');
-  await question(page).locator('.go').click();
+  await dialog(page).locator('.go').click();
   await page.locator('.detail .pairs', { hasText: 'disk=ssd' }).waitFor();
   await act(page, 'Promote');
-  await question(page).locator('.go').click();
-  await page.locator('.node .head', { hasText: 'node4' }).getByText('manager').waitFor({ timeout: longestMs });
+  await dialog(page).locator('.go').click();
+  await page.locator('.node .head', { hasText: 'node4' }).getByText('manager').waitFor({ timeout: timeoutMs });
   await act(page, 'Demote');
-  await question(page).locator('.go').click();
-  await page.locator('.node .head', { hasText: 'node4' }).getByText('worker').waitFor({ timeout: longestMs });
+  await dialog(page).locator('.go').click();
+  await page.locator('.node .head', { hasText: 'node4' }).getByText('worker').waitFor({ timeout: timeoutMs });
   await act(page, 'Pause');
-  await question(page).locator('.go').click();
+  await dialog(page).locator('.go').click();
   await page.locator('.node .head', { hasText: 'node4' }).getByText('paused').waitFor();
   assert.match(inNode('node1', "panal node inspect --format '{{.Spec.Availability}} {{.Spec.Labels}}' node4"), /pause map\[disk:ssd\]/);
   await act(page, 'Activate');
-  await question(page).locator('.go').click();
-  await page.locator('.acts').getByRole('button', { name: 'Pause' }).waitFor();
+  await dialog(page).locator('.go').click();
+  await page.locator('.action-bar').getByRole('button', { name: 'Pause' }).waitFor();
 });
 
-then('images with their nodes, and the networks', async (page) => {
+step('the Resources tab lists images with their nodes, and networks', async (page) => {
   await page.getByRole('link', { name: 'Resources' }).click();
   const nodes = page.locator('tr', { hasText: 'saludos:1' }).locator('td[data-head=Nodes]');
-  await soon('who has it', () => nodes.allInnerTexts(), (all) => /every node|node1.*node2.*node3.*node4/s.test(all.sort().join(' ')));
+  await waitUntil('who has it', () => nodes.allInnerTexts(), (all) => /every node|node1.*node2.*node3.*node4/s.test(all.sort().join(' ')));
   await page.locator('tr', { hasText: 'ingress' }).first().waitFor();
 });
 
-then('an image is removed from the engine of the page, then all that nobody uses', async (page) => {
+step('an image is removed from the connected node, and unused ones are pruned', async (page) => {
   const names = () => inNode('node1', "docker images --format '{{.Repository}}:{{.Tag}}'").split('\n').sort();
   inNode('node1', 'docker commit $(docker create saludos:1) spare:1 && docker tag spare:1 spare:2');
   await page.getByRole('link', { name: 'Cluster' }).click();
   await page.getByRole('link', { name: 'Resources' }).click();
   await page.getByRole('button', { name: 'Pull an image' }).click();
-  await page.locator('.question input').fill('127.0.0.1:1/spare'); // no registry is there, and the page says so
-  await page.locator('.question .go').click();
+  await page.locator('.confirm-form input').fill('127.0.0.1:1/spare'); // No registry listens there.
+  await page.locator('.confirm-form .go').click();
   await page.locator('.pulls').getByRole('alert').getByText(/refused/).waitFor();
   await page.getByRole('button', { name: 'Remove spare:1' }).click();
   await page.getByText('docker rmi spare:1 spare:2').waitFor();
-  await page.locator('.question .go').click();
-  await page.locator('.question').waitFor({ state: 'detached' });
+  await page.locator('.confirm-form .go').click();
+  await page.locator('.confirm-form').waitFor({ state: 'detached' });
   assert.ok(!names().join().includes('spare'));
   await page.getByRole('button', { name: 'Remove unused' }).click();
-  await page.locator('.question', { hasText: 'saludos:2' }).getByText(/^This frees at least \d/).waitFor();
-  await page.locator('.question .go').click();
+  await page.locator('.confirm-form', { hasText: 'saludos:2' }).getByText(/^This frees at least \d/).waitFor();
+  await page.locator('.confirm-form .go').click();
   await page.getByRole('status').getByText(/freed on node1/).waitFor();
-  assert.deepEqual(names().filter((name) => name !== 'saludos:3'), ['saludos:1']); // where its task failed, the container is still there
+  assert.deepEqual(names().filter((name) => name !== 'saludos:3'), ['saludos:1']); // The failed task's container still uses saludos:3.
 });

@@ -1,7 +1,7 @@
-// The playground's tour as one clicks through it.
+// Drives the lab's tour by clicking its buttons.
 import type { Page } from 'playwright-core';
 
-/** What one clicks in each lesson; `until`: the check that must hold before one goes on. */
+/** The buttons to click in each step. `until` waits for a check to pass first. */
 const lessons: readonly (readonly (string | { until: string })[])[] = [
   ['machine', 'join', 'nodes'],
   ['create', 'ask'],
@@ -14,18 +14,18 @@ const lessons: readonly (readonly (string | { until: string })[])[] = [
 
 export const button = (page: Page, name: string) => page.locator(`[data-key="${name}"]:enabled`);
 
-export async function startPlayground(page: Page, tab: string, template: string): Promise<void> {
+export async function startLab(page: Page, tab: string, template: string): Promise<void> {
   await page.getByRole('link', { name: tab }).click();
   await page.getByRole('button', { name: template }).click();
   await button(page, 'lab-up').click();
 }
 
-/** As somebody does who drags a file from the desktop. */
+/** Simulates dragging a file from the desktop onto an element. */
 export async function dropFile(page: Page, on: string, name: string, text: string): Promise<void> {
   const transfer = await page.evaluateHandle(([file = '', content = '']) => {
-    const made = new DataTransfer();
-    made.items.add(new File([content], file));
-    return made;
+    const transferData = new DataTransfer();
+    transferData.items.add(new File([content], file));
+    return transferData;
   }, [name, text]);
   await page.dispatchEvent(on, 'dragover', { dataTransfer: transfer });
   await page.dispatchEvent(on, 'drop', { dataTransfer: transfer });

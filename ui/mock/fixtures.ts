@@ -1,14 +1,15 @@
-// The clusters that the mock serves: a household's, with a few things going on, and one of any size.
+// The clusters that the mock can serve: a small home cluster with optional problems, a standalone engine, and a cluster
+// of any size.
 import type { Change, NodeRow, ServiceRow, TaskRow } from '../src/state/rows';
 import { World } from './world';
 
 const gb = 2 ** 30;
 
-export function household(isWell: boolean, isStill: boolean): World {
-  const world = new World('casa', isStill);
+export function homeCluster(isHealthy: boolean, isFrozen: boolean): World {
+  const world = new World('casa', isFrozen);
   const now = world.now();
-  const node = (name: string, more: Partial<NodeRow>) => {
-    const row: NodeRow = { id: `n-${name}`, name, role: 'worker', state: 'ready', availability: 'active', os: 'linux', arch: 'amd64', cpus: 4, memory: 8 * gb, engine: '0.5.0', since: now - 800_000, ...more };
+  const node = (name: string, overrides: Partial<NodeRow>) => {
+    const row: NodeRow = { id: `n-${name}`, name, role: 'worker', state: 'ready', availability: 'active', os: 'linux', arch: 'amd64', cpus: 4, memory: 8 * gb, engine: '0.5.0', since: now - 800_000, ...overrides };
     if (row.role === 'manager') row.reachable = true;
     world.nodes.set(row.id, row);
   };
@@ -16,38 +17,38 @@ export function household(isWell: boolean, isStill: boolean): World {
   node('laptop-luis', { role: 'manager', address: '192.168.1.21' });
   node('oficina', { role: 'manager', address: '192.168.1.30' });
   node('nas', { memory: 4 * gb, labels: { disk: 'ssd' }, address: '192.168.1.40' });
-  node('pi-cocina', { memory: 2 * gb, arch: 'arm64', address: '192.168.1.57', ...(isWell ? {} : { state: 'down', since: now - 48 }) });
+  node('pi-cocina', { memory: 2 * gb, arch: 'arm64', address: '192.168.1.57', ...(isHealthy ? {} : { state: 'down', since: now - 48 }) });
 
   let age = 1_900_000;
-  const service = (name: string, wanted: number, image: string, more: Partial<ServiceRow> = {}): ServiceRow => {
+  const service = (name: string, wanted: number, image: string, overrides: Partial<ServiceRow> = {}): ServiceRow => {
     age -= 60_000;
-    const row: ServiceRow = { id: `s-${name.replace(/\W/g, '')}`, name, mode: 'replicated', wanted, running: wanted, image, created: now - age, updated: now - age, index: 10, ...more };
+    const row: ServiceRow = { id: `s-${name.replace(/\W/g, '')}`, name, mode: 'replicated', wanted, running: wanted, image, created: now - age, updated: now - age, index: 10, ...overrides };
     world.services.set(row.id, row);
     return row;
   };
-  const task = (of: ServiceRow, slot: number, on: string | null, state: string, since: number, more: Partial<TaskRow> = {}) => {
-    const row: TaskRow = { id: world.id(), service: of.id, state, wanted: 'running', since: now - since, created: now - since, image: of.image ?? '', container: world.id(), ...more };
+  const task = (owner: ServiceRow, slot: number, nodeName: string | null, state: string, since: number, overrides: Partial<TaskRow> = {}) => {
+    const row: TaskRow = { id: world.id(), service: owner.id, state, wanted: 'running', since: now - since, created: now - since, image: owner.image ?? '', container: world.id(), ...overrides };
     if (slot) row.slot = slot;
-    if (on) row.node = `n-${on}`;
+    if (nodeName) row.node = `n-${nodeName}`;
     world.tasks.set(row.id, row);
   };
   const registry = 'registro.casa:5000';
   const shop = service('tienda', 6, `${registry}/tienda:1.8.0`, { ports: [{ published: 8080, target: 3000, protocol: 'tcp' }], networks: ['net1', 'net2'], previous: true,
-    ...(isWell ? {} : { update: { state: 'updating', started: now - 74, done: 3, total: 6, image_before: `${registry}/tienda:1.7.3` } }) });
+    ...(isHealthy ? {} : { update: { state: 'updating', started: now - 74, done: 3, total: 6, image_before: `${registry}/tienda:1.7.3` } }) });
   const api = service('api', 4, `${registry}/api:3.2`, { ports: [{ published: 9000, target: 9000, protocol: 'tcp' }], networks: ['net1'], previous: true });
   const postgres = service('postgres', 1, 'postgres:16.4', { networks: ['net1'] });
   const redis = service('redis', 1, 'redis:7.2', { networks: ['net1'] });
   const thumbs = service('miniaturas', 5, `${registry}/miniaturas:0.9`, { networks: ['net1'], previous: true });
   const reports = service('informes', 2, `${registry}/informes:2.0`, { ports: [{ published: 8090, target: 80, protocol: 'tcp' }], networks: ['net1'], updated: now - 740 });
-  Object.assign(world.specOf(reports).TaskTemplate, { Placement: { Constraints: ['node.labels.disk==ssd'] }, ...(!isWell && { Resources: { Reservations: { MemoryBytes: 2 * gb } } }) });
-  const agent = service('agente', 5, `${registry}/agente:1.1`, { mode: 'global', running: isWell ? 5 : 4 });
-  const rude = service('<img onerror=alert(1)>', 1, 'alpine:3.20', { created: now - 3100, updated: now - 3100 });
+  Object.assign(world.specOf(reports).TaskTemplate, { Placement: { Constraints: ['node.labels.disk==ssd'] }, ...(!isHealthy && { Resources: { Reservations: { MemoryBytes: 2 * gb } } }) });
+  const agent = service('agente', 5, `${registry}/agente:1.1`, { mode: 'global', running: isHealthy ? 5 : 4 });
+  const hostileName = service('<img onerror=alert(1)>', 1, 'alpine:3.20', { created: now - 3100, updated: now - 3100 });
 
-  const old = { image: isWell ? shop.image ?? '' : `${registry}/tienda:1.7.3` };
+  const old = { image: isHealthy ? shop.image ?? '' : `${registry}/tienda:1.7.3` };
   task(shop, 1, 'laptop-ana', 'running', 66);
   task(shop, 2, 'laptop-luis', 'running', 44);
   task(shop, 3, 'oficina', 'running', 21);
-  task(shop, 4, 'nas', isWell ? 'running' : 'starting', 4);
+  task(shop, 4, 'nas', isHealthy ? 'running' : 'starting', 4);
   task(shop, 5, 'oficina', 'running', 5402, old);
   task(shop, 6, 'laptop-luis', 'running', 5401, old);
   task(api, 1, 'laptop-ana', 'running', 260_000);
@@ -58,36 +59,36 @@ export function household(isWell: boolean, isStill: boolean): World {
   task(thumbs, 1, 'laptop-ana', 'running', 900_000);
   task(thumbs, 4, 'nas', 'running', 7300);
   task(reports, 1, 'nas', 'running', 420_000);
-  task(rude, 1, 'oficina', 'running', 3100);
-  for (const on of ['laptop-ana', 'laptop-luis', 'oficina', 'nas', 'pi-cocina']) task(agent, 0, on, 'running', 800_000);
-  if (isWell) {
+  task(hostileName, 1, 'oficina', 'running', 3100);
+  for (const nodeName of ['laptop-ana', 'laptop-luis', 'oficina', 'nas', 'pi-cocina']) task(agent, 0, nodeName, 'running', 800_000);
+  if (isHealthy) {
     task(api, 2, 'pi-cocina', 'running', 90_000);
     task(thumbs, 2, 'laptop-luis', 'running', 9000);
     task(thumbs, 3, 'pi-cocina', 'running', 7000);
     task(thumbs, 5, 'pi-cocina', 'running', 7000);
     task(reports, 2, 'nas', 'running', 700);
-    return summed(world);
+    return withRunningCounts(world);
   }
-  const left = { wanted: 'shutdown' };
-  task(api, 2, 'pi-cocina', 'running', 90_000, left);
+  const stopped = { wanted: 'shutdown' };
+  task(api, 2, 'pi-cocina', 'running', 90_000, stopped);
   task(api, 2, 'nas', 'running', 40);
-  task(thumbs, 3, 'pi-cocina', 'running', 7000, left);
+  task(thumbs, 3, 'pi-cocina', 'running', 7000, stopped);
   task(thumbs, 3, 'laptop-ana', 'running', 38);
-  task(thumbs, 5, 'pi-cocina', 'running', 7000, left);
+  task(thumbs, 5, 'pi-cocina', 'running', 7000, stopped);
   task(thumbs, 5, 'oficina', 'preparing', 37);
-  task(thumbs, 2, 'laptop-luis', 'failed', 35, { ...left, exit: 137, error: 'task: non-zero exit (137): out of memory', created: now - 9000 });
+  task(thumbs, 2, 'laptop-luis', 'failed', 35, { ...stopped, exit: 137, error: 'task: non-zero exit (137): out of memory', created: now - 9000 });
   task(thumbs, 2, 'laptop-luis', 'running', 33);
-  task(reports, 2, null, 'pending', 740, { why: world.whyNot(reports) });
-  return summed(world);
+  task(reports, 2, null, 'pending', 740, { why: world.pendingReason(reports) });
+  return withRunningCounts(world);
 }
 
-function summed(world: World): World {
-  for (const id of world.services.keys()) world.sum(id);
+function withRunningCounts(world: World): World {
+  for (const id of world.services.keys()) world.countRunning(id);
   return world;
 }
 
-/** An engine in no swarm: a Compose project, and a container beside it. */
-export function alone(): World {
+/** An engine outside a swarm, with a Compose project and a standalone container. */
+export function standaloneEngine(): World {
   const world = new World('', true);
   world.head = { cluster: undefined, swarm: 'none', secrets: [], configs: [] } as Partial<Change>;
   const now = world.now();
@@ -104,11 +105,11 @@ export function alone(): World {
   group('blog/web', 'web', 'blog', ['nginx:1.27', 'nginx:1.27']);
   group('blog/db', 'db', 'blog', ['postgres:16.4']);
   group('pruebas', 'pruebas', '', ['alpine:3.20'], 'shutdown');
-  return summed(world);
+  return withRunningCounts(world);
 }
 
-export function crowd(nodes: number, tasks: number, isStill: boolean): World {
-  const world = new World('oficina', isStill);
+export function largeCluster(nodes: number, tasks: number, isFrozen: boolean): World {
+  const world = new World('oficina', isFrozen);
   const now = world.now();
   let seed = 7;
   const random = (below: number) => {
@@ -126,11 +127,11 @@ export function crowd(nodes: number, tasks: number, isStill: boolean): World {
     world.nodes.set(name, { id: name, name, role: isManager ? 'manager' : 'worker', leader: i === 1, state: isDown ? 'down' : 'ready', since: now - (isDown ? 95 : 90_000), address: '127.0.0.1', cpus: 16, memory: 64 * gb, arch: 'amd64', os: 'linux' });
   }
   const names = ['tienda', 'api', 'buscador', 'pagos', 'miniaturas', 'informes', 'correo', 'sesiones', 'pedidos', 'mapa', 'cola', 'precios', 'fotos', 'avisos', '<img onerror=alert(1)>'];
-  const each = Math.ceil(tasks / names.length);
-  let left = tasks;
+  const perService = Math.ceil(tasks / names.length);
+  let remaining = tasks;
   names.forEach((name, i) => {
-    const wanted = Math.min(each, left);
-    left -= wanted;
+    const wanted = Math.min(perService, remaining);
+    remaining -= wanted;
     const image = `registro:5000/${/^\w+$/.test(name) ? name : 'alpine'}:2.${i}`;
     const service: ServiceRow = { id: `s${i}`, name, mode: 'replicated', wanted, running: wanted, image, created: now - 900_000 + i, updated: now - 900_000, index: 1, previous: true, ...(i < 3 ? { ports: [{ published: 8080 + i, target: 80, protocol: 'tcp' }] } : {}) };
     world.services.set(service.id, service);
@@ -142,11 +143,11 @@ export function crowd(nodes: number, tasks: number, isStill: boolean): World {
       world.tasks.set(id, { id, service: service.id, slot, node, state: 'running', wanted: 'running', since, created: since, image, container: id });
     }
   });
-  return summed(world);
+  return withRunningCounts(world);
 }
 
-/** Restarts `perSecond` tasks a second, for as long as the mock runs. */
-export function stir(world: World, perSecond: number): void {
+/** Fails `perSecond` random tasks every second until the mock exits. */
+export function failTasksContinuously(world: World, perSecond: number): void {
   const tasks = () => [...world.tasks.values()].filter((task) => task.state === 'running' && task.wanted === 'running');
   setInterval(() => {
     const all = tasks();

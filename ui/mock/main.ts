@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { serveBehind } from './proxy';
-import { alone, crowd, household, stir } from './fixtures';
+import { serveProxy } from './proxy';
+import { standaloneEngine, largeCluster, homeCluster, failTasksContinuously } from './fixtures';
 import { MockLab } from './lab';
 import { code, serve } from './server';
 
@@ -23,13 +23,13 @@ const port = Number(values.port);
 
 async function start(): Promise<void> {
   if (values.behind) {
-    const { url } = await serveBehind(values.behind, built, port);
+    const { url } = await serveProxy(values.behind, built, port);
     return console.log(`${url}  proxying to ${values.behind}`);
   }
   const nodes = Number(values.nodes ?? 0);
-  const small = values.alone ? alone() : household(values.well, values.still);
-  const world = nodes ? crowd(nodes, Number(values.tasks ?? 10 * nodes), values.still) : small;
-  if (values.changes) stir(world, Number(values.changes));
+  const fixture = values.alone ? standaloneEngine() : homeCluster(values.well, values.still);
+  const world = nodes ? largeCluster(nodes, Number(values.tasks ?? 10 * nodes), values.still) : fixture;
+  if (values.changes) failTasksContinuously(world, Number(values.changes));
   const { url } = await serve(world, built, port, new MockLab(), values.viewer);
   return console.log(`${url}  code ${code}`);
 }

@@ -1,38 +1,38 @@
-// The page's files as they are just now, before a `panal ui` that runs: for developing with a real cluster.
-import { type IncomingMessage, createServer, request as ask } from 'node:http';
+// Serves the current ui/built/ and proxies everything else to a running `panal ui`, for development on a real cluster.
+import { type IncomingMessage, createServer, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { type Mock, sendFile } from './server';
 
-const isOfPanal = (path: string): boolean => /^\/(session|engine|lab|stacks)\b/.test(path);
+const isServerPath = (path: string): boolean => /^\/(session|engine|lab|stacks)\b/.test(path);
 
-/** `panal ui` answers only pages of its own address. */
+/** `panal ui` accepts only requests from its own origin. */
 function headersFor(target: URL, incoming: IncomingMessage): IncomingMessage['headers'] {
   return { ...incoming.headers, host: target.host, ...(incoming.headers.origin && { origin: target.origin }) };
 }
 
-export function serveBehind(address: string, built: string, port: number): Promise<Mock> {
+export function serveProxy(address: string, built: string, port: number): Promise<Mock> {
   const target = new URL(address);
-  const server = createServer((incoming, answer) => {
+  const server = createServer((incoming, response) => {
     const path = incoming.url ?? '/';
-    if (!isOfPanal(path)) return sendFile(answer, built, path);
-    const call = ask(new URL(path, target), { method: incoming.method, headers: headersFor(target, incoming) }, (found) => {
-      answer.writeHead(found.statusCode ?? 502, found.headers);
-      found.pipe(answer);
+    if (!isServerPath(path)) return sendFile(response, built, path);
+    const outgoing = httpRequest(new URL(path, target), { method: incoming.method, headers: headersFor(target, incoming) }, (upstream) => {
+      response.writeHead(upstream.statusCode ?? 502, upstream.headers);
+      upstream.pipe(response);
     });
-    call.on('error', () => answer.destroy());
-    incoming.pipe(call);
+    outgoing.on('error', () => response.destroy());
+    incoming.pipe(outgoing);
     return undefined;
   });
   server.on('upgrade', (incoming, socket, head) => {
-    const to = connect(Number(target.port), target.hostname, () => {
+    const upstream = connect(Number(target.port), target.hostname, () => {
       const headers = Object.entries(headersFor(target, incoming)).map(([name, value]) => `${name}: ${String(value)}\r\n`);
-      to.write(`${incoming.method} ${incoming.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
-      to.write(head);
-      to.pipe(socket).pipe(to);
+      upstream.write(`${incoming.method} ${incoming.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
+      upstream.write(head);
+      upstream.pipe(socket).pipe(upstream);
     });
-    to.on('error', () => socket.destroy());
-    socket.on('error', () => to.destroy());
+    upstream.on('error', () => socket.destroy());
+    socket.on('error', () => upstream.destroy());
   });
   const close = () => {
     server.close();

@@ -1,20 +1,20 @@
-// What a made-up swarm keeps besides services: networks, secrets, configs, volumes. They can be made and removed.
+// The mock's networks, secrets, configs and volumes.
 import type { Change, NetworkRow, SecretRow, VolumeRow } from '../src/state/rows';
-import type { Answer } from './routes';
+import type { MockResponse } from './routes';
 import type { World } from './world';
 
 type Table = 'networks' | 'secrets' | 'configs';
 
 const now = Date.now() / 1000;
 
-/** Which services of the household use what. */
-const users: Record<string, object> = {
+/** The resources that the home cluster's services use. */
+const serviceResources: Record<string, object> = {
   postgres: { Secrets: [{ SecretID: 'sec1', SecretName: 'db-password' }], Mounts: [{ Type: 'volume', Source: 'datos', Target: '/var/lib/postgresql' }] },
   tienda: { Configs: [{ ConfigID: 'con1', ConfigName: 'nginx.conf' }] },
 };
-export const usesOf = (service: string): object => users[service] ?? {};
+export const resourcesUsedBy = (service: string): object => serviceResources[service] ?? {};
 
-export class Stock {
+export class MockResources {
   private readonly networks: NetworkRow[] = [
     { id: 'net1', name: 'interna', driver: 'overlay', scope: 'swarm', subnet: '10.0.1.0/24' },
     { id: 'net2', name: 'publica', driver: 'overlay', scope: 'swarm', subnet: '10.0.2.0/24' },
@@ -23,32 +23,32 @@ export class Stock {
   private readonly secrets: SecretRow[] = [{ id: 'sec1', name: 'db-password', created: now - 900_000, updated: now - 4000 }];
   private readonly configs: SecretRow[] = [{ id: 'con1', name: 'nginx.conf', created: now - 900_000 }];
   private volumes: VolumeRow[] | undefined;
-  /** What was sent, for tests. */
+  /** The requests received so far, for tests to inspect. */
   readonly sent: unknown[] = [];
 
-  constructor(private readonly say: (line: Change) => void) {}
+  constructor(private readonly emit: (line: Change) => void) {}
 
   rows(): Pick<Change, Table> {
     return { networks: this.networks, secrets: this.secrets, configs: this.configs };
   }
 
-  add(table: Table, name: string, more: Partial<NetworkRow> = {}): string {
-    const row = { id: `${table}-${name}`, name, created: Date.now() / 1000, ...more };
+  add(table: Table, name: string, overrides: Partial<NetworkRow> = {}): string {
+    const row = { id: `${table}-${name}`, name, created: Date.now() / 1000, ...overrides };
     this[table].push(row);
-    this.say({ [table]: [row] });
+    this.emit({ [table]: [row] });
     return row.id;
   }
 
   drop(table: Table, id: string): void {
-    const at = this[table].findIndex((row) => row.id === id);
-    if (at < 0) return;
-    this[table].splice(at, 1);
-    this.say({ gone: { [table]: [id] } });
+    const index = this[table].findIndex((row) => row.id === id);
+    if (index < 0) return;
+    this[table].splice(index, 1);
+    this.emit({ gone: { [table]: [id] } });
   }
 
   has = (table: Table, name: string): boolean => this[table].some((row) => row.name === name);
 
-  private ofVolumes(method: string, name: string, body: unknown, world: World): Answer {
+  private handleVolumes(method: string, name: string, body: unknown, world: World): MockResponse {
     this.volumes ??= [...world.nodes.keys()].slice(0, 3).map((node) => ({ name: 'datos', driver: 'local', node }));
     const me = [...world.nodes.keys()][0] ?? '';
     if (method === 'POST') {
@@ -62,12 +62,12 @@ export class Stock {
     return { status: 204 };
   }
 
-  answer(method: string, path: string, query: URLSearchParams, body: unknown, world: World): Answer | null {
-    if (path === '/panal/volumes') return this.ofVolumes('GET', '', body, world);
+  handle(method: string, path: string, query: URLSearchParams, body: unknown, world: World): MockResponse | null {
+    if (path === '/panal/volumes') return this.handleVolumes('GET', '', body, world);
     const [, kind, id = ''] = /^\/(volumes|networks|secrets|configs)(?:\/(.+))?$/.exec(decodeURIComponent(path)) ?? [];
     if (!kind) return null;
     if (method !== 'GET') this.sent.push(body ?? `${method} ${path}`);
-    if (kind === 'volumes') return this.ofVolumes(method, id, body, world);
+    if (kind === 'volumes') return this.handleVolumes(method, id, body, world);
     const table = kind as Table;
     if (method === 'GET') {
       const stack = /namespace=([^"]*)/.exec(query.get('filters') ?? '')?.[1];
@@ -79,7 +79,7 @@ export class Stock {
     }
     const { Name, IPAM } = body as { Name: string; IPAM?: { Config: { Subnet: string }[] } };
     if (this.has(table, Name)) return { status: 409, body: { message: `rpc error: code = AlreadyExists desc = ${kind.slice(0, -1)} ${Name} already exists` } };
-    const more = table === 'networks' ? { driver: 'overlay', scope: 'swarm', subnet: IPAM?.Config[0]?.Subnet ?? '10.0.9.0/24' } : {};
-    return { status: 201, body: { ID: this.add(table, Name, more) } };
+    const overrides = table === 'networks' ? { driver: 'overlay', scope: 'swarm', subnet: IPAM?.Config[0]?.Subnet ?? '10.0.9.0/24' } : {};
+    return { status: 201, body: { ID: this.add(table, Name, overrides) } };
   }
 }

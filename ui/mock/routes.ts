@@ -1,45 +1,45 @@
-// The routes of Docker's API, and of Panal's own, that the page uses.
+// A mock of the Docker API routes and Panal extensions that the web UI uses.
 import type { WebSocket } from 'ws';
 import type { ServiceSpec } from '../src/actions/spec';
-import { ofNode } from './nodes';
-import { createService, ofService, serviceBody } from './services';
+import { handleNode } from './nodes';
+import { createService, handleService, serviceBody } from './services';
 import { shell } from './shell';
 import type { World } from './world';
 
-export interface Answer {
+export interface MockResponse {
   status: number;
   body?: unknown;
 }
 
-const missing = (what: string): Answer => ({ status: 404, body: { message: `${what} not found` } });
+const notFound = (what: string): MockResponse => ({ status: 404, body: { message: `${what} not found` } });
 
-export function answer(world: World, method: string, path: string, query: URLSearchParams, body: unknown): Answer {
-  if (path === '/services') return { status: 200, body: [...world.services.values()].map((one) => serviceBody(world, one)) };
-  const kept = world.images.answer(method, path) ?? world.stock.answer(method, path, query, body, world);
-  if (kept) return kept;
+export function handleRequest(world: World, method: string, path: string, query: URLSearchParams, body: unknown): MockResponse {
+  if (path === '/services') return { status: 200, body: [...world.services.values()].map((item) => serviceBody(world, item)) };
+  const handled = world.images.handle(method, path) ?? world.resources.handle(method, path, query, body, world);
+  if (handled) return handled;
   if (path.startsWith('/distribution/')) return { status: 200, body: { Descriptor: { digest: `sha256:${'0'.repeat(64)}` } } };
   const [, kind = '', id = '', rest = ''] = /^\/(services|nodes|containers|exec|mock|panal)\/([^/]+)(\/.*)?$/.exec(decodeURIComponent(path)) ?? [];
   if (kind === 'services' && id === 'create') return createService(world, body as ServiceSpec);
-  if (kind === 'services') return ofService(world, method, rest, query, body, id);
-  const node = world.nodes.get(id) ?? [...world.nodes.values()].find((one) => one.name === id);
-  if (kind === 'nodes') return node ? ofNode(world, method, query, body, node) : missing(`node ${id}`);
+  if (kind === 'services') return handleService(world, method, rest, query, body, id);
+  const node = world.nodes.get(id) ?? [...world.nodes.values()].find((item) => item.name === id);
+  if (kind === 'nodes') return node ? handleNode(world, method, query, body, node) : notFound(`node ${id}`);
   if (kind === 'containers' && (rest === '/start' || rest === '/stop')) {
     const task = world.tasks.get(id);
-    if (!task) return missing(`container ${id}`);
+    if (!task) return notFound(`container ${id}`);
     task.wanted = rest === '/start' ? 'running' : 'shutdown';
-    world.put(task, rest === '/start' ? 'running' : 'shutdown');
+    world.setState(task, rest === '/start' ? 'running' : 'shutdown');
     return { status: 204 };
   }
   if (kind === 'containers' && rest === '/exec') return { status: 201, body: { Id: `exec-${id}` } };
-  // For tests: a node's plug, as POST /mock/NODE {"on": false}
+  // Tests power a node off with POST /mock/NODE {"on": false}.
   if (kind === 'mock' && node) {
     world.power(node, (body as { on: boolean }).on);
     return { status: 200 };
   }
-  return missing('page');
+  return notFound('page');
 }
 
-/** Docker's frame around a piece of a log. */
+/** Wraps text in a frame of Docker's multiplexed stream. */
 function frame(text: string, source = 1): Buffer {
   const payload = Buffer.from(text);
   const head = Buffer.alloc(8);
@@ -48,45 +48,45 @@ function frame(text: string, source = 1): Buffer {
   return Buffer.concat([head, payload]);
 }
 
-const sayings = ['GET /productos 200 12ms', 'GET /buscar?q=<img src=x onerror=alert(1)> 200 9ms', 'GET /carrito 200 7ms', '\u001b[33mWARN\u001b[0m slow query: 812 ms', 'POST /pedido 201 31ms', 'listening on :3000'];
+const sampleLogLines = ['GET /productos 200 12ms', 'GET /buscar?q=<img src=x onerror=alert(1)> 200 9ms', 'GET /carrito 200 7ms', '\u001b[33mWARN\u001b[0m slow query: 812 ms', 'POST /pedido 201 31ms', 'listening on :3000'];
 
-function sendLogs(world: World, service: string, query: URLSearchParams, to: WebSocket): void {
-  let turn = 0;
-  const one = () => {
-    const tasks = world.of(service);
-    const task = tasks[turn % Math.max(tasks.length, 1)];
+function sendLogs(world: World, service: string, query: URLSearchParams, socket: WebSocket): void {
+  let lineNumber = 0;
+  const sendLine = () => {
+    const tasks = world.activeTasks(service);
+    const task = tasks[lineNumber % Math.max(tasks.length, 1)];
     if (!task) return;
     const details = `com.docker.swarm.node.id=${task.node ?? ''},com.docker.swarm.service.id=${service},com.docker.swarm.task.id=${task.id}`;
     const stamp = new Date().toISOString().replace('Z', '000000Z');
-    to.send(frame(`${query.get('timestamps') ? `${stamp} ` : ''}${details} ${sayings[turn % sayings.length]}\n`, turn % 6 === 3 ? 2 : 1));
-    turn += 1;
+    socket.send(frame(`${query.get('timestamps') ? `${stamp} ` : ''}${details} ${sampleLogLines[lineNumber % sampleLogLines.length]}\n`, lineNumber % 6 === 3 ? 2 : 1));
+    lineNumber += 1;
   };
-  for (let i = 0; i < 40; i += 1) one();
-  const timer = setInterval(one, world.isStill ? 60_000 : 700);
-  to.on('close', () => clearInterval(timer));
+  for (let i = 0; i < 40; i += 1) sendLine();
+  const timer = setInterval(sendLine, world.isFrozen ? 60_000 : 700);
+  socket.on('close', () => clearInterval(timer));
 }
 
-function sendFigures(world: World, service: string, node: string, to: WebSocket): void {
-  const one = () => {
-    const tasks = (node ? [...world.tasks.values()].filter((task) => task.node === node && task.state === 'running') : world.of(service)).map((task, i) => [task.id, { cpu: 0.05 * (i + 1), memory: (60 + 20 * i) * 2 ** 20, requests: 6 + i, ...(service === 's-tienda' && { counted: true, answered: 40 + i }) }]);
-    to.send(Buffer.from(`${JSON.stringify({ tasks: Object.fromEntries(tasks) })}\n`));
+function sendStats(world: World, service: string, node: string, socket: WebSocket): void {
+  const sendSample = () => {
+    const tasks = (node ? [...world.tasks.values()].filter((task) => task.node === node && task.state === 'running') : world.activeTasks(service)).map((task, i) => [task.id, { cpu: 0.05 * (i + 1), memory: (60 + 20 * i) * 2 ** 20, requests: 6 + i, ...(service === 's-tienda' && { counted: true, answered: 40 + i }) }]);
+    socket.send(Buffer.from(`${JSON.stringify({ tasks: Object.fromEntries(tasks) })}\n`));
   };
-  one();
-  const timer = setInterval(one, 2000);
-  to.on('close', () => clearInterval(timer));
+  sendSample();
+  const timer = setInterval(sendSample, 2000);
+  socket.on('close', () => clearInterval(timer));
 }
 
-export function stream(world: World, path: string, query: URLSearchParams, to: WebSocket): void {
+export function stream(world: World, path: string, query: URLSearchParams, socket: WebSocket): void {
   const logs = /^\/(?:services|containers)\/([^/]+)\/logs$/.exec(path);
   if (path === '/panal/changes') {
-    const stop = world.listen((line) => to.send(Buffer.from(`${JSON.stringify(line)}\n`)));
-    const beat = setInterval(() => to.send(Buffer.from('{}\n')), 30_000);
-    to.on('close', () => {
+    const stop = world.listen((line) => socket.send(Buffer.from(`${JSON.stringify(line)}\n`)));
+    const heartbeat = setInterval(() => socket.send(Buffer.from('{}\n')), 30_000);
+    socket.on('close', () => {
       stop();
-      clearInterval(beat);
+      clearInterval(heartbeat);
     });
-  } else if (logs?.[1]) sendLogs(world, logs[1], query, to);
-  else if (path === '/panal/figures') sendFigures(world, query.get('service') ?? '', query.get('node') ?? '', to);
-  else if (/^\/exec\/[^/]+\/ws$/.test(path)) shell(to);
-  else to.close(4404, `no page ${path}`);
+  } else if (logs?.[1]) sendLogs(world, logs[1], query, socket);
+  else if (path === '/panal/figures') sendStats(world, query.get('service') ?? '', query.get('node') ?? '', socket);
+  else if (/^\/exec\/[^/]+\/ws$/.test(path)) shell(socket);
+  else socket.close(4404, `no page ${path}`);
 }

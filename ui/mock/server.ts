@@ -1,18 +1,18 @@
-// The mock's server: the page's files, the session, and as much of the engine's API as the page uses.
+// The mock's HTTP server. It serves the UI's files, the session route and the mock API.
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { type IncomingMessage, type ServerResponse, createServer } from 'node:http';
 import { join } from 'node:path';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { MockLab } from './lab';
-import { answer, stream } from './routes';
-import { answerStacks } from './stacks';
+import { handleRequest, stream } from './routes';
+import { handleStacks } from './stacks';
 import type { World } from './world';
 
 export const code = '12345678';
-const token = 'MACKTKENMACKTKEN'; // that of a viewer, too
+const token = 'MACKTKENMACKTKEN'; // also the viewer key
 
-// What `panal ui` sends with every answer.
+// The headers that `panal ui` sends with every response.
 const headers = {
   'Content-Security-Policy': "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; font-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   'X-Content-Type-Options': 'nosniff',
@@ -22,9 +22,9 @@ const headers = {
 };
 const types: Record<string, string> = { html: 'text/html; charset=utf-8', js: 'text/javascript', css: 'text/css', svg: 'image/svg+xml', txt: 'text/plain' };
 
-const bodyOf = async (request: IncomingMessage): Promise<unknown> => {
+const readBody = async (request: IncomingMessage): Promise<unknown> => {
   let text = '';
-  for await (const piece of request) text += String(piece);
+  for await (const chunk of request) text += String(chunk);
   return text && request.headers['content-type'] !== 'application/octet-stream' ? JSON.parse(text) : text || undefined;
 };
 
@@ -33,7 +33,7 @@ function send(response: ServerResponse, status: number, body: unknown): void {
   response.end(body === undefined ? '' : JSON.stringify(body));
 }
 
-/** `forViewers`: the page as `panal ui --show` serves it. */
+/** `forViewers` serves the read-only variant, as `panal ui --show` does. */
 export function sendFile(response: ServerResponse, built: string, path: string, forViewers = false): void {
   const name = path.replace(/[?#].*/, '').slice(1) || 'index.html';
   if (!/^[\w.]+$/.test(name)) return send(response, 404, { message: 'no such file' });
@@ -52,14 +52,14 @@ export interface Mock {
   close: () => void;
 }
 
-/** `built`: the folder with the page's files. Port 0 takes any that is free. */
+/** `built` is the directory with the UI's files. Port 0 selects a free port. */
 export function serve(world: World, built: string, port: number, lab = new MockLab(), forViewers = false): Promise<Mock> {
   const server = createServer((request, response) => {
     void (async () => {
       const url = new URL(request.url ?? '/', 'http://localhost');
       if (url.pathname === '/session') {
-        const given = (await bodyOf(request)) as { code?: string };
-        return given.code === code ? send(response, 200, { token }) : send(response, 403, { message: 'wrong code' });
+        const credentials = (await readBody(request)) as { code?: string };
+        return credentials.code === code ? send(response, 200, { token }) : send(response, 403, { message: 'wrong code' });
       }
       const isLab = url.pathname.startsWith('/lab/');
       const isStacks = url.pathname.startsWith('/stacks/');
@@ -69,23 +69,23 @@ export function serve(world: World, built: string, port: number, lab = new MockL
       const base = isLab ? '/lab' : '/engine';
       const method = request.method ?? 'GET';
       const path = url.pathname.slice(base.length);
-      const body = await bodyOf(request);
-      if (path === '/images/create' && !isLab) return await world.images.send(url.searchParams.get('fromImage') ?? '', response);
-      if (isStacks) return answerStacks(world, url.pathname, body, (lines) => response.end(lines.map((line) => `${JSON.stringify(line)}\n`).join('')));
+      const body = await readBody(request);
+      if (path === '/images/create' && !isLab) return await world.images.pull(url.searchParams.get('fromImage') ?? '', response);
+      if (isStacks) return handleStacks(world, url.pathname, body, (lines) => response.end(lines.map((line) => `${JSON.stringify(line)}\n`).join('')));
       if (request.headers['x-panal-login']) world.logins.push(decodeURIComponent(String(request.headers['x-panal-login'])));
-      const found = isLab ? lab.answer(method, path, url.searchParams, body) : answer(world, method, path, url.searchParams, body);
-      return send(response, found.status, found.body);
+      const result = isLab ? lab.handle(method, path, url.searchParams, body) : handleRequest(world, method, path, url.searchParams, body);
+      return send(response, result.status, result.body);
     })().catch((error: unknown) => send(response, 500, { message: String(error) }));
   });
 
   const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => 'panal' });
-  server.on('upgrade', (request, socket, head) => {
-    sockets.handleUpgrade(request, socket, head, (to: WebSocket) => {
+  server.on('upgrade', (request, connection, head) => {
+    sockets.handleUpgrade(request, connection, head, (socket: WebSocket) => {
       const url = new URL(request.url ?? '/', 'http://localhost');
-      const isIn = (request.headers['sec-websocket-protocol'] ?? '').split(', ').includes(token);
-      if (!isIn) return to.close(4401, 'no session');
-      if (url.pathname.startsWith('/lab')) return lab.stream(url.pathname.slice('/lab'.length), url.searchParams, to);
-      return stream(world, url.pathname.replace(/^\/engine/, ''), url.searchParams, to);
+      const isAuthorized = (request.headers['sec-websocket-protocol'] ?? '').split(', ').includes(token);
+      if (!isAuthorized) return socket.close(4401, 'no session');
+      if (url.pathname.startsWith('/lab')) return lab.stream(url.pathname.slice('/lab'.length), url.searchParams, socket);
+      return stream(world, url.pathname.replace(/^\/engine/, ''), url.searchParams, socket);
     });
   });
   const close = () => {
@@ -94,7 +94,7 @@ export function serve(world: World, built: string, port: number, lab = new MockL
     server.closeAllConnections();
   };
   return new Promise((resolve) => {
-    const urlOf = ({ port: own }: AddressInfo) => `http://127.0.0.1:${own}/${forViewers ? `#${token}` : ''}`;
+    const urlOf = ({ port: boundPort }: AddressInfo) => `http://127.0.0.1:${boundPort}/${forViewers ? `#${token}` : ''}`;
     server.listen(port, '127.0.0.1', () => resolve({ url: urlOf(server.address() as AddressInfo), close }));
   });
 }

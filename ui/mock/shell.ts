@@ -1,13 +1,13 @@
-// A terminal that knows two commands, to try the page's with.
+// A mock shell with a few commands, for testing the UI's terminal.
 import type { WebSocket } from 'ws';
 
-export function shell(to: WebSocket): void {
+export function shell(socket: WebSocket): void {
   const decoder = new TextDecoder();
   let typed = '';
   let size = '';
-  const write = (text: string) => to.send(Buffer.from(text.replaceAll('\n', '\r\n')));
+  const write = (text: string) => socket.send(Buffer.from(text.replaceAll('\n', '\r\n')));
   const run = (line: string) => {
-    if (line === 'exit') return to.close(1000);
+    if (line === 'exit') return socket.close(1000);
     if (line === 'size') write(`${size}\n`);
     else if (line.startsWith('echo ')) write(`\u001b[32m${line.slice(5)}\u001b[0m\n`);
     else if (line) write(`sh: ${line}: not found\n`);
@@ -15,7 +15,7 @@ export function shell(to: WebSocket): void {
     return undefined;
   };
   write('/ # ');
-  to.on('message', (data: Buffer, isBinary: boolean) => {
+  socket.on('message', (data: Buffer, isBinary: boolean) => {
     if (!isBinary) {
       const { rows, cols } = JSON.parse(data.toString()) as { rows: number; cols: number };
       size = `${rows} ${cols}`;

@@ -1,20 +1,20 @@
-// A made-up swarm that behaves like one: it starts, replaces and moves tasks, in a fraction of the time.
-import { isMet } from '../src/actions/constraints';
+// A simulated swarm that schedules, replaces and moves tasks much faster than a real one.
+import { satisfiesConstraint } from '../src/actions/constraints';
 import { type ServiceSpec, hasSameTasks } from '../src/actions/spec';
 import { type Change, type NodeRow, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
 import { Images } from './images';
 import { rowOfSpec, specOfRow } from './specs';
-import { Stock } from './resources';
+import { MockResources } from './resources';
 
-/** How long a task stays in each state on its way, and how long a node is silent before its tasks move. */
+/** The time that a task spends in each state, and the delay before a down node's tasks are rescheduled. */
 const stepMs = 250;
-const patienceMs = 800;
-const gatherMs = 100;
+const nodeDownDelayMs = 800;
+const batchMs = 100;
 
-/** The rest of a node's memory is its own. */
-const leftForTasks = 0.9;
+/** The share of a node's memory that tasks can reserve. */
+const allocatableShare = 0.9;
 
-/** Images with this tag end at once, as a bad release does. */
+/** Tasks with this image tag fail immediately. */
 const badTag = 'broken';
 
 type Row = { id: string };
@@ -23,26 +23,27 @@ export class World {
   readonly nodes = new Map<string, NodeRow>();
   readonly services = new Map<string, ServiceRow>();
   readonly tasks = new Map<string, TaskRow>();
-  /** What the first line has besides: an engine without a swarm says so. */
+  /** Overrides for the first change line, such as the marker of an engine outside a swarm. */
   head: Partial<Change> = {};
-  /** The images for whose registries a login was handed over, in turn. */
+  /** The images for which registry credentials were requested, in order. */
   readonly logins: string[] = [];
   private readonly specs = new Map<string, ServiceSpec>();
   private readonly previous = new Map<string, ServiceSpec>();
-  /** What each task was made of. */
-  private readonly recipes = new Map<string, ServiceSpec>();
+  /** The spec that each task was created from. */
+  private readonly taskSpecs = new Map<string, ServiceSpec>();
   readonly images = new Images(this);
-  readonly stock = new Stock((line) => this.say(line));
+  readonly resources = new MockResources((line) => this.emit(line));
   private readonly listeners = new Set<(line: Change) => void>();
   private readonly dirty = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
   private readonly gone = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
+  // oxlint-disable-next-line no-unused-private-class-members -- the rule misses reads through ??=
   private timer: NodeJS.Timeout | undefined;
   private count = 0;
 
   constructor(
     readonly name: string,
-    /** Frozen worlds change only by what one does. */
-    readonly isStill: boolean,
+    /** A frozen world changes only in response to requests. */
+    readonly isFrozen: boolean,
   ) {}
 
   id(): string {
@@ -50,19 +51,19 @@ export class World {
     return `${this.count.toString(36).padStart(5, '0')}${'k2v9x0c1fq7mzr4u8sn5'}`.slice(0, 25);
   }
 
-  // ---- what the page hears
+  // ---- The change feed
 
-  listen(hear: (line: Change) => void): () => void {
-    hear(this.whole());
-    this.listeners.add(hear);
-    return () => this.listeners.delete(hear);
+  listen(listener: (line: Change) => void): () => void {
+    listener(this.snapshot());
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
   }
 
-  private say(line: Change): void {
-    for (const hear of this.listeners) hear(line);
+  private emit(line: Change): void {
+    for (const listener of this.listeners) listener(line);
   }
 
-  private whole(): Change {
+  private snapshot(): Change {
     return {
       all: true,
       now: this.now(),
@@ -71,7 +72,7 @@ export class World {
       nodes: [...this.nodes.values()],
       services: [...this.services.values()],
       tasks: [...this.tasks.values()],
-      ...this.stock.rows(),
+      ...this.resources.rows(),
       ...this.head,
     };
   }
@@ -80,15 +81,15 @@ export class World {
 
   touch(kind: keyof World['dirty'], id: string): void {
     this.dirty[kind].add(id);
-    this.timer ??= setTimeout(() => this.tell(), gatherMs);
+    this.timer ??= setTimeout(() => this.flush(), batchMs);
   }
 
   private drop(kind: keyof World['gone'], id: string): void {
     this.gone[kind].add(id);
-    this.timer ??= setTimeout(() => this.tell(), gatherMs);
+    this.timer ??= setTimeout(() => this.flush(), batchMs);
   }
 
-  private tell(): void {
+  private flush(): void {
     this.timer = undefined;
     const line: Change = { now: this.now() };
     const rows = <T extends Row>(table: Map<string, T>, ids: Set<string>) => [...ids].flatMap((id) => table.get(id) ?? []).map((row) => ({ ...row }));
@@ -96,76 +97,76 @@ export class World {
       const service = this.tasks.get(task)?.service;
       if (service && this.services.has(service)) this.dirty.services.add(service);
     }
-    for (const id of this.dirty.services) this.sum(id);
+    for (const id of this.dirty.services) this.countRunning(id);
     if (this.dirty.nodes.size) line.nodes = rows(this.nodes, this.dirty.nodes);
     if (this.dirty.services.size) line.services = rows(this.services, this.dirty.services);
     if (this.dirty.tasks.size) line.tasks = rows(this.tasks, this.dirty.tasks);
     const gone = Object.entries(this.gone).filter(([, ids]) => ids.size).map(([kind, ids]) => [kind, [...ids]]);
     if (gone.length) line.gone = Object.fromEntries(gone) as NonNullable<Change['gone']>;
     for (const set of [...Object.values(this.dirty), ...Object.values(this.gone)]) set.clear();
-    this.say(line);
+    this.emit(line);
   }
 
-  sum(id: string): void {
+  countRunning(id: string): void {
     const service = this.services.get(id);
     if (!service) return;
-    service.running = this.of(id).filter((task) => task.state === 'running' && this.nodes.get(task.node ?? '')?.state === 'ready').length;
+    service.running = this.activeTasks(id).filter((task) => task.state === 'running' && this.nodes.get(task.node ?? '')?.state === 'ready').length;
   }
 
-  // ---- tasks
+  // ---- Tasks
 
-  of(service: string): TaskRow[] {
+  activeTasks(service: string): TaskRow[] {
     return [...this.tasks.values()].filter((task) => task.service === service && task.wanted === 'running');
   }
 
-  private roomiest(service: ServiceRow): NodeRow | undefined {
+  private leastLoadedNode(service: ServiceRow): NodeRow | undefined {
     const load = new Map<string, number>();
     for (const task of this.tasks.values()) if (task.wanted === 'running') load.set(task.node ?? '', (load.get(task.node ?? '') ?? 0) + 1);
-    const fit = [...this.nodes.values()].filter((node) => (node.availability ?? 'active') === 'active' && this.fits(service, node) && this.hasRoom(service, node));
-    return fit.sort((a, b) => (load.get(a.id) ?? 0) - (load.get(b.id) ?? 0))[0];
+    const eligible = [...this.nodes.values()].filter((node) => (node.availability ?? 'active') === 'active' && this.fits(service, node) && this.hasRoom(service, node));
+    return eligible.sort((a, b) => (load.get(a.id) ?? 0) - (load.get(b.id) ?? 0))[0];
   }
 
   private fits(service: ServiceRow, node: NodeRow | undefined): boolean {
-    return node?.state === 'ready' && (this.specOf(service).TaskTemplate.Placement?.Constraints ?? []).every((one) => isMet(one, node));
+    return node?.state === 'ready' && (this.specOf(service).TaskTemplate.Placement?.Constraints ?? []).every((item) => satisfiesConstraint(item, node));
   }
 
   private hasRoom(service: ServiceRow, node: NodeRow): boolean {
     const reserved = (spec: ServiceSpec | undefined) => spec?.TaskTemplate.Resources?.Reservations?.MemoryBytes ?? 0;
-    const here = [...this.tasks.values()].filter((task) => task.node === node.id && task.wanted === 'running');
-    return here.reduce((sum, task) => sum + reserved(this.recipes.get(task.id) ?? this.specs.get(task.service)), reserved(this.specOf(service))) <= (node.memory ?? Infinity) * leftForTasks;
+    const local = [...this.tasks.values()].filter((task) => task.node === node.id && task.wanted === 'running');
+    return local.reduce((sum, task) => sum + reserved(this.taskSpecs.get(task.id) ?? this.specs.get(task.service)), reserved(this.specOf(service))) <= (node.memory ?? Infinity) * allocatableShare;
   }
 
-  /** Tasks leave nodes that no longer fit, and those that wait get their place. */
-  settle(): void {
+  /** Moves tasks off nodes that no longer satisfy their constraints, and schedules pending tasks. */
+  reconcile(): void {
     for (const task of [...this.tasks.values()]) {
       const service = this.services.get(task.service);
       if (task.wanted !== 'running' || !service || service.mode === 'global') continue;
       const isWaiting = !task.node;
-      if (isWaiting ? !this.roomiest(service) : this.fits(service, this.nodes.get(task.node ?? '')) || this.nodes.get(task.node ?? '')?.state !== 'ready') continue;
-      if (isWaiting) this.forget(task);
-      else this.retire(task);
-      this.place(service, task.slot ?? 0);
+      if (isWaiting ? !this.leastLoadedNode(service) : this.fits(service, this.nodes.get(task.node ?? '')) || this.nodes.get(task.node ?? '')?.state !== 'ready') continue;
+      if (isWaiting) this.removeTask(task);
+      else this.shutDown(task);
+      this.schedule(service, task.slot ?? 0);
     }
   }
 
-  private retire(task: TaskRow): void {
+  private shutDown(task: TaskRow): void {
     task.wanted = 'shutdown';
-    this.put(task, 'shutdown');
+    this.setState(task, 'shutdown');
   }
 
-  place(service: ServiceRow, slot: number, onNode?: string): TaskRow {
-    const node = onNode && this.fits(service, this.nodes.get(onNode)) ? onNode : this.roomiest(service)?.id;
+  schedule(service: ServiceRow, slot: number, onNode?: string): TaskRow {
+    const node = onNode && this.fits(service, this.nodes.get(onNode)) ? onNode : this.leastLoadedNode(service)?.id;
     const task: TaskRow = { id: this.id(), service: service.id, slot, state: node ? 'preparing' : 'pending', wanted: 'running', since: this.now(), created: this.now(), image: service.image ?? '', container: this.id() };
     if (node) task.node = node;
-    else task.why = this.whyNot(service);
-    this.recipes.set(task.id, this.specOf(service));
+    else task.why = this.pendingReason(service);
+    this.taskSpecs.set(task.id, this.specOf(service));
     this.tasks.set(task.id, task);
     this.touch('tasks', task.id);
-    if (node) this.later(task, 'starting');
+    if (node) this.advanceLater(task, 'starting');
     return task;
   }
 
-  whyNot(service: ServiceRow): NonNullable<TaskRow['why']> {
+  pendingReason(service: ServiceRow): NonNullable<TaskRow['why']> {
     const [constraint] = this.specOf(service).TaskTemplate.Placement?.Constraints ?? [];
     const label = constraint?.replace('node.labels.', '').replace('==', '=') ?? 'disk=ssd';
     const nodes = [...this.nodes.values()].map((node) => {
@@ -178,30 +179,30 @@ export class World {
     return { code: 'no-node', nodes, help: [{ command: `docker node update --label-add ${label} ${other?.name}` }, { command: `docker service update --reserve-memory 1g ${service.name}` }] };
   }
 
-  private later(task: TaskRow, state: string): void {
+  private advanceLater(task: TaskRow, state: string): void {
     setTimeout(() => {
       if (task.wanted !== 'running' || !this.tasks.has(task.id) || this.nodes.get(task.node ?? '')?.state !== 'ready') return;
       const isBad = task.image?.endsWith(`:${badTag}`) ?? false;
       if (state === 'running' && isBad) return this.fail(task, 1);
-      this.put(task, state);
-      if (state === 'starting') this.later(task, 'running');
+      this.setState(task, state);
+      if (state === 'starting') this.advanceLater(task, 'running');
       else if (isJob(this.services.get(task.service)?.mode)) setTimeout(() => this.complete(task), stepMs);
       return undefined;
     }, stepMs);
   }
 
-  /** A job's task has ended well; the next takes its place until there are enough. */
+  /** Completes a job's task, and starts another until the job has enough completions. */
   private complete(task: TaskRow): void {
     const job = this.services.get(task.service);
     if (!job || task.state !== 'running') return;
     task.wanted = 'complete';
-    this.put(task, 'complete');
+    this.setState(task, 'complete');
     job.completed = (job.completed ?? 0) + 1;
     const next = (task.slot ?? 0) + (job.wanted ?? 0);
-    if (job.mode === 'replicated-job' && next <= (job.total ?? 0)) this.place(job, next);
+    if (job.mode === 'replicated-job' && next <= (job.total ?? 0)) this.schedule(job, next);
   }
 
-  put(task: TaskRow, state: string): void {
+  setState(task: TaskRow, state: string): void {
     task.state = state;
     task.since = this.now();
     this.touch('tasks', task.id);
@@ -209,19 +210,19 @@ export class World {
 
   fail(task: TaskRow, exit: number, error = `task: non-zero exit (${exit})`): void {
     Object.assign(task, { exit, error, wanted: 'shutdown' });
-    this.put(task, 'failed');
+    this.setState(task, 'failed');
     const service = this.services.get(task.service);
     const update = service?.update;
     if (update && update.state === 'updating' && (task.created ?? 0) >= (update.started ?? 0)) {
       Object.assign(update, { state: 'paused', failed: (update.failed ?? 0) + 1, completed: this.now(), message: `update paused due to failure or early termination of task ${task.id}` });
       this.touch('services', service.id);
     }
-    if (service) setTimeout(() => this.services.has(service.id) && this.place(service, task.slot ?? 0, service.mode === 'global' ? task.node : undefined), stepMs * 2);
+    if (service) setTimeout(() => this.services.has(service.id) && this.schedule(service, task.slot ?? 0, service.mode === 'global' ? task.node : undefined), stepMs * 2);
   }
 
-  // ---- what one does
+  // ---- User actions
 
-  /** As it was asked for; how many are wanted may have changed since. */
+  /** Returns the service's spec with its current replica count. */
   specOf(service: ServiceRow): ServiceSpec {
     const spec = this.specs.get(service.id) ?? specOfRow(service);
     if (spec.Mode.Replicated) spec.Mode.Replicated = { Replicas: service.wanted ?? 0 };
@@ -236,18 +237,18 @@ export class World {
     this.services.set(service.id, service);
     this.specs.set(service.id, spec);
     this.touch('services', service.id);
-    if (service.mode.startsWith('global')) for (const node of this.nodes.keys()) this.place(service, 0, node);
-    else for (let slot = 1; slot <= (service.wanted ?? 0); slot += 1) this.place(service, slot);
+    if (service.mode.startsWith('global')) for (const node of this.nodes.keys()) this.schedule(service, 0, node);
+    else for (let slot = 1; slot <= (service.wanted ?? 0); slot += 1) this.schedule(service, slot);
     return service;
   }
 
   remove(id: string): void {
-    for (const task of [...this.tasks.values()]) if (task.service === id) this.forget(task);
+    for (const task of [...this.tasks.values()]) if (task.service === id) this.removeTask(task);
     this.services.delete(id);
     this.drop('services', id);
   }
 
-  private forget(task: TaskRow): void {
+  private removeTask(task: TaskRow): void {
     task.wanted = 'remove';
     this.tasks.delete(task.id);
     this.drop('tasks', task.id);
@@ -258,8 +259,8 @@ export class World {
     service.wanted = wanted;
     service.index = (service.index ?? 0) + 1;
     this.touch('services', service.id);
-    for (let slot = before + 1; slot <= wanted; slot += 1) this.place(service, slot);
-    for (const task of this.of(service.id)) if ((task.slot ?? 0) > wanted) this.forget(task);
+    for (let slot = before + 1; slot <= wanted; slot += 1) this.schedule(service, slot);
+    for (const task of this.activeTasks(service.id)) if ((task.slot ?? 0) > wanted) this.removeTask(task);
   }
 
   update(service: ServiceRow, image: string): void {
@@ -273,12 +274,15 @@ export class World {
     if (before) this.change(service, before, 'rollback_started');
   }
 
-  /** Takes another spec. Tasks are replaced if it makes others of them, else they only move where their node no longer fits. */
+  /**
+   * Applies a new spec. Tasks are replaced if their template changed, and otherwise move only if they violate the new
+   * constraints.
+   */
   change(service: ServiceRow, next: ServiceSpec, state = 'updating'): void {
     const before = structuredClone(this.specOf(service));
     const imageBefore = service.image ?? '';
-    for (const task of this.of(service.id)) {
-      if (!this.recipes.has(task.id)) this.recipes.set(task.id, { ...before, TaskTemplate: { ...before.TaskTemplate, ContainerSpec: { ...before.TaskTemplate.ContainerSpec, Image: task.image ?? '' } } });
+    for (const task of this.activeTasks(service.id)) {
+      if (!this.taskSpecs.has(task.id)) this.taskSpecs.set(task.id, { ...before, TaskTemplate: { ...before.TaskTemplate, ContainerSpec: { ...before.TaskTemplate.ContainerSpec, Image: task.image ?? '' } } });
     }
     this.previous.set(service.id, before);
     const { mode: _, ...row } = rowOfSpec(next);
@@ -289,41 +293,41 @@ export class World {
     if (replicas !== undefined && replicas !== service.wanted) this.scale(service, replicas);
     if (hasSameTasks(before, next) && state === 'updating') {
       delete service.update;
-      return this.settle();
+      return this.reconcile();
     }
     service.update = { state, started: this.now(), done: 0, failed: 0, total: service.wanted ?? 0, image_before: imageBefore };
-    return this.turn(service, service.update.started ?? 0);
+    return this.updateStep(service, service.update.started ?? 0);
   }
 
-  /** As many at a time as the spec says; the next when these run. */
-  private turn(service: ServiceRow, started: number): void {
+  /** Replaces the next batch of tasks once the previous batch is running. */
+  private updateStep(service: ServiceRow, started: number): void {
     const { update } = service;
     if (!update || update.started !== started || !['updating', 'rollback_started'].includes(update.state ?? '')) return;
     const spec = this.specOf(service);
     const { Parallelism = 1, Order } = spec.UpdateConfig ?? {};
-    const tasks = this.of(service.id);
-    const isNew = (task: TaskRow) => hasSameTasks(this.recipes.get(task.id) ?? spec, spec) && (!task.node || this.fits(service, this.nodes.get(task.node)));
-    const fresh = tasks.filter(isNew);
-    const place = ({ slot, node }: TaskRow) => (service.mode === 'global' ? node : slot);
-    const replaced = tasks.filter((task) => !isNew(task) && fresh.some((one) => place(one) === place(task) && one.state === 'running'));
-    for (const task of replaced) this.retire(task); // who starts first
-    update.done = fresh.filter((task) => task.state === 'running').length;
+    const tasks = this.activeTasks(service.id);
+    const isNew = (task: TaskRow) => hasSameTasks(this.taskSpecs.get(task.id) ?? spec, spec) && (!task.node || this.fits(service, this.nodes.get(task.node)));
+    const updated = tasks.filter(isNew);
+    const position = ({ slot, node }: TaskRow) => (service.mode === 'global' ? node : slot);
+    const replaced = tasks.filter((task) => !isNew(task) && updated.some((item) => position(item) === position(task) && item.state === 'running'));
+    for (const task of replaced) this.shutDown(task); // start-first order
+    update.done = updated.filter((task) => task.state === 'running').length;
     this.touch('services', service.id);
     const next = tasks.filter((task) => !isNew(task) && !replaced.includes(task)).slice(0, Parallelism || tasks.length);
-    if (fresh.every((task) => task.state === 'running')) {
+    if (updated.every((task) => task.state === 'running')) {
       if (!next.length) {
         Object.assign(update, { state: update.state === 'updating' ? 'completed' : 'rollback_completed', completed: this.now() });
         return;
       }
       for (const task of next) {
-        if (Order !== 'start-first') this.retire(task);
-        this.place(service, task.slot ?? 0, task.node);
+        if (Order !== 'start-first') this.shutDown(task);
+        this.schedule(service, task.slot ?? 0, task.node);
       }
     }
-    setTimeout(() => this.turn(service, started), stepMs);
+    setTimeout(() => this.updateStep(service, started), stepMs);
   }
 
-  forgetNode(node: NodeRow): void {
+  removeNode(node: NodeRow): void {
     this.nodes.delete(node.id);
     this.drop('nodes', node.id);
   }
@@ -331,7 +335,7 @@ export class World {
   availability(node: NodeRow, availability: 'active' | 'pause' | 'drain'): void {
     node.availability = availability;
     this.touch('nodes', node.id);
-    if (availability === 'drain') this.moveFrom(node);
+    if (availability === 'drain') this.evacuate(node);
   }
 
   power(node: NodeRow, on: boolean): void {
@@ -339,17 +343,17 @@ export class World {
     node.since = this.now();
     this.touch('nodes', node.id);
     for (const task of this.tasks.values()) if (task.node === node.id) this.touch('services', task.service);
-    if (!on) setTimeout(() => node.state === 'down' && this.moveFrom(node), patienceMs);
+    if (!on) setTimeout(() => node.state === 'down' && this.evacuate(node), nodeDownDelayMs);
   }
 
-  private moveFrom(node: NodeRow): void {
+  private evacuate(node: NodeRow): void {
     for (const task of [...this.tasks.values()]) {
       const service = this.services.get(task.service);
       if (task.node !== node.id || task.wanted !== 'running' || !service || service.mode === 'global') continue;
       task.wanted = 'shutdown';
-      if (node.state === 'ready') this.put(task, 'shutdown');
+      if (node.state === 'ready') this.setState(task, 'shutdown');
       else this.touch('tasks', task.id);
-      this.place(service, task.slot ?? 0);
+      this.schedule(service, task.slot ?? 0);
     }
   }
 }

@@ -1,99 +1,102 @@
-// What is asked before something is done to the cluster, and whom it will touch.
+// An action that awaits the user's confirmation, and the tasks that it will affect.
 import { hasEnded } from '../state/cards';
 import type { Cluster } from '../state/cluster';
 import { type NodeRow, type ServiceRow, type TaskRow, isJob } from '../state/rows';
-import { type Draft, written } from '../form/draft';
+import { type Draft, applyDraft } from '../form/draft';
 import { type Pairs, mapOf } from '../form/pairs';
-import { isMet } from './constraints';
+import { satisfiesConstraint } from './constraints';
 import type { Mode } from './mode';
 import { type Service, type ServiceSpec, hasSameTasks } from './spec';
 
-export type ServiceAct = 'create' | 'edit' | 'scale' | 'update' | 'rollback' | 'restart' | 'remove';
-/** With the containers of an engine without a swarm. */
-export type ContainerAct = 'start' | 'stop' | 'again' | 'discard';
-export type NodeAct = 'drain' | 'pause' | 'activate' | 'promote' | 'demote' | 'labels' | 'forget';
-export type QuestionKind = ServiceAct | ContainerAct | NodeAct;
+export type ServiceActionKind = 'create' | 'edit' | 'scale' | 'update' | 'rollback' | 'restart' | 'remove';
+/** Actions on the containers of an engine outside a swarm. */
+export type ContainerActionKind = 'start' | 'stop' | 'again' | 'discard';
+export type NodeActionKind = 'drain' | 'pause' | 'activate' | 'promote' | 'demote' | 'labels' | 'forget';
+export type ActionKind = ServiceActionKind | ContainerActionKind | NodeActionKind;
 
-export const isAboutContainers = (kind: QuestionKind): kind is ContainerAct => ['start', 'stop', 'again', 'discard'].includes(kind);
+export const isContainerAction = (kind: ActionKind): kind is ContainerActionKind => ['start', 'stop', 'again', 'discard'].includes(kind);
 
-/** After these there is nothing left to look at. */
-export const isLast = (kind: QuestionKind): boolean => ['remove', 'discard', 'forget'].includes(kind);
+/** Whether the action removes its target, so that the panel must close. */
+export const removesTarget = (kind: ActionKind): boolean => ['remove', 'discard', 'forget'].includes(kind);
 
-/** What only the specs tell: it is not there yet when the question is asked. */
-export interface Known {
+/** Specs that are loaded after the dialog opens. */
+export interface LoadedSpecs {
   service?: Service;
-  /** Of all services, by their ids. */
+  /** The specs of all services, keyed by ID. */
   specs?: ReadonlyMap<string, ServiceSpec>;
 }
 
-export interface Question {
-  kind: QuestionKind;
-  /** The id of the service or node; '' for one that is to be created. */
-  about: string;
+export interface Action {
+  kind: ActionKind;
+  /** The ID of the service or node, or '' when creating a service. */
+  target: string;
   replicas?: number;
-  /** Of a new service; and how many tasks of a job run at a time. */
+  /** The mode of a new service. */
   mode?: Mode;
-  atOnce?: number;
+  maxConcurrent?: number;
   image?: string;
-  /** The nodes get the user's login for the image's registry. */
+  /** Whether to send the user's registry credentials to the nodes. */
   login?: boolean;
-  /** Of a new service: its name, and a port as "8080:80", or empty. */
+  /** The name of a new service, and its optional port, such as "8080:80". */
   name?: string;
   port?: string;
-  /** A service's other settings. */
+  /** The service's remaining settings. */
   draft?: Draft;
-  /** A node's labels, and as they were. */
+  /** A node's edited labels and its original ones. */
   labels?: Pairs;
   labelsBefore?: Pairs;
-  known?: Known;
+  loaded?: LoadedSpecs;
 }
 
-/** "web" of "registry:5000/shop/web:1.2": the name that a new service gets unless somebody writes another. */
-export const nameOf = (image: string): string => (image.split('/').pop() ?? '').replace(/[:@].*/, '').replace(/[^\w.-]/g, '');
+/** Returns "web" for "registry:5000/shop/web:1.2". */
+export const defaultServiceName = (image: string): string => (image.split('/').pop() ?? '').replace(/[:@].*/, '').replace(/[^\w.-]/g, '');
 
-/** As `docker service scale` counts them: a job's are those that it has to complete. */
+/** The count that `docker service scale` sets. For a job, it is the number of completions. */
 export const replicasOf = ({ mode, wanted = 0, total = 0 }: ServiceRow): number => (isJob(mode) ? total : wanted);
-export const mostReplicas = 100_000;
+export const maxReplicas = 100_000;
 
-/** Docker's own images, without a slash, need no login. */
+/** Official images, whose names have no slash, need no credentials. */
 export const mayNeedLogin = (image = ''): boolean => image.includes('/');
-/** The image whose registry the nodes log in at; '' for none. */
-export const loginFor = ({ image = '', login }: Question): string => (login && mayNeedLogin(image) ? image : '');
+/** Returns the image whose registry credentials should be sent, or ''. */
+export const loginFor = ({ image = '', login }: Action): string => (login && mayNeedLogin(image) ? image : '');
 
 export interface Port {
   published: number;
   target: number;
 }
 
-/** "8080:80", or "80" for both; null for what is neither. */
-export function portOf(text: string): Port | null {
+/** Parses "8080:80", or "80" for the same port on both sides. Returns null for invalid input. */
+export function parsePort(text: string): Port | null {
   const [, first = '', second] = /^(\d{1,5})(?::(\d{1,5}))?$/.exec(text.trim()) ?? [];
   const port = { published: Number(first), target: Number(second ?? first) };
-  return [port.published, port.target].every((one) => one > 0 && one < 65_536) ? port : null;
+  return [port.published, port.target].every((item) => item > 0 && item < 65_536) ? port : null;
 }
 
 const isServing = (task: TaskRow): boolean => task.state === 'running';
 
-export const wantedTasks = (cluster: Cluster, service: string): TaskRow[] =>
+export const desiredTasks = (cluster: Cluster, service: string): TaskRow[] =>
   cluster.tasksOf(service).filter((task) => task.wanted === 'running' || task.wanted === undefined || (task.wanted === 'complete' && !hasEnded(task)));
 
-/** Which tasks the managers stop first: those that do not run, then those on crowded nodes, then the highest slots. */
-export function surplus(tasks: readonly TaskRow[], replicas: number): TaskRow[] {
-  const left = [...tasks];
+/**
+ * Predicts which tasks a scale-down stops: first those not running, then those on the fullest nodes, then the highest
+ * slots.
+ */
+export function surplusTasks(tasks: readonly TaskRow[], replicas: number): TaskRow[] {
+  const remaining = [...tasks];
   const out: TaskRow[] = [];
-  const crowd = new Map<string, number>();
-  for (const { node = '' } of tasks) crowd.set(node, (crowd.get(node) ?? 0) + 1);
-  const rank = (task: TaskRow) => [isServing(task) ? 0 : 1, crowd.get(task.node ?? '') ?? 0, task.slot ?? 0] as const;
+  const perNode = new Map<string, number>();
+  for (const { node = '' } of tasks) perNode.set(node, (perNode.get(node) ?? 0) + 1);
+  const rank = (task: TaskRow) => [isServing(task) ? 0 : 1, perNode.get(task.node ?? '') ?? 0, task.slot ?? 0] as const;
   const isWorse = (a: TaskRow, b: TaskRow) => {
-    const one = rank(a);
-    const other = rank(b);
-    const i = one.findIndex((value, at) => value !== other[at]);
-    return i >= 0 && (one[i] ?? 0) > (other[i] ?? 0);
+    const first = rank(a);
+    const second = rank(b);
+    const i = first.findIndex((value, index) => value !== second[index]);
+    return i >= 0 && (first[i] ?? 0) > (second[i] ?? 0);
   };
-  while (left.length > replicas) {
-    const worst = left.reduce((a, b) => (isWorse(b, a) ? b : a));
-    left.splice(left.indexOf(worst), 1);
-    crowd.set(worst.node ?? '', (crowd.get(worst.node ?? '') ?? 1) - 1);
+  while (remaining.length > replicas) {
+    const worst = remaining.reduce((a, b) => (isWorse(b, a) ? b : a));
+    remaining.splice(remaining.indexOf(worst), 1);
+    perNode.set(worst.node ?? '', (perNode.get(worst.node ?? '') ?? 1) - 1);
     out.push(worst);
   }
   return out;
@@ -104,50 +107,52 @@ export const tasksOn = (cluster: Cluster, node: string): TaskRow[] =>
 
 export const constraintsOf = (spec: ServiceSpec | undefined): readonly string[] => spec?.TaskTemplate.Placement?.Constraints ?? [];
 
-const mayRun = (node: NodeRow | undefined, constraints: readonly string[]): boolean => !node || constraints.every((one) => isMet(one, node));
+const mayRun = (node: NodeRow | undefined, constraints: readonly string[]): boolean => !node || constraints.every((item) => satisfiesConstraint(item, node));
 
-/** A change of the task itself replaces all; one of the placement moves those that no longer fit. */
-function touchedByEdit(cluster: Cluster, tasks: TaskRow[], draft: Draft | undefined): TaskRow[] {
+/**
+ * A change to the task template replaces every task. A change to the placement moves only the tasks that violate it.
+ */
+function affectedByEdit(cluster: Cluster, tasks: TaskRow[], draft: Draft | undefined): TaskRow[] {
   if (!draft?.service) return [];
   const before = draft.service.Spec;
-  const after = written(draft, before);
+  const after = applyDraft(draft, before);
   if (!hasSameTasks(before, after)) return tasks;
   return tasks.filter((task) => !mayRun(cluster.node(task.node), constraintsOf(after)));
 }
 
-/** Tasks whose service asks for a label that the node would no longer have. */
-function touchedByLabels(cluster: Cluster, { about, labels, known }: Question): TaskRow[] {
-  const node = cluster.node(about);
+/** Returns the tasks whose constraints the node's new labels would violate. */
+function affectedByLabels(cluster: Cluster, { target, labels, loaded }: Action): TaskRow[] {
+  const node = cluster.node(target);
   if (!node || !labels) return [];
   const after = { ...node, labels: mapOf(labels) };
-  return tasksOn(cluster, about).filter((task) => !mayRun(after, constraintsOf(known?.specs?.get(task.service))));
+  return tasksOn(cluster, target).filter((task) => !mayRun(after, constraintsOf(loaded?.specs?.get(task.service))));
 }
 
-/** Services with a task that waits for a place, and would get one by these labels. */
-export function placedByLabels(cluster: Cluster, { about, labels, known }: Question): string[] {
-  const node = cluster.node(about);
+/** Returns the services with a pending task whose constraints the new labels would satisfy. */
+export function unblockedByLabels(cluster: Cluster, { target, labels, loaded }: Action): string[] {
+  const node = cluster.node(target);
   if (!node || !labels) return [];
   const after = { ...node, labels: mapOf(labels) };
   const waiting = cluster.cardsOn('').value.map((card) => card.task.service);
   return [...new Set(waiting)].filter((service) => {
-    const constraints = constraintsOf(known?.specs?.get(service));
+    const constraints = constraintsOf(loaded?.specs?.get(service));
     return !mayRun(node, constraints) && mayRun(after, constraints);
   });
 }
 
-/** The tasks that stop, move or are replaced: they are marked in the cluster while one decides. */
-export function touchedBy(cluster: Cluster, question: Question): TaskRow[] {
-  void cluster.beat.value;
-  const { kind, about } = question;
-  if (kind === 'drain') return tasksOn(cluster, about);
-  if (kind === 'labels') return touchedByLabels(cluster, question);
+/** Returns the tasks that the action will stop, move or replace. The cluster view highlights them. */
+export function affectedTasks(cluster: Cluster, action: Action): TaskRow[] {
+  void cluster.cardsVersion.value;
+  const { kind, target } = action;
+  if (kind === 'drain') return tasksOn(cluster, target);
+  if (kind === 'labels') return affectedByLabels(cluster, action);
   if (['create', 'pause', 'activate', 'promote', 'demote', 'forget'].includes(kind)) return [];
-  if (kind === 'start' || kind === 'discard') return cluster.tasksOf(about);
-  const tasks = wantedTasks(cluster, about);
-  if (isJob(cluster.service(about)?.mode)) return tasks; // it runs anew with each change
-  if (kind === 'scale') return surplus(tasks, question.replicas ?? 0);
-  if (kind === 'edit') return touchedByEdit(cluster, tasks, question.draft);
-  const service = cluster.service(about);
-  const isHalfWay = kind === 'rollback' && service?.update?.state !== 'completed' && service?.update?.image_before !== service?.image;
-  return isHalfWay ? tasks.filter((task) => task.image === service?.image) : tasks;
+  if (kind === 'start' || kind === 'discard') return cluster.tasksOf(target);
+  const tasks = desiredTasks(cluster, target);
+  if (isJob(cluster.service(target)?.mode)) return tasks; // Any change reruns a job.
+  if (kind === 'scale') return surplusTasks(tasks, action.replicas ?? 0);
+  if (kind === 'edit') return affectedByEdit(cluster, tasks, action.draft);
+  const service = cluster.service(target);
+  const isPartial = kind === 'rollback' && service?.update?.state !== 'completed' && service?.update?.image_before !== service?.image;
+  return isPartial ? tasks.filter((task) => task.image === service?.image) : tasks;
 }

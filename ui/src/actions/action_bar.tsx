@@ -1,12 +1,12 @@
-// The buttons at the foot of the rail: what one may do with what is open. Each asks first.
+// The action buttons at the bottom of the sidebar for the selected service or node. Each opens a confirmation dialog.
 import { isViewer } from '../api/session';
 import { pairsOfMap } from '../form/pairs';
-import { useDesk } from '../state/view_state';
+import { useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
-import { speak } from '../text/messages';
-import { type Question, type QuestionKind, replicasOf } from './action';
+import { defineMessages } from '../text/messages';
+import { type Action, type ActionKind, replicasOf } from './action';
 
-const say = speak({
+const msg = defineMessages({
   create: ['New', 'Nuevo'],
   edit: ['Edit', 'Editar'],
   scale: ['Scale', 'Escalar'],
@@ -31,60 +31,60 @@ const say = speak({
   stillManager: ['Demote this manager before you remove it', 'Degrada este manager antes de quitarlo'],
 });
 
-interface Act {
-  kind: QuestionKind;
-  /** Why it cannot be done now. */
-  obstacle?: string;
-  more?: Partial<Question>;
+interface ActionButton {
+  kind: ActionKind;
+  /** If set, the button is disabled and shows this text as its tooltip. */
+  disabledReason?: string;
+  initial?: Partial<Action>;
 }
 
-function actsOnNode(node: NodeRow, all: readonly NodeRow[]): Act[] {
+function nodeActions(node: NodeRow, all: readonly NodeRow[]): ActionButton[] {
   const isManager = node.role === 'manager';
-  const isLast = isManager && all.filter((one) => one.role === 'manager').length === 1;
-  const role: Act = isManager ? { kind: 'demote', ...(isLast && { obstacle: say('lastManager') }) } : { kind: 'promote' };
-  if (node.state === 'down') return [{ kind: 'forget', ...(isManager && { obstacle: say('stillManager') }) }, ...(isManager ? [role] : [])];
+  const isLast = isManager && all.filter((item) => item.role === 'manager').length === 1;
+  const role: ActionButton = isManager ? { kind: 'demote', ...(isLast && { disabledReason: msg('lastManager') }) } : { kind: 'promote' };
+  if (node.state === 'down') return [{ kind: 'forget', ...(isManager && { disabledReason: msg('stillManager') }) }, ...(isManager ? [role] : [])];
   const labels = pairsOfMap(node.labels);
-  const places = { active: ['drain', 'pause'], pause: ['activate', 'drain'], drain: ['activate'] } as const;
-  return [...places[node.availability ?? 'active'].map((kind) => ({ kind })), role, { kind: 'labels', more: { labels, labelsBefore: labels } }];
+  const availabilityActions = { active: ['drain', 'pause'], pause: ['activate', 'drain'], drain: ['activate'] } as const;
+  return [...availabilityActions[node.availability ?? 'active'].map((kind) => ({ kind })), role, { kind: 'labels', initial: { labels, labelsBefore: labels } }];
 }
 
-/** These stand below the others, without an edge. */
-const quiet: readonly QuestionKind[] = ['edit', 'restart', 'remove', 'promote', 'demote', 'labels'];
+/** These actions appear in a second row, without borders. */
+const secondaryActions: readonly ActionKind[] = ['edit', 'restart', 'remove', 'promote', 'demote', 'labels'];
 
-export function Acts({ about }: { about: string }) {
-  const desk = useDesk();
-  void desk.cluster.services.value;
-  void desk.cluster.nodes.value;
-  const service = desk.cluster.service(about);
-  const node = desk.cluster.node(about);
-  let acts: Act[] = [];
+export function ActionBar({ target }: { target: string }) {
+  const view = useViewState();
+  void view.cluster.services.value;
+  void view.cluster.nodes.value;
+  const service = view.cluster.service(target);
+  const node = view.cluster.node(target);
+  let actions: ActionButton[] = [];
   if (service && service.mode !== 'container') {
-    acts = [
-      { kind: 'scale', more: { replicas: replicasOf(service) }, ...(service.mode.startsWith('global') && { obstacle: say('global') }) },
-      { kind: 'update', more: { image: service.image ?? '' } },
-      { kind: 'rollback', ...(!service.previous && { obstacle: say('noPrevious') }) },
+    actions = [
+      { kind: 'scale', initial: { replicas: replicasOf(service) }, ...(service.mode.startsWith('global') && { disabledReason: msg('global') }) },
+      { kind: 'update', initial: { image: service.image ?? '' } },
+      { kind: 'rollback', ...(!service.previous && { disabledReason: msg('noPrevious') }) },
       { kind: 'edit' },
       { kind: 'restart' },
       { kind: 'remove' },
     ];
   }
-  // A task on a worker belongs to its managers: they would start another one in its place.
-  const isOurs = service?.mode === 'container' && (service.id.includes('/') || desk.cluster.task(service.id) !== undefined);
-  if (isOurs) acts = [...(service?.running ? [{ kind: 'stop' } as const, { kind: 'again' } as const] : [{ kind: 'start' } as const]), { kind: 'discard' }];
-  if (node && desk.cluster.about.value?.swarm === 'manager') acts = actsOnNode(node, desk.cluster.nodes.value);
-  if (!acts.length || isViewer) return null;
-  const button = ({ kind, obstacle, more }: Act) => (
+  // A worker offers no actions on tasks, because the managers would replace a stopped one.
+  const isStandalone = service?.mode === 'container' && (service.id.includes('/') || view.cluster.task(service.id) !== undefined);
+  if (isStandalone) actions = [...(service?.running ? [{ kind: 'stop' } as const, { kind: 'again' } as const] : [{ kind: 'start' } as const]), { kind: 'discard' }];
+  if (node && view.cluster.info.value?.swarm === 'manager') actions = nodeActions(node, view.cluster.nodes.value);
+  if (!actions.length || isViewer) return null;
+  const button = ({ kind, disabledReason: obstacle, initial }: ActionButton) => (
     <button
-      key={kind} type="button" class={quiet.includes(kind) ? 'quiet' : 'button'} data-key={`do-${kind}`} disabled={obstacle !== undefined} title={obstacle}
-      onClick={() => { desk.question.value = { kind, about, ...more }; }}
+      key={kind} type="button" class={secondaryActions.includes(kind) ? 'quiet' : 'button'} data-key={`do-${kind}`} disabled={obstacle !== undefined} title={obstacle}
+      onClick={() => { view.action.value = { kind, target, ...initial }; }}
     >
-      {say(kind)}
+      {msg(kind)}
     </button>
   );
   return (
-    <div class="acts">
-      <div>{acts.filter(({ kind }) => !quiet.includes(kind)).map(button)}</div>
-      <div>{acts.filter(({ kind }) => quiet.includes(kind)).map(button)}</div>
+    <div class="action-bar">
+      <div>{actions.filter(({ kind }) => !secondaryActions.includes(kind)).map(button)}</div>
+      <div>{actions.filter(({ kind }) => secondaryActions.includes(kind)).map(button)}</div>
     </div>
   );
 }

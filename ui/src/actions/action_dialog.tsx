@@ -1,24 +1,24 @@
-// The question stands in the rail above the buttons, and covers, never pushes. Its button repeats the act.
+// The confirmation dialog for an action. It overlays the sidebar, so the content behind it does not move.
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { draftOf, onto } from '../form/draft';
-import { Faults } from '../form/fields';
+import { draftOf, rebaseDraft } from '../form/draft';
+import { FieldErrors } from '../form/fields';
 import { Form } from '../form/form';
 import { PairLines } from '../form/groups';
-import { type Pairs, pairFaults } from '../form/pairs';
-import { faultInWords } from '../form/messages';
+import { type Pairs, validatePairs } from '../form/pairs';
+import { describeError } from '../form/messages';
 import { Command } from '../components/command';
 import { Count } from '../components/count';
-import { useDesk } from '../state/view_state';
+import { useViewState } from '../state/view_state';
 import { isJob } from '../state/rows';
-import { speak } from '../text/messages';
-import { ChangedMeanwhile, carryOut, getService } from './execute';
-import { Image } from './image_field';
+import { defineMessages } from '../text/messages';
+import { ConflictError, executeAction, getService } from './execute';
+import { ImageField } from './image_field';
 import { NewService } from './new_service';
-import { type Known, type Question, isLast, mostReplicas } from './action';
+import { type LoadedSpecs, type Action, removesTarget, maxReplicas } from './action';
 import type { Service, ServiceSpec } from './spec';
-import { outlookOf } from './preview';
+import { previewAction } from './preview';
 
-const say = speak({
+const msg = defineMessages({
   replicas: ['Replicas', 'Réplicas'],
   completions: ['Completions', 'Ejecuciones'],
   labels: ['Labels, one per line', 'Etiquetas, una por línea'],
@@ -30,99 +30,99 @@ const say = speak({
 
 function NodeLabels({ labels, change }: { labels: Pairs; change: (labels: Pairs) => void }) {
   return (
-    <Faults.Provider value={new Map(pairFaults(labels, 'labels').map((fault) => [fault.field, faultInWords(fault)]))}>
-      <PairLines id="labels" label={say('labels')} value={labels} change={change} />
-    </Faults.Provider>
+    <FieldErrors.Provider value={new Map(validatePairs(labels, 'labels').map((error) => [error.field, describeError(error)]))}>
+      <PairLines id="labels" label={msg('labels')} value={labels} change={change} />
+    </FieldErrors.Provider>
   );
 }
 
-/** The specs say how an update goes, and where a task may run: the sentences get more exact once they are there. */
-function useKnown(question: Question, isSending: { current: boolean }, refuse: (error: unknown) => void): void {
-  const { cluster, question: asked } = useDesk();
-  const service = cluster.service(question.about);
+/** Loads the specs that an action depends on. The preview becomes more precise once they arrive. */
+function useLoadedSpecs(action: Action, isSending: { current: boolean }, reportError: (error: unknown) => void): void {
+  const { cluster, action: pending } = useViewState();
+  const service = cluster.service(action.target);
   useEffect(() => {
-    let isWanted = true;
-    const take = (known: Known) => {
-      const now = asked.peek();
-      if (!isWanted || isSending.current || now?.kind !== question.kind || now.about !== question.about) return;
-      const read = known.service;
-      const draft = now.kind === 'edit' && read ? (now.draft ? onto(now.draft, read) : draftOf(read)) : now.draft;
-      asked.value = { ...now, known, ...(draft && { draft }) };
+    let isCurrent = true;
+    const store = (loaded: LoadedSpecs) => {
+      const current = pending.peek();
+      if (!isCurrent || isSending.current || current?.kind !== action.kind || current.target !== action.target) return;
+      const loadedService = loaded.service;
+      const draft = current.kind === 'edit' && loadedService ? (current.draft ? rebaseDraft(current.draft, loadedService) : draftOf(loadedService)) : current.draft;
+      pending.value = { ...current, loaded, ...(draft && { draft }) };
     };
-    const fail = (error: unknown) => isWanted && question.kind === 'edit' && refuse(error);
-    if (service && service.mode !== 'container') void getService(cluster.engine, question.about).then((one) => take({ service: one })).catch(fail);
-    else if (question.kind === 'drain' || question.kind === 'labels') {
-      const specs = (all: Service[]) => new Map<string, ServiceSpec>(all.map((one) => [one.ID, one.Spec]));
-      void cluster.engine.get<Service[]>('/services').then((all) => take({ specs: specs(all) })).catch(fail);
+    const fail = (error: unknown) => isCurrent && action.kind === 'edit' && reportError(error);
+    if (service && service.mode !== 'container') void getService(cluster.engine, action.target).then((item) => store({ service: item })).catch(fail);
+    else if (action.kind === 'drain' || action.kind === 'labels') {
+      const specs = (all: Service[]) => new Map<string, ServiceSpec>(all.map((item) => [item.ID, item.Spec]));
+      void cluster.engine.get<Service[]>('/services').then((all) => store({ specs: specs(all) })).catch(fail);
     }
-    return () => { isWanted = false; };
-  }, [question.about, question.kind, service?.index]);
+    return () => { isCurrent = false; };
+  }, [action.target, action.kind, service?.index]);
 }
 
-export function Ask({ question }: { question: Question }) {
-  const desk = useDesk();
-  const { cluster } = desk;
+export function ActionDialog({ action }: { action: Action }) {
+  const view = useViewState();
+  const { cluster } = view;
   const form = useRef<HTMLFormElement>(null);
   const [isBusy, setBusy] = useState(false);
-  const [refusal, setRefusal] = useState('');
-  const touched = desk.touched.value;
+  const [serverError, setServerError] = useState('');
+  const affected = view.affected.value;
   void cluster.services.value;
   void cluster.nodes.value;
-  const refuse = (error: unknown) => setRefusal(error instanceof Error ? error.message : String(error));
-  const isSending = useRef(false); // what one changes oneself is no news
-  useKnown(question, isSending, refuse);
-  const outlook = outlookOf(cluster, question, [...touched.values()]);
-  const isRead = question.kind !== 'edit' || question.draft !== undefined;
-  useEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, summary, .go')?.focus(), [isRead]);
-  if (!outlook) return null;
+  const reportError = (error: unknown) => setServerError(error instanceof Error ? error.message : String(error));
+  const isSending = useRef(false); // The user's own update is not a concurrent change.
+  useLoadedSpecs(action, isSending, reportError);
+  const preview = previewAction(cluster, action, [...affected.values()]);
+  const isLoaded = action.kind !== 'edit' || action.draft !== undefined;
+  useEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, summary, .go')?.focus(), [isLoaded]);
+  if (!preview) return null;
 
-  const change = (next: Question) => { desk.question.value = next; };
+  const change = (next: Action) => { view.action.value = next; };
   const submit = (event: Event) => {
     event.preventDefault();
-    if (!outlook.isReady || isBusy) return;
+    if (!preview.isReady || isBusy) return;
     setBusy(true);
     isSending.current = true;
-    setRefusal('');
-    carryOut(cluster.engine, question, [...touched.values()].flatMap((task) => task.container ?? []))
+    setServerError('');
+    executeAction(cluster.engine, action, [...affected.values()].flatMap((task) => task.container ?? []))
       .then((created) => {
-        desk.back();
-        if (isLast(question.kind)) desk.back();
-        if (created) desk.open({ kind: 'service', id: created });
+        view.back();
+        if (removesTarget(action.kind)) view.back();
+        if (created) view.open({ kind: 'service', id: created });
       })
       .catch((error: unknown) => {
-        if (error instanceof ChangedMeanwhile) {
-          change({ ...question, ...error.now });
-          setRefusal(say('meanwhile'));
-        } else refuse(error);
+        if (error instanceof ConflictError) {
+          change({ ...action, ...error.current });
+          setServerError(msg('meanwhile'));
+        } else reportError(error);
         setBusy(false);
         isSending.current = false;
       });
   };
   return (
-    <form class="ask" aria-label={outlook.title} ref={form} onSubmit={submit}>
-      <h3>{outlook.title}</h3>
-      {question.kind === 'create' && <NewService question={question} change={change} />}
-      {question.kind === 'scale' && (
+    <form class="action-dialog" aria-label={preview.title} ref={form} onSubmit={submit}>
+      <h3>{preview.title}</h3>
+      {action.kind === 'create' && <NewService action={action} change={change} />}
+      {action.kind === 'scale' && (
         <Count
-          id="replicas" label={say(isJob(cluster.service(question.about)?.mode) ? 'completions' : 'replicas')} value={question.replicas ?? 0} most={mostReplicas}
-          change={(replicas) => change({ ...question, replicas })}
+          id="replicas" label={msg(isJob(cluster.service(action.target)?.mode) ? 'completions' : 'replicas')} value={action.replicas ?? 0} max={maxReplicas}
+          change={(replicas) => change({ ...action, replicas })}
         />
       )}
-      {question.kind === 'edit' && question.draft && <Form draft={question.draft} change={(draft) => change({ ...question, draft })} />}
-      {question.kind === 'labels' && question.labels && <NodeLabels labels={question.labels} change={(labels) => change({ ...question, labels })} />}
-      {question.kind === 'update' && <Image question={question} change={change} />}
+      {action.kind === 'edit' && action.draft && <Form draft={action.draft} change={(draft) => change({ ...action, draft })} />}
+      {action.kind === 'labels' && action.labels && <NodeLabels labels={action.labels} change={(labels) => change({ ...action, labels })} />}
+      {action.kind === 'update' && <ImageField action={action} change={change} />}
       <div class="foot">
-        {outlook.what.length > 0 && <p>{outlook.what.join(' ')}</p>}
-        {outlook.warnings.map((warning) => <p key={warning} class="bad">{warning}</p>)}
-        {touched.size > 0 && <p class="muted small">{say('marked', { n: touched.size })}</p>}
+        {preview.effects.length > 0 && <p>{preview.effects.join(' ')}</p>}
+        {preview.warnings.map((warning) => <p key={warning} class="bad">{warning}</p>)}
+        {affected.size > 0 && <p class="muted small">{msg('marked', { n: affected.size })}</p>}
         <div>
-          <span class="muted small">{say('same')}</span>
-          <Command line={outlook.command} />
+          <span class="muted small">{msg('same')}</span>
+          <Command line={preview.command} />
         </div>
-        {refusal && <p class="bad" role="alert">{refusal}</p>}
+        {serverError && <p class="bad" role="alert">{serverError}</p>}
         <div class="buttons">
-          <button type="button" class="button" onClick={() => desk.back()}>{say('cancel')}</button>
-          <button class="button go" disabled={!outlook.isReady || isBusy}>{outlook.go}</button>
+          <button type="button" class="button" onClick={() => view.back()}>{msg('cancel')}</button>
+          <button class="button go" disabled={!preview.isReady || isBusy}>{preview.submitLabel}</button>
         </div>
       </div>
     </form>

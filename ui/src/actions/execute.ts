@@ -1,83 +1,82 @@
-// The calls of Docker's API behind the page's buttons. A change is made to the spec as it is at that moment, or, where
-// somebody has looked at it for a while, as it was read then; when somebody else has changed it in between, the engine
-// refuses by its version.
-import type { Engine } from '../api/client';
-import { changedParts, onto, written } from '../form/draft';
+// The Docker API calls behind each action. Every update reads the current spec and sends its version, so the daemon
+// rejects a concurrent change. The settings form also checks that the spec is still the one that it displayed.
+import type { ApiClient } from '../api/client';
+import { changedSections, rebaseDraft, applyDraft } from '../form/draft';
 import { mapOf, pairsOfMap } from '../form/pairs';
 import { specOfMode } from './mode';
-import { type Question, loginFor, portOf } from './action';
+import { type Action, loginFor, parsePort } from './action';
 import { type Node, type NodeSpec, type Service, type ServiceSpec, isEqual } from './spec';
 
-export const getService = (engine: Engine, id: string): Promise<Service> => engine.get(`/services/${id}`);
+export const getService = (engine: ApiClient, id: string): Promise<Service> => engine.get(`/services/${id}`);
 
-interface Registered {
+interface DistributionInfo {
   Descriptor?: { digest?: string };
   Platforms?: { architecture?: string; os?: string }[];
 }
 
 /**
- * Writes the image by its digest, as docker's client does it, so that every node runs the same, and which machines it is made
- * for; a registry that does not answer is no obstacle.
+ * Pins the image to its digest and records its platforms, as the docker CLI does, so that every node runs the same
+ * image. If the registry is unreachable, the image stays unpinned.
  */
-async function pinImage(engine: Engine, { TaskTemplate: task }: ServiceSpec, image: string): Promise<void> {
-  const known = await engine.get<Registered>(`/distribution/${image.split('/').map(encodeURIComponent).join('/')}/json`).catch(() => null);
-  const digest = known?.Descriptor?.digest;
+async function pinImage(engine: ApiClient, { TaskTemplate: task }: ServiceSpec, image: string): Promise<void> {
+  const distribution = await engine.get<DistributionInfo>(`/distribution/${image.split('/').map(encodeURIComponent).join('/')}/json`).catch(() => null);
+  const digest = distribution?.Descriptor?.digest;
   task.ContainerSpec.Image = digest && !image.includes('@') ? `${image}@${digest}` : image;
-  // Nodes of this family call themselves by more exact names.
-  const platforms = (known?.Platforms ?? []).map(({ architecture = '', os = '' }) => ({ Architecture: architecture === 'arm' ? '' : architecture, OS: os }));
+  // 32-bit ARM nodes report more specific names, such as armv7l.
+  const platforms = (distribution?.Platforms ?? []).map(({ architecture = '', os = '' }) => ({ Architecture: architecture === 'arm' ? '' : architecture, OS: os }));
   if (platforms.length) task.Placement = { ...task.Placement, Platforms: platforms };
 }
 
-async function changeService(engine: Engine, id: string, change: (spec: ServiceSpec) => void | Promise<void>, more = '', login = ''): Promise<void> {
+async function changeService(engine: ApiClient, id: string, change: (spec: ServiceSpec) => void | Promise<void>, extraQuery = '', login = ''): Promise<void> {
   const { Version, Spec } = await getService(engine, id);
   await change(Spec);
-  await engine.post(`/services/${id}/update?version=${Version.Index}&registryAuthFrom=spec${more}`, Spec, login);
+  await engine.post(`/services/${id}/update?version=${Version.Index}&registryAuthFrom=spec${extraQuery}`, Spec, login);
 }
 
-/** Somebody else has changed the same since the form read it. Nothing was sent. `now`: the question as it is by now. */
-export class ChangedMeanwhile extends Error {
-  constructor(readonly now: Partial<Question>) {
+/** Another user changed the object after the form loaded it, so nothing was sent. `current` updates the action. */
+export class ConflictError extends Error {
+  constructor(readonly current: Partial<Action>) {
     super('');
   }
 }
 
-/** Sends the spec that was read, with what was changed in it. */
-async function editService(engine: Engine, { about, draft }: Question): Promise<void> {
+/** Applies the draft to the spec that the form loaded, and sends the result. */
+async function editService(engine: ApiClient, { target, draft }: Action): Promise<void> {
   if (!draft?.service) return;
-  const now = await getService(engine, about);
-  if (!isEqual(now.Spec, draft.service.Spec)) throw new ChangedMeanwhile({ draft: onto(draft, now) });
-  await engine.post(`/services/${about}/update?version=${now.Version.Index}&registryAuthFrom=spec`, written(draft, now.Spec));
+  const current = await getService(engine, target);
+  if (!isEqual(current.Spec, draft.service.Spec)) throw new ConflictError({ draft: rebaseDraft(draft, current) });
+  await engine.post(`/services/${target}/update?version=${current.Version.Index}&registryAuthFrom=spec`, applyDraft(draft, current.Spec));
 }
 
-async function changeNode(engine: Engine, id: string, change: (spec: NodeSpec) => Partial<NodeSpec>): Promise<void> {
+async function changeNode(engine: ApiClient, id: string, change: (spec: NodeSpec) => Partial<NodeSpec>): Promise<void> {
   const { Version, Spec } = await engine.get<Node>(`/nodes/${id}`);
   await engine.post(`/nodes/${id}/update?version=${Version.Index}`, { ...Spec, ...change(Spec) });
 }
 
-/** Labels that others have given or taken meanwhile stay so. */
-function newLabels({ labels, labelsBefore }: Question, now: Record<string, string> = {}): Record<string, string> {
+/** Merges the user's label changes into the current labels, preserving concurrent changes to other keys. */
+function newLabels({ labels, labelsBefore }: Action, current: Record<string, string> = {}): Record<string, string> {
   const wanted = labels ? mapOf(labels) : {};
   const before = labelsBefore ? mapOf(labelsBefore) : {};
-  const out = { ...now };
+  const out = { ...current };
   for (const key of Object.keys({ ...before, ...wanted })) {
     if (wanted[key] === before[key]) continue;
-    if (now[key] !== before[key] && now[key] !== wanted[key]) throw new ChangedMeanwhile({ labelsBefore: pairsOfMap(now) });
+    if (current[key] !== before[key] && current[key] !== wanted[key]) throw new ConflictError({ labelsBefore: pairsOfMap(current) });
     if (wanted[key] === undefined) delete out[key];
     else out[key] = wanted[key];
   }
   return out;
 }
 
-async function createService(engine: Engine, question: Question): Promise<string> {
-  const { name = '', image = '', port = '', draft } = question;
-  const spec: ServiceSpec = { Name: name, TaskTemplate: { ContainerSpec: { Image: image } }, Mode: specOfMode(question) };
+async function createService(engine: ApiClient, action: Action): Promise<string> {
+  const { name = '', image = '', port = '', draft } = action;
+  const spec: ServiceSpec = { Name: name, TaskTemplate: { ContainerSpec: { Image: image } }, Mode: specOfMode(action) };
   await pinImage(engine, spec, image);
-  const wanted = draft && changedParts(draft).length ? written(draft, spec) : spec;
-  const { published, target } = portOf(port) ?? {};
+  const wanted = draft && changedSections(draft).length ? applyDraft(draft, spec) : spec;
+  const { published, target } = parsePort(port) ?? {};
   const first = published ? [{ Protocol: 'tcp', TargetPort: target, PublishedPort: published, PublishMode: 'ingress' }] : [];
   const ports = [...first, ...(wanted.EndpointSpec?.Ports ?? [])];
-  const whole = ports.length ? { ...wanted, EndpointSpec: { ...wanted.EndpointSpec, Ports: ports } } : wanted;
-  const { ID } = await engine.post<{ ID: string }>('/services/create', whole, loginFor(question));
+  const complete = ports.length ? { ...wanted, EndpointSpec: { ...wanted.EndpointSpec, Ports: ports } } : wanted;
+  const { ID } = await engine.post<{ ID: string }>('/services/create', complete, loginFor(action));
   return ID;
 }
 
@@ -85,27 +84,27 @@ async function forEach(containers: readonly string[], call: (id: string) => Prom
   await Promise.all(containers.map(call));
 }
 
-/** `containers`: those that the question is about. Resolves with the id of a service that was created. */
-export async function carryOut(engine: Engine, question: Question, containers: readonly string[]): Promise<string | void> {
-  const { kind, about, replicas = 0, image = '' } = question;
+/** `containers` are the targets of a container action. Resolves with the service's ID if one was created. */
+export async function executeAction(engine: ApiClient, action: Action, containers: readonly string[]): Promise<string | void> {
+  const { kind, target, replicas = 0, image = '' } = action;
   switch (kind) {
     case 'create':
-      return createService(engine, question);
+      return createService(engine, action);
     case 'scale':
-      return changeService(engine, about, ({ Mode }) => {
+      return changeService(engine, target, ({ Mode }) => {
         if (Mode.ReplicatedJob) Mode.ReplicatedJob.TotalCompletions = replicas;
         else Mode.Replicated = { Replicas: replicas };
       });
     case 'update':
-      return changeService(engine, about, (spec) => pinImage(engine, spec, image), '', loginFor(question));
+      return changeService(engine, target, (spec) => pinImage(engine, spec, image), '', loginFor(action));
     case 'edit':
-      return editService(engine, question);
+      return editService(engine, action);
     case 'rollback':
-      return changeService(engine, about, () => undefined, '&rollback=previous');
+      return changeService(engine, target, () => undefined, '&rollback=previous');
     case 'restart':
-      return changeService(engine, about, ({ TaskTemplate }) => { TaskTemplate.ForceUpdate = (TaskTemplate.ForceUpdate ?? 0) + 1; });
+      return changeService(engine, target, ({ TaskTemplate }) => { TaskTemplate.ForceUpdate = (TaskTemplate.ForceUpdate ?? 0) + 1; });
     case 'remove':
-      return engine.del(`/services/${about}`);
+      return engine.del(`/services/${target}`);
     case 'start': case 'stop':
       return forEach(containers, (id) => engine.post(`/containers/${id}/${kind}`));
     case 'again':
@@ -113,14 +112,14 @@ export async function carryOut(engine: Engine, question: Question, containers: r
     case 'discard':
       return forEach(containers, (id) => engine.del(`/containers/${id}?force=1`));
     case 'drain': case 'pause':
-      return changeNode(engine, about, () => ({ Availability: kind }));
+      return changeNode(engine, target, () => ({ Availability: kind }));
     case 'activate':
-      return changeNode(engine, about, () => ({ Availability: 'active' }));
+      return changeNode(engine, target, () => ({ Availability: 'active' }));
     case 'promote': case 'demote':
-      return changeNode(engine, about, () => ({ Role: kind === 'promote' ? 'manager' : 'worker' }));
+      return changeNode(engine, target, () => ({ Role: kind === 'promote' ? 'manager' : 'worker' }));
     case 'labels':
-      return changeNode(engine, about, (spec) => ({ Labels: newLabels(question, spec.Labels) }));
+      return changeNode(engine, target, (spec) => ({ Labels: newLabels(action, spec.Labels) }));
     case 'forget':
-      return engine.del(`/nodes/${about}?force=1`);
+      return engine.del(`/nodes/${target}?force=1`);
   }
 }

@@ -1,23 +1,23 @@
-// Another image for a service, and whether the nodes get the user's login for it.
+// The image field of an update, and the option to send registry credentials to the nodes.
 import { useEffect, useRef } from 'preact/hooks';
-import { LoginTick } from '../components/login';
-import { speak } from '../text/messages';
-import { type Question, mayNeedLogin } from './action';
+import { LoginCheckbox } from '../components/login';
+import { defineMessages } from '../text/messages';
+import { type Action, mayNeedLogin } from './action';
 
-const say = speak({ image: ['Image', 'Imagen'] });
+const msg = defineMessages({ image: ['Image', 'Imagen'] });
 
-interface Asking {
-  question: Question;
-  change: (question: Question) => void;
+interface ActionFieldProps {
+  action: Action;
+  change: (action: Action) => void;
 }
 
-export function Login({ question, change }: Asking) {
-  return mayNeedLogin(question.image) ? <LoginTick value={question.login ?? false} change={(login) => change({ ...question, login })} /> : null;
+export function LoginField({ action, change }: ActionFieldProps) {
+  return mayNeedLogin(action.image) ? <LoginCheckbox value={action.login ?? false} change={(login) => change({ ...action, login })} /> : null;
 }
 
-export function Image({ question, change }: Asking) {
+export function ImageField({ action, change }: ActionFieldProps) {
   const field = useRef<HTMLInputElement>(null);
-  // The tag is what one wants to write anew.
+  // Select the tag, which is the part that usually changes.
   useEffect(() => {
     const image = field.current?.value ?? '';
     const tag = image.lastIndexOf(':');
@@ -26,13 +26,13 @@ export function Image({ question, change }: Asking) {
   return (
     <>
       <div class="entry wide">
-        <label for="image">{say('image')}</label>
+        <label for="image">{msg('image')}</label>
         <input
-          id="image" class="field mono" ref={field} spellcheck={false} autocomplete="off" autocapitalize="off" value={question.image}
-          onInput={(event) => change({ ...question, image: event.currentTarget.value.trim() })}
+          id="image" class="field mono" ref={field} spellcheck={false} autocomplete="off" autocapitalize="off" value={action.image}
+          onInput={(event) => change({ ...action, image: event.currentTarget.value.trim() })}
         />
       </div>
-      <Login question={question} change={change} />
+      <LoginField action={action} change={change} />
     </>
   );
 }

@@ -1,12 +1,12 @@
-// How many tasks a new service has, and whether they run for good: Docker's four modes.
-import { speak } from '../text/messages';
-import type { Question } from './action';
+// Docker's four service modes: their labels, specs, flags and descriptions.
+import { defineMessages } from '../text/messages';
+import type { Action } from './action';
 import type { ServiceSpec } from './spec';
 
 export const modes = ['replicated', 'global', 'replicated-job', 'global-job'] as const;
 export type Mode = (typeof modes)[number];
 
-const say = speak<Mode | 'inAll' | 'atOnce' | 'everywhere' | 'everywhereOnce'>({
+const msg = defineMessages<Mode | 'inAll' | 'atOnce' | 'everywhere' | 'everywhereOnce'>({
   'replicated': ['replicated', 'replicado'],
   'global': ['global (one per node)', 'global (una por nodo)'],
   'replicated-job': ['replicated job', 'trabajo replicado'],
@@ -17,37 +17,39 @@ const say = speak<Mode | 'inAll' | 'atOnce' | 'everywhere' | 'everywhereOnce'>({
   'everywhereOnce': ['One task will run on every node until it completes successfully.', 'Se ejecutará una tarea en cada nodo hasta que termine correctamente.'],
 });
 
-export const modeName = (mode: Mode): string => say(mode);
+export const modeName = (mode: Mode): string => msg(mode);
 
-/** How many tasks of a job run at a time: never more than there are to end. */
-export const atOnceOf = ({ replicas = 1, atOnce = replicas }: Question): number => Math.min(atOnce, replicas);
+/** A job never runs more tasks at once than it has completions. */
+export const maxConcurrentOf = ({ replicas = 1, maxConcurrent = replicas }: Action): number => Math.min(maxConcurrent, replicas);
 
-export function specOfMode(question: Question): ServiceSpec['Mode'] {
-  const { mode, replicas = 1 } = question;
+export function specOfMode(action: Action): ServiceSpec['Mode'] {
+  const { mode, replicas = 1 } = action;
   switch (mode) {
     case 'global': return { Global: {} };
     case 'global-job': return { GlobalJob: {} };
-    case 'replicated-job': return { ReplicatedJob: { MaxConcurrent: atOnceOf(question), TotalCompletions: replicas } };
+    case 'replicated-job': return { ReplicatedJob: { MaxConcurrent: maxConcurrentOf(action), TotalCompletions: replicas } };
     default: return { Replicated: { Replicas: replicas } };
   }
 }
 
-export function flagsOfMode(question: Question): string[] {
-  const { mode = 'replicated', replicas = 1 } = question;
+export function flagsOfMode(action: Action): string[] {
+  const { mode = 'replicated', replicas = 1 } = action;
   const hasCount = replicas !== 1 && !mode.startsWith('global');
-  const atOnce = atOnceOf(question);
+  const maxConcurrent = maxConcurrentOf(action);
   return [
     ...(mode === 'replicated' ? [] : [`--mode ${mode}`]),
     ...(hasCount ? [`--replicas ${replicas}`] : []),
-    ...(mode === 'replicated-job' && atOnce !== replicas ? [`--max-concurrent ${atOnce}`] : []),
+    ...(mode === 'replicated-job' && maxConcurrent !== replicas ? [`--max-concurrent ${maxConcurrent}`] : []),
   ];
 }
 
-/** What the tasks of a new service will do; '' for replicas, of which scaling speaks, too. */
-export function modeInWords(question: Question): string {
-  const { mode, replicas = 1 } = question;
-  if (mode === 'global') return say('everywhere');
-  if (mode === 'global-job') return say('everywhereOnce');
-  const atOnce = atOnceOf(question);
-  return mode === 'replicated-job' ? say(atOnce < replicas || replicas === 1 ? 'inAll' : 'atOnce', { n: replicas, m: atOnce }) : '';
+/**
+ * Describes how a new service's tasks will run. Returns '' for a replicated service, which uses the text for scaling.
+ */
+export function describeMode(action: Action): string {
+  const { mode, replicas = 1 } = action;
+  if (mode === 'global') return msg('everywhere');
+  if (mode === 'global-job') return msg('everywhereOnce');
+  const maxConcurrent = maxConcurrentOf(action);
+  return mode === 'replicated-job' ? msg(maxConcurrent < replicas || replicas === 1 ? 'inAll' : 'atOnce', { n: replicas, m: maxConcurrent }) : '';
 }

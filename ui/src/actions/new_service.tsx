@@ -1,14 +1,14 @@
-// The short form of a new service; its other settings stand below, once somebody wants them.
+// The short form for a new service. The remaining settings are in a collapsed section below it.
 import { draftOf } from '../form/draft';
 import { MoreSettings } from '../form/form';
 import { Count } from '../components/count';
 import { isJob } from '../state/rows';
-import { speak } from '../text/messages';
-import { Login } from './image_field';
-import { type Mode, atOnceOf, modeName, modes } from './mode';
-import { type Question, mostReplicas, nameOf } from './action';
+import { defineMessages } from '../text/messages';
+import { LoginField } from './image_field';
+import { type Mode, maxConcurrentOf, modeName, modes } from './mode';
+import { type Action, maxReplicas, defaultServiceName } from './action';
 
-const say = speak({
+const msg = defineMessages({
   image: ['Image', 'Imagen'],
   name: ['Name', 'Nombre'],
   port: ['Port', 'Puerto'],
@@ -19,56 +19,56 @@ const say = speak({
   atOnce: ['Max concurrent', 'Máx. simultáneas'],
 });
 
-interface Asking {
-  question: Question;
-  change: (question: Question) => void;
+interface ActionFieldProps {
+  action: Action;
+  change: (action: Action) => void;
 }
 
-function HowMany({ question, change }: Asking) {
-  const { mode = 'replicated', replicas = 1 } = question;
-  const set = (more: Partial<Question>) => change({ ...question, ...more });
+function ModeFields({ action, change }: ActionFieldProps) {
+  const { mode = 'replicated', replicas = 1 } = action;
+  const set = (overrides: Partial<Action>) => change({ ...action, ...overrides });
   const choose = (next: Mode) => set({
-    mode: next, replicas: isJob(next) ? Math.max(1, replicas) : replicas, ...(question.draft && { draft: { ...question.draft, isJob: isJob(next) } }),
+    mode: next, replicas: isJob(next) ? Math.max(1, replicas) : replicas, ...(action.draft && { draft: { ...action.draft, isJob: isJob(next) } }),
   });
   return (
     <>
       <div class="entry">
-        <label for="mode">{say('mode')}</label>
+        <label for="mode">{msg('mode')}</label>
         <select id="mode" class="field" value={mode} onChange={(event) => choose(event.currentTarget.value as Mode)}>
-          {modes.map((one) => <option key={one} value={one}>{modeName(one)}</option>)}
+          {modes.map((item) => <option key={item} value={item}>{modeName(item)}</option>)}
         </select>
       </div>
-      {mode === 'replicated' && <Count id="replicas" label={say('replicas')} value={replicas} most={mostReplicas} change={(n) => set({ replicas: n })} />}
+      {mode === 'replicated' && <Count id="replicas" label={msg('replicas')} value={replicas} max={maxReplicas} change={(n) => set({ replicas: n })} />}
       {mode === 'replicated-job' && (
         <>
-          <Count id="replicas" label={say('completions')} value={replicas} least={1} most={mostReplicas} change={(n) => set({ replicas: n })} />
-          <Count id="at-once" label={say('atOnce')} value={atOnceOf(question)} least={1} most={replicas} change={(atOnce) => set({ atOnce })} />
+          <Count id="replicas" label={msg('completions')} value={replicas} min={1} max={maxReplicas} change={(n) => set({ replicas: n })} />
+          <Count id="at-once" label={msg('atOnce')} value={maxConcurrentOf(action)} min={1} max={replicas} change={(maxConcurrent) => set({ maxConcurrent })} />
         </>
       )}
     </>
   );
 }
 
-export function NewService({ question, change }: Asking) {
+export function NewService({ action, change }: ActionFieldProps) {
   const text = (key: 'image' | 'name' | 'port', hint = '') => (
     <div class="entry">
-      <label for={`new-${key}`}>{say(key)}</label>
+      <label for={`new-${key}`}>{msg(key)}</label>
       <input
-        id={`new-${key}`} class="field" spellcheck={false} autocomplete="off" autocapitalize="off" placeholder={hint} value={question[key] ?? ''}
+        id={`new-${key}`} class="field" spellcheck={false} autocomplete="off" autocapitalize="off" placeholder={hint} value={action[key] ?? ''}
         onInput={(event) => {
           const value = event.currentTarget.value.trim();
-          // The name follows the image until somebody writes one.
-          const follows = key === 'image' && (question.name ?? '') === nameOf(question.image ?? '');
-          change({ ...question, [key]: value, ...(follows && { name: nameOf(value) }) });
+          // The name is derived from the image until the user edits it.
+          const isNameDerived = key === 'image' && (action.name ?? '') === defaultServiceName(action.image ?? '');
+          change({ ...action, [key]: value, ...(isNameDerived && { name: defaultServiceName(value) }) });
         }}
       />
     </div>
   );
   return (
     <>
-      {text('image', 'nginx:1.27')}{text('name')}<HowMany question={question} change={change} />{text('port', say('portHint'))}
-      <Login question={question} change={change} />
-      <MoreSettings draft={question.draft ?? { ...draftOf(), isJob: isJob(question.mode) }} change={(draft) => change({ ...question, draft })} />
+      {text('image', 'nginx:1.27')}{text('name')}<ModeFields action={action} change={change} />{text('port', msg('portHint'))}
+      <LoginField action={action} change={change} />
+      <MoreSettings draft={action.draft ?? { ...draftOf(), isJob: isJob(action.mode) }} change={(draft) => change({ ...action, draft })} />
     </>
   );
 }

@@ -1,16 +1,16 @@
-// What one does with a node, in words, before it happens; and the command that does the same.
-import { type Pairs, pairFaults, pairFlags } from '../form/pairs';
-import { flagInWords } from '../form/messages';
-import { answers } from '../state/cards';
+// Previews of node actions: their effects and the equivalent command.
+import { type Pairs, validatePairs, pairFlags } from '../form/pairs';
+import { formatFlag } from '../form/messages';
+import { isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
 import type { NodeRow, TaskRow } from '../state/rows';
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
-import { isMet } from './constraints';
-import { type Known, type Question, constraintsOf, placedByLabels, tasksOn, wantedTasks } from './action';
-import type { Outlook } from './preview';
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
+import { satisfiesConstraint } from './constraints';
+import { type LoadedSpecs, type Action, constraintsOf, unblockedByLabels, tasksOn, desiredTasks } from './action';
+import type { ActionPreview } from './preview';
 
-const say = speak({
+const msg = defineMessages({
   drain: ['Drain {name}', 'Drenar {name}'],
   drainNone: ['The node has no running tasks and will not receive new ones.', 'El nodo no tiene tareas en ejecución y no recibirá nuevas.'],
   drainWhat: ['{n} task will move to another node. {name} stays in the cluster but receives no new tasks.|{n} tasks will move to other nodes. {name} stays in the cluster but receives no new tasks.', '{n} tarea se moverá a otro nodo. {name} sigue en el clúster, pero no recibe tareas nuevas.|{n} tareas se moverán a otros nodos. {name} sigue en el clúster, pero no recibe tareas nuevas.'],
@@ -51,82 +51,82 @@ const say = speak({
   doLabels: ['Save labels', 'Guardar etiquetas'],
 });
 
-/** What the tasks that leave a node leave without anybody to answer. */
-function gaps(cluster: Cluster, node: string, touched: readonly TaskRow[], known: Known | undefined): string[] {
-  const others = cluster.nodes.value.filter((one) => one.id !== node && answers(one) && (one.availability ?? 'active') === 'active');
-  return [...new Set(touched.map((task) => task.service))].flatMap((id) => {
+/** Warns about services that become unavailable when the affected tasks leave the node. */
+function outageWarnings(cluster: Cluster, node: string, affected: readonly TaskRow[], loaded: LoadedSpecs | undefined): string[] {
+  const others = cluster.nodes.value.filter((item) => item.id !== node && isResponding(item) && (item.availability ?? 'active') === 'active');
+  return [...new Set(affected.map((task) => task.service))].flatMap((id) => {
     const service = cluster.service(id);
     if (!service) return [];
-    if (service.mode === 'global') return [say('drainGlobal', { service: service.name })];
-    const elsewhere = wantedTasks(cluster, id).some((task) => task.node !== node && task.state === 'running');
+    if (service.mode === 'global') return [msg('drainGlobal', { service: service.name })];
+    const elsewhere = desiredTasks(cluster, id).some((task) => task.node !== node && task.state === 'running');
     if (elsewhere) return [];
-    const constraints = constraintsOf(known?.specs?.get(id));
-    const isStuck = !others.some((one) => constraints.every((constraint) => isMet(constraint, one)));
-    return [say(isStuck ? 'drainStuck' : 'drainOnly', { service: service.name, what: constraints.join(', ') })];
+    const constraints = constraintsOf(loaded?.specs?.get(id));
+    const isStuck = !others.some((item) => constraints.every((constraint) => satisfiesConstraint(constraint, item)));
+    return [msg(isStuck ? 'drainStuck' : 'drainOnly', { service: service.name, what: constraints.join(', ') })];
   });
 }
 
-/** What so many managers can bear. */
-function quorum(managers: number): string {
+/** Describes the fault tolerance of a swarm with this many managers. */
+function describeQuorum(managers: number): string {
   const needed = Math.floor(managers / 2) + 1;
-  if (managers <= 1) return say('quorumOne');
-  return say(managers === needed ? 'quorumAll' : 'quorum', { m: managers, q: needed, n: managers - needed });
+  if (managers <= 1) return msg('quorumOne');
+  return msg(managers === needed ? 'quorumAll' : 'quorum', { m: managers, q: needed, n: managers - needed });
 }
 
-function ofRole(cluster: Cluster, node: NodeRow, isPromotion: boolean): Outlook {
+function previewRoleChange(cluster: Cluster, node: NodeRow, isPromotion: boolean): ActionPreview {
   const { name } = node;
-  const managers = cluster.nodes.value.filter((one) => one.role === 'manager');
+  const managers = cluster.nodes.value.filter((item) => item.role === 'manager');
   const count = managers.length + (isPromotion ? 1 : -1);
-  const what = [say(isPromotion ? 'promoteWhat' : 'demoteWhat'), quorum(count), ...(count > 2 && count % 2 === 0 ? [say('even')] : [])];
-  if (isPromotion) return { title: say('promote', { name }), what, warnings: [], command: `docker node promote ${quoted(name)}`, go: say('doPromote'), isReady: true };
-  const others = managers.filter((one) => one.id !== node.id && answers(one)).length;
+  const effects = [msg(isPromotion ? 'promoteWhat' : 'demoteWhat'), describeQuorum(count), ...(count > 2 && count % 2 === 0 ? [msg('even')] : [])];
+  if (isPromotion) return { title: msg('promote', { name }), effects, warnings: [], command: `docker node promote ${shellQuote(name)}`, submitLabel: msg('doPromote'), isReady: true };
+  const others = managers.filter((item) => item.id !== node.id && isResponding(item)).length;
   const warnings = [
-    ...(others < Math.floor(count / 2) + 1 ? [say('demoteFew')] : []),
-    ...(cluster.about.value?.me === node.id ? [say('demoteMine')] : []),
+    ...(others < Math.floor(count / 2) + 1 ? [msg('demoteFew')] : []),
+    ...(cluster.info.value?.me === node.id ? [msg('demoteMine')] : []),
   ];
   return {
-    title: say('demote', { name }), what: [...what, ...(node.leader ? [say('demoteLeader')] : [])], warnings,
-    command: `docker node demote ${quoted(name)}`, go: say('doDemote'), isReady: true,
+    title: msg('demote', { name }), effects: [...effects, ...(node.leader ? [msg('demoteLeader')] : [])], warnings,
+    command: `docker node demote ${shellQuote(name)}`, submitLabel: msg('doDemote'), isReady: true,
   };
 }
 
-const noLabels: Pairs = { text: '', aside: [] };
+const noLabels: Pairs = { text: '', multiline: [] };
 
-function ofLabels(cluster: Cluster, { name, id }: NodeRow, question: Question, touched: readonly TaskRow[]): Outlook {
-  const { labels = noLabels, labelsBefore = noLabels, known } = question;
-  const isWrong = pairFaults(labels, 'labels').length > 0;
-  const flags = pairFlags(labels, labelsBefore, 'label', false).map(flagInWords);
-  const moves = touched.length ? say('labelsMove', { n: touched.length }) : say('labelsNone');
-  const places = placedByLabels(cluster, question).map((service) => say('labelsPlace', { service: cluster.service(service)?.name }));
+function previewLabels(cluster: Cluster, { name, id }: NodeRow, action: Action, affected: readonly TaskRow[]): ActionPreview {
+  const { labels = noLabels, labelsBefore = noLabels, loaded } = action;
+  const isInvalid = validatePairs(labels, 'labels').length > 0;
+  const flags = pairFlags(labels, labelsBefore, 'label', false).map(formatFlag);
+  const moves = affected.length ? msg('labelsMove', { n: affected.length }) : msg('labelsNone');
+  const unblocked = unblockedByLabels(cluster, action).map((service) => msg('labelsPlace', { service: cluster.service(service)?.name }));
   return {
-    title: say('labels', { name }), what: isWrong ? [] : flags.length ? [moves, ...places] : [say('labelsSame')],
-    warnings: gaps(cluster, id, touched, known),
-    command: ['docker node update', ...flags, quoted(name)].join(' '), go: say('doLabels'), isReady: flags.length > 0 && !isWrong,
+    title: msg('labels', { name }), effects: isInvalid ? [] : flags.length ? [moves, ...unblocked] : [msg('labelsSame')],
+    warnings: outageWarnings(cluster, id, affected, loaded),
+    command: ['docker node update', ...flags, shellQuote(name)].join(' '), submitLabel: msg('doLabels'), isReady: flags.length > 0 && !isInvalid,
   };
 }
 
-export function aboutNode(cluster: Cluster, node: NodeRow, question: Question, touched: readonly TaskRow[]): Outlook {
+export function previewNodeAction(cluster: Cluster, node: NodeRow, action: Action, affected: readonly TaskRow[]): ActionPreview {
   const { name } = node;
   const update = 'docker node update --availability';
-  switch (question.kind) {
+  switch (action.kind) {
     case 'drain': {
-      const moving = touched.filter((task) => cluster.service(task.service)?.mode !== 'global').length;
+      const moving = affected.filter((task) => cluster.service(task.service)?.mode !== 'global').length;
       return {
-        title: say('drain', { name }), what: [moving ? say('drainWhat', { n: moving, name }) : say('drainNone')], warnings: gaps(cluster, node.id, touched, question.known),
-        command: `${update} drain ${quoted(name)}`, go: say('doDrain'), isReady: true,
+        title: msg('drain', { name }), effects: [moving ? msg('drainWhat', { n: moving, name }) : msg('drainNone')], warnings: outageWarnings(cluster, node.id, affected, action.loaded),
+        command: `${update} drain ${shellQuote(name)}`, submitLabel: msg('doDrain'), isReady: true,
       };
     }
     case 'pause': {
       const n = tasksOn(cluster, node.id).length;
-      return { title: say('pause', { name }), what: [n ? say('pauseWhat', { n }) : say('drainNone')], warnings: [], command: `${update} pause ${quoted(name)}`, go: say('doPause'), isReady: true };
+      return { title: msg('pause', { name }), effects: [n ? msg('pauseWhat', { n }) : msg('drainNone')], warnings: [], command: `${update} pause ${shellQuote(name)}`, submitLabel: msg('doPause'), isReady: true };
     }
     case 'activate':
-      return { title: say('activate', { name }), what: [say('activateWhat')], warnings: [], command: `${update} active ${quoted(name)}`, go: say('doActivate'), isReady: true };
+      return { title: msg('activate', { name }), effects: [msg('activateWhat')], warnings: [], command: `${update} active ${shellQuote(name)}`, submitLabel: msg('doActivate'), isReady: true };
     case 'promote': case 'demote':
-      return ofRole(cluster, node, question.kind === 'promote');
+      return previewRoleChange(cluster, node, action.kind === 'promote');
     case 'labels':
-      return ofLabels(cluster, node, question, touched);
+      return previewLabels(cluster, node, action, affected);
     default:
-      return { title: say('forget', { name }), what: [say('forgetWhat')], warnings: [], command: `docker node rm --force ${quoted(name)}`, go: say('doForget'), isReady: true, isGrave: true };
+      return { title: msg('forget', { name }), effects: [msg('forgetWhat')], warnings: [], command: `docker node rm --force ${shellQuote(name)}`, submitLabel: msg('doForget'), isReady: true, isDestructive: true };
   }
 }

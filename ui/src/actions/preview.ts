@@ -1,17 +1,17 @@
-// What will happen, in words, before it does; and the command that does the same.
+// Previews of service and container actions: their effects and the equivalent command.
 import { loginFlag } from '../components/login';
 import type { Cluster } from '../state/cluster';
 import { tagOf } from '../state/events';
 import { type ServiceRow, type TaskRow, isJob } from '../state/rows';
-import { speak } from '../text/messages';
-import { ofEdit, ofSettings } from '../form/preview';
-import { quoted } from '../text/shell_quote';
-import { flagsOfMode, modeInWords } from './mode';
-import { aboutNode } from './node_preview';
-import { type ContainerAct, type Known, type Question, isAboutContainers, loginFor, portOf, replicasOf, wantedTasks } from './action';
+import { defineMessages } from '../text/messages';
+import { previewEdit, previewNewSettings } from '../form/preview';
+import { shellQuote } from '../text/shell_quote';
+import { flagsOfMode, describeMode } from './mode';
+import { previewNodeAction } from './node_preview';
+import { type ContainerActionKind, type LoadedSpecs, type Action, isContainerAction, loginFor, parsePort, replicasOf, desiredTasks } from './action';
 import type { ServiceSpec } from './spec';
 
-const say = speak({
+const msg = defineMessages({
   create: ['New service', 'Servicio nuevo'],
   createPort: ['Port {port} will be published on every node.', 'El puerto {port} se publicará en cada nodo.'],
   doCreate: ['Create {name}', 'Crear {name}'],
@@ -61,137 +61,137 @@ const say = speak({
   discardWhat: ['{n} container will be removed, along with any data that is not in a volume.|{n} containers will be removed, along with any data that is not in a volume.', 'Se borrará {n} contenedor, junto con los datos que no estén en un volumen.|Se borrarán {n} contenedores, junto con los datos que no estén en un volumen.'],
 });
 
-export interface Outlook {
+export interface ActionPreview {
   title: string;
-  what: string[];
-  /** What will stop answering. */
+  effects: string[];
+  /** Consequences that need attention, such as an outage. */
   warnings: string[];
   command: string;
-  go: string;
-  /** Whether there is anything to do. */
+  submitLabel: string;
+  /** Whether the action is valid and would change something. */
   isReady: boolean;
-  isGrave?: boolean;
+  isDestructive?: boolean;
 }
 
-/** How tasks are replaced. `tag`: of the image that serves now; '' where the image stays. */
-export function turns(tasks: number, name: string, tag: string, spec: ServiceSpec | undefined): string[] {
+/** Describes how tasks are replaced. `tag` is the current image's tag, or '' if the image does not change. */
+export function describeRollingUpdate(tasks: number, name: string, tag: string, spec: ServiceSpec | undefined): string[] {
   const { Parallelism = 1, Order = 'stop-first', FailureAction = 'pause' } = spec?.UpdateConfig ?? {};
-  const after = { rollback: tag ? 'back' : 'backSame', continue: 'continue', pause: 'pause' } as const;
-  const fails = say(after[FailureAction as keyof typeof after] ?? 'pause', { tag });
+  const failureMessages = { rollback: tag ? 'back' : 'backSame', continue: 'continue', pause: 'pause' } as const;
+  const onFailure = msg(failureMessages[FailureAction as keyof typeof failureMessages] ?? 'pause', { tag });
   if (!tasks) return [];
-  if (tasks === 1) return [say('one'), say(Order === 'start-first' ? 'oneNoGap' : 'oneGap', { name }), fails];
+  if (tasks === 1) return [msg('one'), msg(Order === 'start-first' ? 'oneNoGap' : 'oneGap', { name }), onFailure];
   const isAtOnce = Parallelism === 0 || Parallelism >= tasks;
-  const how = isAtOnce ? 'atOnce' : Parallelism === 1 ? 'oneByOne' : 'several';
-  const gap = isAtOnce && Order !== 'start-first' ? [say('oneGap', { name })] : [];
-  return [say(how, { n: tasks, k: Parallelism }), ...gap, fails];
+  const pace = isAtOnce ? 'atOnce' : Parallelism === 1 ? 'oneByOne' : 'several';
+  const outage = isAtOnce && Order !== 'start-first' ? [msg('oneGap', { name })] : [];
+  return [msg(pace, { n: tasks, k: Parallelism }), ...outage, onFailure];
 }
 
-export const jobAgain = (): string => say('job');
+export const describeJobRerun = (): string => msg('job');
 
-/** A job has no turns. */
-const replacing = ({ name, mode }: ServiceRow, tasks: number, tag: string, spec: ServiceSpec | undefined): string[] =>
-  (isJob(mode) ? [jobAgain()] : turns(tasks, name, tag, spec));
+/** A job is rerun instead of being updated task by task. */
+const describeReplacement = ({ name, mode }: ServiceRow, tasks: number, tag: string, spec: ServiceSpec | undefined): string[] =>
+  (isJob(mode) ? [describeJobRerun()] : describeRollingUpdate(tasks, name, tag, spec));
 
-function ofScale(service: ServiceRow, question: Question): Outlook {
+function previewScale(service: ServiceRow, action: Action): ActionPreview {
   const { name } = service;
   const wanted = replicasOf(service);
-  const to = question.replicas ?? wanted;
+  const to = action.replicas ?? wanted;
   const change = to - wanted;
-  let what = say('scaleSame');
-  if (change > 0) what = say(wanted ? 'scaleUp' : 'scaleFirst', { n: change, m: wanted });
-  if (change < 0) what = to ? say('scaleDown', { n: -change, m: to }) : say('scaleZero');
-  if (change && isJob(service.mode)) what = say('job');
+  let effects = msg('scaleSame');
+  if (change > 0) effects = msg(wanted ? 'scaleUp' : 'scaleFirst', { n: change, m: wanted });
+  if (change < 0) effects = to ? msg('scaleDown', { n: -change, m: to }) : msg('scaleZero');
+  if (change && isJob(service.mode)) effects = msg('job');
   return {
-    title: say('scale', { name }), what: [what], warnings: change < 0 && !to && !isJob(service.mode) ? [say('silent', { name })] : [],
-    command: `docker service scale ${quoted(`${name}=${to}`)}`, go: say('doScale', { n: to }), isReady: change !== 0,
+    title: msg('scale', { name }), effects: [effects], warnings: change < 0 && !to && !isJob(service.mode) ? [msg('silent', { name })] : [],
+    command: `docker service scale ${shellQuote(`${name}=${to}`)}`, submitLabel: msg('doScale', { n: to }), isReady: change !== 0,
   };
 }
 
-function ofUpdate(service: ServiceRow, question: Question, tasks: number, known: Known): Outlook {
+function previewUpdate(service: ServiceRow, action: Action, tasks: number, loaded: LoadedSpecs): ActionPreview {
   const { name } = service;
-  const { image = '' } = question;
-  const words = ['docker service update', ...(loginFor(question) ? [loginFlag] : []), '--image', image ? quoted(image) : '\u2026', quoted(name)];
+  const { image = '' } = action;
+  const args = ['docker service update', ...(loginFor(action) ? [loginFlag] : []), '--image', image ? shellQuote(image) : '\u2026', shellQuote(name)];
   return {
-    title: say('update', { name }), what: replacing(service, tasks, tagOf(service.image), known.service?.Spec), warnings: [],
-    command: words.join(' '), go: say('doUpdate', { tag: tagOf(image) || '\u2026' }),
+    title: msg('update', { name }), effects: describeReplacement(service, tasks, tagOf(service.image), loaded.service?.Spec), warnings: [],
+    command: args.join(' '), submitLabel: msg('doUpdate', { tag: tagOf(image) || '\u2026' }),
     isReady: image !== '' && !/[\s:/]$/.test(image),
   };
 }
 
-function ofRollback(service: ServiceRow, touched: readonly TaskRow[], tasks: number, { service: spec }: Known): Outlook {
+function previewRollback(service: ServiceRow, affected: readonly TaskRow[], tasks: number, { service: spec }: LoadedSpecs): ActionPreview {
   const { name, update } = service;
   const image = spec?.PreviousSpec?.TaskTemplate.ContainerSpec.Image ?? update?.image_before;
   const tag = tagOf(image);
   const isSame = !tag || tag === tagOf(service.image);
-  const isHalfWay = touched.length < tasks;
-  const what = isHalfWay ? [say('rollbackHalf', { n: touched.length, tag })] : replacing(service, tasks, tagOf(service.image), { ...spec?.Spec, UpdateConfig: spec?.Spec.RollbackConfig ?? {} } as ServiceSpec);
+  const isPartial = affected.length < tasks;
+  const effects = isPartial ? [msg('rollbackHalf', { n: affected.length, tag })] : describeReplacement(service, tasks, tagOf(service.image), { ...spec?.Spec, UpdateConfig: spec?.Spec.RollbackConfig ?? {} } as ServiceSpec);
   const before = spec?.PreviousSpec?.Mode.Replicated?.Replicas;
-  if (before !== undefined && before !== service.wanted) what.push(say('alsoReplicas', { a: service.wanted ?? 0, b: before }));
+  if (before !== undefined && before !== service.wanted) effects.push(msg('alsoReplicas', { a: service.wanted ?? 0, b: before }));
   return {
-    title: say('rollback', { name }), what, warnings: [], command: `docker service rollback ${quoted(name)}`,
-    go: isSame ? say('doRollbackSame') : say('doRollback', { tag }), isReady: true,
+    title: msg('rollback', { name }), effects, warnings: [], command: `docker service rollback ${shellQuote(name)}`,
+    submitLabel: isSame ? msg('doRollbackSame') : msg('doRollback', { tag }), isReady: true,
   };
 }
 
-function aboutService(cluster: Cluster, service: ServiceRow, question: Question, touched: readonly TaskRow[], known: Known): Outlook {
+function previewServiceAction(cluster: Cluster, service: ServiceRow, action: Action, affected: readonly TaskRow[], loaded: LoadedSpecs): ActionPreview {
   const { name } = service;
-  const tasks = wantedTasks(cluster, service.id).length;
-  if (question.kind === 'scale') return ofScale(service, question);
-  if (question.kind === 'update') return ofUpdate(service, question, tasks, known);
-  if (question.kind === 'edit') return ofEdit(cluster, service, question, touched, tasks);
-  if (question.kind === 'rollback') return ofRollback(service, touched, tasks, known);
-  if (question.kind === 'restart') {
-    const what = replacing(service, tasks, tagOf(service.image), known.service?.Spec);
-    return { title: say('restart', { name }), what, warnings: [], command: `docker service update --force ${quoted(name)}`, go: say('doRestart'), isReady: true };
+  const tasks = desiredTasks(cluster, service.id).length;
+  if (action.kind === 'scale') return previewScale(service, action);
+  if (action.kind === 'update') return previewUpdate(service, action, tasks, loaded);
+  if (action.kind === 'edit') return previewEdit(cluster, service, action, affected, tasks);
+  if (action.kind === 'rollback') return previewRollback(service, affected, tasks, loaded);
+  if (action.kind === 'restart') {
+    const effects = describeReplacement(service, tasks, tagOf(service.image), loaded.service?.Spec);
+    return { title: msg('restart', { name }), effects, warnings: [], command: `docker service update --force ${shellQuote(name)}`, submitLabel: msg('doRestart'), isReady: true };
   }
   return {
-    title: say('remove', { name }), what: [say('removeWhat', { n: tasks })], warnings: service.running ? [say('silent', { name })] : [],
-    command: `docker service rm ${quoted(name)}`, go: say('doRemove'), isReady: true, isGrave: true,
+    title: msg('remove', { name }), effects: [msg('removeWhat', { n: tasks })], warnings: service.running ? [msg('silent', { name })] : [],
+    command: `docker service rm ${shellQuote(name)}`, submitLabel: msg('doRemove'), isReady: true, isDestructive: true,
   };
 }
 
-function aboutContainers(service: ServiceRow, kind: ContainerAct, containers: number): Outlook {
+function previewContainerAction(service: ServiceRow, kind: ContainerActionKind, containers: number): ActionPreview {
   const { name, stack, running = 0 } = service;
   const n = containers;
   const verb = { start: 'start', stop: 'stop', again: 'restart', discard: stack ? 'rm --force --stop' : 'rm --force' }[kind];
-  const command = stack ? `docker compose --project-name ${quoted(stack)} ${verb} ${quoted(name)}` : `docker ${verb} ${quoted(name)}`;
-  const about = { warnings: [] as string[], command, isReady: n > 0 };
-  const silent = running ? [say('silent', { name })] : [];
+  const command = stack ? `docker compose --project-name ${shellQuote(stack)} ${verb} ${shellQuote(name)}` : `docker ${verb} ${shellQuote(name)}`;
+  const common = { warnings: [] as string[], command, isReady: n > 0 };
+  const outage = running ? [msg('silent', { name })] : [];
   switch (kind) {
     case 'start':
-      return { ...about, title: say('start', { name }), what: [say('startWhat', { n })], go: say('doStart') };
+      return { ...common, title: msg('start', { name }), effects: [msg('startWhat', { n })], submitLabel: msg('doStart') };
     case 'stop':
-      return { ...about, title: say('stop', { name }), what: [say('stopWhat', { n })], warnings: silent, go: say('doStop') };
+      return { ...common, title: msg('stop', { name }), effects: [msg('stopWhat', { n })], warnings: outage, submitLabel: msg('doStop') };
     case 'again':
-      return { ...about, title: say('restart', { name }), what: [say('againWhat', { n }), say('oneGap', { name })], go: say('doRestart') };
+      return { ...common, title: msg('restart', { name }), effects: [msg('againWhat', { n }), msg('oneGap', { name })], submitLabel: msg('doRestart') };
     case 'discard':
-      return { ...about, title: say('remove', { name }), what: [say('discardWhat', { n })], warnings: silent, go: say('doRemove') };
+      return { ...common, title: msg('remove', { name }), effects: [msg('discardWhat', { n })], warnings: outage, submitLabel: msg('doRemove') };
   }
 }
 
-function ofCreate(cluster: Cluster, question: Question): Outlook {
-  const { name = '', image = '', replicas = 1, port = '', draft } = question;
-  const more = ofSettings(cluster, draft);
-  const published = portOf(port);
-  const what = [modeInWords(question) || say('scaleFirst', { n: replicas })];
-  if (published) what.push(say('createPort', { port: String(published.published) }));
-  const isWrong = port.trim() !== '' && !published;
-  const words = ['docker service create --name', quoted(name || '\u2026'), ...flagsOfMode(question)];
-  if (published) words.push(`--publish ${published.published}:${published.target}`);
-  if (loginFor(question)) words.push(loginFlag);
+function previewCreate(cluster: Cluster, action: Action): ActionPreview {
+  const { name = '', image = '', replicas = 1, port = '', draft } = action;
+  const settings = previewNewSettings(cluster, draft);
+  const published = parsePort(port);
+  const effects = [describeMode(action) || msg('scaleFirst', { n: replicas })];
+  if (published) effects.push(msg('createPort', { port: String(published.published) }));
+  const isInvalid = port.trim() !== '' && !published;
+  const args = ['docker service create --name', shellQuote(name || '\u2026'), ...flagsOfMode(action)];
+  if (published) args.push(`--publish ${published.published}:${published.target}`);
+  if (loginFor(action)) args.push(loginFlag);
   return {
-    title: say('create'), what, warnings: [...(isWrong ? [say('badPort')] : []), ...more.warnings], command: [...words, ...more.flags, image ? quoted(image) : '\u2026', more.command].join(' ').trim(),
-    go: say('doCreate', { name: name || '\u2026' }), isReady: name !== '' && image !== '' && !isWrong && !more.isWrong,
+    title: msg('create'), effects, warnings: [...(isInvalid ? [msg('badPort')] : []), ...settings.warnings], command: [...args, ...settings.flags, image ? shellQuote(image) : '\u2026', settings.command].join(' ').trim(),
+    submitLabel: msg('doCreate', { name: name || '\u2026' }), isReady: name !== '' && image !== '' && !isInvalid && !settings.isInvalid,
   };
 }
 
-export function outlookOf(cluster: Cluster, question: Question, touched: readonly TaskRow[]): Outlook | null {
-  const { known = {} } = question;
-  if (question.kind === 'create') return ofCreate(cluster, question);
-  const service = cluster.service(question.about);
-  if (service && isAboutContainers(question.kind)) return aboutContainers(service, question.kind, touched.length);
-  if (service) return aboutService(cluster, service, question, touched, known);
-  const node = cluster.node(question.about);
+export function previewAction(cluster: Cluster, action: Action, affected: readonly TaskRow[]): ActionPreview | null {
+  const { loaded = {} } = action;
+  if (action.kind === 'create') return previewCreate(cluster, action);
+  const service = cluster.service(action.target);
+  if (service && isContainerAction(action.kind)) return previewContainerAction(service, action.kind, affected.length);
+  if (service) return previewServiceAction(cluster, service, action, affected, loaded);
+  const node = cluster.node(action.target);
   if (!node) return null;
-  return aboutNode(cluster, node, question, touched);
+  return previewNodeAction(cluster, node, action, affected);
 }

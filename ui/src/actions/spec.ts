@@ -1,4 +1,4 @@
-// A service's spec as Docker's API has it: as much of it as the page reads or writes; the rest goes back as it came.
+// The parts of Docker's service and node specs that the UI reads or writes. Other fields are sent back unchanged.
 
 export interface UpdateConfig {
   Parallelism?: number;
@@ -40,7 +40,7 @@ export interface MountSpec {
   ImageOptions?: { Subpath?: string };
 }
 
-/** Where a secret or config stands in the container. */
+/** The file that a secret or config is mounted as. */
 export interface FileSpec {
   Name?: string;
   UID?: string;
@@ -112,18 +112,21 @@ export interface Node {
 }
 
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null && !Array.isArray(value);
-const inOrder = (_: string, value: unknown): unknown =>
+const sortKeys = (_: string, value: unknown): unknown =>
   (isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value);
 
-/** The same data, in whatever order its keys come. */
-export const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a, inOrder) === JSON.stringify(b, inOrder);
+/** Compares two values structurally, ignoring the order of keys. */
+export const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a, sortKeys) === JSON.stringify(b, sortKeys);
 
-/** What a task is made of. Ports of the mesh lead to it from outside; only whether there are any counts. */
-function recipeOf({ TaskTemplate, EndpointSpec }: ServiceSpec): unknown {
+/** The parts of a spec that define a task. For ingress ports, only their presence matters. */
+function taskFingerprint({ TaskTemplate, EndpointSpec }: ServiceSpec): unknown {
   const { Placement: _, ...template } = TaskTemplate;
   const ports = EndpointSpec?.Ports ?? [];
   return [template, ports.filter((port) => port.PublishMode === 'host'), ports.some((port) => port.PublishMode !== 'host')];
 }
 
-/** Whether tasks of one spec serve for the other: if not, the managers replace them. A new placement moves only those that no longer fit. */
-export const hasSameTasks = (a: ServiceSpec, b: ServiceSpec): boolean => isEqual(recipeOf(a), recipeOf(b));
+/**
+ * Whether tasks survive an update from one spec to the other. Placement is ignored, because it only moves tasks that
+ * violate it.
+ */
+export const hasSameTasks = (a: ServiceSpec, b: ServiceSpec): boolean => isEqual(taskFingerprint(a), taskFingerprint(b));

@@ -1,9 +1,9 @@
-// Calls of one engine's API. Streams come by WebSocket: browsers open only six other connections to one address, and
-// each stream would hold one of them for as long as it runs.
-import { leave, token } from './session';
+// The API client. Streams use WebSockets, because a browser opens at most six HTTP connections to an origin and each
+// stream would occupy one.
+import { signOut, token } from './session';
 
-/** What the engine, or the way to it, said instead of an answer. The message is the engine's own. */
-export class Refusal extends Error {
+/** An error response from the daemon or from `panal ui`, with the server's message. */
+export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string,
@@ -12,40 +12,40 @@ export class Refusal extends Error {
   }
 }
 
-/** Cuts what comes into lines of one JSON object each. */
-function lineReader<T>(onLine: (line: T) => void): (piece: Uint8Array) => void {
+/** Returns a function that parses chunks of newline-delimited JSON. */
+function lineReader<T>(onLine: (line: T) => void): (chunk: Uint8Array) => void {
   const decoder = new TextDecoder();
   let rest = '';
-  return (piece) => {
-    const parts = (rest + decoder.decode(piece, { stream: true })).split('\n');
+  return (chunk) => {
+    const parts = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = parts.pop() ?? '';
     for (const part of parts) if (part.trim()) onLine(JSON.parse(part) as T);
   };
 }
 
-/** Added to a status that closes a socket before its first byte. */
+/** A socket that fails before its first byte closes with this code plus the HTTP status. */
 const firstStatusCode = 4000;
 
-async function messageOf(answer: Response): Promise<string> {
-  const text = await answer.text();
+async function errorMessage(response: Response): Promise<string> {
+  const text = await response.text();
   try {
     const { message } = JSON.parse(text) as { message?: string };
     if (message) return message;
   } catch {
-    // not JSON: the text itself
+    // The body is not JSON, so use it as it is.
   }
-  return text.trim() || `${answer.status} ${answer.statusText}`;
+  return text.trim() || `${response.status} ${response.statusText}`;
 }
 
-export class Engine {
-  /** `base`: '/engine', or '/lab/nodes/NAME/engine' for a node of the playground. */
+export class ApiClient {
+  /** `base` is the path prefix, such as '/engine' or '/lab/engine'. */
   constructor(readonly base: string) {}
 
   get<T>(path: string): Promise<T> {
     return this.call<T>('GET', path);
   }
 
-  /** `loginFor`: an image whose registry the engine gets the user's login for, from `panal ui`. */
+  /** If `loginFor` names an image, `panal ui` adds the user's credentials for its registry. */
   post<T>(path: string, body?: unknown, loginFor = ''): Promise<T> {
     return this.call<T>('POST', path, body, loginFor);
   }
@@ -54,31 +54,31 @@ export class Engine {
     return this.call<T>('DELETE', path);
   }
 
-  /** A file as it is. */
-  async send<T>(path: string, file: Blob): Promise<T> {
-    return (await this.ask('POST', path, file)).json() as Promise<T>;
+  /** Posts a file as the request body. */
+  async upload<T>(path: string, file: Blob): Promise<T> {
+    return (await this.request('POST', path, file)).json() as Promise<T>;
   }
 
-  /** A change that tells its steps, a line each; `end` stops it. */
-  async follow<T>(path: string, body: unknown, onLine: (line: T) => void, end?: AbortSignal): Promise<void> {
-    const reader = (await this.ask('POST', path, body, '', end)).body?.getReader();
-    const take = lineReader(onLine);
-    for (let piece = await reader?.read(); piece?.value; piece = await reader?.read()) take(piece.value);
+  /** Posts a request whose response is a stream of JSON progress lines. */
+  async follow<T>(path: string, body: unknown, onLine: (line: T) => void, signal?: AbortSignal): Promise<void> {
+    const reader = (await this.request('POST', path, body, '', signal)).body?.getReader();
+    const read = lineReader(onLine);
+    for (let chunk = await reader?.read(); chunk?.value; chunk = await reader?.read()) read(chunk.value);
   }
 
-  private async ask(method: string, path: string, body?: unknown, loginFor = '', end?: AbortSignal): Promise<Response> {
+  private async request(method: string, path: string, body?: unknown, loginFor = '', signal?: AbortSignal): Promise<Response> {
     const headers: Record<string, string> = { 'X-Panal-Session': token.value };
     const isFile = body instanceof Blob;
     if (body !== undefined) headers['Content-Type'] = isFile ? 'application/octet-stream' : 'application/json';
     if (loginFor) headers['X-Panal-Login'] = encodeURIComponent(loginFor);
-    const answer = await fetch(this.base + path, { method, headers, body: isFile ? body : body === undefined ? null : JSON.stringify(body), signal: end ?? null });
-    if (answer.status === 401) leave();
-    if (!answer.ok) throw new Refusal(answer.status, await messageOf(answer));
-    return answer;
+    const response = await fetch(this.base + path, { method, headers, body: isFile ? body : body === undefined ? null : JSON.stringify(body), signal: signal ?? null });
+    if (response.status === 401) signOut();
+    if (!response.ok) throw new ApiError(response.status, await errorMessage(response));
+    return response;
   }
 
   private async call<T>(method: string, path: string, body?: unknown, loginFor = ''): Promise<T> {
-    const text = await (await this.ask(method, path, body, loginFor)).text();
+    const text = await (await this.request(method, path, body, loginFor)).text();
     return (text ? JSON.parse(text) : undefined) as T;
   }
 
@@ -90,25 +90,25 @@ export class Engine {
     return socket;
   }
 
-  /** The pieces of an answer that goes on. Settles when it ends; `signal` ends it from this side. */
-  stream(path: string, onPiece: (piece: Uint8Array) => void, signal: AbortSignal): Promise<void> {
+  /** Streams a response in chunks. Settles when the response ends or `signal` aborts it. */
+  stream(path: string, onChunk: (chunk: Uint8Array) => void, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const socket = this.socket(path);
       const stop = () => socket.close();
       signal.addEventListener('abort', stop);
       socket.onmessage = ({ data }: MessageEvent<ArrayBuffer | string>) => {
-        if (typeof data !== 'string' && !signal.aborted) onPiece(new Uint8Array(data));
+        if (typeof data !== 'string' && !signal.aborted) onChunk(new Uint8Array(data));
       };
       socket.onclose = ({ code, reason }) => {
         signal.removeEventListener('abort', stop);
         if (signal.aborted || code === 1000) return resolve();
-        if (code === firstStatusCode + 401) leave();
-        reject(new Refusal(code >= firstStatusCode ? code - firstStatusCode : 0, reason));
+        if (code === firstStatusCode + 401) signOut();
+        reject(new ApiError(code >= firstStatusCode ? code - firstStatusCode : 0, reason));
       };
     });
   }
 
-  /** The same for answers of one JSON object a line. */
+  /** Streams a response of newline-delimited JSON. */
   lines<T>(path: string, onLine: (line: T) => void, signal: AbortSignal): Promise<void> {
     return this.stream(path, lineReader(onLine), signal);
   }

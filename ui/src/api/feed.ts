@@ -1,51 +1,51 @@
-// A stream of lines that is taken up again whenever it breaks, for as long as somebody wants it.
+// A stream of JSON lines that reconnects with exponential backoff until it is stopped.
 import { signal } from '@preact/signals';
-import { type Engine, Refusal } from './client';
+import { type ApiClient, ApiError } from './client';
 
-/** The server sends an empty line every 30 s; after two that did not come the connection is taken for dead. */
-const longestSilenceMs = 65_000;
-const shortestPauseMs = 500;
-const longestPauseMs = 5_000;
+/** The server sends a heartbeat every 30 seconds. Two missed heartbeats mean that the connection is dead. */
+const idleTimeoutMs = 65_000;
+const minBackoffMs = 500;
+const maxBackoffMs = 5_000;
 
 export class Feed<T> {
-  /** Whether lines come; what the last failure said. */
+  /** Whether the feed is connected, and the error that last ended it. */
   readonly live = signal(false);
-  readonly trouble = signal<Refusal | null>(null);
-  private readonly end = new AbortController();
+  readonly lastError = signal<ApiError | null>(null);
+  private readonly controller = new AbortController();
 
-  constructor(engine: Engine, path: string, onLine: (line: T) => void) {
+  constructor(engine: ApiClient, path: string, onLine: (line: T) => void) {
     void this.run(engine, path, onLine);
   }
 
   stop(): void {
-    this.end.abort();
+    this.controller.abort();
   }
 
-  private async run(engine: Engine, path: string, onLine: (line: T) => void): Promise<void> {
-    let pause = shortestPauseMs;
-    while (!this.end.signal.aborted) {
+  private async run(engine: ApiClient, path: string, onLine: (line: T) => void): Promise<void> {
+    let backoff = minBackoffMs;
+    while (!this.controller.signal.aborted) {
       const attempt = new AbortController();
       const stop = () => attempt.abort();
-      this.end.signal.addEventListener('abort', stop);
-      let silence = setTimeout(stop, longestSilenceMs);
-      const heard = (line: T) => {
-        clearTimeout(silence);
-        silence = setTimeout(stop, longestSilenceMs);
-        pause = shortestPauseMs;
+      this.controller.signal.addEventListener('abort', stop);
+      let idleTimer = setTimeout(stop, idleTimeoutMs);
+      const handleLine = (line: T) => {
+        clearTimeout(idleTimer);
+        idleTimer = setTimeout(stop, idleTimeoutMs);
+        backoff = minBackoffMs;
         this.live.value = true;
-        this.trouble.value = null;
+        this.lastError.value = null;
         onLine(line);
       };
       try {
-        await engine.lines(path, heard, attempt.signal);
+        await engine.lines(path, handleLine, attempt.signal);
       } catch (error) {
-        this.trouble.value = error instanceof Refusal ? error : new Refusal(0, String(error));
+        this.lastError.value = error instanceof ApiError ? error : new ApiError(0, String(error));
       }
-      clearTimeout(silence);
-      this.end.signal.removeEventListener('abort', stop);
+      clearTimeout(idleTimer);
+      this.controller.signal.removeEventListener('abort', stop);
       this.live.value = false;
-      if (!this.end.signal.aborted) await new Promise((resolve) => setTimeout(resolve, pause));
-      pause = Math.min(pause * 2, longestPauseMs);
+      if (!this.controller.signal.aborted) await new Promise((resolve) => setTimeout(resolve, backoff));
+      backoff = Math.min(backoff * 2, maxBackoffMs);
     }
   }
 }

@@ -1,25 +1,25 @@
-// Ports of a playground's services as they open in this browser: `panal ui` leads to them, since nothing else of this
-// computer reaches a playground.
+// Makes the published ports of lab services reachable from the browser. The lab's network is isolated, so `panal ui`
+// forwards them.
 import { useEffect, useState } from 'preact/hooks';
-import { Engine } from './client';
+import { ApiClient } from './client';
 
-/** By the published port: that of 127.0.0.1. */
-export type Ways = ReadonlyMap<number, number>;
+/** Maps a published port to a port on 127.0.0.1. */
+export type ForwardedPorts = ReadonlyMap<number, number>;
 
-/** Where the nodes of every playground are. */
-export const isOfPlayground = (address: string): boolean => address.startsWith('10.88.0.');
+/** Every lab uses this subnet. */
+export const isLabAddress = (address: string): boolean => address.startsWith('10.88.0.');
 
-/** `isShown`: only if the playground is the cluster of the first tab, too. */
-export function useWays(wanted: readonly number[], isShown = false): Ways {
-  const [open, setOpen] = useState<Ways>(new Map());
+/** With `isShown`, the ports are forwarded only if the lab is also the cluster in the Cluster tab. */
+export function useForwardedPorts(ports: readonly number[], isShown = false): ForwardedPorts {
+  const [open, setOpen] = useState<ForwardedPorts>(new Map());
   useEffect(() => {
-    for (const port of wanted) {
+    for (const port of ports) {
       if (open.has(port)) continue;
-      new Engine('/lab').post<{ port: number }>('/ports', { port, ...(isShown && { shown: true }) }).then(
-        ({ port: here }) => setOpen((before) => new Map(before).set(port, here)),
+      new ApiClient('/lab').post<{ port: number }>('/ports', { port, ...(isShown && { shown: true }) }).then(
+        ({ port: localPort }) => setOpen((before) => new Map(before).set(port, localPort)),
         () => undefined,
       );
     }
-  }, [wanted.join()]);
+  }, [ports.join()]);
   return open;
 }

@@ -1,54 +1,54 @@
-// The right to use the engine: a token, given for the code that `panal ui` shows in its terminal. It stays in this tab:
-// sessionStorage belongs to this address and port, where a cookie would go to every port of the machine.
+// The session token, which the server issues in exchange for the access code that `panal ui` prints. It is kept in
+// sessionStorage, which is scoped to one origin and tab. A cookie would be sent to every port on the host.
 import { signal } from '@preact/signals';
 
-const place = 'panal-session';
+const storageKey = 'panal-session';
 
-const toldBy = (name: string): string => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content ?? '';
+const readMeta = (name: string): string => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content ?? '';
 
-/** Somebody who may only look: `panal ui --show` serves the page so, and answers nothing else. */
-export const isViewer = toldBy('viewer') !== '';
+/** Whether this is the read-only view that `panal ui --show` serves. */
+export const isViewer = readMeta('viewer') !== '';
 
-/** The key of a viewer follows the # of the address, which browsers send to nobody. It stays there for bookmarks. */
-const keyInAddress = (): string => (isViewer && /^#([2-9A-HJ-NP-Z]{16})$/i.exec(location.hash)?.[1]?.toUpperCase()) || '';
+/** A viewer's key is in the URL fragment, which browsers do not send to servers. It stays there for bookmarks. */
+const keyFromUrl = (): string => (isViewer && /^#([2-9A-HJ-NP-Z]{16})$/i.exec(location.hash)?.[1]?.toUpperCase()) || '';
 
-/** The page that answers the form with the code brings its token along. */
-function handedOver(): string {
-  const key = keyInAddress();
-  if (key) sessionStorage.setItem(place, key);
-  const given = toldBy('session');
-  if (given) {
-    sessionStorage.setItem(place, given);
+/** Takes the token from the URL, from the document that the sign-in form returned, or from storage. */
+function loadToken(): string {
+  const key = keyFromUrl();
+  if (key) sessionStorage.setItem(storageKey, key);
+  const received = readMeta('session');
+  if (received) {
+    sessionStorage.setItem(storageKey, received);
     history.replaceState(null, '', '/');
   }
-  return sessionStorage.getItem(place) ?? '';
+  return sessionStorage.getItem(storageKey) ?? '';
 }
 
-export const token = signal(handedOver());
+export const token = signal(loadToken());
 
-// Whoever types the new address over the old one loads nothing anew.
+// Changing only the fragment does not reload the document.
 addEventListener('hashchange', () => {
-  if (keyInAddress()) token.value = handedOver();
+  if (keyFromUrl()) token.value = loadToken();
 });
 
-/** Called when the server no longer knows the token: `panal ui` was started again. */
-export function leave(): void {
-  sessionStorage.removeItem(place);
+/** Called when the server rejects the token, which happens after `panal ui` restarts. */
+export function signOut(): void {
+  sessionStorage.removeItem(storageKey);
   token.value = '';
 }
 
-export type Entry = 'in' | 'wrong' | 'void' | 'away';
+export type SignInResult = 'in' | 'wrong' | 'void' | 'away';
 
-export async function enter(code: string): Promise<Entry> {
-  const answer = await fetch('/session', {
+export async function signIn(code: string): Promise<SignInResult> {
+  const response = await fetch('/session', {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ code }),
   }).catch(() => null);
-  if (!answer) return 'away';
-  if (!answer.ok) return answer.status === 410 || answer.status === 429 ? 'void' : 'wrong';
-  const { token: given } = (await answer.json()) as { token: string };
-  sessionStorage.setItem(place, given);
-  token.value = given;
+  if (!response) return 'away';
+  if (!response.ok) return response.status === 410 || response.status === 429 ? 'void' : 'wrong';
+  const { token: received } = (await response.json()) as { token: string };
+  sessionStorage.setItem(storageKey, received);
+  token.value = received;
   return 'in';
 }

@@ -1,21 +1,21 @@
-// The frame: the bar with its tabs, and what stands below it.
+// The application shell: the top bar and the view of the current tab.
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { ClusterView } from '../cluster/cluster_view';
-import { Engine } from '../api/client';
+import { ApiClient } from '../api/client';
 import { isViewer, token } from '../api/session';
 import { nextTheme, theme } from '../theme/theme';
 import { Icon } from '../components/icon';
-import { Playground } from '../lab/lab_view';
+import { LabView } from '../lab/lab_view';
 import { Cluster } from '../state/cluster';
-import { Desk, DeskContext } from '../state/view_state';
+import { ViewState, ViewStateContext } from '../state/view_state';
 import { StacksView } from '../stacks/stacks_view';
-import { StockView } from '../resources/resources_view';
-import { language, speak } from '../text/messages';
-import { Enter, NeedsKey } from './sign_in';
-import { keys } from './shortcuts';
-import { pick, tab, tabs } from './router';
+import { ResourcesView } from '../resources/resources_view';
+import { language, defineMessages } from '../text/messages';
+import { SignIn, NeedsKey } from './sign_in';
+import { installShortcuts } from './shortcuts';
+import { selection, tab, tabs } from './router';
 
-const say = speak({
+const msg = defineMessages({
   skip: ['Skip to content', 'Ir al contenido'],
   cluster: ['Cluster', 'Clúster'],
   stacks: ['Stacks', 'Stacks'],
@@ -31,72 +31,72 @@ const say = speak({
   cutOff: ['Cannot connect to the daemon', 'No se puede conectar con el daemon'],
 });
 
-/** On a phone the filter takes a row of its own, and only then. */
-const mostWithoutFilter = 12;
+/** On phones, the filter needs a row of its own, so it appears only in larger clusters. */
+const maxItemsWithoutFilter = 12;
 
-/** Docker calls every swarm so. */
-const unnamed = 'default';
+/** Docker gives every swarm this name, so the bar hides it. */
+const defaultSwarmName = 'default';
 
-function Bar({ desk }: { desk: Desk }) {
+function Bar({ desk: view }: { desk: ViewState }) {
   const other = language.value === 'en' ? 'es' : 'en';
-  const themeWords = say(theme.value);
-  const { cluster } = desk;
-  const name = cluster.about.value?.name;
-  const isMany = Math.max(cluster.nodes.value.length, cluster.services.value.length) > mostWithoutFilter;
+  const themeLabel = msg(theme.value);
+  const { cluster } = view;
+  const name = cluster.info.value?.name;
+  const isMany = Math.max(cluster.nodes.value.length, cluster.services.value.length) > maxItemsWithoutFilter;
   return (
     <header class={`bar ${isMany ? 'is-many' : ''}`}>
-      <span class="brand"><Icon of="run" /><b>Panal</b><span class="cut">{name === unnamed ? '' : name}</span></span>
+      <span class="brand"><Icon of="run" /><b>Panal</b><span class="cut">{name === defaultSwarmName ? '' : name}</span></span>
       <nav class="tabs">
-        {tabs.length > 1 && tabs.map((one) => (
-          <a key={one} href={`#/${one === 'cluster' ? '' : one}`} data-label={say(one)} aria-current={tab.value === one ? 'page' : undefined}>{say(one)}</a>
+        {tabs.length > 1 && tabs.map((item) => (
+          <a key={item} href={`#/${item === 'cluster' ? '' : item}`} data-label={msg(item)} aria-current={tab.value === item ? 'page' : undefined}>{msg(item)}</a>
         ))}
       </nav>
       {(tab.value === 'cluster' || tab.value === 'stock') && (
         <input
-          class="field" type="search" data-key="filter" placeholder={say('filter')} title={say('filterHint')} aria-label={say('filterHint')}
-          autocomplete="off" spellcheck={false} value={desk.filter.value} onInput={(event) => { desk.filter.value = event.currentTarget.value.trim(); }}
+          class="field" type="search" data-key="filter" placeholder={msg('filter')} title={msg('filterHint')} aria-label={msg('filterHint')}
+          autocomplete="off" spellcheck={false} value={view.filter.value} onInput={(event) => { view.filter.value = event.currentTarget.value.trim(); }}
         />
       )}
-      <button type="button" class="quiet" lang={other} title={say('language')} aria-label={say('language')} onClick={() => { language.value = other; }}>
+      <button type="button" class="quiet" lang={other} title={msg('language')} aria-label={msg('language')} onClick={() => { language.value = other; }}>
         {other.toUpperCase()}
       </button>
-      <button type="button" class="quiet" title={themeWords} aria-label={themeWords} onClick={nextTheme}><Icon of="theme" /></button>
+      <button type="button" class="quiet" title={themeLabel} aria-label={themeLabel} onClick={nextTheme}><Icon of="theme" /></button>
     </header>
   );
 }
 
-function Waiting({ cluster }: { cluster: Cluster }) {
-  const trouble = cluster.feed.trouble.value;
+function Connecting({ cluster }: { cluster: Cluster }) {
+  const loadError = cluster.feed.lastError.value;
   return (
     <section class="notice-page" role="status">
-      <h1>{say(trouble ? 'cutOff' : 'connecting')}</h1>
-      {trouble?.message && <p class="muted">{trouble.message}</p>}
+      <h1>{msg(loadError ? 'cutOff' : 'connecting')}</h1>
+      {loadError?.message && <p class="muted">{loadError.message}</p>}
     </section>
   );
 }
 
-function Inside() {
-  const desk = useMemo(() => new Desk(new Cluster(new Engine('/engine')), pick), []);
+function SignedInApp() {
+  const view = useMemo(() => new ViewState(new Cluster(new ApiClient('/engine')), selection), []);
   const main = useRef<HTMLElement>(null);
-  useEffect(() => () => desk.cluster.stop(), [desk]);
-  useEffect(() => keys(desk), [desk]);
-  const { about } = desk.cluster;
-  const views = { cluster: ClusterView, stacks: StacksView, stock: StockView, playground: Playground };
+  useEffect(() => () => view.cluster.stop(), [view]);
+  useEffect(() => installShortcuts(view), [view]);
+  const { info: about } = view.cluster;
+  const views = { cluster: ClusterView, stacks: StacksView, stock: ResourcesView, playground: LabView };
   const View = views[tab.value];
   const skip = (event: Event) => {
     event.preventDefault();
     main.current?.focus();
   };
   return (
-    <DeskContext.Provider value={desk}>
-      <a class="skip" href="#/" onClick={skip}>{say('skip')}</a>
-      <Bar desk={desk} />
-      <main tabIndex={-1} ref={main}>{about.value || tab.value === 'playground' ? <View /> : <Waiting cluster={desk.cluster} />}</main>
-    </DeskContext.Provider>
+    <ViewStateContext.Provider value={view}>
+      <a class="skip" href="#/" onClick={skip}>{msg('skip')}</a>
+      <Bar desk={view} />
+      <main tabIndex={-1} ref={main}>{about.value || tab.value === 'playground' ? <View /> : <Connecting cluster={view.cluster} />}</main>
+    </ViewStateContext.Provider>
   );
 }
 
 export function App() {
-  if (token.value) return <Inside />;
-  return isViewer ? <NeedsKey /> : <Enter />;
+  if (token.value) return <SignedInApp />;
+  return isViewer ? <NeedsKey /> : <SignIn />;
 }

@@ -1,9 +1,9 @@
-import { changedParts } from '../form/draft';
-import type { Desk } from '../state/view_state';
+import { changedSections } from '../form/draft';
+import type { ViewState } from '../state/view_state';
 
-/** "/" filters, Escape goes back one step. */
-export function keys(desk: Desk): () => void {
-  const press = (event: KeyboardEvent) => {
+/** Global keyboard shortcuts: "/" focuses the filter, and Escape goes back one step. */
+export function installShortcuts(view: ViewState): () => void {
+  const onKeyDown = (event: KeyboardEvent) => {
     const target = event.target instanceof HTMLElement ? event.target : null;
     if (target?.closest('.terminal-part')) return;
     const isTyping = target?.matches('input, textarea, select') ?? false;
@@ -11,10 +11,10 @@ export function keys(desk: Desk): () => void {
       event.preventDefault();
       document.querySelector<HTMLInputElement>('[data-key="filter"]')?.focus();
     }
-    const draft = desk.question.value?.draft;
-    const isWork = draft !== undefined && changedParts(draft).length > 0; // a slip of the finger does not throw it away
-    if (event.key === 'Escape' && !isWork && (desk.question.value || desk.picked.value)) desk.back();
+    const draft = view.action.value?.draft;
+    const hasUnsavedChanges = draft !== undefined && changedSections(draft).length > 0; // Escape must not discard edits.
+    if (event.key === 'Escape' && !hasUnsavedChanges && (view.action.value || view.selected.value)) view.back();
   };
-  addEventListener('keydown', press);
-  return () => removeEventListener('keydown', press);
+  addEventListener('keydown', onKeyDown);
+  return () => removeEventListener('keydown', onKeyDown);
 }

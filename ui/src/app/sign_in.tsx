@@ -1,9 +1,9 @@
-// The way in: the code that `panal ui` shows in its terminal, for a browser that it did not open itself.
+// The sign-in form, which asks for the access code if `panal ui` did not open this browser itself.
 import { useState } from 'preact/hooks';
-import { type Entry, enter } from '../api/session';
-import { speak } from '../text/messages';
+import { type SignInResult, signIn } from '../api/session';
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   title: ['Enter your access code', 'Escribe tu código de acceso'],
   where: ['The code is shown in the terminal where panal ui is running.', 'El código aparece en la terminal donde se ejecuta panal ui.'],
   label: ['Access code (8 characters)', 'Código de acceso (8 caracteres)'],
@@ -19,28 +19,28 @@ const say = speak({
 });
 
 export function NeedsKey() {
-  return <section class="notice-page"><h1>{say('needsKey')}</h1><p class="muted">{say('whereKey')}</p></section>;
+  return <section class="notice-page"><h1>{msg('needsKey')}</h1><p class="muted">{msg('whereKey')}</p></section>;
 }
 
-export function Enter() {
+export function SignIn() {
   const [code, setCode] = useState('');
-  const [entry, setEntry] = useState<Entry | null>(null);
+  const [result, setResult] = useState<SignInResult | null>(null);
   const submit = (event: Event) => {
     event.preventDefault();
-    void enter(code.replace(/[\s-]/g, '').toUpperCase()).then(setEntry);
+    void signIn(code.replace(/[\s-]/g, '').toUpperCase()).then(setResult);
   };
   return (
     <form class="enter" onSubmit={submit}>
-      <h1>{say('title')}</h1>
-      <p class="muted">{say('where')}</p>
+      <h1>{msg('title')}</h1>
+      <p class="muted">{msg('where')}</p>
       <div class="code">
         <input
-          class="field" aria-label={say('label')} value={code} autocomplete="off" autocapitalize="characters" spellcheck={false}
+          class="field" aria-label={msg('label')} value={code} autocomplete="off" autocapitalize="characters" spellcheck={false}
           autoFocus onInput={(event) => setCode(event.currentTarget.value)}
         />
-        <button class="button go" disabled={!code.trim()}>{say('open')}</button>
+        <button class="button go" disabled={!code.trim()}>{msg('open')}</button>
       </div>
-      {entry && entry !== 'in' && <p class="bad" role="alert">{say(entry)}</p>}
+      {result && result !== 'in' && <p class="bad" role="alert">{msg(result)}</p>}
     </form>
   );
 }

@@ -1,24 +1,24 @@
-// Cards glide to their new place, and a task that moved comes out of the card that it left, so that one sees where it
-// went. Nothing moves for those who asked for less motion.
-import { calm } from '../theme/media';
+// Animates cards to their new positions. A rescheduled task's card starts from the card that it replaces. The animation
+// is off if the user prefers reduced motion.
+import { reducedMotion } from '../theme/media';
 import type { Cluster } from '../state/cluster';
 
-/** Above this many cards, measuring all of them would be seen. */
-const mostCards = 400;
-const fromAfarMs = 400;
-const aSideMs = 160;
+/** Measuring more cards than this causes a visible delay. */
+const maxAnimatedCards = 400;
+const crossColumnMs = 400;
+const sameColumnMs = 160;
 
-export function watchMoves(cluster: Cluster, place: HTMLElement): () => void {
+export function animateCardMoves(cluster: Cluster, container: HTMLElement): () => void {
   let before = new Map<string, DOMRect>();
   let frame = 0;
-  const cards = () => [...place.querySelectorAll<HTMLElement>('.card')];
+  const cards = () => [...container.querySelectorAll<HTMLElement>('.card')];
 
   const play = () => {
     frame = 0;
-    const was = before;
+    const previous = before;
     before = new Map();
     const moves = cards().flatMap((card) => {
-      const old = was.get(card.dataset['key'] ?? '') ?? (card.dataset['left'] && !was.has(card.dataset['key'] ?? '') ? was.get(`card-${card.dataset['left']}`) : undefined);
+      const old = previous.get(card.dataset['key'] ?? '') ?? (card.dataset['left'] && !previous.has(card.dataset['key'] ?? '') ? previous.get(`card-${card.dataset['left']}`) : undefined);
       if (!old) return [];
       const now = card.getBoundingClientRect();
       return [{ card, x: old.left - now.left, y: old.top - now.top }];
@@ -26,21 +26,21 @@ export function watchMoves(cluster: Cluster, place: HTMLElement): () => void {
     for (const { card, x, y } of moves) {
       if (!x && !y) continue;
       const frames = [{ transform: `translate(${x}px, ${y}px)` }, { transform: 'none' }];
-      card.animate(frames, { duration: x ? fromAfarMs : aSideMs, easing: 'cubic-bezier(.2, 0, 0, 1)' });
+      card.animate(frames, { duration: x ? crossColumnMs : sameColumnMs, easing: 'cubic-bezier(.2, 0, 0, 1)' });
     }
   };
 
-  const look = () => {
-    if (frame || calm.value || document.hidden) return;
+  const measure = () => {
+    if (frame || reducedMotion.value || document.hidden) return;
     const all = cards();
-    if (!all.length || all.length > mostCards) return;
+    if (!all.length || all.length > maxAnimatedCards) return;
     before = new Map(all.map((card) => [card.dataset['key'] ?? '', card.getBoundingClientRect()]));
     frame = requestAnimationFrame(play);
   };
 
-  cluster.beforeChange.add(look);
+  cluster.beforeChange.add(measure);
   return () => {
-    cluster.beforeChange.delete(look);
+    cluster.beforeChange.delete(measure);
     cancelAnimationFrame(frame);
   };
 }

@@ -1,27 +1,27 @@
 import { narrow } from '../theme/media';
-import { useDesk } from '../state/view_state';
+import { useViewState } from '../state/view_state';
 import { Columns } from './columns';
 import { Dock } from './dock';
-import { Latest } from './recent_events';
-import { PortWays } from './ports';
-import { Rail } from './sidebar';
-import { Verdict } from './health_summary';
+import { RecentEvents } from './recent_events';
+import { ForwardedPortsProvider } from './ports';
+import { Sidebar } from './sidebar';
+import { HealthSummary } from './health_summary';
 
 export function ClusterView() {
-  const { cluster, dock } = useDesk();
-  if (!cluster.about.value) return null;
+  const { cluster, dock } = useViewState();
+  if (!cluster.info.value) return null;
   return (
     <>
-      <Verdict />
+      <HealthSummary />
       <div class="split">
         <div class={`board ${dock.value ? 'has-dock' : ''}`}>
           <div class="upper">
             <Columns />
-            {!narrow.value && !dock.value && <Latest />}
+            {!narrow.value && !dock.value && <RecentEvents />}
           </div>
           <Dock />
         </div>
-        <PortWays><Rail /></PortWays>
+        <ForwardedPortsProvider><Sidebar /></ForwardedPortsProvider>
       </div>
     </>
   );

@@ -1,19 +1,19 @@
-// The nodes as columns with their tasks as cards; many nodes as small combs.
+// Shows nodes as columns of task cards, or as compact honeycombs when there are many.
 import { useEffect, useRef } from 'preact/hooks';
 import { isViewer } from '../api/session';
 import { narrow } from '../theme/media';
-import { Aged } from '../components/age';
-import { type Cell, Comb } from '../components/honeycomb';
+import { Age } from '../components/age';
+import { type Cell, Honeycomb } from '../components/honeycomb';
 import { Icon } from '../components/icon';
-import { type Card, answers } from '../state/cards';
-import { type Desk, useDesk } from '../state/view_state';
+import { type Card, isResponding } from '../state/cards';
+import { type ViewState, useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
-import { number, speak } from '../text/messages';
-import { watchMoves } from './card_animation';
-import { walk } from './arrow_navigation';
-import { bytesInWords, cardInWords, noteOf, roleWord, roleWords, silentWord } from './format';
+import { formatNumber, defineMessages } from '../text/messages';
+import { animateCardMoves } from './card_animation';
+import { navigateWithArrows } from './arrow_navigation';
+import { scaleBytes, describeCard, noteOf, roleBadge, describeRole, downLabel } from './format';
 
-const say = speak({
+const msg = defineMessages({
   title: ['Nodes', 'Nodos'],
   join: ['Add a node', 'Agregar un nodo'],
   noPlace: ['Pending', 'Pendientes'],
@@ -23,28 +23,28 @@ const say = speak({
   tasks: ['{n} task|{n} tasks', '{n} tarea|{n} tareas'],
 });
 
-/** From here on cards would need more than one screen. */
-const mostAsCards = 12;
-/** In px: a single node is no wider than its cards need. */
-const widestColumn = 360;
+/** With more nodes, the cards would not fit on one screen. */
+const maxNodesAsCards = 12;
+/** In pixels. It keeps a single node from filling the whole width. */
+const maxColumnWidth = 360;
 const perRow = 6;
 const perRowNarrow = 14;
 
-function CardButton({ card, isAlone = false }: { card: Card; isAlone?: boolean }) {
-  const desk = useDesk();
-  const { cluster } = desk;
+function CardButton({ card, isStandalone = false }: { card: Card; isStandalone?: boolean }) {
+  const view = useViewState();
+  const { cluster } = view;
   const { task, shape } = card;
   const note = noteOf(cluster, card);
-  const words = cardInWords(cluster, card);
+  const label = describeCard(cluster, card);
   const classes = ['card', `is-${shape}`, `h${cluster.hue(task.service)}`];
-  if (!desk.isLit(card)) classes.push('unlit');
-  if (desk.touched.value.has(task.id)) classes.push('touched');
+  if (!view.isHighlighted(card)) classes.push('dimmed');
+  if (view.affected.value.has(task.id)) classes.push('affected');
   const name = cluster.shortNames.value.get(task.service) ?? '';
   return (
     <button
       type="button" class={classes.join(' ')} data-key={`card-${task.id}`} data-slot={`${task.service}/${task.slot ?? ''}`}
-      data-left={card.left} tabIndex={isAlone ? 0 : -1} title={words} aria-label={words}
-      onClick={(event) => desk.open({ kind: 'service', id: task.service }, event)}
+      data-left={card.left} tabIndex={isStandalone ? 0 : -1} title={label} aria-label={label}
+      onClick={(event) => view.open({ kind: 'service', id: task.service }, event)}
     >
       <Icon of={shape} />
       <span class="name"><span class="cut">{name}</span>{task.slot ? <span>.{task.slot}</span> : null}</span>
@@ -53,38 +53,38 @@ function CardButton({ card, isAlone = false }: { card: Card; isAlone?: boolean }
   );
 }
 
-function toneOf(desk: Desk, card: Card): string {
-  if (desk.touched.value.has(card.task.id)) return 'mark';
+function toneOf(view: ViewState, card: Card): string {
+  if (view.affected.value.has(card.task.id)) return 'mark';
   if (card.shape === 'fail') return 'bad';
-  return card.shape === 'gone' || !desk.isLit(card) ? 'faint' : `h${desk.cluster.hue(card.task.service)}`;
+  return card.shape === 'gone' || !view.isHighlighted(card) ? 'faint' : `h${view.cluster.hue(card.task.service)}`;
 }
 
-/** `isBrief`: in a word, and for most nodes none. */
-function Under({ node, isBrief = false }: { node: NodeRow; isBrief?: boolean }) {
+/** `isBrief` shortens the status to one word, which is empty for ordinary workers. */
+function NodeStatus({ node, isBrief = false }: { node: NodeRow; isBrief?: boolean }) {
   if (isBrief) {
-    if (!answers(node)) return <span class="bad"><Aged since={node.since ?? 0} /></span>;
-    return <span class="muted">{roleWord(node)}</span>;
+    if (!isResponding(node)) return <span class="bad"><Age since={node.since ?? 0} /></span>;
+    return <span class="muted">{roleBadge(node)}</span>;
   }
-  if (!answers(node)) {
-    return <span class="bad cut">{silentWord()}{node.since ? <>, <Aged since={node.since} /></> : null}</span>;
+  if (!isResponding(node)) {
+    return <span class="bad cut">{downLabel()}{node.since ? <>, <Age since={node.since} /></> : null}</span>;
   }
-  return <span class="muted cut">{roleWords(node)}</span>;
+  return <span class="muted cut">{describeRole(node)}</span>;
 }
 
 function Memory({ node }: { node: NodeRow }) {
-  if (!node.memory || !answers(node)) return null;
-  const [value, unit] = bytesInWords(node.memory);
-  return <span class="muted">{number(value, value < 10 ? 1 : 0)} {unit}</span>;
+  if (!node.memory || !isResponding(node)) return null;
+  const [value, unit] = scaleBytes(node.memory);
+  return <span class="muted">{formatNumber(value, value < 10 ? 1 : 0)} {unit}</span>;
 }
 
 function Column({ node }: { node: NodeRow }) {
-  const desk = useDesk();
-  const cards = desk.cluster.cardsOn(node.id).value;
+  const view = useViewState();
+  const cards = view.cluster.cardsOn(node.id).value;
   return (
     <>
-      <button type="button" class="head" data-key={`node-${node.id}`} onClick={(event) => desk.open({ kind: 'node', id: node.id }, event)}>
+      <button type="button" class="head" data-key={`node-${node.id}`} onClick={(event) => view.open({ kind: 'node', id: node.id }, event)}>
         <b class="cut" title={node.name}>{node.name}</b>
-        <span class="under small"><Under node={node} /><Memory node={node} /></span>
+        <span class="under small"><NodeStatus node={node} /><Memory node={node} /></span>
       </button>
       <ul>{cards.map((card) => <li key={card.task.id}><CardButton card={card} /></li>)}</ul>
     </>
@@ -92,65 +92,65 @@ function Column({ node }: { node: NodeRow }) {
 }
 
 function Tile({ node }: { node: NodeRow }) {
-  const desk = useDesk();
-  const cards = desk.cluster.cardsOn(node.id).value;
+  const view = useViewState();
+  const cards = view.cluster.cardsOn(node.id).value;
   const cells: Cell[] = cards.map((card) => ({
-    key: card.task.id, shape: card.shape, tone: toneOf(desk, card), label: () => cardInWords(desk.cluster, card),
+    key: card.task.id, shape: card.shape, tone: toneOf(view, card), label: () => describeCard(view.cluster, card),
   }));
   const running = cards.filter((card) => card.shape === 'run').length;
-  const words = `${node.name}, ${answers(node) ? roleWords(node) : silentWord()}, ${say('tasks', { n: running })}`;
+  const label = `${node.name}, ${isResponding(node) ? describeRole(node) : downLabel()}, ${msg('tasks', { n: running })}`;
   return (
-    <button type="button" class="tile" data-key={`node-${node.id}`} aria-label={words} onClick={(event) => desk.open({ kind: 'node', id: node.id }, event)}>
-      <span class="head"><b class="cut">{node.name}</b><span class="small"><Under node={node} isBrief={!narrow.value} /></span></span>
-      <Comb cells={cells} perRow={narrow.value ? perRowNarrow : perRow} />
+    <button type="button" class="tile" data-key={`node-${node.id}`} aria-label={label} onClick={(event) => view.open({ kind: 'node', id: node.id }, event)}>
+      <span class="head"><b class="cut">{node.name}</b><span class="small"><NodeStatus node={node} isBrief={!narrow.value} /></span></span>
+      <Honeycomb cells={cells} perRow={narrow.value ? perRowNarrow : perRow} />
     </button>
   );
 }
 
 function NodeBox({ node, asCells }: { node: NodeRow; asCells: boolean }) {
-  const pick = useDesk().picked.value;
+  const selection = useViewState().selected.value;
   const classes = ['node'];
-  if (!answers(node)) classes.push('silent');
-  if (pick?.kind === 'node' && pick.id === node.id) classes.push('picked');
+  if (!isResponding(node)) classes.push('silent');
+  if (selection?.kind === 'node' && selection.id === node.id) classes.push('selected');
   return <div class={classes.join(' ')}>{asCells ? <Tile node={node} /> : <Column node={node} />}</div>;
 }
 
-function Homeless() {
-  const waiting = useDesk().cluster.cardsOn('').value;
+function PendingTasks() {
+  const waiting = useViewState().cluster.cardsOn('').value;
   const shown = waiting.slice(0, 4);
   if (!waiting.length) return null;
   return (
-    <div class="homeless">
-      <span class="muted small">{say('noPlace')}</span>
-      {shown.map((card) => <CardButton key={card.task.id} card={card} isAlone />)}
+    <div class="pending-tasks">
+      <span class="muted small">{msg('noPlace')}</span>
+      {shown.map((card) => <CardButton key={card.task.id} card={card} isStandalone />)}
       {waiting.length > shown.length && <span class="muted small">+{waiting.length - shown.length}</span>}
     </div>
   );
 }
 
 export function Columns() {
-  const desk = useDesk();
-  const nodes = desk.cluster.nodes.value;
-  const place = useRef<HTMLDivElement>(null);
-  const asCells = (desk.form.value ?? (nodes.length > mostAsCards || narrow.value ? 'cells' : 'cards')) === 'cells';
+  const view = useViewState();
+  const nodes = view.cluster.nodes.value;
+  const container = useRef<HTMLDivElement>(null);
+  const asCells = (view.layout.value ?? (nodes.length > maxNodesAsCards || narrow.value ? 'cells' : 'cards')) === 'cells';
   useEffect(() => {
-    if (asCells || !place.current) return undefined;
-    return watchMoves(desk.cluster, place.current);
-  }, [asCells, desk]);
-  const choose = (form: 'cards' | 'cells') => (
-    <button type="button" aria-pressed={(form === 'cells') === asCells} onClick={() => { desk.form.value = form; }}>{say(form)}</button>
+    if (asCells || !container.current) return undefined;
+    return animateCardMoves(view.cluster, container.current);
+  }, [asCells, view]);
+  const choose = (layout: 'cards' | 'cells') => (
+    <button type="button" aria-pressed={(layout === 'cells') === asCells} onClick={() => { view.layout.value = layout; }}>{msg(layout)}</button>
   );
   return (
-    <section class={`columns ${desk.isFiltered.value ? 'is-filtered' : ''}`} aria-label={say('title')}>
+    <section class={`columns ${view.isFiltered.value ? 'is-filtered' : ''}`} aria-label={msg('title')}>
       <div class="tools">
-        <h2>{say('title')} <span class="muted">{nodes.length}</span></h2>
-        {desk.cluster.about.value?.swarm === 'manager' && !isViewer && (
-          <button type="button" class="quiet" data-key="join" onClick={(event) => desk.open({ kind: 'join' }, event)}>{say('join')}</button>
+        <h2>{msg('title')} <span class="muted">{nodes.length}</span></h2>
+        {view.cluster.info.value?.swarm === 'manager' && !isViewer && (
+          <button type="button" class="quiet" data-key="join" onClick={(event) => view.open({ kind: 'join' }, event)}>{msg('join')}</button>
         )}
-        <Homeless />
-        <div class="choice" role="group" aria-label={say('form')}>{choose('cards')}{choose('cells')}</div>
+        <PendingTasks />
+        <div class="choice" role="group" aria-label={msg('form')}>{choose('cards')}{choose('cells')}</div>
       </div>
-      <div class={`nodes ${asCells ? 'as-cells' : ''}`} ref={place} style={{ maxWidth: asCells ? '' : `${nodes.length * widestColumn}px` }} onKeyDown={walk}>
+      <div class={`nodes ${asCells ? 'as-cells' : ''}`} ref={container} style={{ maxWidth: asCells ? '' : `${nodes.length * maxColumnWidth}px` }} onKeyDown={navigateWithArrows}>
         {nodes.map((node) => <NodeBox key={node.id} node={node} asCells={asCells} />)}
       </div>
     </section>

@@ -1,12 +1,12 @@
-// How cards, tasks and nodes are said, for every view of the cluster.
+// Labels and descriptions of cards, tasks and nodes, shared by all views.
 import type { Card, Shape } from '../state/cards';
-import { now, span } from '../state/clock';
+import { now, formatAge } from '../state/clock';
 import type { Cluster } from '../state/cluster';
 import { tagOf } from '../state/events';
 import { type NodeRow, type ServiceRow, type TaskRow, isContainer } from '../state/rows';
-import { speak } from '../text/messages';
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   run: ['running', 'en ejecución'],
   start: ['starting', 'iniciando'],
   prep: ['pulling image', 'descargando imagen'],
@@ -40,55 +40,55 @@ const say = speak({
   silent: ['down', 'caído'],
 });
 
-export const shapeWord = (shape: Shape): string => say(shape);
+export const shapeLabel = (shape: Shape): string => msg(shape);
 
-/** 128 and the number of SIGKILL. */
-const killedExit = 137;
+/** 128 plus the number of SIGKILL. */
+const sigkillExitCode = 137;
 
 const isOutOfMemory = (task: TaskRow): boolean => /out of memory/i.test(task.error ?? '');
-const isIll = (task: TaskRow): boolean => task.health === 'unhealthy' || /unhealthy/i.test(task.error ?? '');
+const isUnhealthy = (task: TaskRow): boolean => task.health === 'unhealthy' || /unhealthy/i.test(task.error ?? '');
 
-/** Why a task failed, in a word for a card. */
+/** Returns a failure reason that is short enough for a card. */
 export function failureShort(task: TaskRow): string {
-  if (isOutOfMemory(task)) return say('memory');
-  if (isIll(task)) return say('ill');
-  return task.exit ? say('exit', { n: String(task.exit) }) : say('refused');
+  if (isOutOfMemory(task)) return msg('memory');
+  if (isUnhealthy(task)) return msg('ill');
+  return task.exit ? msg('exit', { n: String(task.exit) }) : msg('refused');
 }
 
-/** Why a task failed, in a sentence's end. What we have no words for is the engine's own text. */
+/** Returns a failure reason as a phrase. Unrecognized errors are shown as the daemon reported them. */
 export function failureLong(task: TaskRow): string {
-  if (isOutOfMemory(task)) return say('outOfMemory');
-  if (isIll(task)) return say('unwell');
-  const own = (task.error ?? '').replace(/^task: non-zero exit \(\d+\)(: )?/, '');
-  if (own) return own;
-  if (task.exit === killedExit) return say('killed');
-  return task.exit ? say('ended', { n: String(task.exit) }) : say('fail');
+  if (isOutOfMemory(task)) return msg('outOfMemory');
+  if (isUnhealthy(task)) return msg('unwell');
+  const detail = (task.error ?? '').replace(/^task: non-zero exit \(\d+\)(: )?/, '');
+  if (detail) return detail;
+  if (task.exit === sigkillExitCode) return msg('killed');
+  return task.exit ? msg('ended', { n: String(task.exit) }) : msg('fail');
 }
 
 export const isUpdating = (service: ServiceRow | undefined): boolean =>
   service?.update?.state === 'updating' || service?.update?.state === 'rollback_started';
 
-/** Whether a task is one of those that the present update has made. */
+/** Whether the current update created the task. */
 export const isNew = (service: ServiceRow, task: TaskRow): boolean => (task.created ?? 0) >= (service.update?.started ?? Infinity);
 
 export interface Note {
   text: string;
-  /** 'from': an arrow, and a name that goes where there is no room for it. */
+  /** 'from' shows an arrow and a node name, which is hidden if it does not fit. */
   tone: '' | 'new' | 'from';
 }
 
-/** What stands at the right of a card. */
+/** Returns the note at the right edge of a card. */
 export function noteOf(cluster: Cluster, card: Card): Note {
   const { task, shape } = card;
   const plain = (text: string): Note => ({ text, tone: '' });
   if (shape === 'fail') {
-    const why = failureShort(task);
-    return plain((card.failures ?? 1) > 1 ? `${why} \u00d7${card.failures}` : why);
+    const reason = failureShort(task);
+    return plain((card.failures ?? 1) > 1 ? `${reason} \u00d7${card.failures}` : reason);
   }
   if (shape === 'gone') return plain(cluster.nodeName(card.to));
-  if (shape === 'prep') return plain(say('prepShort'));
-  if (shape === 'done' && isContainer(task)) return plain(say('stopped'));
-  if (shape === 'start' || shape === 'lost' || shape === 'done') return plain(say(shape));
+  if (shape === 'prep') return plain(msg('prepShort'));
+  if (shape === 'done' && isContainer(task)) return plain(msg('stopped'));
+  if (shape === 'start' || shape === 'lost' || shape === 'done') return plain(msg(shape));
   const service = cluster.service(task.service);
   if (service && isUpdating(service) && service.update?.image_before !== service.image) {
     return { text: tagOf(task.image), tone: isNew(service, task) ? 'new' : '' };
@@ -96,41 +96,41 @@ export function noteOf(cluster: Cluster, card: Card): Note {
   return card.from ? { text: cluster.nodeName(card.from), tone: 'from' } : plain('');
 }
 
-/** A card in words: for pointing at it, and for those who do not see it. */
-export function cardInWords(cluster: Cluster, card: Card): string {
+/** Describes a card for its tooltip and for screen readers. */
+export function describeCard(cluster: Cluster, card: Card): string {
   const { task, shape } = card;
-  let what = say(shape);
-  if (shape === 'gone') what = say('movedTo', { node: cluster.nodeName(card.to) });
+  let state = msg(shape);
+  if (shape === 'gone') state = msg('movedTo', { node: cluster.nodeName(card.to) });
   if (shape === 'fail') {
-    const why = failureLong(task);
-    what = `${say('fail')}: ${(card.failures ?? 1) > 1 ? say('times', { why, n: card.failures ?? 1 }) : why}`;
+    const reason = failureLong(task);
+    state = `${msg('fail')}: ${(card.failures ?? 1) > 1 ? msg('times', { why: reason, n: card.failures ?? 1 }) : reason}`;
   }
-  const from = card.from ? `, ${say('movedFrom', { node: cluster.nodeName(card.from) })}` : '';
-  const age = task.since ? `, ${span(now.peek() - task.since)}` : '';
-  return `${cluster.taskName(task)}: ${what}${from}${age}`;
+  const from = card.from ? `, ${msg('movedFrom', { node: cluster.nodeName(card.from) })}` : '';
+  const age = task.since ? `, ${formatAge(now.peek() - task.since)}` : '';
+  return `${cluster.taskName(task)}: ${state}${from}${age}`;
 }
 
-/** "manager, leader", "drained". */
-export function roleWords(node: NodeRow): string {
-  if (node.availability === 'drain') return say('drained');
-  if (node.availability === 'pause') return say('paused');
-  if (!node.role) return say('engine');
-  return node.leader ? `${say('manager')}, ${say('leader')}` : say(node.role);
+/** Returns text such as "manager, leader" or "drained". */
+export function describeRole(node: NodeRow): string {
+  if (node.availability === 'drain') return msg('drained');
+  if (node.availability === 'pause') return msg('paused');
+  if (!node.role) return msg('engine');
+  return node.leader ? `${msg('manager')}, ${msg('leader')}` : msg(node.role);
 }
 
-/** What sets a node apart from the many: "leader", "manager", "drained"; of a worker nothing. */
-export function roleWord(node: NodeRow): string {
-  if ((node.availability ?? 'active') !== 'active') return roleWords(node);
-  return node.role === 'manager' ? say(node.leader ? 'leader' : 'manager') : '';
+/** Returns one word such as "leader", "manager" or "drained", or '' for an active worker. */
+export function roleBadge(node: NodeRow): string {
+  if ((node.availability ?? 'active') !== 'active') return describeRole(node);
+  return node.role === 'manager' ? msg(node.leader ? 'leader' : 'manager') : '';
 }
 
-export const silentWord = (): string => say('silent');
-export const onNode = (node: string): string => say('on', { node });
+export const downLabel = (): string => msg('silent');
+export const onNode = (node: string): string => msg('on', { node });
 
 const units = ['B', 'KB', 'MB', 'GB', 'TB'] as const;
 
-/** 17179869184 is "16 GB": memory counts in 1024, as the machines' labels do. */
-export function bytesInWords(bytes: number, step = 1024): [value: number, unit: string] {
+/** Splits a size into a value and a unit. Memory uses powers of 1024, so 17179869184 is 16 GB. */
+export function scaleBytes(bytes: number, step = 1024): [value: number, unit: string] {
   let value = bytes;
   let unit = 0;
   while (value >= step && unit < units.length - 1) {

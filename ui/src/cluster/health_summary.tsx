@@ -1,18 +1,19 @@
-// One look answers: is all well, and if not, what and why. Its height and places stay the same, whatever happens.
+// The health summary at the top of the cluster view. Its height and the positions of its notices stay fixed as they
+// change.
 import { useComputed } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { medium, narrow } from '../theme/media';
-import { Aged } from '../components/age';
+import { Age } from '../components/age';
 import { Icon } from '../components/icon';
 import type { Shape } from '../state/cards';
 import type { Cluster } from '../state/cluster';
-import { useDesk } from '../state/view_state';
-import { speak } from '../text/messages';
-import { happeningInWords, keyOf, shapeOf } from './recent_events';
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
+import { describeEvent, keyOf, shapeOf } from './recent_events';
 import { type Notice, noticesOf } from './notices';
-import { placesOf } from './stable_positions';
+import { assignPositions } from './stable_positions';
 
-const say = speak({
+const msg = defineMessages({
   well: ['Healthy', 'Todo en orden'],
   look: ['{n} problem|{n} problems', '{n} problema|{n} problemas'],
   down: ['{n} service is down|{n} services are down', '{n} servicio caído|{n} servicios caídos'],
@@ -37,107 +38,107 @@ const say = speak({
 });
 
 export function NoticeButton({ notice }: { notice: Notice }) {
-  const desk = useDesk();
-  const isCalm = notice.level === 'calm';
-  const tone = isCalm ? (notice.hue === undefined || notice.shape === 'fail' ? 'muted' : `tinted h${notice.hue}`) : 'bad';
+  const view = useViewState();
+  const isInfo = notice.level === 'info';
+  const tone = isInfo ? (notice.hue === undefined || notice.shape === 'fail' ? 'muted' : `tinted h${notice.hue}`) : 'bad';
   return (
-    <button type="button" class={`notice ${isCalm ? 'calm' : ''}`} data-key={`notice-${notice.key}`} onClick={(event) => desk.open(notice.pick, event)}>
+    <button type="button" class={`notice ${isInfo ? 'info' : ''}`} data-key={`notice-${notice.key}`} onClick={(event) => view.open(notice.selection, event)}>
       <Icon of={notice.shape} tone={tone} />
       <span class="title cut" title={notice.title}>{notice.title}</span>
-      <span class="why">{notice.since ? <Aged since={notice.since} say={notice.why} /> : notice.why('')}</span>
+      <span class="why">{notice.since ? <Age since={notice.since} format={notice.detail} /> : notice.detail('')}</span>
     </button>
   );
 }
 
-function Fact({ title, why, shape = 'ok' }: { title: preact.ComponentChildren; why: preact.ComponentChildren; shape?: Shape | 'ok' }) {
+function Fact({ title, detail, shape = 'ok' }: { title: preact.ComponentChildren; detail: preact.ComponentChildren; shape?: Shape | 'ok' }) {
   return (
-    <div class="notice calm">
+    <div class="notice info">
       <Icon of={shape} tone="muted" />
       <span class="title cut">{title}</span>
-      <span class="why">{why}</span>
+      <span class="why">{detail}</span>
     </div>
   );
 }
 
 function Facts({ cluster }: { cluster: Cluster }) {
-  void cluster.beat.value;
+  void cluster.cardsVersion.value;
   const nodes = cluster.nodes.value;
   const managers = nodes.filter((node) => node.role === 'manager').length;
   const cards = [...cluster.allCards()].filter((card) => card.shape !== 'gone' && card.shape !== 'fail' && card.shape !== 'done');
-  const [last] = cluster.happenings.value;
+  const [last] = cluster.events.value;
   const mayFail = Math.floor((managers - 1) / 2);
-  const about = cluster.about.value;
-  const ofNodes = {
-    manager: [say('nodes', { n: nodes.length }), managers > 1 ? say('managers', { m: managers, k: mayFail }) : say('oneManager')],
-    worker: [say('worker'), say('workerWhy', { managers: about?.managers.join(', ') })],
-    none: [say('alone'), say('aloneWhy')],
+  const about = cluster.info.value;
+  const nodeFacts = {
+    manager: [msg('nodes', { n: nodes.length }), managers > 1 ? msg('managers', { m: managers, k: mayFail }) : msg('oneManager')],
+    worker: [msg('worker'), msg('workerWhy', { managers: about?.managers.join(', ') })],
+    none: [msg('alone'), msg('aloneWhy')],
   } as const;
-  const [title, why] = ofNodes[about?.swarm ?? 'manager'];
+  const [title, detail] = nodeFacts[about?.swarm ?? 'manager'];
   return (
     <>
-      <Fact title={title} why={why} />
-      {cards.length > 0 && <Fact title={say('tasks', { a: cards.filter((card) => card.shape === 'run').length, b: cards.length })} why={say('services', { n: cluster.services.value.length })} />}
-      {last && <Fact title={<Aged since={last.time} say={(t) => say('last', { t })} />} why={happeningInWords(cluster, last)} />}
+      <Fact title={title} detail={detail} />
+      {cards.length > 0 && <Fact title={msg('tasks', { a: cards.filter((card) => card.shape === 'run').length, b: cards.length })} detail={msg('services', { n: cluster.services.value.length })} />}
+      {last && <Fact title={<Age since={last.time} format={(t) => msg('last', { t })} />} detail={describeEvent(cluster, last)} />}
     </>
   );
 }
 
-/** On a phone, where nothing else tells them, and three places are kept whatever happens. */
-function Lately({ cluster, most }: { cluster: Cluster; most: number }) {
-  const latest = cluster.happenings.value.slice(0, most);
-  return <>{latest.map((one) => <Fact key={keyOf(one)} shape={shapeOf[one.kind]} title={happeningInWords(cluster, one)} why={<Aged since={one.time} say={(t) => say('ago', { t })} />} />)}</>;
+/** Fills unused notice positions with recent events on phones, which do not show the event list. */
+function LatestEvents({ cluster, max }: { cluster: Cluster; max: number }) {
+  const latest = cluster.events.value.slice(0, max);
+  return <>{latest.map((item) => <Fact key={keyOf(item)} shape={shapeOf[item.kind]} title={describeEvent(cluster, item)} detail={<Age since={item.time} format={(t) => msg('ago', { t })} />} />)}</>;
 }
 
-export function Verdict() {
-  const desk = useDesk();
-  const { cluster } = desk;
+export function HealthSummary() {
+  const view = useViewState();
+  const { cluster } = view;
   const notices = useComputed(() => noticesOf(cluster)).value;
   const down = notices.filter((notice) => notice.level === 'down');
   const bad = notices.filter((notice) => notice.level === 'bad');
-  const isCutOff = !cluster.feed.live.value;
+  const isDisconnected = !cluster.feed.live.value;
   const count = bad.length + down.length;
-  // So that one sees it while another tab is open.
+  // Show the number of problems in the browser tab.
   useEffect(() => {
     document.title = count ? `(${count}) Panal` : 'Panal';
   }, [count]);
-  const room = narrow.value || medium.value ? 3 : 4;
-  const isMore = notices.length > room;
-  const most = isMore ? room - 1 : room;
-  const shown = notices.slice(0, most);
-  const places = useRef<(string | null)[]>([]);
-  places.current = placesOf(places.current.slice(0, most), shown.map((notice) => notice.key));
+  const capacity = narrow.value || medium.value ? 3 : 4;
+  const hasOverflow = notices.length > capacity;
+  const max = hasOverflow ? capacity - 1 : capacity;
+  const shown = notices.slice(0, max);
+  const positions = useRef<(string | null)[]>([]);
+  positions.current = assignPositions(positions.current.slice(0, max), shown.map((notice) => notice.key));
 
-  let title = say('well');
-  let under = say(cluster.services.value.length ? 'allAnswer' : 'noServices');
-  const kind = cluster.about.value?.swarm;
-  if (kind === 'none' || kind === 'worker') under = say(kind === 'none' ? 'alone' : 'worker');
-  if (bad.length) title = say('look', { n: bad.length });
+  let title = msg('well');
+  let subtitle = msg(cluster.services.value.length ? 'allAnswer' : 'noServices');
+  const kind = cluster.info.value?.swarm;
+  if (kind === 'none' || kind === 'worker') subtitle = msg(kind === 'none' ? 'alone' : 'worker');
+  if (bad.length) title = msg('look', { n: bad.length });
   if (down.length) {
-    title = say('down', { n: down.length });
-    under = say('silent', { services: down.map((notice) => cluster.service(notice.pick.kind === 'service' ? notice.pick.id : '')?.name).join(', ') });
+    title = msg('down', { n: down.length });
+    subtitle = msg('silent', { services: down.map((notice) => cluster.service(notice.selection.kind === 'service' ? notice.selection.id : '')?.name).join(', ') });
   }
-  if (isCutOff) {
-    title = say('cutOff');
-    under = say('cutOffWhy');
+  if (isDisconnected) {
+    title = msg('cutOff');
+    subtitle = msg('cutOffWhy');
   }
   return (
-    <section class="verdict">
+    <section class="health-summary">
       <div class="headline" role="status">
-        <h1 class={down.length || isCutOff ? 'bad' : ''}>{title}</h1>
-        <p class="muted" title={under}>{under}</p>
+        <h1 class={down.length || isDisconnected ? 'bad' : ''}>{title}</h1>
+        <p class="muted" title={subtitle}>{subtitle}</p>
       </div>
       <div class="notices">
         {!notices.length && <Facts cluster={cluster} />}
-        {places.current.map((key, place) => {
-          const notice = shown.find((one) => one.key === key);
-          return notice ? <NoticeButton key={notice.key} notice={notice} /> : <span key={place} />;
+        {positions.current.map((key, position) => {
+          const notice = shown.find((item) => item.key === key);
+          return notice ? <NoticeButton key={notice.key} notice={notice} /> : <span key={position} />;
         })}
-        {narrow.value && notices.length > 0 && <Lately cluster={cluster} most={most - places.current.length} />}
-        {isMore && (
-          <button type="button" class="notice calm more" data-key="notice-more" onClick={(event) => desk.open({ kind: 'news' }, event)}>
+        {narrow.value && notices.length > 0 && <LatestEvents cluster={cluster} max={max - positions.current.length} />}
+        {hasOverflow && (
+          <button type="button" class="notice info more" data-key="notice-more" onClick={(event) => view.open({ kind: 'news' }, event)}>
             <span />
-            <span class="title">{say('more', { n: notices.length - shown.length })}</span>
-            <span class="why">{say('all')}</span>
+            <span class="title">{msg('more', { n: notices.length - shown.length })}</span>
+            <span class="why">{msg('all')}</span>
           </button>
         )}
       </div>

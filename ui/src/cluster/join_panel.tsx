@@ -1,8 +1,8 @@
-// How another machine joins. The token that lets it in is a secret, so a terminal shows it, not the page.
+// Explains how to add a node. The join token is a secret, so the panel shows only the command that prints it.
 import { Command } from '../components/command';
-import { speak } from '../text/messages';
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   title: ['Add a node', 'Agregar un nodo'],
   what: ['Run this on a manager to print the join command:', 'Ejecuta esto en un manager para obtener el comando de unión:'],
   then: ['Run the printed command on the new machine, with Panal already running. The node then appears here.', 'Ejecuta ese comando en la máquina nueva, con Panal ya en marcha. El nodo aparecerá aquí.'],
@@ -13,16 +13,16 @@ const say = speak({
 export function JoinPanel() {
   return (
     <div class="detail">
-      <h2 tabIndex={-1}><span>{say('title')}</span></h2>
+      <h2 tabIndex={-1}><span>{msg('title')}</span></h2>
       <section>
-        <p>{say('what')}</p>
+        <p>{msg('what')}</p>
         <Command line="docker swarm join-token worker" />
-        <p>{say('then')}</p>
+        <p>{msg('then')}</p>
       </section>
       <section>
-        <h3>{say('manager')}</h3>
+        <h3>{msg('manager')}</h3>
         <Command line="docker swarm join-token manager" />
-        <p class="muted">{say('odd')}</p>
+        <p class="muted">{msg('odd')}</p>
       </section>
     </div>
   );

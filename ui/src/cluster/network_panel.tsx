@@ -1,13 +1,13 @@
-// One network beside the cluster, in which the tasks on it keep their colour.
+// The sidebar panel for a network. While it is open, the cluster view highlights the attached tasks.
 import { isViewer } from '../api/session';
 import { Command } from '../components/command';
 import { Icon } from '../components/icon';
-import { useDesk } from '../state/view_state';
-import { type NetworkRow, isOn, tallyOf } from '../state/rows';
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
+import { useViewState } from '../state/view_state';
+import { type NetworkRow, usesNetwork, formatTaskCount } from '../state/rows';
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   driver: ['Driver', 'Controlador'],
   subnet: ['Subnet', 'Subred'],
   services: ['Attached services', 'Servicios conectados'],
@@ -17,23 +17,23 @@ const say = speak({
 });
 
 export function NetworkPanel({ network }: { network: NetworkRow }) {
-  const desk = useDesk();
-  const { cluster } = desk;
-  const services = cluster.services.value.filter((service) => isOn(service, network));
-  const facts = [[say('driver'), network.driver], [say('subnet'), network.subnet]].filter(([, value]) => value);
+  const view = useViewState();
+  const { cluster } = view;
+  const services = cluster.services.value.filter((service) => usesNetwork(service, network));
+  const facts = [[msg('driver'), network.driver], [msg('subnet'), network.subnet]].filter(([, value]) => value);
   return (
     <div class="detail">
       <h2 tabIndex={-1}><span>{network.name}</span></h2>
-      {network.ingress && <p class="muted">{say('ingress')}</p>}
-      <dl class="figures two">{facts.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+      {network.ingress && <p class="muted">{msg('ingress')}</p>}
+      <dl class="stats two">{facts.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
       <section>
-        <h3>{say('services')} <span class="muted">{services.length}</span></h3>
-        {!services.length && <p class="muted">{say('none')}</p>}
+        <h3>{msg('services')} <span class="muted">{services.length}</span></h3>
+        {!services.length && <p class="muted">{msg('none')}</p>}
         <ul class="services">
           {services.map((service) => (
             <li key={service.id} class={`h${cluster.hue(service.id)}`}>
-              <button type="button" class="service" onClick={() => desk.open({ kind: 'service', id: service.id })}>
-                <Icon of="run" /><span class="cut">{service.name}</span><span class="count">{tallyOf(service)}</span>
+              <button type="button" class="service" onClick={() => view.open({ kind: 'service', id: service.id })}>
+                <Icon of="run" /><span class="cut">{service.name}</span><span class="count">{formatTaskCount(service)}</span>
               </button>
             </li>
           ))}
@@ -41,8 +41,8 @@ export function NetworkPanel({ network }: { network: NetworkRow }) {
       </section>
       {!isViewer && (
         <section>
-          <h3>{say('more')}</h3>
-          <Command line={`docker network inspect ${quoted(network.name)}`} />
+          <h3>{msg('more')}</h3>
+          <Command line={`docker network inspect ${shellQuote(network.name)}`} />
         </section>
       )}
     </div>

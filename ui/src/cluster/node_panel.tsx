@@ -1,18 +1,18 @@
-// One node beside the cluster.
-import { Acts } from '../actions/action_bar';
+// The sidebar panel for a node.
+import { ActionBar } from '../actions/action_bar';
 import { isViewer } from '../api/session';
-import { Aged } from '../components/age';
+import { Age } from '../components/age';
 import { Command } from '../components/command';
 import { Tasks } from '../service/tasks';
-import { Figures, memoryInWords, useFigures } from '../service/stats';
-import { answers } from '../state/cards';
-import { useDesk } from '../state/view_state';
+import { Stats, formatMemory, useStats } from '../service/stats';
+import { isResponding } from '../state/cards';
+import { useViewState } from '../state/view_state';
 import type { NodeRow } from '../state/rows';
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
-import { roleWords, silentWord } from './format';
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
+import { describeRole, downLabel } from './format';
 
-const say = speak({
+const msg = defineMessages({
   address: ['Address', 'Dirección'],
   machine: ['CPU', 'CPU'],
   cores: ['{arch}, {n} core|{arch}, {n} cores', '{arch}, {n} núcleo|{arch}, {n} núcleos'],
@@ -27,47 +27,47 @@ const say = speak({
 });
 
 export function NodePanel({ node }: { node: NodeRow }) {
-  const { cluster } = useDesk();
+  const { cluster } = useViewState();
   const cards = cluster.cardsOn(node.id).value;
-  const isHere = answers(node);
-  const figures = useFigures('node', node.id);
+  const isUp = isResponding(node);
+  const stats = useStats('node', node.id);
   const running = cards.filter((card) => card.shape === 'run').length;
   const facts = [
-    [say('address'), node.address],
-    [say('machine'), node.cpus ? say('cores', { arch: node.arch, n: node.cpus }) : node.arch],
-    [say('memory'), node.memory && memoryInWords(node.memory)],
-    [say('engine'), node.engine],
+    [msg('address'), node.address],
+    [msg('machine'), node.cpus ? msg('cores', { arch: node.arch, n: node.cpus }) : node.arch],
+    [msg('memory'), node.memory && formatMemory(node.memory)],
+    [msg('engine'), node.engine],
   ].filter(([, value]) => value);
   const labels = Object.entries(node.labels ?? {});
   return (
     <>
       <div class="detail">
         <h2 tabIndex={-1}><span>{node.name}</span></h2>
-        <p class={isHere ? 'muted' : 'bad'}>
-          {isHere ? roleWords(node) : <Aged since={node.since ?? 0} say={(t) => say('silent', { silent: silentWord(), t })} />}
+        <p class={isUp ? 'muted' : 'bad'}>
+          {isUp ? describeRole(node) : <Age since={node.since ?? 0} format={(t) => msg('silent', { silent: downLabel(), t })} />}
         </p>
-        <dl class="figures two">{facts.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
-        {!isHere && (
+        <dl class="stats two">{facts.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+        {!isUp && (
           <section class="reason">
-            <p>{say('silentWhat')}</p>
+            <p>{msg('silentWhat')}</p>
             {node.message && <p class="muted">{node.message}</p>}
-            {!isViewer && <h3>{say('ifGone')}</h3>}
-            {!isViewer && <Command line={`${node.role === 'manager' ? `docker node demote ${quoted(node.name)} && ` : ''}docker node rm --force ${quoted(node.name)}`} />}
+            {!isViewer && <h3>{msg('ifGone')}</h3>}
+            {!isViewer && <Command line={`${node.role === 'manager' ? `docker node demote ${shellQuote(node.name)} && ` : ''}docker node rm --force ${shellQuote(node.name)}`} />}
           </section>
         )}
         <section>
-          <h3>{say('tasks')} <span class="muted">{running}</span></h3>
-          {cards.length ? <Tasks cards={cards} figures={figures} ofNode /> : <p class="muted">{say('none')}</p>}
+          <h3>{msg('tasks')} <span class="muted">{running}</span></h3>
+          {cards.length ? <Tasks cards={cards} stats={stats} isNodeView /> : <p class="muted">{msg('none')}</p>}
         </section>
-        {isHere && running > 0 && cluster.about.value?.swarm === 'manager' && <Figures of={figures} isPublished={false} />}
+        {isUp && running > 0 && cluster.info.value?.swarm === 'manager' && <Stats stats={stats} isPublished={false} />}
         {labels.length > 0 && (
           <section>
-            <h3>{say('labels')}</h3>
+            <h3>{msg('labels')}</h3>
             <ul class="pairs">{labels.map(([key, value]) => <li key={key}><code>{value ? `${key}=${value}` : key}</code></li>)}</ul>
           </section>
         )}
       </div>
-      <Acts about={node.id} />
+      <ActionBar target={node.id} />
     </>
   );
 }

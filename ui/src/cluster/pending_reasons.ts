@@ -1,9 +1,9 @@
-// Why no node takes a task, in words: of one node, and of all in one sentence.
-import type { NodeReason, Why } from '../state/rows';
-import { number, speak } from '../text/messages';
-import { bytesInWords } from './format';
+// Describes why a task is pending, for a single node or as a summary of all nodes.
+import type { NodeReason, PendingReason } from '../state/rows';
+import { formatNumber, defineMessages } from '../text/messages';
+import { scaleBytes } from './format';
 
-const say = speak({
+const msg = defineMessages({
   down: ['is down', 'está caído'],
   'not-ready': ['is not ready yet', 'todavía no está listo'],
   drained: ['is drained', 'está drenado'],
@@ -26,41 +26,41 @@ const say = speak({
 });
 
 const memory = (bytes = 0): string => {
-  const [value, unit] = bytesInWords(bytes);
-  return `${number(value)} ${unit}`;
+  const [value, unit] = scaleBytes(bytes);
+  return `${formatNumber(value)} ${unit}`;
 };
 
-/** "disk=ssd" of "node.labels.disk==ssd". */
+/** Returns "disk=ssd" for the constraint "node.labels.disk==ssd". */
 function labelOf(reason: NodeReason): string | undefined {
   const [, key, value] = /^node\.labels\.([^=!]+)==(.*)$/.exec(reason.what ?? '') ?? [];
   return key && `${key}=${value}`;
 }
 
-export function reasonInWords(reason: NodeReason): string {
+export function describeNodeReason(reason: NodeReason): string {
   const label = labelOf(reason);
   const { what, free, needed } = reason;
   switch (reason.reason) {
     case 'constraint':
-      return label ? say('label', { what: label }) : say('constraint', { what });
+      return label ? msg('label', { what: label }) : msg('constraint', { what });
     case 'memory':
-      return say('memory', { free: memory(free), needed: memory(needed) });
+      return msg('memory', { free: memory(free), needed: memory(needed) });
     case 'processors': case 'resource':
-      return say(reason.reason, { what, free: free ?? 0, needed });
+      return msg(reason.reason, { what, free: free ?? 0, needed });
     case 'port': case 'down': case 'not-ready': case 'drained': case 'paused': case 'release': case 'platform': case 'replicas':
-      return say(reason.reason, { what });
+      return msg(reason.reason, { what });
     default:
-      return reason.text ?? what ?? say('other');
+      return reason.text ?? what ?? msg('other');
   }
 }
 
-/** "No node has disk=ssd and 2 GB free." */
-export function needInWords(why: Why | undefined, nodeName: (id: string | undefined) => string): string {
-  if (why?.text) return why.text;
-  if (why?.code === 'task-before') return say('before', { node: nodeName(why.node) });
-  const nodes = why?.nodes ?? [];
+/** Returns a sentence such as "No node has disk=ssd and 2 GB of free memory." */
+export function describePendingReason(pending: PendingReason | undefined, nodeName: (id: string | undefined) => string): string {
+  if (pending?.text) return pending.text;
+  if (pending?.code === 'task-before') return msg('before', { node: nodeName(pending.node) });
+  const nodes = pending?.nodes ?? [];
   const label = nodes.map(labelOf).find(Boolean);
-  const short = nodes.find((reason) => reason.reason === 'memory');
-  const needs = [label, short && say('freeMemory', { needed: memory(short.needed) })].filter((one) => one !== undefined);
-  if (!needs.length) return say('none');
-  return say('needs', { what: needs.length > 1 ? say('and', { a: needs[0], b: needs[1] }) : needs[0] });
+  const lacksMemory = nodes.find((reason) => reason.reason === 'memory');
+  const needs = [label, lacksMemory && msg('freeMemory', { needed: memory(lacksMemory.needed) })].filter((item) => item !== undefined);
+  if (!needs.length) return msg('none');
+  return msg('needs', { what: needs.length > 1 ? msg('and', { a: needs[0], b: needs[1] }) : needs[0] });
 }

@@ -1,14 +1,14 @@
-// What happened lately, under the nodes; of one service, its history.
-import { Aged } from '../components/age';
+// Lists recent events, for the whole cluster or for one service.
+import { Age } from '../components/age';
 import { Icon } from '../components/icon';
 import type { Shape } from '../state/cards';
 import type { Cluster } from '../state/cluster';
-import { useDesk } from '../state/view_state';
-import { type Happening, type Kind } from '../state/events';
-import { speak } from '../text/messages';
+import { useViewState } from '../state/view_state';
+import { type ClusterEvent, type EventKind } from '../state/events';
+import { defineMessages } from '../text/messages';
 import { failureLong } from './format';
 
-const say = speak({
+const msg = defineMessages({
   title: ['Recent events', 'Eventos recientes'],
   'node-lost': ['{node} went down', '{node} se cayó'],
   'node-back': ['{node} is ready again', '{node} está listo de nuevo'],
@@ -26,65 +26,65 @@ const say = speak({
   updating: ['{service}: update from {before} to {after} started', '{service}: empezó la actualización de {before} a {after}'],
   updated: ['{service} was updated to {after}', '{service} se actualizó a {after}'],
   returned: ['{service} was rolled back to {after}', '{service} se revirtió a {after}'],
-  halted: ['{service}: update paused', '{service}: actualización en pausa'],
+  paused: ['{service}: update paused', '{service}: actualización en pausa'],
   changed: ['{service} was changed', 'Se cambió {service}'],
   settled: ['{service}: update completed', '{service}: actualización completada'],
 });
 
-export const shapeOf: Record<Kind, Shape> = {
+export const shapeOf: Record<EventKind, Shape> = {
   'node-lost': 'fail', 'node-back': 'run', drained: 'gone', active: 'run', failed: 'fail', moved: 'gone', started: 'run', created: 'run',
-  removed: 'gone', scaled: 'run', updating: 'start', updated: 'run', returned: 'run', halted: 'fail', changed: 'run',
+  removed: 'gone', scaled: 'run', updating: 'start', updated: 'run', returned: 'run', paused: 'fail', changed: 'run',
 };
 
-export function happeningInWords(cluster: Cluster, one: Happening): string {
-  const { kind, task, count } = one;
+export function describeEvent(cluster: Cluster, event: ClusterEvent): string {
+  const { kind, task, count } = event;
   const values = {
     n: count,
-    node: cluster.nodeName(one.node),
-    to: cluster.nodeName(one.to),
-    service: cluster.service(one.service)?.name ?? '',
+    node: cluster.nodeName(event.node),
+    to: cluster.nodeName(event.to),
+    service: cluster.service(event.service)?.name ?? '',
     task: task ? cluster.taskName(task) : '',
     image: (task?.image ?? '').replace(/^.*\//, ''),
     why: task ? failureLong(task) : '',
-    before: one.before,
-    after: one.after,
+    before: event.before,
+    after: event.after,
   };
-  const isSameVersion = one.before !== undefined && one.before === one.after;
-  if (isSameVersion && kind === 'updating') return say('changed', values);
-  if (isSameVersion && kind === 'updated') return say('settled', values);
-  if (count === 1) return say(kind, values);
-  if (kind === 'failed') return say('failedMany', values);
-  return say(kind === 'moved' ? 'movedMany' : 'startedMany', values);
+  const isSameVersion = event.before !== undefined && event.before === event.after;
+  if (isSameVersion && kind === 'updating') return msg('changed', values);
+  if (isSameVersion && kind === 'updated') return msg('settled', values);
+  if (count === 1) return msg(kind, values);
+  if (kind === 'failed') return msg('failedMany', values);
+  return msg(kind === 'moved' ? 'movedMany' : 'startedMany', values);
 }
 
-function Line({ cluster, one }: { cluster: Cluster; one: Happening }) {
-  const shape = shapeOf[one.kind];
-  const text = happeningInWords(cluster, one);
-  const tone = shape === 'fail' ? 'bad' : one.service ? `tinted h${cluster.hue(one.service)}` : 'muted';
+function Line({ cluster, event }: { cluster: Cluster; event: ClusterEvent }) {
+  const shape = shapeOf[event.kind];
+  const text = describeEvent(cluster, event);
+  const tone = shape === 'fail' ? 'bad' : event.service ? `tinted h${cluster.hue(event.service)}` : 'muted';
   return (
     <li>
       <Icon of={shape} tone={tone} />
       <span class="cut" title={text}>{text}</span>
-      <span class="muted small"><Aged since={one.time} /></span>
+      <span class="muted small"><Age since={event.time} /></span>
     </li>
   );
 }
 
-export const keyOf = (one: Happening): string => `${one.kind} ${one.service ?? ''} ${one.node ?? ''} ${one.time}`;
+export const keyOf = (event: ClusterEvent): string => `${event.kind} ${event.service ?? ''} ${event.node ?? ''} ${event.time}`;
 
-export function Happenings({ of, most }: { of: readonly Happening[]; most: number }) {
-  const { cluster } = useDesk();
-  return <ol class="happenings">{of.slice(0, most).map((one, place) => <Line key={place} cluster={cluster} one={one} />)}</ol>; // lines stay, their text changes
+export function EventList({ events, max }: { events: readonly ClusterEvent[]; max: number }) {
+  const { cluster } = useViewState();
+  return <ol class="events">{events.slice(0, max).map((event, index) => <Line key={index} cluster={cluster} event={event} />)}</ol>; // Keyed by index, so that rows stay in place.
 }
 
-export function Latest() {
-  const { cluster } = useDesk();
-  const happenings = cluster.happenings.value;
-  if (!happenings.length) return null;
+export function RecentEvents() {
+  const { cluster } = useViewState();
+  const events = cluster.events.value;
+  if (!events.length) return null;
   return (
     <section class="latest">
-      <h2>{say('title')}</h2>
-      <Happenings of={happenings} most={12} />
+      <h2>{msg('title')}</h2>
+      <EventList events={events} max={12} />
     </section>
   );
 }

@@ -1,12 +1,12 @@
-// Always there: the services, or one thing in their place. Opening it moves nothing. On phones it is a sheet.
+// The sidebar, which shows either the list of services or the selected item. On phones, the selected item is a sheet.
 import { useComputed } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { Ask } from '../actions/action_dialog';
+import { ActionDialog } from '../actions/action_dialog';
 import { narrow } from '../theme/media';
 import { Icon } from '../components/icon';
 import { ServicePanel } from '../service/service_panel';
-import { useDesk } from '../state/view_state';
-import { speak } from '../text/messages';
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
 import { JoinPanel } from './join_panel';
 import { NetworkPanel } from './network_panel';
 import { NodePanel } from './node_panel';
@@ -14,67 +14,67 @@ import { noticesOf } from './notices';
 import { Services } from './services';
 import { NoticeButton } from './health_summary';
 
-const say = speak({
+const msg = defineMessages({
   back: ['Services', 'Servicios'],
   all: ['All notifications', 'Todos los avisos'],
   gone: ['This item no longer exists.', 'Este elemento ya no existe.'],
 });
 
-function News() {
-  const { cluster } = useDesk();
+function AllNotices() {
+  const { cluster } = useViewState();
   const notices = useComputed(() => noticesOf(cluster)).value;
   return (
     <div class="detail">
-      <h2 tabIndex={-1}><span>{say('all')}</span></h2>
+      <h2 tabIndex={-1}><span>{msg('all')}</span></h2>
       <section>{notices.map((notice) => <NoticeButton key={notice.key} notice={notice} />)}</section>
     </div>
   );
 }
 
-function Picked() {
-  const { cluster, picked } = useDesk();
+function SelectedPanel() {
+  const { cluster, selected } = useViewState();
   void cluster.services.value;
   void cluster.nodes.value;
-  const pick = picked.value;
-  if (pick?.kind === 'news') return <News />;
-  if (pick?.kind === 'join') return <JoinPanel />;
-  const service = pick?.kind === 'service' && cluster.service(pick.id);
+  const selection = selected.value;
+  if (selection?.kind === 'news') return <AllNotices />;
+  if (selection?.kind === 'join') return <JoinPanel />;
+  const service = selection?.kind === 'service' && cluster.service(selection.id);
   if (service) return <ServicePanel key={service.id} service={service} />;
-  const node = pick?.kind === 'node' && cluster.node(pick.id);
+  const node = selection?.kind === 'node' && cluster.node(selection.id);
   if (node) return <NodePanel key={node.id} node={node} />;
-  const network = pick?.kind === 'network' && cluster.networks.value.find((one) => one.id === pick.id);
+  const network = selection?.kind === 'network' && cluster.networks.value.find((item) => item.id === selection.id);
   if (network) return <NetworkPanel key={network.id} network={network} />;
-  return <div class="detail"><p class="muted">{say('gone')}</p></div>;
+  return <div class="detail"><p class="muted">{msg('gone')}</p></div>;
 }
 
-export function Rail() {
-  const desk = useDesk();
-  const rail = useRef<HTMLElement>(null);
-  const pick = desk.picked.value;
-  const question = desk.question.value;
-  const key = pick && ('id' in pick ? pick.id : pick.kind);
-  // Who came by keyboard goes along.
+export function Sidebar() {
+  const view = useViewState();
+  const sidebar = useRef<HTMLElement>(null);
+  const selection = view.selected.value;
+  const action = view.action.value;
+  const key = selection && ('id' in selection ? selection.id : selection.kind);
+  // Move the focus to the panel for keyboard users.
   useEffect(() => {
-    if (key && document.activeElement?.matches(':focus-visible')) rail.current?.querySelector<HTMLElement>('.detail h2')?.focus();
+    if (key && document.activeElement?.matches(':focus-visible')) sidebar.current?.querySelector<HTMLElement>('.detail h2')?.focus();
   }, [key]);
-  // On a phone the nodes stand above the sheet, and the page returns to where it was.
-  const isSheet = narrow.value && pick !== null;
+  // On phones, scroll the nodes into view above the sheet, and restore the position when it closes.
+  const isSheet = narrow.value && selection !== null;
   useLayoutEffect(() => {
     if (!isSheet) return undefined;
     const before = scrollY;
-    const nodes = (document.querySelector('.node.picked') ?? document.querySelector('.nodes'))?.getBoundingClientRect().top ?? 0;
+    const nodes = (document.querySelector('.node.selected') ?? document.querySelector('.nodes'))?.getBoundingClientRect().top ?? 0;
     scrollTo(0, nodes + before - 8);
     return () => scrollTo(0, before);
   }, [isSheet]);
   return (
-    <aside class={`rail ${pick ? 'is-open' : ''}`} ref={rail}>
+    <aside class={`sidebar ${selection ? 'is-open' : ''}`} ref={sidebar}>
       <Services />
-      {!pick && question && <Ask key={question.kind} question={question} />}
-      {pick && (
+      {!selection && action && <ActionDialog key={action.kind} action={action} />}
+      {selection && (
         <div class="sheet">
-          <div class="back"><button type="button" class="quiet" onClick={() => desk.back()}><Icon of="back" />{say('back')}</button></div>
-          <Picked />
-          {question && <Ask key={`${question.kind} ${question.about}`} question={question} />}
+          <div class="back"><button type="button" class="quiet" onClick={() => view.back()}><Icon of="back" />{msg('back')}</button></div>
+          <SelectedPanel />
+          {action && <ActionDialog key={`${action.kind} ${action.target}`} action={action} />}
         </div>
       )}
     </aside>

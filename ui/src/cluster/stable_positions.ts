@@ -1,8 +1,8 @@
 /**
- * What is shown side by side stays where it is, while others come and go: `before` has the keys by their places, null where
- * one has gone. New ones take free places first.
+ * Assigns positions to keys so that each keeps its position while others come and go. `before` is the previous result,
+ * in which null marks a free position. New keys fill free positions first.
  */
-export function placesOf(before: readonly (string | null)[], shown: readonly string[]): (string | null)[] {
+export function assignPositions(before: readonly (string | null)[], shown: readonly string[]): (string | null)[] {
   const out = before.map((key) => (key !== null && shown.includes(key) ? key : null));
   for (const key of shown) {
     if (out.includes(key)) continue;

@@ -1,12 +1,12 @@
 import { computed } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { now, span } from '../state/clock';
+import { now, formatAge } from '../state/clock';
 
-/** An age that goes on by itself: only its text is written again. `say` puts it into a sentence. */
-export function Aged({ since, say }: { since: number; say?: (age: string) => string }) {
+/** An age that updates every second without rendering its parent again. `format` embeds it in a sentence. */
+export function Age({ since, format }: { since: number; format?: (age: string) => string }) {
   const text = useMemo(() => computed(() => {
-    const age = span(now.value - since);
-    return say ? say(age) : age;
-  }), [since, say]);
+    const age = formatAge(now.value - since);
+    return format ? format(age) : age;
+  }), [since, format]);
   return <>{text}</>;
 }

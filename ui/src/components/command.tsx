@@ -1,8 +1,8 @@
-// A command line that does the same as the page. It breaks only between words, and can be copied.
+// A command line with a copy button. It wraps only between words.
 import { useState } from 'preact/hooks';
-import { speak } from '../text/messages';
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   copy: ['Copy', 'Copiar'],
   copied: ['Copied', 'Copiado'],
 });
@@ -13,12 +13,12 @@ async function copy(text: string): Promise<void> {
 
 export function Command({ line }: { line: string }) {
   const [copied, setCopied] = useState('');
-  const take = () => void copy(line).then(() => setCopied(line));
+  const onCopy = () => void copy(line).then(() => setCopied(line));
   return (
     <div class="command">
       <code>{line.split(' ').map((word, i) => [i ? ' ' : '', <span key={i}>{word}</span>])}</code>
-      <button type="button" class="quiet" onClick={take}>
-        {say(copied === line ? 'copied' : 'copy')}
+      <button type="button" class="quiet" onClick={onCopy}>
+        {msg(copied === line ? 'copied' : 'copy')}
       </button>
     </div>
   );

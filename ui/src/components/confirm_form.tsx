@@ -1,67 +1,67 @@
-// What is asked before something happens, in the place where it was clicked: what will happen, the same as a command,
-// and a button that repeats the act. What the engine refuses is said in its words.
+// An inline confirmation form. It shows the effects of an operation, the equivalent command, and any error from the
+// daemon.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { speak } from '../text/messages';
+import { defineMessages } from '../text/messages';
 import { Command } from './command';
 
-const say = speak({
+const msg = defineMessages({
   same: ['Equivalent command', 'Comando equivalente'],
   cancel: ['Cancel', 'Cancelar'],
 });
 
-export interface Asked {
+export interface Confirmation {
   title: string;
-  what: readonly string[];
-  /** What will stop answering, or stands against it. */
+  effects: readonly string[];
+  /** Consequences that need attention, and reasons that the operation cannot run. */
   warnings?: readonly string[];
   command: string;
-  /** None: the page cannot do it, only the command. */
-  go?: string;
+  /** If unset, the UI cannot run the operation and only shows its command. */
+  submitLabel?: string;
   isReady?: boolean;
 }
 
-interface Props extends Asked {
-  carryOut: () => Promise<unknown>;
-  /** After it was done, or not wanted. */
+interface Props extends Confirmation {
+  execute: () => Promise<unknown>;
+  /** Called after success or cancellation. */
   close: () => void;
   children?: ComponentChildren;
 }
 
-export function Question({ title, what, warnings = [], command, go, isReady = true, carryOut, close, children }: Props) {
+export function ConfirmForm({ title, effects, warnings = [], command, submitLabel, isReady = true, execute, close, children }: Props) {
   const form = useRef<HTMLFormElement>(null);
   const [isBusy, setBusy] = useState(false);
-  const [refusal, setRefusal] = useState('');
+  const [serverError, setServerError] = useState('');
   useEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, .go, .button')?.focus(), []);
   const submit = (event: Event) => {
     event.preventDefault();
-    if (!isReady || isBusy || !go) return;
+    if (!isReady || isBusy || !submitLabel) return;
     setBusy(true);
-    setRefusal('');
-    carryOut().then(close, (error: unknown) => {
-      setRefusal(error instanceof Error ? error.message : String(error));
+    setServerError('');
+    execute().then(close, (error: unknown) => {
+      setServerError(error instanceof Error ? error.message : String(error));
       setBusy(false);
     });
   };
-  const leave = (event: KeyboardEvent) => {
+  const closeOnEscape = (event: KeyboardEvent) => {
     if (event.key !== 'Escape') return;
     event.stopPropagation();
     close();
   };
   return (
-    <form class="question" aria-label={title} ref={form} onSubmit={submit} onKeyDown={leave}>
+    <form class="confirm-form" aria-label={title} ref={form} onSubmit={submit} onKeyDown={closeOnEscape}>
       <h3>{title}</h3>
       {children}
-      {what.map((one) => <p key={one}>{one}</p>)}
-      {warnings.map((one) => <p key={one} class="bad">{one}</p>)}
+      {effects.map((item) => <p key={item}>{item}</p>)}
+      {warnings.map((item) => <p key={item} class="bad">{item}</p>)}
       <div>
-        <span class="muted small">{say('same')}</span>
+        <span class="muted small">{msg('same')}</span>
         <Command line={command} />
       </div>
-      {refusal && <p class="bad" role="alert">{refusal}</p>}
+      {serverError && <p class="bad" role="alert">{serverError}</p>}
       <div class="buttons">
-        <button type="button" class="button" onClick={close}>{say('cancel')}</button>
-        {go && <button class="button go" disabled={!isReady || isBusy}>{go}</button>}
+        <button type="button" class="button" onClick={close}>{msg('cancel')}</button>
+        {submitLabel && <button class="button go" disabled={!isReady || isBusy}>{submitLabel}</button>}
       </div>
     </form>
   );

@@ -1,7 +1,7 @@
-// A number with a button on each side.
-import { speak } from '../text/messages';
+// A number field with decrement and increment buttons.
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   fewer: ['Decrease', 'Reducir'],
   more: ['Increase', 'Aumentar'],
 });
@@ -10,23 +10,23 @@ interface Props {
   id: string;
   label: string;
   value: number;
-  least?: number;
-  most: number;
+  min?: number;
+  max: number;
   change: (value: number) => void;
 }
 
-export function Count({ id, label, value, least = 0, most, change }: Props) {
-  const set = (next: number) => change(Math.min(most, Math.max(least, next || 0)));
+export function Count({ id, label, value, min = 0, max, change }: Props) {
+  const set = (next: number) => change(Math.min(max, Math.max(min, next || 0)));
   return (
     <div class="entry">
       <label for={id}>{label}</label>
       <div class="step">
-        <button type="button" class="button" aria-label={say('fewer')} disabled={value <= least} onClick={() => set(value - 1)}>−</button>
+        <button type="button" class="button" aria-label={msg('fewer')} disabled={value <= min} onClick={() => set(value - 1)}>−</button>
         <input
           id={id} class="field" inputmode="numeric" autocomplete="off" value={String(value)}
           onInput={(event) => set(parseInt(event.currentTarget.value.replace(/\D/g, ''), 10))}
         />
-        <button type="button" class="button" aria-label={say('more')} disabled={value >= most} onClick={() => set(value + 1)}>+</button>
+        <button type="button" class="button" aria-label={msg('more')} disabled={value >= max} onClick={() => set(value + 1)}>+</button>
       </div>
     </div>
   );

@@ -1,12 +1,12 @@
 import type { Shape } from '../state/cards';
-import { type Sign, shapes, signs } from './shapes';
+import { type Glyph, shapes, glyphs } from './shapes';
 
-/** Never alone: words stand beside it, or a label on what holds it. */
-export function Icon({ of, tone = '' }: { of: Shape | Sign; tone?: string }) {
-  const [how, path] = of in shapes ? shapes[of as Shape] : signs[of as Sign];
+/** A decorative icon. Screen readers skip it, so it needs adjacent text or a labelled parent. */
+export function Icon({ of, tone = '' }: { of: Shape | Glyph; tone?: string }) {
+  const [style, path] = of in shapes ? shapes[of as Shape] : glyphs[of as Glyph];
   return (
     <svg class={`icon ${tone}`} viewBox="0 0 16 16" aria-hidden="true">
-      <path class={how} d={path} />
+      <path class={style} d={path} />
     </svg>
   );
 }

@@ -1,5 +1,5 @@
-// One drawing of 16 by 16 for each state, and the few signs of buttons. Each is a single path, filled ("f", with holes)
-// or drawn as a line ("l"), so that a comb of thousands of cells stays small.
+// The 16 by 16 icons for task states and buttons. Each is a single path that is filled ("f"), stroked ("l") or dashed
+// ("d"), which keeps a honeycomb with thousands of cells small.
 import type { Shape } from '../state/cards';
 
 type Drawing = readonly [how: 'f' | 'l' | 'd', path: string];
@@ -17,7 +17,7 @@ export const shapes: Record<Shape, Drawing> = {
   done: ['l', 'M3 8.5l3.5 3.5L13 4.5'],
 };
 
-export const signs = {
+export const glyphs = {
   back: ['l', 'M10 3 5 8l5 5'],
   theme: ['f', 'M8 1.2a6.8 6.8 0 1 0 0 13.6A6.8 6.8 0 0 0 8 1.2zM8 2.8v10.4A5.2 5.2 0 0 1 8 2.8z'],
   ok: ['l', 'M3 8.5l3.5 3.5L13 4.5'],
@@ -27,4 +27,4 @@ export const signs = {
   close: ['l', 'M4 4l8 8M12 4l-8 8'],
 } satisfies Record<string, Drawing>;
 
-export type Sign = keyof typeof signs;
+export type Glyph = keyof typeof glyphs;

@@ -1,24 +1,24 @@
-// What stands behind the image in `docker service create`: words as a shell cuts them, and nothing else that a shell does.
-import { quoted } from '../text/shell_quote';
-import type { Part } from './section';
+// The command section of the form. It splits arguments with a shell's quoting rules, but expands nothing.
+import { shellQuote } from '../text/shell_quote';
+import type { Section } from './section';
 
-/** null: a quote is open. */
-export function wordsOf(text: string): string[] | null {
-  const words = text.match(/(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+|['"\\]/gs) ?? [];
-  if (words.some((word) => /^['"\\]$/.test(word))) return null;
-  return words.map((word) => word.replace(/'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)/gs, (_, single?: string, double?: string, escaped?: string) =>
+/** Returns null if a quote is not closed. */
+export function splitShellWords(text: string): string[] | null {
+  const args = text.match(/(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+|['"\\]/gs) ?? [];
+  if (args.some((word) => /^['"\\]$/.test(word))) return null;
+  return args.map((word) => word.replace(/'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)/gs, (_, single?: string, double?: string, escaped?: string) =>
     single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? escaped ?? ''));
 }
 
-export const lineOf = (words: readonly string[]): string => words.map(quoted).join(' ');
+export const joinShellWords = (args: readonly string[]): string => args.map(shellQuote).join(' ');
 
-export const command: Part<string> = {
-  read: ({ TaskTemplate }) => lineOf(TaskTemplate.ContainerSpec.Args ?? []),
+export const command: Section<string> = {
+  read: ({ TaskTemplate }) => joinShellWords(TaskTemplate.ContainerSpec.Args ?? []),
   write({ TaskTemplate: { ContainerSpec } }, value) {
-    const words = wordsOf(value) ?? [];
-    if (words.length) ContainerSpec.Args = words;
+    const args = splitShellWords(value) ?? [];
+    if (args.length) ContainerSpec.Args = args;
     else delete ContainerSpec.Args;
   },
-  faults: (value) => (wordsOf(value) ? [] : [{ field: 'command', why: 'quote' }]),
-  flags: (value, _, { isNew }) => (isNew ? [] : [['args', lineOf(wordsOf(value) ?? [])]]), // a new service has them behind its image
+  validate: (value) => (splitShellWords(value) ? [] : [{ field: 'command', code: 'quote' }]),
+  flags: (value, _, { isNew }) => (isNew ? [] : [['args', joinShellWords(splitShellWords(value) ?? [])]]), // `create` takes them after the image.
 };

@@ -1,73 +1,73 @@
-// The fields of the form: each has its label above, and below what is wrong in it.
+// Form controls, each with a label above it and its validation error below.
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import { speak } from '../text/messages';
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   remove: ['Remove', 'Quitar'],
   removeWhat: ['Remove {what}', 'Quitar {what}'],
 });
 
-/** What is wrong, by the fields' ids. */
-export const Faults = createContext<ReadonlyMap<string, string>>(new Map());
+/** Validation errors, keyed by field ID. */
+export const FieldErrors = createContext<ReadonlyMap<string, string>>(new Map());
 
-interface About {
+interface FieldProps {
   id: string;
   label: string;
-  /** Over the form's whole width. */
+  /** Whether the field spans the whole form. */
   wide?: boolean;
 }
 
-function Field({ id, label, wide, children }: About & { children: ComponentChildren }) {
-  const fault = useContext(Faults).get(id);
+function Field({ id, label, wide, children }: FieldProps & { children: ComponentChildren }) {
+  const error = useContext(FieldErrors).get(id);
   return (
     <div class={`form-field ${wide ? 'wide' : ''}`}>
       <label for={id} class="muted small">{label}</label>
       {children}
-      {fault && <p class="bad small" id={`${id}-fault`}>{fault}</p>}
+      {error && <p class="bad small" id={`${id}-fault`}>{error}</p>}
     </div>
   );
 }
 
-function useFault(id: string): { 'aria-invalid'?: true; 'aria-describedby'?: string } {
-  return useContext(Faults).has(id) ? { 'aria-invalid': true, 'aria-describedby': `${id}-fault` } : {};
+function useErrorAttributes(id: string): { 'aria-invalid'?: true; 'aria-describedby'?: string } {
+  return useContext(FieldErrors).has(id) ? { 'aria-invalid': true, 'aria-describedby': `${id}-fault` } : {};
 }
 
-interface Writing extends About {
+interface InputProps extends FieldProps {
   value: string;
   hint?: string;
   change: (value: string) => void;
 }
 
-export function Text({ value, hint = '', change, ...about }: Writing) {
+export function Text({ value, hint = '', change, ...field }: InputProps) {
   return (
-    <Field {...about}>
+    <Field {...field}>
       <input
-        id={about.id} class="field" spellcheck={false} autocomplete="off" autocapitalize="off" placeholder={hint} value={value}
-        {...useFault(about.id)} onInput={(event) => change(event.currentTarget.value.trim())}
+        id={field.id} class="field" spellcheck={false} autocomplete="off" autocapitalize="off" placeholder={hint} value={value}
+        {...useErrorAttributes(field.id)} onInput={(event) => change(event.currentTarget.value.trim())}
       />
     </Field>
   );
 }
 
-export function Lines({ value, hint = '', change, rows = 4, ...about }: Writing & { rows?: number }) {
+export function Lines({ value, hint = '', change, rows = 4, ...field }: InputProps & { rows?: number }) {
   return (
-    <Field {...about} wide>
+    <Field {...field} wide>
       <textarea
-        id={about.id} class="field mono" rows={rows} spellcheck={false} autocapitalize="off" placeholder={hint} value={value}
-        {...useFault(about.id)} onInput={(event) => change(event.currentTarget.value)}
+        id={field.id} class="field mono" rows={rows} spellcheck={false} autocapitalize="off" placeholder={hint} value={value}
+        {...useErrorAttributes(field.id)} onInput={(event) => change(event.currentTarget.value)}
       />
     </Field>
   );
 }
 
-/** `options`: what the spec has, and how it is said. */
-export function Choice({ value, change, options, ...about }: Writing & { options: readonly (readonly [value: string, text: string])[] }) {
-  const all = options.some(([one]) => one === value) ? options : [[value, value] as const, ...options];
+/** Each option is a value for the spec and its label. */
+export function Choice({ value, change, options, ...field }: InputProps & { options: readonly (readonly [value: string, text: string])[] }) {
+  const all = options.some(([option]) => option === value) ? options : [[value, value] as const, ...options];
   return (
-    <Field {...about}>
-      <select id={about.id} class="field" value={value} {...useFault(about.id)} onChange={(event) => change(event.currentTarget.value)}>
-        {all.map(([one, text]) => <option key={one} value={one}>{text}</option>)}
+    <Field {...field}>
+      <select id={field.id} class="field" value={value} {...useErrorAttributes(field.id)} onChange={(event) => change(event.currentTarget.value)}>
+        {all.map(([option, text]) => <option key={option} value={option}>{text}</option>)}
       </select>
     </Field>
   );
@@ -82,31 +82,31 @@ export function Check({ label, value, change }: { label: string; value: boolean;
   );
 }
 
-interface ItemsOf<Item> {
-  /** The group's name: ids of its fields begin with it. */
+interface ItemsProps<Item> {
+  /** The section's name, which prefixes the IDs of its fields. */
   id: string;
   items: readonly Item[];
   blank: Item;
   add: string;
-  /** The field that a new one begins with. */
+  /** The field that gets the focus in a new item. */
   first: string;
-  nameOf: (item: Item, at: number) => string;
+  nameOf: (item: Item, index: number) => string;
   change: (items: readonly Item[]) => void;
-  children: (item: Item, change: (more: Partial<Item>) => void, id: (field: string) => string) => ComponentChildren;
+  children: (item: Item, change: (overrides: Partial<Item>) => void, id: (field: string) => string) => ComponentChildren;
 }
 
-/** Several of a kind, each in a frame of its own. */
-export function Items<Item>({ id, items, blank, add, first, nameOf, change, children }: ItemsOf<Item>) {
+/** An editable list, with a box for each item. */
+export function Items<Item>({ id, items, blank, add, first, nameOf, change, children }: ItemsProps<Item>) {
   const append = () => {
     change([...items, blank]);
     requestAnimationFrame(() => document.getElementById(`${id}.${items.length}.${first}`)?.focus());
   };
   return (
     <>
-      {items.map((item, at) => (
-        <div key={at} class="item" role="group" aria-label={nameOf(item, at)}>
-          {children(item, (more) => change(items.map((one, i) => (i === at ? { ...one, ...more } : one))), (field) => `${id}.${at}.${field}`)}
-          <button type="button" class="quiet" aria-label={say('removeWhat', { what: nameOf(item, at) })} onClick={() => change(items.filter((_, i) => i !== at))}>{say('remove')}</button>
+      {items.map((item, index) => (
+        <div key={index} class="item" role="group" aria-label={nameOf(item, index)}>
+          {children(item, (overrides) => change(items.map((other, i) => (i === index ? { ...other, ...overrides } : other))), (field) => `${id}.${index}.${field}`)}
+          <button type="button" class="quiet" aria-label={msg('removeWhat', { what: nameOf(item, index) })} onClick={() => change(items.filter((_, i) => i !== index))}>{msg('remove')}</button>
         </div>
       ))}
       <button type="button" class="quiet inset" onClick={append}>{add}</button>

@@ -1,13 +1,13 @@
-// A service's other settings, by group. A closed one says in a few words what is in it.
-import { useDesk } from '../state/view_state';
-import { speak } from '../text/messages';
-import { type Draft, type PartName, type Values, changedParts, faultsOf, partsOf } from './draft';
-import { Faults } from './fields';
+// The service settings form. Each collapsed section shows a summary of its values.
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
+import { type Draft, type SectionName, type Values, changedSections, validateDraft, sectionsOf } from './draft';
+import { FieldErrors } from './fields';
 import { groups } from './groups';
 import { allOf, keyOf } from './pairs';
-import { faultInWords, partName } from './messages';
+import { describeError, sectionTitle } from './messages';
 
-const say = speak({
+const msg = defineMessages({
   more: ['More settings', 'Más opciones'],
   none: ['none', 'ninguno'],
   look: ['check this section', 'revisa esta sección'],
@@ -25,8 +25,8 @@ const say = speak({
 
 const conditions: Record<string, 'any' | 'onFailure' | 'never'> = { 'any': 'any', 'on-failure': 'onFailure', 'none': 'never' };
 
-/** What a group has in it, as far as a line's end holds it. */
-function briefOf(name: PartName, values: Values, networkName: (id: string) => string): string {
+/** Returns the one-line summary of a section. */
+function summarize(name: SectionName, values: Values, networkName: (id: string) => string): string {
   const { resources, updates, restart } = values;
   switch (name) {
     case 'command': return values.command;
@@ -35,61 +35,61 @@ function briefOf(name: PartName, values: Values, networkName: (id: string) => st
     case 'labels': return allOf(values.labels).map(keyOf).join(', ');
     case 'mounts': return values.mounts.map((mount) => mount.target).filter(Boolean).join(', ');
     case 'networks': return values.networks.map(networkName).join(', ');
-    case 'secrets': case 'configs': return values[name].map((one) => one.name).filter(Boolean).join(', ');
-    case 'resources': return [resources.limitCpus, resources.limitMemory].filter(Boolean).join(', ') || say('noLimit');
-    case 'placement': return values.placement.trim().split('\n').join(', ') || say('anyNode');
-    case 'updates': return updates.parallelism === '0' ? say('atOnce') : say('atATime', { n: Number(updates.parallelism) || 1 });
-    case 'restart': return say(conditions[restart.condition] ?? 'any');
+    case 'secrets': case 'configs': return values[name].map((item) => item.name).filter(Boolean).join(', ');
+    case 'resources': return [resources.limitCpus, resources.limitMemory].filter(Boolean).join(', ') || msg('noLimit');
+    case 'placement': return values.placement.trim().split('\n').join(', ') || msg('anyNode');
+    case 'updates': return updates.parallelism === '0' ? msg('atOnce') : msg('atATime', { n: Number(updates.parallelism) || 1 });
+    case 'restart': return msg(conditions[restart.condition] ?? 'any');
   }
 }
 
-export interface Filling {
+export interface FormProps {
   draft: Draft;
   change: (draft: Draft) => void;
 }
 
-function Group({ name, draft, change, isFaulty }: Filling & { name: PartName; isFaulty: boolean }) {
-  const { cluster } = useDesk();
-  const networkName = (id: string) => cluster.networks.value.find((one) => one.id === id)?.name ?? id;
+function Group({ name, draft, change, hasError }: FormProps & { name: SectionName; hasError: boolean }) {
+  const { cluster } = useViewState();
+  const networkName = (id: string) => cluster.networks.value.find((item) => item.id === id)?.name ?? id;
   const Fields = groups[name] as (editing: { value: unknown; change: (value: unknown) => void }) => preact.JSX.Element;
-  const isChanged = changedParts(draft).includes(name);
-  const brief = briefOf(name, draft.values, networkName) || say('none');
+  const isChanged = changedSections(draft).includes(name);
+  const summary = summarize(name, draft.values, networkName) || msg('none');
   return (
     <details class="group" data-group={name}>
       <summary>
-        <span>{partName(name)}</span>
-        <span class={`cut small ${isFaulty ? 'bad' : isChanged ? 'marked' : 'muted'}`} title={brief}>{isFaulty ? say('look') : brief}</span>
-        {isChanged && <span class="hidden">{say('changed')}</span>}
+        <span>{sectionTitle(name)}</span>
+        <span class={`cut small ${hasError ? 'bad' : isChanged ? 'marked' : 'muted'}`} title={summary}>{hasError ? msg('look') : summary}</span>
+        {isChanged && <span class="hidden">{msg('changed')}</span>}
       </summary>
       <div class="form-fields"><Fields value={draft.values[name]} change={(value) => change({ ...draft, values: { ...draft.values, [name]: value } })} /></div>
     </details>
   );
 }
 
-/** Enter ends a field here, not the whole form: too much hangs on it. */
-const holdEnter = (event: KeyboardEvent): void => {
+/** Enter must not submit the form by accident, because saving can replace every task. */
+const preventSubmitOnEnter = (event: KeyboardEvent): void => {
   if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault();
 };
 
-export function Form({ draft, change }: Filling) {
-  const faults = faultsOf(draft);
-  const parts = draft.meanwhile?.map((name) => (name ? partName(name) : say('rest'))).join(', ');
+export function Form({ draft, change }: FormProps) {
+  const errors = validateDraft(draft);
+  const sections = draft.concurrentChanges?.map((name) => (name ? sectionTitle(name) : msg('rest'))).join(', ');
   return (
-    <Faults.Provider value={new Map(faults.map((fault) => [fault.field, faultInWords(fault)]))}>
-      {parts && <p class="bad" role="status">{say('meanwhile', { parts })}</p>}
-      <div class="groups" onKeyDown={holdEnter}>
-        {partsOf(draft).map((name) => <Group key={name} name={name} draft={draft} change={change} isFaulty={faults.some(({ field }) => field.split('.')[0] === name)} />)}
+    <FieldErrors.Provider value={new Map(errors.map((error) => [error.field, describeError(error)]))}>
+      {sections && <p class="bad" role="status">{msg('meanwhile', { parts: sections })}</p>}
+      <div class="groups" onKeyDown={preventSubmitOnEnter}>
+        {sectionsOf(draft).map((name) => <Group key={name} name={name} draft={draft} change={change} hasError={errors.some(({ field }) => field.split('.')[0] === name)} />)}
       </div>
-    </Faults.Provider>
+    </FieldErrors.Provider>
   );
 }
 
-/** Below the short form of a new service. */
-export function MoreSettings(filling: Filling) {
+/** The collapsed settings below the short form for a new service. */
+export function MoreSettings(props: FormProps) {
   return (
     <details class="more-settings">
-      <summary>{say('more')}</summary>
-      <Form {...filling} />
+      <summary>{msg('more')}</summary>
+      <Form {...props} />
     </details>
   );
 }

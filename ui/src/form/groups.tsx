@@ -1,6 +1,6 @@
-// What stands in each group of the form once it is open.
-import { useDesk } from '../state/view_state';
-import { speak } from '../text/messages';
+// The fields of each section of the settings form.
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
 import type { Values } from './draft';
 import { Check, Choice, Items, Lines, Text } from './fields';
 import { type FileDraft, newFile } from './files';
@@ -9,7 +9,7 @@ import type { Pairs } from './pairs';
 import { newPort } from './ports';
 import type { ResourcesDraft } from './task_settings';
 
-const say = speak({
+const msg = defineMessages({
   command: ["Command (overrides the image's default)", 'Comando (reemplaza al de la imagen)'],
 
   port: ['port {n}', 'puerto {n}'],
@@ -23,7 +23,7 @@ const say = speak({
   ownNode: ["the task's node", 'el nodo de la tarea'],
 
   variables: ['Variables, one per line', 'Variables, una por línea'],
-  aside: ['{n} multi-line entry is not shown and stays unchanged.|{n} multi-line entries are not shown and stay unchanged.', '{n} entrada de varias líneas no se muestra y queda sin cambios.|{n} entradas de varias líneas no se muestran y quedan sin cambios.'],
+  multiline: ['{n} multi-line entry is not shown and stays unchanged.|{n} multi-line entries are not shown and stay unchanged.', '{n} entrada de varias líneas no se muestra y queda sin cambios.|{n} entradas de varias líneas no se muestran y quedan sin cambios.'],
 
   mount: ['mount {n}', 'montaje {n}'],
   addMount: ['Add a mount', 'Agregar un montaje'],
@@ -33,7 +33,7 @@ const say = speak({
   tmpfs: ['tmpfs (memory)', 'tmpfs (memoria)'],
   image: ['image', 'imagen'],
   volumeName: ['Source name', 'Nombre de origen'],
-  folder: ['Host path', 'Ruta del host'],
+  hostPath: ['Host path', 'Ruta del host'],
   anonymous: ['anonymous', 'anónimo'],
   readOnly: ['Read-only', 'Solo lectura'],
 
@@ -79,144 +79,144 @@ const say = speak({
   labels: ['Service labels, one per line', 'Etiquetas del servicio, una por línea'],
 });
 
-interface Editing<Value> {
+interface EditorProps<Value> {
   value: Value;
   change: (value: Value) => void;
 }
 
-function Ports({ value, change }: Editing<Values['ports']>) {
-  const protocols = ['tcp', 'udp', 'sctp'].map((one) => [one, one.toUpperCase()] as const);
+function Ports({ value, change }: EditorProps<Values['ports']>) {
+  const protocols = ['tcp', 'udp', 'sctp'].map((item) => [item, item.toUpperCase()] as const);
   return (
-    <Items id="ports" items={value} blank={newPort} add={say('addPort')} first="published" nameOf={(_, at) => say('port', { n: at + 1 })} change={change}>
+    <Items id="ports" items={value} blank={newPort} add={msg('addPort')} first="published" nameOf={(_, index) => msg('port', { n: index + 1 })} change={change}>
       {(port, set, id) => (
         <>
-          <Text id={id('published')} label={say('outside')} value={port.published} hint={say('anyPort')} change={(published) => set({ published })} />
-          <Text id={id('target')} label={say('inside')} value={port.target} hint={port.published} change={(target) => set({ target })} />
-          <Choice id={id('protocol')} label={say('protocol')} value={port.protocol} options={protocols} change={(protocol) => set({ protocol })} />
-          <Choice id={id('mode')} label={say('answersAt')} value={port.mode} options={[['ingress', say('everyNode')], ['host', say('ownNode')]]} change={(mode) => set({ mode })} />
+          <Text id={id('published')} label={msg('outside')} value={port.published} hint={msg('anyPort')} change={(published) => set({ published })} />
+          <Text id={id('target')} label={msg('inside')} value={port.target} hint={port.published} change={(target) => set({ target })} />
+          <Choice id={id('protocol')} label={msg('protocol')} value={port.protocol} options={protocols} change={(protocol) => set({ protocol })} />
+          <Choice id={id('mode')} label={msg('answersAt')} value={port.mode} options={[['ingress', msg('everyNode')], ['host', msg('ownNode')]]} change={(mode) => set({ mode })} />
         </>
       )}
     </Items>
   );
 }
 
-export function PairLines({ id, label, value, change }: Editing<Pairs> & { id: string; label: string }) {
+export function PairLines({ id, label, value, change }: EditorProps<Pairs> & { id: string; label: string }) {
   return (
     <>
       <Lines id={id} label={label} value={value.text} hint={id === 'environment' ? 'KEY=value' : 'key=value'} change={(text) => change({ ...value, text })} />
-      {value.aside.length > 0 && <p class="muted small">{say('aside', { n: value.aside.length })}</p>}
+      {value.multiline.length > 0 && <p class="muted small">{msg('multiline', { n: value.multiline.length })}</p>}
     </>
   );
 }
 
-function Mounts({ value, change }: Editing<Values['mounts']>) {
-  const kinds = (['volume', 'bind', 'tmpfs'] as const).map((one) => [one, say(one)] as const);
+function Mounts({ value, change }: EditorProps<Values['mounts']>) {
+  const kinds = (['volume', 'bind', 'tmpfs'] as const).map((item) => [item, msg(item)] as const);
   return (
-    <Items id="mounts" items={value} blank={newMount} add={say('addMount')} first="source" nameOf={(_, at) => say('mount', { n: at + 1 })} change={change}>
+    <Items id="mounts" items={value} blank={newMount} add={msg('addMount')} first="source" nameOf={(_, index) => msg('mount', { n: index + 1 })} change={change}>
       {(mount, set, id) => (
         <>
-          <Choice id={id('type')} label={say('kind')} value={mount.type} options={kinds} change={(type) => set({ type })} wide={mount.type === 'tmpfs'} />
+          <Choice id={id('type')} label={msg('kind')} value={mount.type} options={kinds} change={(type) => set({ type })} wide={mount.type === 'tmpfs'} />
           {mount.type !== 'tmpfs' && (
             <Text
-              id={id('source')} label={say(mount.type === 'bind' ? 'folder' : 'volumeName')} value={mount.source} hint={mount.type === 'bind' ? '/srv/data' : say('anonymous')}
+              id={id('source')} label={msg(mount.type === 'bind' ? 'hostPath' : 'volumeName')} value={mount.source} hint={mount.type === 'bind' ? '/srv/data' : msg('anonymous')}
               change={(source) => set({ source })}
             />
           )}
-          <Text id={id('target')} label={say('inside')} value={mount.target} hint="/data" change={(target) => set({ target })} wide />
-          <Check label={say('readOnly')} value={mount.isReadOnly} change={(isReadOnly) => set({ isReadOnly })} />
+          <Text id={id('target')} label={msg('inside')} value={mount.target} hint="/data" change={(target) => set({ target })} wide />
+          <Check label={msg('readOnly')} value={mount.isReadOnly} change={(isReadOnly) => set({ isReadOnly })} />
         </>
       )}
     </Items>
   );
 }
 
-function Networks({ value, change }: Editing<Values['networks']>) {
-  const known = useDesk().cluster.networks.value.filter((one) => !one.ingress);
-  const others = value.filter((id) => !known.some((one) => one.id === id)).map((id) => ({ id, name: id }));
-  const all = [...known, ...others];
-  if (!all.length) return <p class="muted small">{say('noNetworks')}</p>;
+function Networks({ value, change }: EditorProps<Values['networks']>) {
+  const existing = useViewState().cluster.networks.value.filter((item) => !item.ingress);
+  const others = value.filter((id) => !existing.some((item) => item.id === id)).map((id) => ({ id, name: id }));
+  const all = [...existing, ...others];
+  if (!all.length) return <p class="muted small">{msg('noNetworks')}</p>;
   return (
     <>
       {all.map(({ id, name }) => (
-        <Check key={id} label={name} value={value.includes(id)} change={(isIn) => change(isIn ? [...value, id] : value.filter((one) => one !== id))} />
+        <Check key={id} label={name} value={value.includes(id)} change={(isChecked) => change(isChecked ? [...value, id] : value.filter((item) => item !== id))} />
       ))}
     </>
   );
 }
 
-function Files({ value, change, kind }: Editing<readonly FileDraft[]> & { kind: 'secret' | 'config' }) {
-  const { secrets, configs } = useDesk().cluster;
+function Files({ value, change, kind }: EditorProps<readonly FileDraft[]> & { kind: 'secret' | 'config' }) {
+  const { secrets, configs } = useViewState().cluster;
   const isSecret = kind === 'secret';
-  const known = (isSecret ? secrets : configs).value;
-  if (!known.length && !value.length) return <p class="muted small">{say(isSecret ? 'noSecrets' : 'noConfigs')}</p>;
-  const folder = isSecret ? '/run/secrets/' : '/';
+  const existing = (isSecret ? secrets : configs).value;
+  if (!existing.length && !value.length) return <p class="muted small">{msg(isSecret ? 'noSecrets' : 'noConfigs')}</p>;
+  const directory = isSecret ? '/run/secrets/' : '/';
   return (
     <Items
-      id={`${kind}s`} items={value} blank={newFile} add={say(isSecret ? 'addSecret' : 'addConfig')} first="id" change={change}
-      nameOf={(_, at) => say(isSecret ? 'aSecret' : 'aConfig', { n: at + 1 })}
+      id={`${kind}s`} items={value} blank={newFile} add={msg(isSecret ? 'addSecret' : 'addConfig')} first="id" change={change}
+      nameOf={(_, index) => msg(isSecret ? 'aSecret' : 'aConfig', { n: index + 1 })}
     >
       {(file, set, id) => (
         <>
           <Choice
-            id={id('id')} label={say(kind)} value={file.id} options={[['', say('choose')], ...known.map((one) => [one.id, one.name] as const)]}
-            change={(chosen) => set({ id: chosen, name: known.find((one) => one.id === chosen)?.name ?? '' })} wide
+            id={id('id')} label={msg(kind)} value={file.id} options={[['', msg('choose')], ...existing.map((item) => [item.id, item.name] as const)]}
+            change={(chosen) => set({ id: chosen, name: existing.find((item) => item.id === chosen)?.name ?? '' })} wide
           />
-          <Text id={id('target')} label={say('file')} value={file.target} hint={folder + (file.name || '\u2026')} change={(target) => set({ target })} wide />
+          <Text id={id('target')} label={msg('file')} value={file.target} hint={directory + (file.name || '\u2026')} change={(target) => set({ target })} wide />
         </>
       )}
     </Items>
   );
 }
 
-function Resources({ value, change }: Editing<ResourcesDraft>) {
+function Resources({ value, change }: EditorProps<ResourcesDraft>) {
   const text = (key: keyof ResourcesDraft, hint: string) => (
-    <Text id={`resources.${key}`} label={say(key)} value={value[key]} hint={hint} change={(written) => change({ ...value, [key]: written })} />
+    <Text id={`resources.${key}`} label={msg(key)} value={value[key]} hint={hint} change={(typed) => change({ ...value, [key]: typed })} />
   );
-  return <>{text('limitCpus', '0.5')}{text('limitMemory', '512M')}{text('reserveCpus', '0.25')}{text('reserveMemory', '256M')}<p class="muted small wide">{say('perTask')}</p></>;
+  return <>{text('limitCpus', '0.5')}{text('limitMemory', '512M')}{text('reserveCpus', '0.25')}{text('reserveMemory', '256M')}<p class="muted small wide">{msg('perTask')}</p></>;
 }
 
-function Updates({ value, change }: Editing<Values['updates']>) {
-  const set = (more: Partial<Values['updates']>) => change({ ...value, ...more });
+function Updates({ value, change }: EditorProps<Values['updates']>) {
+  const set = (overrides: Partial<Values['updates']>) => change({ ...value, ...overrides });
   return (
     <>
-      <Text id="updates.parallelism" label={say('parallelism')} value={value.parallelism} hint="1" change={(parallelism) => set({ parallelism })} />
-      <Text id="updates.delay" label={say('pause')} value={value.delay} hint="0s" change={(delay) => set({ delay })} />
-      <Choice id="updates.order" label={say('order')} value={value.order} options={[['stop-first', say('stopFirst')], ['start-first', say('startFirst')]]} change={(order) => set({ order })} wide />
+      <Text id="updates.parallelism" label={msg('parallelism')} value={value.parallelism} hint="1" change={(parallelism) => set({ parallelism })} />
+      <Text id="updates.delay" label={msg('pause')} value={value.delay} hint="0s" change={(delay) => set({ delay })} />
+      <Choice id="updates.order" label={msg('order')} value={value.order} options={[['stop-first', msg('stopFirst')], ['start-first', msg('startFirst')]]} change={(order) => set({ order })} wide />
       <Choice
-        id="updates.failure" label={say('failure')} value={value.failure} options={[['pause', say('stop')], ['continue', say('goOn')], ['rollback', say('back')]]}
+        id="updates.failure" label={msg('failure')} value={value.failure} options={[['pause', msg('stop')], ['continue', msg('goOn')], ['rollback', msg('back')]]}
         change={(failure) => set({ failure })} wide
       />
     </>
   );
 }
 
-function Restart({ value, change }: Editing<Values['restart']>) {
-  const set = (more: Partial<Values['restart']>) => change({ ...value, ...more });
+function Restart({ value, change }: EditorProps<Values['restart']>) {
+  const set = (overrides: Partial<Values['restart']>) => change({ ...value, ...overrides });
   return (
     <>
       <Choice
-        id="restart.condition" label={say('condition')} value={value.condition} options={[['any', say('any')], ['on-failure', say('onFailure')], ['none', say('none')]]}
+        id="restart.condition" label={msg('condition')} value={value.condition} options={[['any', msg('any')], ['on-failure', msg('onFailure')], ['none', msg('none')]]}
         change={(condition) => set({ condition })} wide
       />
-      <Text id="restart.delay" label={say('delay')} value={value.delay} hint="5s" change={(delay) => set({ delay })} />
-      <Text id="restart.attempts" label={say('attempts')} value={value.attempts} hint={say('always')} change={(attempts) => set({ attempts })} />
+      <Text id="restart.delay" label={msg('delay')} value={value.delay} hint="5s" change={(delay) => set({ delay })} />
+      <Text id="restart.attempts" label={msg('attempts')} value={value.attempts} hint={msg('always')} change={(attempts) => set({ attempts })} />
     </>
   );
 }
 
-type Group<Name extends keyof Values> = (editing: Editing<Values[Name]>) => preact.JSX.Element;
+type Group<Name extends keyof Values> = (props: EditorProps<Values[Name]>) => preact.JSX.Element;
 
 export const groups: { readonly [Name in keyof Values]: Group<Name> } = {
-  command: ({ value, change }) => <Lines id="command" label={say('command')} value={value} hint="sh -c 'date; sleep 5'" rows={2} change={change} />,
+  command: ({ value, change }) => <Lines id="command" label={msg('command')} value={value} hint="sh -c 'date; sleep 5'" rows={2} change={change} />,
   ports: Ports,
-  environment: (editing) => <PairLines {...editing} id="environment" label={say('variables')} />,
+  environment: (props) => <PairLines {...props} id="environment" label={msg('variables')} />,
   mounts: Mounts,
   networks: Networks,
-  secrets: (editing) => <Files {...editing} kind="secret" />,
-  configs: (editing) => <Files {...editing} kind="config" />,
+  secrets: (props) => <Files {...props} kind="secret" />,
+  configs: (props) => <Files {...props} kind="config" />,
   resources: Resources,
-  placement: ({ value, change }) => <Lines id="placement" label={say('constraints')} value={value} hint="node.labels.disk==ssd" rows={3} change={change} />,
+  placement: ({ value, change }) => <Lines id="placement" label={msg('constraints')} value={value} hint="node.labels.disk==ssd" rows={3} change={change} />,
   updates: Updates,
   restart: Restart,
-  labels: (editing) => <PairLines {...editing} id="labels" label={say('labels')} />,
+  labels: (props) => <PairLines {...props} id="labels" label={msg('labels')} />,
 };

@@ -1,10 +1,10 @@
-// The names of the groups, and what is wrong in a field.
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
-import type { PartName } from './draft';
-import type { Fault, Flag, Why } from './section';
+// The titles of the form's sections, and its validation messages.
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
+import type { SectionName } from './draft';
+import type { FieldError, Flag, ErrorCode } from './section';
 
-const sayName = speak<PartName>({
+const nameMessages = defineMessages<SectionName>({
   command: ['Command', 'Comando'],
   ports: ['Ports', 'Puertos'],
   environment: ['Environment', 'Entorno'],
@@ -19,7 +19,7 @@ const sayName = speak<PartName>({
   labels: ['Labels', 'Etiquetas'],
 });
 
-const sayFault = speak<Why>({
+const errorMessages = defineMessages<ErrorCode>({
   port: ['Enter a port from 1 to 65535.', 'Escribe un puerto del 1 al 65535.'],
   portTwice: ['This port is already listed.', 'Este puerto ya está en la lista.'],
   path: ['Enter an absolute path in the container, such as /data.', 'Escribe una ruta absoluta del contenedor, como /data.'],
@@ -38,6 +38,6 @@ const sayFault = speak<Why>({
   pairTwice: ['{what} is listed twice.', '{what} aparece dos veces.'],
 });
 
-export const partName = (name: PartName): string => sayName(name);
-export const faultInWords = ({ why, what }: Fault): string => sayFault(why, { what });
-export const flagInWords = ([name, value]: Flag): string => `--${name} ${quoted(value)}`;
+export const sectionTitle = (name: SectionName): string => nameMessages(name);
+export const describeError = ({ code, value }: FieldError): string => errorMessages(code, { what: value });
+export const formatFlag = ([name, value]: Flag): string => `--${name} ${shellQuote(value)}`;

@@ -1,32 +1,33 @@
-// Variables and labels: "KEY=value", one a line. Values of several lines stand aside, and stay as they are.
+// Environment variables and labels, edited as one "KEY=value" per line. Multi-line values are preserved but not
+// editable.
 import type { ServiceSpec } from '../actions/spec';
-import { type Fault, type Flag, type Part, twice } from './section';
+import { type FieldError, type Flag, type Section, findDuplicates } from './section';
 
 export interface Pairs {
   text: string;
-  aside: readonly string[];
+  multiline: readonly string[];
 }
 
 export const keyOf = (pair: string): string => pair.replace(/=.*/s, '');
 export const linesOf = (text: string): string[] => text.split(/\r?\n/).filter((line) => line.trim());
 
 export const pairsOf = (all: readonly string[]): Pairs => ({
-  text: all.filter((pair) => !/[\r\n]/.test(pair)).join('\n'), aside: all.filter((pair) => /[\r\n]/.test(pair)),
+  text: all.filter((pair) => !/[\r\n]/.test(pair)).join('\n'), multiline: all.filter((pair) => /[\r\n]/.test(pair)),
 });
-export const allOf = ({ text, aside }: Pairs): string[] => [...linesOf(text), ...aside];
+export const allOf = ({ text, multiline }: Pairs): string[] => [...linesOf(text), ...multiline];
 
 export const pairsOfMap = (map: Record<string, string> = {}): Pairs => pairsOf(Object.entries(map).map(([key, value]) => `${key}=${value}`));
 export const mapOf = (pairs: Pairs): Record<string, string> =>
   Object.fromEntries(allOf(pairs).map((pair) => [keyOf(pair), pair.slice(keyOf(pair).length + 1)]));
 
-export function pairFaults(pairs: Pairs, id: string): Fault[] {
+export function validatePairs(pairs: Pairs, id: string): FieldError[] {
   const lines = allOf(pairs);
-  const wrong = lines.find((line) => !/^[^=\s]+(=|$)/.test(line));
-  if (wrong) return [{ field: id, why: 'pair', what: wrong }];
-  return twice(lines, keyOf, (at) => ({ field: id, why: 'pairTwice', what: keyOf(lines[at] ?? '') })).slice(0, 1);
+  const invalid = lines.find((line) => !/^[^=\s]+(=|$)/.test(line));
+  if (invalid) return [{ field: id, code: 'pair', value: invalid }];
+  return findDuplicates(lines, keyOf, (index) => ({ field: id, code: 'pairTwice', value: keyOf(lines[index] ?? '') })).slice(0, 1);
 }
 
-/** `flag`: "env" or "label". */
+/** `flag` is "env" or "label". */
 export function pairFlags(value: Pairs, before: Pairs, flag: string, isNew: boolean): Flag[] {
   const after = allOf(value);
   const old = allOf(before);
@@ -37,13 +38,13 @@ export function pairFlags(value: Pairs, before: Pairs, flag: string, isNew: bool
   ];
 }
 
-const partOf = (id: string, flag: string, read: (spec: ServiceSpec) => Pairs, write: (spec: ServiceSpec, value: Pairs) => void): Part<Pairs> => ({
-  read, write, faults: (value) => pairFaults(value, id), flags: (value, before, { isNew }) => pairFlags(value, before, flag, isNew),
+const pairSection = (id: string, flag: string, read: (spec: ServiceSpec) => Pairs, write: (spec: ServiceSpec, value: Pairs) => void): Section<Pairs> => ({
+  read, write, validate: (value) => validatePairs(value, id), flags: (value, before, { isNew }) => pairFlags(value, before, flag, isNew),
 });
 
-export const environment = partOf('environment', 'env', (spec) => pairsOf(spec.TaskTemplate.ContainerSpec.Env ?? []), (spec, value) => {
+export const environment = pairSection('environment', 'env', (spec) => pairsOf(spec.TaskTemplate.ContainerSpec.Env ?? []), (spec, value) => {
   spec.TaskTemplate.ContainerSpec.Env = allOf(value);
 });
-export const labels = partOf('labels', 'label', (spec) => pairsOfMap(spec.Labels), (spec, value) => {
+export const labels = pairSection('labels', 'label', (spec) => pairsOfMap(spec.Labels), (spec, value) => {
   spec.Labels = mapOf(value);
 });

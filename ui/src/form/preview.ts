@@ -1,18 +1,18 @@
-// What a service's other settings will do, in words, before they are sent.
-import { isMet } from '../actions/constraints';
-import { type Question, constraintsOf } from '../actions/action';
+// Previews the effects of the settings form before it is saved.
+import { satisfiesConstraint } from '../actions/constraints';
+import { type Action, constraintsOf } from '../actions/action';
 import { type ServiceSpec, hasSameTasks } from '../actions/spec';
-import { type Outlook, jobAgain, turns } from '../actions/preview';
-import { answers } from '../state/cards';
+import { type ActionPreview, describeJobRerun, describeRollingUpdate } from '../actions/preview';
+import { isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
 import { type ServiceRow, type TaskRow, isJob } from '../state/rows';
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
-import { lineOf } from './arguments';
-import { type Draft, type PartName, changedParts, faultsOf, flagsOf, written } from './draft';
-import { flagInWords, partName } from './messages';
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
+import { joinShellWords } from './arguments';
+import { type Draft, type SectionName, changedSections, validateDraft, flagsOf, applyDraft } from './draft';
+import { formatFlag, sectionTitle } from './messages';
 
-const say = speak({
+const msg = defineMessages({
   title: ['Settings of {name}', 'Configuración de {name}'],
   reading: ['Loading the current settings.', 'Cargando la configuración actual.'],
   same: ['No changes yet.', 'Todavía no hay cambios.'],
@@ -27,59 +27,59 @@ const say = speak({
   go: ['Save {name}', 'Guardar {name}'],
 });
 
-/** Whether any node could take a task at all. */
-function withoutPlace(cluster: Cluster, spec: ServiceSpec): string[] {
+/** Warns if no node could run a task with this spec. */
+function placementWarnings(cluster: Cluster, spec: ServiceSpec): string[] {
   const constraints = constraintsOf(spec);
   const { NanoCPUs = 0, MemoryBytes = 0 } = spec.TaskTemplate.Resources?.Reservations ?? {};
-  const nodes = cluster.nodes.value.filter((one) => answers(one) && (one.availability ?? 'active') === 'active');
-  const fitting = nodes.filter((one) => constraints.every((constraint) => isMet(constraint, one)));
-  if (!fitting.length) return constraints.length ? [say('nowhere', { what: constraints.join(', ') })] : [];
-  const isLarge = fitting.every((one) => (one.memory ?? Infinity) < MemoryBytes || (one.cpus ?? Infinity) * 1e9 < NanoCPUs);
-  return isLarge ? [say('tooLarge')] : [];
+  const nodes = cluster.nodes.value.filter((item) => isResponding(item) && (item.availability ?? 'active') === 'active');
+  const eligible = nodes.filter((item) => constraints.every((constraint) => satisfiesConstraint(constraint, item)));
+  if (!eligible.length) return constraints.length ? [msg('nowhere', { what: constraints.join(', ') })] : [];
+  const isTooLarge = eligible.every((item) => (item.memory ?? Infinity) < MemoryBytes || (item.cpus ?? Infinity) * 1e9 < NanoCPUs);
+  return isTooLarge ? [msg('tooLarge')] : [];
 }
 
-const networkName = (cluster: Cluster) => (id: string): string => cluster.networks.value.find((one) => one.id === id)?.name ?? id;
+const networkName = (cluster: Cluster) => (id: string): string => cluster.networks.value.find((item) => item.id === id)?.name ?? id;
 
-/** Of a new service. */
-export function ofSettings(cluster: Cluster, draft: Draft | undefined): { flags: string[]; command: string; warnings: string[]; isWrong: boolean } {
-  if (!draft) return { flags: [], command: '', warnings: [], isWrong: false };
-  const isWrong = faultsOf(draft).length > 0;
-  const spec = written(draft, { Name: '', Mode: {}, TaskTemplate: { ContainerSpec: { Image: '' } } });
-  const flags = flagsOf(draft, { isNew: true, networkName: networkName(cluster) }).now.map(flagInWords);
-  return { flags, command: lineOf(spec.TaskTemplate.ContainerSpec.Args ?? []), warnings: isWrong ? [] : withoutPlace(cluster, spec), isWrong };
+/** Previews the additional settings of a new service. */
+export function previewNewSettings(cluster: Cluster, draft: Draft | undefined): { flags: string[]; command: string; warnings: string[]; isInvalid: boolean } {
+  if (!draft) return { flags: [], command: '', warnings: [], isInvalid: false };
+  const isInvalid = validateDraft(draft).length > 0;
+  const spec = applyDraft(draft, { Name: '', Mode: {}, TaskTemplate: { ContainerSpec: { Image: '' } } });
+  const flags = flagsOf(draft, { isNew: true, networkName: networkName(cluster) }).now.map(formatFlag);
+  return { flags, command: joinShellWords(spec.TaskTemplate.ContainerSpec.Args ?? []), warnings: isInvalid ? [] : placementWarnings(cluster, spec), isInvalid };
 }
 
 function closedPorts(before: ServiceSpec, after: ServiceSpec): string[] {
   const published = (spec: ServiceSpec) => new Set((spec.EndpointSpec?.Ports ?? []).flatMap((port) => port.PublishedPort ?? []));
-  return [...published(before)].filter((port) => !published(after).has(port)).map((port) => say('closed', { port: String(port) }));
+  return [...published(before)].filter((port) => !published(after).has(port)).map((port) => msg('closed', { port: String(port) }));
 }
 
-function whatHappens(draft: Draft, before: ServiceSpec, name: string, touched: number, tasks: number): string[] {
-  const parts = changedParts(draft);
-  if (!parts.length) return [say('same')];
-  const after = written(draft, before);
-  const replacing = parts.filter((part) => !hasSameTasks(before, written(draft, before, [part])));
-  const rest = parts.filter((part) => !replacing.includes(part) && (part !== 'placement' || !touched)); // where tasks may run moves them
-  const list = (all: readonly PartName[]) => all.map(partName).join(', ');
-  const kept = rest.length ? [say('kept', { parts: list(rest) })] : [];
-  if (replacing.length) return [say('replaced', { parts: list(replacing) }), ...kept, ...turns(tasks, name, '', after)];
-  return [...kept, touched ? say('moved', { n: touched }) : say('stay')];
+function describeEffects(draft: Draft, before: ServiceSpec, name: string, affected: number, tasks: number): string[] {
+  const sections = changedSections(draft);
+  if (!sections.length) return [msg('same')];
+  const after = applyDraft(draft, before);
+  const replacing = sections.filter((section) => !hasSameTasks(before, applyDraft(draft, before, [section])));
+  const rest = sections.filter((section) => !replacing.includes(section) && (section !== 'placement' || !affected)); // A placement that moves tasks is described separately.
+  const list = (all: readonly SectionName[]) => all.map(sectionTitle).join(', ');
+  const kept = rest.length ? [msg('kept', { parts: list(rest) })] : [];
+  if (replacing.length) return [msg('replaced', { parts: list(replacing) }), ...kept, ...describeRollingUpdate(tasks, name, '', after)];
+  return [...kept, affected ? msg('moved', { n: affected }) : msg('stay')];
 }
 
-export function ofEdit(cluster: Cluster, { name, stack, mode }: ServiceRow, { draft }: Question, touched: readonly TaskRow[], tasks: number): Outlook {
-  const about = { title: say('title', { name }), go: say('go', { name }) };
+export function previewEdit(cluster: Cluster, { name, stack, mode }: ServiceRow, { draft }: Action, affected: readonly TaskRow[], tasks: number): ActionPreview {
+  const common = { title: msg('title', { name }), submitLabel: msg('go', { name }) };
   const before = draft?.service?.Spec;
-  if (!draft || !before) return { ...about, what: [say('reading')], warnings: [], command: `docker service update ${quoted(name)}`, isReady: false };
-  const isWrong = faultsOf(draft).length > 0;
+  if (!draft || !before) return { ...common, effects: [msg('reading')], warnings: [], command: `docker service update ${shellQuote(name)}`, isReady: false };
+  const isInvalid = validateDraft(draft).length > 0;
   const { now, later } = flagsOf(draft, { isNew: false, networkName: networkName(cluster) });
-  const line = (flags: typeof now) => ['docker service update', ...flags.map(flagInWords), quoted(name)].join(' ');
-  const after = isWrong ? before : written(draft, before);
-  const isChanged = changedParts(draft).length > 0 && !isWrong;
-  const happens = isChanged && isJob(mode) ? [jobAgain()] : whatHappens(draft, before, name, touched.length, tasks);
-  const isPlaced = ['placement', 'resources'].some((part) => changedParts(draft).includes(part as PartName));
+  const line = (flags: typeof now) => ['docker service update', ...flags.map(formatFlag), shellQuote(name)].join(' ');
+  const after = isInvalid ? before : applyDraft(draft, before);
+  const isChanged = changedSections(draft).length > 0 && !isInvalid;
+  const effects = isChanged && isJob(mode) ? [describeJobRerun()] : describeEffects(draft, before, name, affected.length, tasks);
+  const affectsPlacement = ['placement', 'resources'].some((section) => changedSections(draft).includes(section as SectionName));
   return {
-    ...about, what: isWrong ? [] : [...happens, ...(isChanged && stack ? [say('stack', { stack })] : [])],
-    warnings: [...closedPorts(before, after), ...(isPlaced ? withoutPlace(cluster, after) : [])],
+    ...common, effects: isInvalid ? [] : [...effects, ...(isChanged && stack ? [msg('stack', { stack })] : [])],
+    warnings: [...closedPorts(before, after), ...(affectsPlacement ? placementWarnings(cluster, after) : [])],
     command: [line(now), ...(later.length ? [line(later)] : [])].join(' && '), isReady: isChanged,
   };
 }

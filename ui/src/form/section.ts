@@ -1,42 +1,42 @@
-// One group of a service's settings: from its spec to what stands in the fields, and back. Nothing here speaks: what is
-// wrong is a code, which words.ts says in both languages.
+// A section of the settings form converts between a spec and field values. It reports errors as codes, which
+// messages.ts translates.
 import type { ServiceSpec } from '../actions/spec';
 
-/** A flag of `docker service`, without its dashes, and its value. */
+/** The name of a `docker service` flag without its dashes, and its value. */
 export type Flag = readonly [name: string, value: string];
 
-export type Why =
+export type ErrorCode =
   | 'port' | 'portTwice' | 'path' | 'pathTwice' | 'bindSource' | 'volumeName' | 'choose' | 'fileTwice'
   | 'cpus' | 'memory' | 'constraint' | 'duration' | 'count' | 'pair' | 'pairTwice' | 'quote';
 
-export interface Fault {
-  /** The field's id, like "ports.0.target". */
+export interface FieldError {
+  /** The field's ID, such as "ports.0.target". */
   field: string;
-  why: Why;
-  what?: string;
+  code: ErrorCode;
+  value?: string;
 }
 
-export interface Asked {
-  /** `docker service create`; else `update`, whose flags add and remove. */
+export interface FlagContext {
+  /** True for `docker service create`. The flags of `update` add and remove values instead. */
   isNew: boolean;
-  /** Specs have networks by their ids; commands have them by their names. */
+  /** Specs refer to networks by ID, and commands by name. */
   networkName: (id: string) => string;
 }
 
-export interface Part<Value> {
+export interface Section<Value> {
   read(spec: ServiceSpec): Value;
   write(spec: ServiceSpec, value: Value): void;
-  faults(value: Value): Fault[];
-  flags(value: Value, before: Value, asked: Asked): Flag[];
-  /** What `docker service update` can only do in a second command. */
+  validate(value: Value): FieldError[];
+  flags(value: Value, before: Value, context: FlagContext): Flag[];
+  /** Flags that `docker service update` can only apply in a second command. */
   later?(value: Value, before: Value): Flag[];
 }
 
-/** One value of a flag that takes several with commas between: as a CSV file has it. */
-export const field = (text: string): string => (/[",]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
+/** Quotes one field of a comma-separated flag value, as in CSV. */
+export const quoteCsvField = (text: string): string => (/[",]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
 
-/** Marks all but the first of those that are the same. */
-export function twice<T>(items: readonly T[], keyOf: (item: T) => string, faultOf: (at: number) => Fault): Fault[] {
+/** Returns an error for each item whose key repeats an earlier one. */
+export function findDuplicates<T>(items: readonly T[], keyOf: (item: T) => string, errorAt: (index: number) => FieldError): FieldError[] {
   const keys = items.map(keyOf);
-  return keys.flatMap((key, at) => (key && keys.indexOf(key) < at ? [faultOf(at)] : []));
+  return keys.flatMap((key, index) => (key && keys.indexOf(key) < index ? [errorAt(index)] : []));
 }

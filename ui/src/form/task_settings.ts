@@ -1,22 +1,22 @@
-// How much a task may take, where it may run, how it is replaced and started again.
+// The resources, placement, update and restart sections of the form.
 import type { Resources, ServiceSpec } from '../actions/spec';
-import { bytesOf, bytesText, countOf, cpusOf, durationOf, durationText } from './units';
-import type { Fault, Flag, Part, Why } from './section';
+import { parseBytes, formatBytes, parseCount, parseCpus, parseDuration, formatDuration } from './units';
+import type { FieldError, Flag, Section, ErrorCode } from './section';
 
-/** Flags of the fields that are no longer what they were; `blank`: what takes a value away again. */
-function changed<Value extends object>(value: Value, before: Value, names: Partial<Record<keyof Value, string>>, textOf: (key: keyof Value) => string): Flag[] {
+/** Returns a flag for each field that changed. */
+function changedFlags<Value extends object>(value: Value, before: Value, names: Partial<Record<keyof Value, string>>, valueOf: (key: keyof Value) => string): Flag[] {
   const keys = Object.keys(names) as (keyof Value)[];
-  return keys.filter((key) => value[key] !== before[key]).map((key) => [names[key] ?? '', textOf(key)]);
+  return keys.filter((key) => value[key] !== before[key]).map((key) => [names[key] ?? '', valueOf(key)]);
 }
 
-/** Each check returns null for what is wrong; an empty field has nothing to check. */
-function faulty<Value extends object>(value: Value, id: string, checks: Partial<Record<keyof Value, readonly [check: (text: string) => number | null, why: Why]>>): Fault[] {
-  return (Object.entries(checks) as [keyof Value & string, readonly [(text: string) => number | null, Why]][])
+/** Runs each field's parser, which returns null for invalid input. Empty fields are skipped. */
+function validateFields<Value extends object>(value: Value, id: string, checks: Partial<Record<keyof Value, readonly [check: (text: string) => number | null, code: ErrorCode]>>): FieldError[] {
+  return (Object.entries(checks) as [keyof Value & string, readonly [(text: string) => number | null, ErrorCode]][])
     .filter(([key, [check]]) => value[key] !== '' && check(String(value[key])) === null)
-    .map(([key, [, why]]) => ({ field: `${id}.${key}`, why }));
+    .map(([key, [, code]]) => ({ field: `${id}.${key}`, code }));
 }
 
-// ---- resources
+// ---- Resources
 
 export interface ResourcesDraft {
   limitCpus: string;
@@ -25,52 +25,52 @@ export interface ResourcesDraft {
   reserveMemory: string;
 }
 
-/** What the engine takes as the least of a limit. */
-const leastCpus = 0.001;
-const leastMemory = 4 * 2 ** 20;
-const atLeast = (least: number, read: (text: string) => number | null) => (text: string) => {
+/** The smallest limits that the daemon accepts. */
+const minCpus = 0.001;
+const minMemory = 4 * 2 ** 20;
+const atLeast = (min: number, read: (text: string) => number | null) => (text: string) => {
   const value = read(text);
-  return value === null || (value > 0 && value < least) ? null : value;
+  return value === null || (value > 0 && value < min) ? null : value;
 };
-const checkCpus = [atLeast(leastCpus, cpusOf), 'cpus'] as const;
-const checkMemory = [atLeast(leastMemory, bytesOf), 'memory'] as const;
+const checkCpus = [atLeast(minCpus, parseCpus), 'cpus'] as const;
+const checkMemory = [atLeast(minMemory, parseBytes), 'memory'] as const;
 
 const cpusText = ({ NanoCPUs = 0 }: Resources = {}): string => (NanoCPUs ? String(NanoCPUs / 1e9) : '');
-const amountsOf = (was: Resources | undefined, cpus: string, memory: string): Resources => ({
-  ...was, NanoCPUs: Math.round((cpusOf(cpus) ?? 0) * 1e9), MemoryBytes: bytesOf(memory) ?? 0,
+const amountsOf = (original: Resources | undefined, cpus: string, memory: string): Resources => ({
+  ...original, NanoCPUs: Math.round((parseCpus(cpus) ?? 0) * 1e9), MemoryBytes: parseBytes(memory) ?? 0,
 });
 
-export const resources: Part<ResourcesDraft> = {
+export const resources: Section<ResourcesDraft> = {
   read({ TaskTemplate: { Resources: { Limits, Reservations } = {} } }) {
-    return { limitCpus: cpusText(Limits), limitMemory: bytesText(Limits?.MemoryBytes), reserveCpus: cpusText(Reservations), reserveMemory: bytesText(Reservations?.MemoryBytes) };
+    return { limitCpus: cpusText(Limits), limitMemory: formatBytes(Limits?.MemoryBytes), reserveCpus: cpusText(Reservations), reserveMemory: formatBytes(Reservations?.MemoryBytes) };
   },
   write({ TaskTemplate }, value) {
-    const was = TaskTemplate.Resources;
-    const Limits = amountsOf(was?.Limits, value.limitCpus, value.limitMemory);
-    const Reservations = amountsOf(was?.Reservations, value.reserveCpus, value.reserveMemory);
-    TaskTemplate.Resources = { ...was, Limits, Reservations };
+    const original = TaskTemplate.Resources;
+    const Limits = amountsOf(original?.Limits, value.limitCpus, value.limitMemory);
+    const Reservations = amountsOf(original?.Reservations, value.reserveCpus, value.reserveMemory);
+    TaskTemplate.Resources = { ...original, Limits, Reservations };
   },
-  faults: (value) => faulty(value, 'resources', { limitCpus: checkCpus, limitMemory: checkMemory, reserveCpus: checkCpus, reserveMemory: checkMemory }),
+  validate: (value) => validateFields(value, 'resources', { limitCpus: checkCpus, limitMemory: checkMemory, reserveCpus: checkCpus, reserveMemory: checkMemory }),
   flags(value, before) {
     const names = { limitCpus: 'limit-cpu', limitMemory: 'limit-memory', reserveCpus: 'reserve-cpu', reserveMemory: 'reserve-memory' };
-    return changed(value, before, names, (key) => (key.endsWith('Cpus') ? String(cpusOf(value[key]) ?? 0) : bytesText(bytesOf(value[key]) ?? 0) || '0'));
+    return changedFlags(value, before, names, (key) => (key.endsWith('Cpus') ? String(parseCpus(value[key]) ?? 0) : formatBytes(parseBytes(value[key]) ?? 0) || '0'));
   },
 };
 
-// ---- placement
+// ---- Placement
 
 const constraint = /^(node\.(id|hostname|role|ip|platform\.(os|arch))|(node|engine)\.labels\.[^\s=!]+) *(==|!=) *\S.*$/i;
 const linesOf = (text: string): string[] => text.split(/\r?\n/).map((line) => line.trim()).filter(Boolean);
 
-/** Constraints, one a line. */
-export const placement: Part<string> = {
+/** One constraint per line. */
+export const placement: Section<string> = {
   read: (spec) => (spec.TaskTemplate.Placement?.Constraints ?? []).join('\n'),
   write({ TaskTemplate }, value) {
     TaskTemplate.Placement = { ...TaskTemplate.Placement, Constraints: linesOf(value) };
   },
-  faults(value) {
-    const wrong = linesOf(value).find((line) => !constraint.test(line));
-    return wrong ? [{ field: 'placement', why: 'constraint', what: wrong }] : [];
+  validate(value) {
+    const invalid = linesOf(value).find((line) => !constraint.test(line));
+    return invalid ? [{ field: 'placement', code: 'constraint', value: invalid }] : [];
   },
   flags: (value, before, { isNew }): Flag[] => [
     ...linesOf(before).filter((line) => !linesOf(value).includes(line)).map((line): Flag => ['constraint-rm', line]),
@@ -78,7 +78,7 @@ export const placement: Part<string> = {
   ],
 };
 
-// ---- updates and restarts
+// ---- Updates and restarts
 
 export interface UpdatesDraft {
   parallelism: string;
@@ -87,45 +87,45 @@ export interface UpdatesDraft {
   failure: string;
 }
 
-const usualUpdate = { Parallelism: 1, FailureAction: 'pause', Monitor: 5e9, MaxFailureRatio: 0, Order: 'stop-first' };
+const defaultUpdate = { Parallelism: 1, FailureAction: 'pause', Monitor: 5e9, MaxFailureRatio: 0, Order: 'stop-first' };
 
-export const updates: Part<UpdatesDraft> = {
+export const updates: Section<UpdatesDraft> = {
   read({ UpdateConfig }: ServiceSpec) {
-    const { Parallelism, Delay, Order, FailureAction } = { ...usualUpdate, Delay: 0, ...UpdateConfig };
-    return { parallelism: String(Parallelism), delay: durationText(Delay), order: Order, failure: FailureAction };
+    const { Parallelism, Delay, Order, FailureAction } = { ...defaultUpdate, Delay: 0, ...UpdateConfig };
+    return { parallelism: String(Parallelism), delay: formatDuration(Delay), order: Order, failure: FailureAction };
   },
   write(spec, { parallelism, delay, order, failure }) {
-    spec.UpdateConfig = { ...usualUpdate, ...spec.UpdateConfig, Parallelism: countOf(parallelism) ?? 1, Delay: durationOf(delay) ?? 0, Order: order, FailureAction: failure };
+    spec.UpdateConfig = { ...defaultUpdate, ...spec.UpdateConfig, Parallelism: parseCount(parallelism) ?? 1, Delay: parseDuration(delay) ?? 0, Order: order, FailureAction: failure };
   },
-  faults: (value) => faulty(value, 'updates', { parallelism: [countOf, 'count'], delay: [durationOf, 'duration'] }),
+  validate: (value) => validateFields(value, 'updates', { parallelism: [parseCount, 'count'], delay: [parseDuration, 'duration'] }),
   flags(value, before) {
     const names = { parallelism: 'update-parallelism', delay: 'update-delay', order: 'update-order', failure: 'update-failure-action' };
-    const texts = { ...value, parallelism: value.parallelism || '1', delay: durationText(durationOf(value.delay) ?? 0) };
-    return changed(value, before, names, (key) => texts[key]);
+    const texts = { ...value, parallelism: value.parallelism || '1', delay: formatDuration(parseDuration(value.delay) ?? 0) };
+    return changedFlags(value, before, names, (key) => texts[key]);
   },
 };
 
 export interface RestartDraft {
   condition: string;
   delay: string;
-  /** Empty: as often as it takes. */
+  /** If empty, there is no limit. */
   attempts: string;
 }
 
-const usualRestart = { Condition: 'any', Delay: 5e9, MaxAttempts: 0 };
+const defaultRestart = { Condition: 'any', Delay: 5e9, MaxAttempts: 0 };
 
-export const restart: Part<RestartDraft> = {
+export const restart: Section<RestartDraft> = {
   read({ TaskTemplate: { RestartPolicy } }) {
-    const { Condition, Delay, MaxAttempts } = { ...usualRestart, ...RestartPolicy };
-    return { condition: Condition, delay: durationText(Delay), attempts: MaxAttempts ? String(MaxAttempts) : '' };
+    const { Condition, Delay, MaxAttempts } = { ...defaultRestart, ...RestartPolicy };
+    return { condition: Condition, delay: formatDuration(Delay), attempts: MaxAttempts ? String(MaxAttempts) : '' };
   },
   write({ TaskTemplate }, { condition, delay, attempts }) {
-    TaskTemplate.RestartPolicy = { ...TaskTemplate.RestartPolicy, Condition: condition, Delay: durationOf(delay) ?? usualRestart.Delay, MaxAttempts: countOf(attempts) ?? 0 };
+    TaskTemplate.RestartPolicy = { ...TaskTemplate.RestartPolicy, Condition: condition, Delay: parseDuration(delay) ?? defaultRestart.Delay, MaxAttempts: parseCount(attempts) ?? 0 };
   },
-  faults: (value) => faulty(value, 'restart', { delay: [durationOf, 'duration'], attempts: [countOf, 'count'] }),
+  validate: (value) => validateFields(value, 'restart', { delay: [parseDuration, 'duration'], attempts: [parseCount, 'count'] }),
   flags(value, before) {
     const names = { condition: 'restart-condition', delay: 'restart-delay', attempts: 'restart-max-attempts' };
-    const texts = { ...value, delay: durationText(durationOf(value.delay) ?? usualRestart.Delay), attempts: value.attempts || '0' };
-    return changed(value, before, names, (key) => texts[key]);
+    const texts = { ...value, delay: formatDuration(parseDuration(value.delay) ?? defaultRestart.Delay), attempts: value.attempts || '0' };
+    return changedFlags(value, before, names, (key) => texts[key]);
   },
 };

@@ -1,19 +1,19 @@
-// A button for what cannot be taken back: it says what will happen, and repeats the act.
+// A button for an irreversible operation. The first click shows the consequence, and the second confirms it.
 import { useState } from 'preact/hooks';
-import { say } from './messages';
+import { msg } from './messages';
 
-export function Sure({ label, question, onSure, name }: { label: string; question: string; onSure: () => void; name: string }) {
-  const [asked, ask] = useState(false);
-  if (!asked) return <button type="button" class="quiet" data-key={name} onClick={() => ask(true)}>{label}</button>;
-  const go = () => {
-    ask(false);
-    onSure();
+export function ConfirmButton({ label, prompt, onConfirm, name }: { label: string; prompt: string; onConfirm: () => void; name: string }) {
+  const [isConfirming, setConfirming] = useState(false);
+  if (!isConfirming) return <button type="button" class="quiet" data-key={name} onClick={() => setConfirming(true)}>{label}</button>;
+  const confirm = () => {
+    setConfirming(false);
+    onConfirm();
   };
   return (
     <span class="sure" role="group" aria-label={label}>
-      <span>{question}</span>
-      <button type="button" class="button" data-key={`${name}-sure`} onClick={go}>{label}</button>
-      <button type="button" class="quiet" onClick={() => ask(false)}>{say('cancel')}</button>
+      <span>{prompt}</span>
+      <button type="button" class="button" data-key={`${name}-sure`} onClick={confirm}>{label}</button>
+      <button type="button" class="quiet" onClick={() => setConfirming(false)}>{msg('cancel')}</button>
     </span>
   );
 }

@@ -1,24 +1,24 @@
-// A small form for an image that the playground has not: its machines reach no registry.
+// The form that imports an image into the lab, whose machines cannot reach a registry.
 import { useState } from 'preact/hooks';
-import type { Lab, LabLine } from './lab';
-import { say } from './messages';
+import type { Lab, LabState } from './lab';
+import { msg } from './messages';
 
-export function Bring({ lab, image }: { lab: Lab; image: LabLine['image'] }) {
+export function ImportImage({ lab, image }: { lab: Lab; image: LabState['image'] }) {
   const [name, setName] = useState('');
-  const comes = image !== undefined && !image.here;
-  const go = (event: Event) => {
+  const isImporting = image !== undefined && !image.here;
+  const submit = (event: Event) => {
     event.preventDefault();
     setName('');
-    void lab.bring(name);
+    void lab.importImage(name);
   };
   return (
-    <form class="bring" onSubmit={go}>
+    <form class="import-image" onSubmit={submit}>
       <input
-        class="field" data-key="lab-image" aria-label={say('imageName')} title={say('imageName')} placeholder="nginx:latest" value={name}
+        class="field" data-key="lab-image" aria-label={msg('imageName')} title={msg('imageName')} placeholder="nginx:latest" value={name}
         autocomplete="off" autocapitalize="off" spellcheck={false} onInput={(event) => setName(event.currentTarget.value.trim())}
       />
-      <button type="submit" class="button" data-key="lab-bring" disabled={!name || comes}>{say('bring')}</button>
-      <span class="muted small" role="status">{image && say(comes ? 'comes' : 'isHere', { image: image.name })}</span>
+      <button type="submit" class="button" data-key="lab-bring" disabled={!name || isImporting}>{msg('bring')}</button>
+      <span class="muted small" role="status">{image && msg(isImporting ? 'comes' : 'isHere', { image: image.name })}</span>
     </form>
   );
 }

@@ -1,34 +1,34 @@
-// The playground of this machine as `panal ui` tells of it, and what one can do to it. Each act is a command of `panal
-// lab`, which the page shows, so that one learns it by the way.
+// The lab's state as `panal ui` reports it, and the operations on it. Each operation also displays the equivalent
+// `panal lab` command.
 import { signal } from '@preact/signals';
-import { Engine, Refusal } from '../api/client';
+import { ApiClient, ApiError } from '../api/client';
 import { Feed } from '../api/feed';
-import { quoted } from '../text/shell_quote';
+import { shellQuote } from '../text/shell_quote';
 
 export interface LabNode {
   name: string;
   address: string;
-  /** As it was made; the cluster knows what it is now. */
+  /** The role at creation. The cluster has the current role. */
   manager: boolean;
   power: boolean;
   network: boolean;
-  /** It was added without joining the cluster. */
+  /** The machine was added without joining the swarm. */
   alone?: boolean;
-  /** It is being added or removed. */
+  /** The machine is being added or removed. */
   unfinished?: boolean;
 }
 
-export interface LabLine {
+export interface LabState {
   available: boolean;
   why?: string;
-  /** Another one after each start. */
+  /** Changes each time the lab starts. */
   id: string;
-  /** As `panal lab --name` has it. */
+  /** The value of `panal lab --name`. */
   name: string;
   state: 'none' | 'starting' | 'up' | 'stopping';
   step: string;
   nodes: LabNode[];
-  /** The last one that was to be brought. */
+  /** The most recent image import. */
   image?: { name: string; here: boolean };
   error: string;
 }
@@ -44,26 +44,26 @@ export const templates: readonly Template[] = [
   { managers: 1, workers: 2 },
 ];
 
-/** What `panal lab` means without --name. */
-const usualName = 'lab';
+/** The default of `panal lab --name`. */
+const defaultName = 'lab';
 
-export interface Answer {
+export interface ProbeResult {
   address: string;
   answered: boolean;
   text: string;
 }
 
 export class Lab {
-  readonly engine = new Engine('/lab');
-  /** What this page calls its terminals, one on each machine. */
+  readonly engine = new ApiClient('/lab');
+  /** A random ID for this tab's terminals. */
   readonly terminal = Math.random().toString(36).slice(2);
-  readonly line = signal<LabLine | null>(null);
-  /** The last click as a command. */
+  readonly state = signal<LabState | null>(null);
+  /** The command that is equivalent to the last operation. */
   readonly command = signal('');
-  /** What a click was answered with, if it was refused. */
-  readonly refusal = signal('');
-  readonly feed = new Feed<Partial<LabLine>>(this.engine, '', (line) => {
-    if (line.available !== undefined) this.line.value = line as LabLine;
+  /** The error of the last operation, if it failed. */
+  readonly serverError = signal('');
+  readonly feed = new Feed<Partial<LabState>>(this.engine, '', (line) => {
+    if (line.available !== undefined) this.state.value = line as LabState;
   });
 
   stop(): void {
@@ -71,54 +71,54 @@ export class Lab {
   }
 
   up({ managers, workers }: Template): Promise<void> {
-    return this.act(`up --managers ${managers} --workers ${workers}`, () => this.engine.post('/up', { managers, workers }));
+    return this.runCommand(`up --managers ${managers} --workers ${workers}`, () => this.engine.post('/up', { managers, workers }));
   }
 
   down(): Promise<void> {
-    return this.act('down', () => this.engine.post('/down', {}));
+    return this.runCommand('down', () => this.engine.post('/down', {}));
   }
 
-  /** `alone`: to be joined to the cluster by hand. */
+  /** With `alone`, the new machine does not join the swarm. */
   add(alone = false): Promise<void> {
-    return this.act(alone ? 'add --alone' : 'add', () => this.engine.post('/nodes', { alone }));
+    return this.runCommand(alone ? 'add --alone' : 'add', () => this.engine.post('/nodes', { alone }));
   }
 
   remove(node: string): Promise<void> {
-    return this.act(`rm ${node}`, () => this.engine.del(`/nodes/${node}`));
+    return this.runCommand(`rm ${node}`, () => this.engine.del(`/nodes/${node}`));
   }
 
   power(node: string, on: boolean): Promise<void> {
-    return this.act(`${on ? 'start' : 'kill'} ${node}`, () => this.engine.post(`/nodes/${node}/power`, { on }));
+    return this.runCommand(`${on ? 'start' : 'kill'} ${node}`, () => this.engine.post(`/nodes/${node}/power`, { on }));
   }
 
   network(node: string, on: boolean): Promise<void> {
-    return this.act(`${on ? 'heal' : 'cut'} ${node}`, () => this.engine.post(`/nodes/${node}/network`, { on }));
+    return this.runCommand(`${on ? 'heal' : 'cut'} ${node}`, () => this.engine.post(`/nodes/${node}/network`, { on }));
   }
 
-  /** From this computer's engine, for services on all machines. */
-  bring(image: string): Promise<void> {
-    return this.act(`load ${quoted(image)}`, () => this.engine.post('/images', { image }));
+  /** Makes an image available on every machine. */
+  importImage(image: string): Promise<void> {
+    return this.runCommand(`load ${shellQuote(image)}`, () => this.engine.post('/images', { image }));
   }
 
-  /** The folder where the file is then: that of the page's terminal there. */
-  async send(node: string, file: File, replaces: boolean): Promise<string> {
+  /** Uploads a file to the current directory of this tab's terminal on the node, and returns that directory. */
+  async upload(node: string, file: File, replaces: boolean): Promise<string> {
     const query = `name=${encodeURIComponent(file.name)}&terminal=${this.terminal}${replaces ? '&replace=1' : ''}`;
-    return (await this.engine.send<{ folder: string }>(`/nodes/${node}/files?${query}`, file)).folder;
+    return (await this.engine.upload<{ folder: string }>(`/nodes/${node}/files?${query}`, file)).folder;
   }
 
-  /** Asks a published port again and again, one node after the other. */
-  ask(port: number, onAnswer: (answer: Answer) => void, end: AbortSignal): void {
-    this.engine.lines<Answer>(`/ask?port=${port}`, onAnswer, end).catch(() => undefined);
+  /** Sends requests to a published port on each node in turn until `abort` fires. */
+  probe(port: number, onResult: (result: ProbeResult) => void, abort: AbortSignal): void {
+    this.engine.lines<ProbeResult>(`/ask?port=${port}`, onResult, abort).catch(() => undefined);
   }
 
-  private async act(words: string, call: () => Promise<unknown>): Promise<void> {
-    const name = this.line.value?.name ?? usualName;
-    this.command.value = `panal lab ${name === usualName ? '' : `--name ${name} `}${words}`;
-    this.refusal.value = '';
+  private async runCommand(args: string, call: () => Promise<unknown>): Promise<void> {
+    const name = this.state.value?.name ?? defaultName;
+    this.command.value = `panal lab ${name === defaultName ? '' : `--name ${name} `}${args}`;
+    this.serverError.value = '';
     try {
       await call();
     } catch (error) {
-      this.refusal.value = error instanceof Refusal ? error.message : String(error);
+      this.serverError.value = error instanceof ApiError ? error.message : String(error);
     }
   }
 }

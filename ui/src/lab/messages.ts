@@ -1,7 +1,7 @@
-// What the playground and its tour say. {node} is the machine that a lesson is about.
-import { speak } from '../text/messages';
+// The text of the lab and its tour. {node} is the machine that a step concerns.
+import { defineMessages } from '../text/messages';
 
-export const say = speak({
+export const msg = defineMessages({
   title: ['Lab', 'Laboratorio'],
   connecting: ['Connecting to the lab', 'Conectando con el laboratorio'],
   needsRoot: ['The lab requires root', 'El laboratorio requiere permisos de root'],
@@ -61,7 +61,7 @@ export const say = speak({
   terminalOff: ['{node} is powered off. Power it on to use its terminal.', '{node} está apagado. Enciéndelo para usar su terminal.'],
   sendFiles: ['Upload files', 'Subir archivos'],
   dropFiles: ["Drop files to upload them to this terminal's current directory", 'Suelta archivos para subirlos al directorio actual de esta terminal'],
-  fileIsHere: ['Uploaded {file} ({size}) to {folder} on {node}.', 'Se subió {file} ({size}) a {folder} en {node}.'],
+  fileIsHere: ['Uploaded {file} ({size}) to {directory} on {node}.', 'Se subió {file} ({size}) a {directory} en {node}.'],
   fileTooLarge: ['{file} exceeds the upload limit of 100 MB.', '{file} supera el límite de 100 MB.'],
   fileIsTaken: ['{file} already exists.', '{file} ya existe.'],
   replaceFile: ['Replace', 'Reemplazar'],
@@ -84,8 +84,8 @@ export const say = speak({
   hearsNothing: ['{address} is not responding.', '{address} no responde.'],
 });
 
-/** Steps, by their key. */
-export const titleOf = speak({
+/** The titles of the steps. */
+export const titleOf = defineMessages({
   join: ['Join a node', 'Unir un nodo'],
   deploy: ['Deploy a service', 'Desplegar un servicio'],
   scale: ['Scale', 'Escalar'],
@@ -95,7 +95,7 @@ export const titleOf = speak({
   lose: ['Survive a node failure', 'Superar la caída de un nodo'],
 });
 
-export const introOf = speak({
+export const introOf = defineMessages({
   join: [
     'A swarm is a cluster of machines, called nodes. Managers decide where containers run, and workers run them. The nodes shown here already form a swarm. In this step you add another one.',
     'Un swarm es un clúster de máquinas, llamadas nodos. Los managers deciden dónde se ejecutan los contenedores, y los workers los ejecutan. Los nodos que ves ya forman un swarm. En este paso agregas otro.',
@@ -126,8 +126,8 @@ export const introOf = speak({
   ],
 });
 
-/** What stands above a command or a button: STEP_DEED. */
-export const deedOf = speak({
+/** The instruction above each command or button, keyed by STEP_ACTION. */
+export const instructionOf = defineMessages({
   join_machine: ['First, create a node that is not in the swarm yet:', 'Primero, crea un nodo que todavía no esté en el swarm:'],
   join_join: ['Then join it to the swarm. The token authorizes it to join:', 'Después únelo al swarm. El token lo autoriza a unirse:'],
   join_nodes: ['List the nodes on a manager:', 'Lista los nodos desde un manager:'],
@@ -144,7 +144,7 @@ export const deedOf = speak({
   lose_ask: ['Meanwhile, send a request to the application:', 'Mientras tanto, envía una solicitud a la aplicación:'],
 });
 
-export const checkOf = speak({
+export const checkOf = defineMessages({
   join_machine: ['A new node is running', 'Hay un nodo nuevo en ejecución'],
   join_joined: ['The node has joined the swarm', 'El nodo se unió al swarm'],
   deploy_exists: ['The service app exists', 'Existe el servicio app'],

@@ -1,48 +1,47 @@
-// Files for a machine: dropped on its terminal or chosen, they land in the folder that the terminal is in. One that is there
-// already is replaced only if somebody says so.
+// Uploads files to the current directory of a machine's terminal. An existing file is replaced only after confirmation.
 import { useRef, useState } from 'preact/hooks';
-import { Refusal } from '../api/client';
-import { sizeInWords } from '../resources/size';
+import { ApiError } from '../api/client';
+import { formatSize } from '../resources/size';
 import type { Lab } from './lab';
-import { say } from './messages';
+import { msg } from './messages';
 
-/** As `panal ui` has it. */
-const mostBytes = 100 * 2 ** 20;
+/** The same limit as in `panal ui`. */
+const maxBytes = 100 * 2 ** 20;
 
 interface Outcome {
   file: File;
   text: string;
-  /** Another file of this name is there. */
-  isTaken?: boolean;
+  /** A file with this name already exists. */
+  isConflict?: boolean;
   isBad?: boolean;
 }
 
-export interface Sending {
-  take: (files: Iterable<File>) => void;
+export interface Uploads {
+  upload: (files: Iterable<File>) => void;
   outcomes: readonly Outcome[];
   replace: (outcome: Outcome) => void;
   keep: (outcome: Outcome) => void;
 }
 
-export function useSending(lab: Lab, node: string): Sending {
-  const [of, setOf] = useState(node);
+export function useUploads(lab: Lab, node: string): Uploads {
+  const [currentNode, setCurrentNode] = useState(node);
   const [outcomes, setOutcomes] = useState<readonly Outcome[]>([]);
-  if (of !== node) {
-    setOf(node);
+  if (currentNode !== node) {
+    setCurrentNode(node);
     setOutcomes([]);
   }
   const send = async (file: File, replaces: boolean): Promise<Outcome> => {
-    if (file.size > mostBytes) return { file, text: say('fileTooLarge', { file: file.name }), isBad: true };
+    if (file.size > maxBytes) return { file, text: msg('fileTooLarge', { file: file.name }), isBad: true };
     try {
-      const folder = await lab.send(node, file, replaces);
-      return { file, text: say('fileIsHere', { file: file.name, size: sizeInWords(file.size), folder, node }) };
+      const directory = await lab.upload(node, file, replaces);
+      return { file, text: msg('fileIsHere', { file: file.name, size: formatSize(file.size), directory, node }) };
     } catch (error) {
-      const isTaken = error instanceof Refusal && error.status === 409;
-      if (isTaken) return { file, text: say('fileIsTaken', { file: file.name }), isTaken };
+      const isConflict = error instanceof ApiError && error.status === 409;
+      if (isConflict) return { file, text: msg('fileIsTaken', { file: file.name }), isConflict };
       return { file, text: error instanceof Error ? error.message : String(error), isBad: true };
     }
   };
-  const take = async (files: readonly File[]) => {
+  const upload = async (files: readonly File[]) => {
     const done: Outcome[] = [];
     for (const file of files) {
       done.push(await send(file, false));
@@ -51,27 +50,27 @@ export function useSending(lab: Lab, node: string): Sending {
   };
   const replace = async (old: Outcome) => {
     const next = await send(old.file, true);
-    setOutcomes((all) => all.map((one) => (one === old ? next : one)));
+    setOutcomes((all) => all.map((item) => (item === old ? next : item)));
   };
   return {
-    take: (files) => void take([...files]), // the list is emptied once its event is over
+    upload: (files) => void upload([...files]), // The browser clears the list after the event.
     outcomes,
     replace: (old) => void replace(old),
-    keep: (old) => setOutcomes(outcomes.filter((one) => one !== old)),
+    keep: (old) => setOutcomes(outcomes.filter((item) => item !== old)),
   };
 }
 
-/** Around a terminal. */
-export function DropPlace({ sending, children }: { sending: Sending; children: preact.ComponentChildren }) {
+/** Accepts files that are dropped on a terminal. */
+export function DropZone({ uploads, children }: { uploads: Uploads; children: preact.ComponentChildren }) {
   const [isOver, setOver] = useState(false);
   const drop = (event: DragEvent) => {
     event.preventDefault();
     setOver(false);
-    sending.take(event.dataTransfer?.files ?? []);
+    uploads.upload(event.dataTransfer?.files ?? []);
   };
   return (
     <div
-      class={`drop-place ${isOver ? 'is-over' : ''}`} data-words={say('dropFiles')} onDrop={drop}
+      class={`drop-place ${isOver ? 'is-over' : ''}`} data-words={msg('dropFiles')} onDrop={drop}
       onDragOver={(event) => { event.preventDefault(); setOver(true); }} onDragLeave={() => setOver(false)}
     >
       {children}
@@ -79,22 +78,22 @@ export function DropPlace({ sending, children }: { sending: Sending; children: p
   );
 }
 
-export function SendingFoot({ sending: { take, outcomes, replace, keep } }: { sending: Sending }) {
+export function UploadControls({ uploads: { upload, outcomes, replace, keep } }: { uploads: Uploads }) {
   const input = useRef<HTMLInputElement>(null);
   const choose = () => {
-    take(input.current?.files ?? []);
+    upload(input.current?.files ?? []);
     if (input.current) input.current.value = '';
   };
   return (
-    <div class="sending">
-      <button type="button" class="quiet" data-key="send-files" onClick={() => input.current?.click()}>{say('sendFiles')}</button>
+    <div class="uploads">
+      <button type="button" class="quiet" data-key="send-files" onClick={() => input.current?.click()}>{msg('sendFiles')}</button>
       <input type="file" multiple hidden ref={input} onChange={choose} />
       <div role="status">
-        {outcomes.map((one) => (
-          <p key={one.file.name} class={one.isBad ? 'bad' : 'muted'}>
-            {one.text}
-            {one.isTaken && <button type="button" class="button" onClick={() => replace(one)}>{say('replaceFile')}</button>}
-            {one.isTaken && <button type="button" class="quiet" onClick={() => keep(one)}>{say('keepFile')}</button>}
+        {outcomes.map((item) => (
+          <p key={item.file.name} class={item.isBad ? 'bad' : 'muted'}>
+            {item.text}
+            {item.isConflict && <button type="button" class="button" onClick={() => replace(item)}>{msg('replaceFile')}</button>}
+            {item.isConflict && <button type="button" class="quiet" onClick={() => keep(item)}>{msg('keepFile')}</button>}
           </p>
         ))}
       </div>

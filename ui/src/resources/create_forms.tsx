@@ -1,13 +1,13 @@
-// Making a volume, network, secret or config. What is typed into a secret is nowhere but in its field, until it is sent.
+// The forms that create volumes, networks, secrets and configs. A secret's content stays in its field until it is sent.
 import { useRef, useState } from 'preact/hooks';
-import { Question } from '../components/confirm_form';
-import { useDesk } from '../state/view_state';
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
-import { changed } from './use_resource_list';
-import type { Kind } from './users';
+import { ConfirmForm } from '../components/confirm_form';
+import { useViewState } from '../state/view_state';
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
+import { refreshAfter } from './use_resource_list';
+import type { ResourceKind } from './users';
 
-const say = speak({
+const msg = defineMessages({
   name: ['Name', 'Nombre'],
   content: ['Content', 'Contenido'],
   orFile: ['or from a file', 'o desde un archivo'],
@@ -37,7 +37,7 @@ function base64(bytes: Uint8Array): string {
 }
 
 interface Props {
-  kind: Kind;
+  kind: ResourceKind;
   title: string;
   close: () => void;
 }
@@ -52,16 +52,16 @@ function Entry({ label, value, change, hint = '' }: { label: string; value: stri
 }
 
 function NewFile({ kind, title, close }: Props & { kind: 'secret' | 'config' }) {
-  const { engine } = useDesk().cluster;
+  const { engine } = useViewState().cluster;
   const [name, setName] = useState('');
   const [file, setFile] = useState('');
   const [isFilled, setFilled] = useState(false);
   const text = useRef<HTMLTextAreaElement>(null);
   const chosen = useRef<HTMLInputElement>(null);
-  const carryOut = async () => {
+  const execute = async () => {
     const from = chosen.current?.files?.[0];
     const bytes = from ? new Uint8Array(await from.arrayBuffer()) : new TextEncoder().encode(text.current?.value ?? '');
-    await changed(engine.post(`/${kind}s/create`, { Name: name, Labels: {}, Data: base64(bytes) }));
+    await refreshAfter(engine.post(`/${kind}s/create`, { Name: name, Labels: {}, Data: base64(bytes) }));
   };
   const choose = () => {
     const found = chosen.current?.files?.[0]?.name ?? '';
@@ -69,76 +69,76 @@ function NewFile({ kind, title, close }: Props & { kind: 'secret' | 'config' }) 
     if (!name) setName(found);
   };
   return (
-    <Question
-      title={title} what={[say(kind)]} command={`docker ${kind} create ${name ? quoted(name) : '\u2026'} ${file ? quoted(file) : '-'}`} go={say('go', { name: name || '\u2026' })}
-      isReady={name !== '' && (file !== '' || isFilled)} carryOut={carryOut} close={close}
+    <ConfirmForm
+      title={title} effects={[msg(kind)]} command={`docker ${kind} create ${name ? shellQuote(name) : '\u2026'} ${file ? shellQuote(file) : '-'}`} submitLabel={msg('go', { name: name || '\u2026' })}
+      isReady={name !== '' && (file !== '' || isFilled)} execute={execute} close={close}
     >
-      <Entry label={say('name')} value={name} change={setName} />
+      <Entry label={msg('name')} value={name} change={setName} />
       <label class="wide">
-        <span>{say('content')}</span>
+        <span>{msg('content')}</span>
         <textarea class="field mono" rows={5} ref={text} spellcheck={false} autocapitalize="off" autocomplete="off" disabled={file !== ''} onInput={(event) => setFilled(event.currentTarget.value !== '')} />
       </label>
-      <label class="line"><span>{say('orFile')}</span><input type="file" ref={chosen} onChange={choose} /></label>
-    </Question>
+      <label class="line"><span>{msg('orFile')}</span><input type="file" ref={chosen} onChange={choose} /></label>
+    </ConfirmForm>
   );
 }
 
 function NewNetwork({ title, close }: Props) {
-  const { cluster } = useDesk();
-  const isSwarm = cluster.about.value?.swarm === 'manager';
+  const { cluster } = useViewState();
+  const isSwarm = cluster.info.value?.swarm === 'manager';
   const [name, setName] = useState('');
   const [subnet, setSubnet] = useState('');
   const [on, setOn] = useState<readonly Switch[]>([]);
   const driver = isSwarm ? 'overlay' : 'bridge';
   const offered = isSwarm ? switches : (['internal'] as const);
-  const flags = on.map((one) => (one === 'encrypted' ? '--opt encrypted' : `--${one}`));
-  const words = ['docker network create --driver', driver, ...flags, ...(subnet ? ['--subnet', quoted(subnet)] : []), name ? quoted(name) : '\u2026'];
-  const carryOut = () => changed(cluster.engine.post('/networks/create', {
+  const flags = on.map((item) => (item === 'encrypted' ? '--opt encrypted' : `--${item}`));
+  const args = ['docker network create --driver', driver, ...flags, ...(subnet ? ['--subnet', shellQuote(subnet)] : []), name ? shellQuote(name) : '\u2026'];
+  const execute = () => refreshAfter(cluster.engine.post('/networks/create', {
     Name: name, Driver: driver, Attachable: on.includes('attachable'), Internal: on.includes('internal'),
     Options: on.includes('encrypted') ? { encrypted: '' } : {}, ...(subnet && { IPAM: { Driver: 'default', Config: [{ Subnet: subnet }] } }),
   }));
   return (
-    <Question title={title} what={[say(isSwarm ? 'network' : 'bridge')]} command={words.join(' ')} go={say('go', { name: name || '\u2026' })} isReady={name !== ''} carryOut={carryOut} close={close}>
-      <Entry label={say('name')} value={name} change={setName} />
-      <Entry label={say('subnet')} value={subnet} change={setSubnet} hint={say('anySubnet')} />
+    <ConfirmForm title={title} effects={[msg(isSwarm ? 'network' : 'bridge')]} command={args.join(' ')} submitLabel={msg('go', { name: name || '\u2026' })} isReady={name !== ''} execute={execute} close={close}>
+      <Entry label={msg('name')} value={name} change={setName} />
+      <Entry label={msg('subnet')} value={subnet} change={setSubnet} hint={msg('anySubnet')} />
       <div>
-        {offered.map((one) => (
-          <label key={one} class="tick">
-            <input type="checkbox" checked={on.includes(one)} onChange={() => setOn(on.includes(one) ? on.filter((other) => other !== one) : [...on, one])} />
-            <span>{say(one)}</span>
+        {offered.map((item) => (
+          <label key={item} class="tick">
+            <input type="checkbox" checked={on.includes(item)} onChange={() => setOn(on.includes(item) ? on.filter((other) => other !== item) : [...on, item])} />
+            <span>{msg(item)}</span>
           </label>
         ))}
       </div>
-    </Question>
+    </ConfirmForm>
   );
 }
 
 function NewVolume({ title, close }: Props) {
-  const { cluster } = useDesk();
+  const { cluster } = useViewState();
   const [name, setName] = useState('');
   const [driver, setDriver] = useState('local');
   const [text, setText] = useState('');
   const options = text.split('\n').map((line) => line.trim()).filter(Boolean);
-  const wrong = options.find((line) => !/^[^=]+=/.test(line));
-  const words = ['docker volume create', ...(driver === 'local' ? [] : ['--driver', quoted(driver)]), ...options.map((line) => `--opt ${quoted(line)}`), name ? quoted(name) : '\u2026'];
+  const invalid = options.find((line) => !/^[^=]+=/.test(line));
+  const args = ['docker volume create', ...(driver === 'local' ? [] : ['--driver', shellQuote(driver)]), ...options.map((line) => `--opt ${shellQuote(line)}`), name ? shellQuote(name) : '\u2026'];
   const pairs = options.map((line) => [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')]);
-  const carryOut = () => changed(cluster.engine.post('/volumes/create', { Name: name, Driver: driver, DriverOpts: Object.fromEntries(pairs) }));
+  const execute = () => refreshAfter(cluster.engine.post('/volumes/create', { Name: name, Driver: driver, DriverOpts: Object.fromEntries(pairs) }));
   return (
-    <Question
-      title={title} what={[say('volume', { node: cluster.nodeName(cluster.about.value?.me) })]} warnings={wrong ? [say('badOption', { line: wrong })] : []}
-      command={words.join(' ')} go={say('go', { name: name || '\u2026' })} isReady={name !== '' && driver !== '' && !wrong} carryOut={carryOut} close={close}
+    <ConfirmForm
+      title={title} effects={[msg('volume', { node: cluster.nodeName(cluster.info.value?.me) })]} warnings={invalid ? [msg('badOption', { line: invalid })] : []}
+      command={args.join(' ')} submitLabel={msg('go', { name: name || '\u2026' })} isReady={name !== '' && driver !== '' && !invalid} execute={execute} close={close}
     >
-      <Entry label={say('name')} value={name} change={setName} />
-      <Entry label={say('driver')} value={driver} change={setDriver} />
+      <Entry label={msg('name')} value={name} change={setName} />
+      <Entry label={msg('driver')} value={driver} change={setDriver} />
       <label class="wide">
-        <span>{say('options')}</span>
+        <span>{msg('options')}</span>
         <textarea class="field mono" rows={3} spellcheck={false} autocapitalize="off" placeholder={'type=nfs\no=addr=192.168.1.40,rw\ndevice=:/export'} value={text} onInput={(event) => setText(event.currentTarget.value)} />
       </label>
-    </Question>
+    </ConfirmForm>
   );
 }
 
-export function Making(props: Props) {
+export function CreateForm(props: Props) {
   const { kind } = props;
   if (kind === 'secret' || kind === 'config') return <NewFile {...props} kind={kind} />;
   return kind === 'network' ? <NewNetwork {...props} /> : <NewVolume {...props} />;

@@ -1,19 +1,19 @@
-// Images: who has them and who uses them. They are fetched and removed on the engine that the page talks to.
+// The table of images with their nodes and users. Pulls and removals apply to the connected node.
 import { useSignal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import { Aged } from '../components/age';
-import { Question } from '../components/confirm_form';
+import { Age } from '../components/age';
+import { ConfirmForm } from '../components/confirm_form';
 import type { Cluster } from '../state/cluster';
-import { useDesk } from '../state/view_state';
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
-import { changed, useAsked } from './use_resource_list';
+import { useViewState } from '../state/view_state';
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
+import { refreshAfter, useResourceList } from './use_resource_list';
 import { type Pull, pull, pulls } from './pulls';
-import { sizeInWords } from './size';
+import { formatSize } from './size';
 import { type Row, Table } from './table';
 import { type Container, nameOf } from './users';
 
-const say = speak({
+const msg = defineMessages({
   images: ['Images', 'Imágenes'],
   name: ['Name', 'Nombre'],
   size: ['Size', 'Tamaño'],
@@ -65,67 +65,67 @@ interface ImageRow {
   nodes?: string[];
 }
 
-const mostNames = 3;
+const maxNodeNames = 3;
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
-/** The node whose engine the page talks to. */
-const meOf = (cluster: Cluster): string => cluster.nodeName(cluster.about.value?.me);
+/** Returns the name of the connected node. */
+const localNodeName = (cluster: Cluster): string => cluster.nodeName(cluster.info.value?.me);
 
-function Holders({ nodes }: { nodes: readonly string[] }) {
-  const { cluster } = useDesk();
+function ImageNodes({ nodes }: { nodes: readonly string[] }) {
+  const { cluster } = useViewState();
   const all = cluster.nodes.value.length;
   const names = nodes.map((id) => cluster.nodeName(id)).sort();
-  if (nodes.length === all && all > 1) return <span title={names.join(', ')}>{say('everyNode')}</span>;
-  const text = names.length > mostNames ? say('someNodes', { a: names.length, b: all }) : names.join(', ');
+  if (nodes.length === all && all > 1) return <span title={names.join(', ')}>{msg('everyNode')}</span>;
+  const text = names.length > maxNodeNames ? msg('someNodes', { a: names.length, b: all }) : names.join(', ');
   return <span title={names.join(', ')}>{text}</span>;
 }
 
-// ---- fetching
+// ---- Pulling
 
-function Fetching({ title, close }: { title: string; close: () => void }) {
-  const { cluster } = useDesk();
+function PullForm({ title, close }: { title: string; close: () => void }) {
+  const { cluster } = useViewState();
   const [image, setImage] = useState('');
   const begin = () => {
     pull(cluster.engine, image);
     return Promise.resolve();
   };
   return (
-    <Question
-      title={title} what={[say('fetchWhat', { me: meOf(cluster) })]} command={`docker pull ${image ? quoted(image) : '\u2026'}`} go={say('fetchGo')}
-      isReady={image !== ''} carryOut={begin} close={close}
+    <ConfirmForm
+      title={title} effects={[msg('fetchWhat', { me: localNodeName(cluster) })]} command={`docker pull ${image ? shellQuote(image) : '\u2026'}`} submitLabel={msg('fetchGo')}
+      isReady={image !== ''} execute={begin} close={close}
     >
       <label class="line">
-        <span>{say('image')}</span>
+        <span>{msg('image')}</span>
         <input class="field mono" value={image} placeholder="nginx:1.27" autocomplete="off" autocapitalize="off" spellcheck={false} onInput={(event) => setImage(event.currentTarget.value.trim())} />
       </label>
-    </Question>
+    </ConfirmForm>
   );
 }
 
-function stepInWords({ step, done, total }: Pull): string {
-  if (step === 'fetches' && total) return say('fetches', { a: sizeInWords(done), b: sizeInWords(total) });
-  return say(step === 'waits' || step === 'unpacks' ? step : 'begins');
+function describePullStep({ step, done, total }: Pull): string {
+  if (step === 'fetches' && total) return msg('fetches', { a: formatSize(done), b: formatSize(total) });
+  return msg(step === 'waits' || step === 'unpacks' ? step : 'begins');
 }
 
-/** One that has ended stays until somebody closes it, so that nothing jumps. */
-function Pulled({ pull: { error } }: { pull: Pull }) {
-  const { cluster } = useDesk();
-  return error ? <span class="ended bad" role="alert">{error}</span> : <span class="ended muted" role="status">{say('here', { me: meOf(cluster) })}</span>;
+/** A finished pull stays until the user closes it, so that the layout does not jump. */
+function PullResult({ pull: { error } }: { pull: Pull }) {
+  const { cluster } = useViewState();
+  return error ? <span class="ended bad" role="alert">{error}</span> : <span class="ended muted" role="status">{msg('here', { me: localNodeName(cluster) })}</span>;
 }
 
 function Pulls() {
   if (!pulls.value.length) return null;
   return (
     <ul class="pulls">
-      {pulls.value.map((one, place) => {
-        const hasEnded = one.step === 'here' || one.step === 'failed';
-        const act = say(hasEnded ? 'close' : 'stop');
+      {pulls.value.map((item, index) => {
+        const hasEnded = item.step === 'here' || item.step === 'failed';
+        const label = msg(hasEnded ? 'close' : 'stop');
         return (
-          <li key={place}>
-            <code class="cut" title={one.image}>{one.image}</code>
-            {hasEnded && <Pulled pull={one} />}
-            {!hasEnded && <progress aria-label={one.image} max={one.total || 1} value={one.done} />}
-            {!hasEnded && <span class="muted small">{stepInWords(one)}</span>}
-            <button type="button" class="quiet" aria-label={`${act} ${one.image}`} onClick={one.stop}>{act}</button>
+          <li key={index}>
+            <code class="cut" title={item.image}>{item.image}</code>
+            {hasEnded && <PullResult pull={item} />}
+            {!hasEnded && <progress aria-label={item.image} max={item.total || 1} value={item.done} />}
+            {!hasEnded && <span class="muted small">{describePullStep(item)}</span>}
+            <button type="button" class="quiet" aria-label={`${label} ${item.image}`} onClick={item.stop}>{label}</button>
           </li>
         );
       })}
@@ -133,25 +133,25 @@ function Pulls() {
   );
 }
 
-// ---- removing
+// ---- Removing
 
-/** On the page's own engine by its names, so that none is left; elsewhere the command alone. */
+/** Removes every tag of an image from the connected node. For other nodes, only the command is shown. */
 function removalOf(cluster: Cluster, { id, tags = [], nodes = [] }: ImageRow, services: readonly string[]): NonNullable<Row['removal']> {
-  const me = cluster.about.value?.me ?? '';
-  const isHere = nodes.includes(me);
+  const me = cluster.info.value?.me ?? '';
+  const isLocal = nodes.includes(me);
   const names = tags.length ? tags : [id];
   const title = tags[0] ?? shortId(id);
-  const words = { me: cluster.nodeName(me), nodes: nodes.map((node) => cluster.nodeName(node)).join(', '), services: services.join(', '), name: title };
+  const values = { me: cluster.nodeName(me), nodes: nodes.map((node) => cluster.nodeName(node)).join(', '), services: services.join(', '), name: title };
   const remove = async () => {
     for (const name of names) await cluster.engine.del(`/images/${encodeURIComponent(name)}`);
   };
   return {
     title,
-    what: isHere ? [say('removeHere', words), ...(nodes.length > 1 ? [say('othersKeep')] : [])] : [say('removeElsewhere', words)],
-    warnings: isHere && services.length ? [say('fetchedAgain', words)] : [],
-    command: `docker rmi ${(tags.length ? tags : [shortId(id)]).map(quoted).join(' ')}`,
-    ...(isHere && { go: say('removeGo', words) }),
-    carryOut: () => changed(remove()),
+    effects: isLocal ? [msg('removeHere', values), ...(nodes.length > 1 ? [msg('othersKeep')] : [])] : [msg('removeElsewhere', values)],
+    warnings: isLocal && services.length ? [msg('fetchedAgain', values)] : [],
+    command: `docker rmi ${(tags.length ? tags : [shortId(id)]).map(shellQuote).join(' ')}`,
+    ...(isLocal && { submitLabel: msg('removeGo', values) }),
+    execute: () => refreshAfter(remove()),
   };
 }
 
@@ -159,78 +159,78 @@ interface Usage {
   Images: { Id: string; RepoTags?: string[] | null; Size: number; SharedSize: number; Containers: number }[] | null;
 }
 
-const mostListed = 12;
+const maxListed = 12;
 
-function Pruning({ title, close, onFreed }: { title: string; close: () => void; onFreed: (bytes: number) => void }) {
-  const { cluster } = useDesk();
+function PruneForm({ title, close, onFreed }: { title: string; close: () => void; onFreed: (bytes: number) => void }) {
+  const { cluster } = useViewState();
   const [unused, setUnused] = useState<NonNullable<Usage['Images']> | null>(null);
-  const [trouble, setTrouble] = useState('');
+  const [loadError, setLoadError] = useState('');
   useEffect(() => {
     cluster.engine.get<Usage>('/system/df?type=image').then(
-      ({ Images }) => setUnused((Images ?? []).filter((image) => image.Containers === 0)),
-      (error: unknown) => setTrouble(error instanceof Error ? error.message : String(error)),
+      (usage) => setUnused((usage.Images ?? []).filter((image) => image.Containers === 0)),
+      (error: unknown) => setLoadError(error instanceof Error ? error.message : String(error)),
     );
   }, []);
-  const me = meOf(cluster);
+  const me = localNodeName(cluster);
   const n = unused?.length ?? 0;
   const bytes = (unused ?? []).reduce((sum, image) => sum + image.Size - image.SharedSize, 0);
-  const names = (unused ?? []).map((image) => image.RepoTags?.join(', ') || `${say('unnamed')} ${shortId(image.Id)}`).sort();
-  const listed = [...names.slice(0, mostListed), ...(n > mostListed ? [say('more', { n: n - mostListed })] : [])].join(', ');
-  const what = n ? [`${say('pruneWhat', { n, me })} ${listed}`, say('frees', { size: sizeInWords(bytes) })] : [say(unused ? 'allUsed' : 'looking', { me })];
-  const carryOut = async () => {
+  const names = (unused ?? []).map((image) => image.RepoTags?.join(', ') || `${msg('unnamed')} ${shortId(image.Id)}`).sort();
+  const listed = [...names.slice(0, maxListed), ...(n > maxListed ? [msg('more', { n: n - maxListed })] : [])].join(', ');
+  const effects = n ? [`${msg('pruneWhat', { n, me })} ${listed}`, msg('frees', { size: formatSize(bytes) })] : [msg(unused ? 'allUsed' : 'looking', { me })];
+  const execute = async () => {
     const filters = encodeURIComponent(JSON.stringify({ dangling: ['false'] }));
     const call = cluster.engine.post<{ SpaceReclaimed: number }>(`/images/prune?filters=${filters}`);
-    await changed(call);
+    await refreshAfter(call);
     onFreed((await call).SpaceReclaimed);
   };
   return (
-    <Question
-      title={title} what={trouble ? [] : what} warnings={trouble ? [trouble] : []} command="docker image prune --all" {...(n && { go: say('pruneGo', { n }) })}
-      carryOut={carryOut} close={close}
+    <ConfirmForm
+      title={title} effects={loadError ? [] : effects} warnings={loadError ? [loadError] : []} command="docker image prune --all" {...(n && { submitLabel: msg('pruneGo', { n }) })}
+      execute={execute} close={close}
     />
   );
 }
 
-// ---- all of them
+// ---- The table
 
 export function Images() {
-  const { cluster } = useDesk();
+  const { cluster } = useViewState();
   const freed = useSignal<number | null>(null);
-  const { rows: images, trouble } = useAsked<ImageRow>('/panal/images');
-  const { rows: containers } = useAsked<Container>('/containers/json?all=1');
+  const { rows: images, lastError: loadError } = useResourceList<ImageRow>('/panal/images');
+  const { rows: containers } = useResourceList<Container>('/containers/json?all=1');
   const services = cluster.services.value;
-  const sorted = [...images].sort((a, b) => ((a.tags?.[0] ?? '\uffff') < (b.tags?.[0] ?? '\uffff') ? -1 : 1)); // those without a name last
+  const sorted = [...images].sort((a, b) => ((a.tags?.[0] ?? '\uffff') < (b.tags?.[0] ?? '\uffff') ? -1 : 1)); // Untagged images come last.
   const names = images.flatMap((image) => image.tags ?? []);
-  const isTwice = (tag: string) => names.indexOf(tag) !== names.lastIndexOf(tag);
+  const isAmbiguous = (tag: string) => names.indexOf(tag) !== names.lastIndexOf(tag);
   const rows = sorted.map((image): Row => {
     const tags = image.tags ?? [];
     const id = <code class="muted">{shortId(image.id)}</code>;
-    const wanting = services.filter((service) => service.image && tags.includes(service.image)).map((service) => service.name);
-    const running = [...new Set(containers.filter((one) => one.ImageID === image.id).map(nameOf))];
-    const all = [...new Set([...wanting, ...running])];
+    const referencing = services.filter((service) => service.image && tags.includes(service.image)).map((service) => service.name);
+    const running = [...new Set(containers.filter((item) => item.ImageID === image.id).map(nameOf))];
+    const all = [...new Set([...referencing, ...running])];
     return {
       key: image.id,
-      text: [...tags, ...all, ...(image.nodes ?? []).map((id) => cluster.nodeName(id))].join(' '),
+      text: [...tags, ...all, ...(image.nodes ?? []).map((node) => cluster.nodeName(node))].join(' '),
       cells: [
-        tags.length ? tags.map((tag) => <div key={tag}><code>{tag}</code> {isTwice(tag) && id}</div>) : <span class="muted">{say('unnamed')} {id}</span>,
-        sizeInWords(image.size),
-        <Holders nodes={image.nodes ?? []} />,
+        tags.length ? tags.map((tag) => <div key={tag}><code>{tag}</code> {isAmbiguous(tag) && id}</div>) : <span class="muted">{msg('unnamed')} {id}</span>,
+        formatSize(image.size),
+        <ImageNodes nodes={image.nodes ?? []} />,
         all.join(', '),
-        image.created ? <Aged since={image.created} say={(t) => say('ago', { t })} /> : '',
+        image.created ? <Age since={image.created} format={(t) => msg('ago', { t })} /> : '',
       ],
       users: running,
-      removal: removalOf(cluster, image, wanting),
+      removal: removalOf(cluster, image, referencing),
     };
   });
-  if (trouble) return <section><h2>{say('images')}</h2><p class="bad">{say('unreadable', { why: trouble })}</p></section>;
+  if (loadError) return <section><h2>{msg('images')}</h2><p class="bad">{msg('unreadable', { why: loadError })}</p></section>;
   const forms = [
-    { label: say('fetch'), show: (title: string, close: () => void) => <Fetching title={title} close={close} /> },
-    { label: say('prune'), show: (title: string, close: () => void) => <Pruning title={title} close={close} onFreed={(bytes) => { freed.value = bytes; }} /> },
+    { label: msg('fetch'), show: (title: string, close: () => void) => <PullForm title={title} close={close} /> },
+    { label: msg('prune'), show: (title: string, close: () => void) => <PruneForm title={title} close={close} onFreed={(bytes) => { freed.value = bytes; }} /> },
   ];
   return (
-    <Table title={say('images')} heads={[say('name'), say('size'), say('on'), say('usedBy'), say('made')]} rows={rows} forms={forms}>
+    <Table title={msg('images')} headings={[msg('name'), msg('size'), msg('on'), msg('usedBy'), msg('made')]} rows={rows} forms={forms}>
       <Pulls />
-      {freed.value !== null && <p class="muted" role="status">{say('freed', { size: sizeInWords(freed.value), me: meOf(cluster) })}</p>}
+      {freed.value !== null && <p class="muted" role="status">{msg('freed', { size: formatSize(freed.value), me: localNodeName(cluster) })}</p>}
     </Table>
   );
 }

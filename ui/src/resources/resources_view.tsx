@@ -1,17 +1,17 @@
-// What the cluster keeps: images with who has them, volumes, networks, secrets and configs by name.
+// The Resources tab, which lists images, volumes, networks, secrets and configs.
 import type { ComponentChildren } from 'preact';
-import { Aged } from '../components/age';
-import { useDesk } from '../state/view_state';
+import { Age } from '../components/age';
+import { useViewState } from '../state/view_state';
 import type { VolumeRow } from '../state/rows';
-import { speak } from '../text/messages';
-import { useAsked } from './use_resource_list';
+import { defineMessages } from '../text/messages';
+import { useResourceList } from './use_resource_list';
 import { Images } from './images';
-import { Making } from './create_forms';
+import { CreateForm } from './create_forms';
 import { removalOf } from './removal';
 import { type Form, type Row, Table } from './table';
-import { type Kind, useUses } from './users';
+import { type ResourceKind, useResourceUsers } from './users';
 
-const say = speak({
+const msg = defineMessages({
   volumes: ['Volumes', 'Volúmenes'],
   networks: ['Networks', 'Redes'],
   secrets: ['Secrets', 'Secretos'],
@@ -32,30 +32,30 @@ const say = speak({
 
 const newOf = { volume: 'newVolume', network: 'newNetwork', secret: 'newSecret', config: 'newConfig' } as const;
 
-const makes = (kind: Kind): Form[] => [{ label: say(newOf[kind]), show: (title, close) => <Making kind={kind} title={title} close={close} /> }];
+const createForms = (kind: ResourceKind): Form[] => [{ label: msg(newOf[kind]), show: (title, close) => <CreateForm kind={kind} title={title} close={close} /> }];
 
-export function StockView() {
-  const { cluster } = useDesk();
-  const ago = (time: number | undefined) => (time ? <Aged since={time} say={(t) => say('ago', { t })} /> : '');
-  const isSwarm = cluster.about.value?.swarm === 'manager';
-  const { rows: asked } = useAsked<VolumeRow>('/panal/volumes', isSwarm);
-  const usersOf = useUses();
-  const may = cluster.about.value?.swarm !== 'worker';
-  const row = (kind: Kind, id: string, name: string, cells: ComponentChildren[], node?: string): Row => {
+export function ResourcesView() {
+  const { cluster } = useViewState();
+  const ago = (time: number | undefined) => (time ? <Age since={time} format={(t) => msg('ago', { t })} /> : '');
+  const isSwarm = cluster.info.value?.swarm === 'manager';
+  const { rows: clusterVolumes } = useResourceList<VolumeRow>('/panal/volumes', isSwarm);
+  const usersOf = useResourceUsers();
+  const canCreate = cluster.info.value?.swarm !== 'worker';
+  const row = (kind: ResourceKind, id: string, name: string, cells: ComponentChildren[], node?: string): Row => {
     const users = usersOf(kind, id, name, node);
     const removal = removalOf(cluster, kind, id, name, node);
     return { key: `${node ?? ''}/${id}`, text: [name, cluster.nodeName(node), ...users].join(' '), cells: [...cells, users.join(', ')], users, ...(removal && { removal }) };
   };
-  const volumes = (isSwarm ? asked : cluster.volumes.value).map((one) => row('volume', one.name, one.name, [one.name, cluster.nodeName(one.node), one.driver], one.node));
-  const networks = cluster.networks.value.map((one) => row('network', one.id, one.name, [<a href={`#/network/${encodeURIComponent(one.id)}`}>{one.name}</a>, <span class="whole">{one.driver}</span>, <span class="whole">{one.subnet}</span>]));
-  const named = (kind: 'secret' | 'config', rows: typeof cluster.secrets.value) => rows.map((one) => row(kind, one.id, one.name, [one.name, ago(one.updated ?? one.created)]));
+  const volumes = (isSwarm ? clusterVolumes : cluster.volumes.value).map((item) => row('volume', item.name, item.name, [item.name, cluster.nodeName(item.node), item.driver], item.node));
+  const networks = cluster.networks.value.map((item) => row('network', item.id, item.name, [<a href={`#/network/${encodeURIComponent(item.id)}`}>{item.name}</a>, <span class="whole">{item.driver}</span>, <span class="whole">{item.subnet}</span>]));
+  const named = (kind: 'secret' | 'config', rows: typeof cluster.secrets.value) => rows.map((item) => row(kind, item.id, item.name, [item.name, ago(item.updated ?? item.created)]));
   return (
-    <div class="stock">
+    <div class="resources">
       <Images />
-      <Table title={say('volumes')} heads={[say('name'), say('node'), say('driver'), say('usedBy')]} rows={volumes} forms={makes('volume')} />
-      <Table title={say('networks')} heads={[say('name'), say('driver'), say('subnet'), say('usedBy')]} rows={networks} forms={may ? makes('network') : []} />
-      <Table title={say('secrets')} heads={[say('name'), say('changed'), say('usedBy')]} rows={named('secret', cluster.secrets.value)} note={say('onlyNames')} forms={isSwarm ? makes('secret') : []} />
-      <Table title={say('configs')} heads={[say('name'), say('changed'), say('usedBy')]} rows={named('config', cluster.configs.value)} forms={isSwarm ? makes('config') : []} />
+      <Table title={msg('volumes')} headings={[msg('name'), msg('node'), msg('driver'), msg('usedBy')]} rows={volumes} forms={createForms('volume')} />
+      <Table title={msg('networks')} headings={[msg('name'), msg('driver'), msg('subnet'), msg('usedBy')]} rows={networks} forms={canCreate ? createForms('network') : []} />
+      <Table title={msg('secrets')} headings={[msg('name'), msg('changed'), msg('usedBy')]} rows={named('secret', cluster.secrets.value)} note={msg('onlyNames')} forms={isSwarm ? createForms('secret') : []} />
+      <Table title={msg('configs')} headings={[msg('name'), msg('changed'), msg('usedBy')]} rows={named('config', cluster.configs.value)} forms={isSwarm ? createForms('config') : []} />
     </div>
   );
 }

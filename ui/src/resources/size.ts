@@ -1,8 +1,8 @@
-import { bytesInWords } from '../cluster/format';
-import { number } from '../text/messages';
+import { scaleBytes } from '../cluster/format';
+import { formatNumber } from '../text/messages';
 
-/** "187 MB": images count in 1000, as docker's lists do. */
-export function sizeInWords(bytes = 0): string {
-  const [value, unit] = bytesInWords(bytes, 1000);
-  return `${number(value, value < 10 ? 1 : 0)} ${unit}`;
+/** Formats a size such as "187 MB" in powers of 1000, as `docker images` does. */
+export function formatSize(bytes = 0): string {
+  const [value, unit] = scaleBytes(bytes, 1000);
+  return `${formatNumber(value, value < 10 ? 1 : 0)} ${unit}`;
 }

@@ -1,11 +1,11 @@
-// One table of what the cluster keeps: its rows, each with a button that takes it away, and the forms above it.
+// A table of resources, with forms above it and a remove button in each row.
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { type Asked, Question } from '../components/confirm_form';
-import { useDesk } from '../state/view_state';
-import { speak } from '../text/messages';
+import { type Confirmation, ConfirmForm } from '../components/confirm_form';
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   none: ['None.', 'Ninguno.'],
   noMatch: ['Nothing matches the filter.', 'Nada coincide con el filtro.'],
   remove: ['Remove', 'Borrar'],
@@ -14,54 +14,54 @@ const say = speak({
 
 export interface Row {
   key: string;
-  /** What the filter looks at. */
+  /** The text that the filter searches. */
   text: string;
   cells: ComponentChildren[];
-  /** Who would miss it: until there is nobody it cannot be removed. */
+  /** The services and containers that use the resource. It cannot be removed while there are any. */
   users?: readonly string[];
-  removal?: Asked & { carryOut: () => Promise<unknown> };
+  removal?: Confirmation & { execute: () => Promise<unknown> };
 }
 
-/** Opened by a button beside the title. */
+/** A form that a button next to the title opens. */
 export interface Form {
   label: string;
   show: (label: string, close: () => void) => ComponentChildren;
 }
 
-interface Shown {
+interface TableProps {
   title: string;
-  heads: string[];
+  headings: string[];
   rows: readonly Row[];
   note?: string;
   forms?: readonly Form[];
-  /** Between the title and the rows. */
+  /** Shown between the title and the rows. */
   children?: ComponentChildren;
 }
 
-function Line({ row, heads }: { row: Row; heads: readonly string[] }) {
-  const isAsked = useSignal(false);
+function Line({ row, headings }: { row: Row; headings: readonly string[] }) {
+  const isConfirming = useSignal(false);
   const { users = [], removal } = row;
-  const inUse = users.length ? say('inUse', { users: users.join(', ') }) : undefined;
-  const close = () => { isAsked.value = false; };
+  const inUse = users.length ? msg('inUse', { users: users.join(', ') }) : undefined;
+  const close = () => { isConfirming.value = false; };
   return (
     <>
       <tr>
-        {row.cells.map((cell, i) => <td key={i} data-head={heads[i]}>{cell}</td>)}
+        {row.cells.map((cell, i) => <td key={i} data-head={headings[i]}>{cell}</td>)}
         {removal && (
           <td class="act">
-            <button type="button" class="quiet" aria-label={`${say('remove')} ${removal.title}`} disabled={users.length > 0} title={inUse} onClick={() => { isAsked.value = !isAsked.value; }}>{say('remove')}</button>
+            <button type="button" class="quiet" aria-label={`${msg('remove')} ${removal.title}`} disabled={users.length > 0} title={inUse} onClick={() => { isConfirming.value = !isConfirming.value; }}>{msg('remove')}</button>
           </td>
         )}
       </tr>
-      {isAsked.value && removal && <tr class="asked"><td colSpan={heads.length + 1}><Question {...removal} close={close} /></td></tr>}
+      {isConfirming.value && removal && <tr class="asked"><td colSpan={headings.length + 1}><ConfirmForm {...removal} close={close} /></td></tr>}
     </>
   );
 }
 
-export function Table({ title, heads, rows, note, forms = [], children }: Shown) {
-  const wanted = useDesk().filter.value.toLowerCase();
+export function Table({ title, headings, rows, note, forms = [], children }: TableProps) {
+  const filter = useViewState().filter.value.toLowerCase();
   const open = useSignal('');
-  const shown = rows.filter((row) => row.text.toLowerCase().includes(wanted));
+  const shown = rows.filter((row) => row.text.toLowerCase().includes(filter));
   const close = () => { open.value = ''; };
   return (
     <section>
@@ -75,11 +75,11 @@ export function Table({ title, heads, rows, note, forms = [], children }: Shown)
       </div>
       {forms.find(({ label }) => label === open.value)?.show(open.value, close)}
       {children}
-      {!shown.length && <p class="muted">{say(rows.length ? 'noMatch' : 'none')}</p>}
+      {!shown.length && <p class="muted">{msg(rows.length ? 'noMatch' : 'none')}</p>}
       {shown.length > 0 && (
         <table>
-          <thead><tr>{heads.map((head) => <th key={head} scope="col">{head}</th>)}{rows.some((row) => row.removal) && <th scope="col"><span class="hidden">{say('remove')}</span></th>}</tr></thead>
-          <tbody>{shown.map((row) => <Line key={row.key} row={row} heads={heads} />)}</tbody>
+          <thead><tr>{headings.map((heading) => <th key={heading} scope="col">{heading}</th>)}{rows.some((row) => row.removal) && <th scope="col"><span class="hidden">{msg('remove')}</span></th>}</tr></thead>
+          <tbody>{shown.map((row) => <Line key={row.key} row={row} headings={headings} />)}</tbody>
         </table>
       )}
       {note && rows.length > 0 && <p class="muted small">{note}</p>}

@@ -1,38 +1,38 @@
-// What no row of the cluster tells: the engine is asked for it while somebody looks.
+// Fetches resource lists that the change feed does not include.
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { useDesk } from '../state/view_state';
+import { useViewState } from '../state/view_state';
 
-/** How often something was made or removed here. */
+/** Counts the changes made from this tab. */
 const changes = signal(0);
 
-export async function changed(call: Promise<unknown>): Promise<void> {
+export async function refreshAfter(call: Promise<unknown>): Promise<void> {
   await call;
   changes.value += 1;
 }
 
-/** Nodes are asked again a little later whenever something has happened, and at once after a change made here. */
-const settleMs = 2000;
+/** A list is fetched again this long after a cluster event, and immediately after a change from this tab. */
+const debounceMs = 2000;
 
-export function useAsked<T>(path: string, isWanted = true) {
-  const { cluster } = useDesk();
+export function useResourceList<T>(path: string, isEnabled = true) {
+  const { cluster } = useViewState();
   const rows = useSignal<readonly T[]>([]);
-  const trouble = useSignal('');
-  const latest = cluster.happenings.value[0]?.time;
-  const turn = changes.value;
-  const seen = useRef(turn);
+  const loadError = useSignal('');
+  const latest = cluster.events.value[0]?.time;
+  const version = changes.value;
+  const seen = useRef(version);
   useEffect(() => {
-    if (!isWanted) return undefined;
+    if (!isEnabled) return undefined;
     const read = () => cluster.engine.get<T[]>(path).then(
       (found) => {
         rows.value = found;
-        trouble.value = '';
+        loadError.value = '';
       },
-      (error: unknown) => { trouble.value = error instanceof Error ? error.message : String(error); },
+      (error: unknown) => { loadError.value = error instanceof Error ? error.message : String(error); },
     );
-    const timer = setTimeout(() => void read(), rows.peek().length && seen.current === turn ? settleMs : 0);
-    seen.current = turn;
+    const timer = setTimeout(() => void read(), rows.peek().length && seen.current === version ? debounceMs : 0);
+    seen.current = version;
     return () => clearTimeout(timer);
-  }, [latest, turn, isWanted]);
-  return { rows: rows.value, trouble: trouble.value };
+  }, [latest, version, isEnabled]);
+  return { rows: rows.value, lastError: loadError.value };
 }

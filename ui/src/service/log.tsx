@@ -1,13 +1,13 @@
-// The log of all tasks of a service: its last lines in the rail, the whole with a search under the nodes.
+// The merged logs of a service's tasks: a preview for the sidebar, and a searchable view for the dock.
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { Refusal } from '../api/client';
+import { ApiError } from '../api/client';
 import type { Cluster } from '../state/cluster';
-import { useDesk } from '../state/view_state';
-import { speak } from '../text/messages';
-import { type LogLine, LogReader, merged } from './log_lines';
+import { useViewState } from '../state/view_state';
+import { defineMessages } from '../text/messages';
+import { type LogLine, LogReader, mergeLines } from './log_lines';
 
-const say = speak({
+const msg = defineMessages({
   search: ['Search the logs', 'Buscar en los logs'],
   found: ['{a} of {b} lines', '{a} de {b} líneas'],
   earlier: ['Load earlier lines', 'Cargar líneas anteriores'],
@@ -17,126 +17,126 @@ const say = speak({
   log: ['Logs of {service}', 'Logs de {service}'],
 });
 
-const mostKept = 20_000;
-const mostShown = 500;
-const firstTail = 300;
-const gatherMs = 100;
+const maxKept = 20_000;
+const maxShown = 500;
+const initialTail = 300;
+const batchMs = 100;
 
 function useLog(service: string, tail: number) {
-  const { cluster } = useDesk();
+  const { cluster } = useViewState();
   const lines = useSignal<readonly LogLine[]>([]);
-  const trouble = useSignal('');
+  const loadError = useSignal('');
   useEffect(() => {
-    const end = new AbortController();
-    let waiting: LogLine[] = [];
+    const controller = new AbortController();
+    let pending: LogLine[] = [];
     let timer: ReturnType<typeof setTimeout> | undefined;
     lines.value = [];
     const show = () => {
       timer = undefined;
-      lines.value = merged(lines.value, waiting, mostKept);
-      waiting = [];
+      lines.value = mergeLines(lines.value, pending, maxKept);
+      pending = [];
     };
     const follow = (path: string, reader: LogReader) => {
-      const take = (piece: Uint8Array) => {
-        waiting.push(...reader.take(piece));
-        timer ??= setTimeout(show, gatherMs);
+      const onChunk = (chunk: Uint8Array) => {
+        pending.push(...reader.read(chunk));
+        timer ??= setTimeout(show, batchMs);
       };
-      cluster.engine.stream(path, take, end.signal).catch((error: unknown) => {
-        trouble.value = error instanceof Refusal && error.message ? error.message : '';
+      cluster.engine.stream(path, onChunk, controller.signal).catch((error: unknown) => {
+        loadError.value = error instanceof ApiError && error.message ? error.message : '';
       });
     };
     const query = `follow=1&stdout=1&stderr=1&timestamps=1&tail=${tail}`;
     if (cluster.service(service)?.mode !== 'container') follow(`/services/${service}/logs?${query}&details=1`, new LogReader());
     else for (const { id } of cluster.tasksOf(service)) follow(`/containers/${id}/logs?${query}`, new LogReader(id));
     return () => {
-      end.abort();
+      controller.abort();
       clearTimeout(timer);
     };
   }, [service, tail]);
-  return { lines, trouble };
+  return { lines, lastError: loadError };
 }
 
-/** Stays at the end of a list that grows, unless somebody has scrolled up. */
-function useEnd(lines: readonly LogLine[]) {
-  const place = useRef<HTMLOListElement>(null);
+/** Keeps a growing list scrolled to the bottom, unless the user has scrolled up. */
+function useStickToBottom(lines: readonly LogLine[]) {
+  const container = useRef<HTMLOListElement>(null);
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {
-    const list = place.current;
+    const list = container.current;
     if (list && isAtEnd.current) list.scrollTop = list.scrollHeight;
   }, [lines]);
   const onScroll = () => {
-    const list = place.current;
+    const list = container.current;
     if (list) isAtEnd.current = list.scrollHeight - list.scrollTop - list.clientHeight < 24;
   };
-  return { ref: place, onScroll };
+  return { ref: container, onScroll };
 }
 
-/** How a log names a task. */
-export function speakerOf(cluster: Cluster, id: string): string {
+/** Returns the name that the log shows for a task. */
+export function logSourceName(cluster: Cluster, id: string): string {
   const task = cluster.task(id);
   if (!task) return id.slice(0, 8);
   return task.slot ? `${cluster.service(task.service)?.name ?? ''}.${task.slot}` : cluster.nodeName(task.node);
 }
 
-const mostInPreview = 50;
+const maxPreviewLines = 50;
 
-/** It has its height from the first moment, so that what stands below keeps its place. */
+/** The preview has a fixed height, so that the content below it does not move. */
 export function LogPreview({ service }: { service: string }) {
-  const { cluster } = useDesk();
-  const { lines, trouble } = useLog(service, 10);
-  const end = useEnd(lines.value);
-  const instead = trouble.value ? say('unreadable', { why: trouble.value }) : lines.value.length ? '' : say('empty');
+  const { cluster } = useViewState();
+  const { lines, lastError: loadError } = useLog(service, 10);
+  const scroll = useStickToBottom(lines.value);
+  const placeholder = loadError.value ? msg('unreadable', { why: loadError.value }) : lines.value.length ? '' : msg('empty');
   return (
-    <ol class="log" {...end} tabIndex={0} aria-label={say('log', { service: cluster.service(service)?.name })}>
-      {instead && <li class="muted instead">{instead}</li>}
-      {lines.value.slice(-mostInPreview).map((line) => <li key={line.key}><span class="cut">{speakerOf(cluster, line.task)}</span><span>{line.text}</span></li>)}
+    <ol class="log" {...scroll} tabIndex={0} aria-label={msg('log', { service: cluster.service(service)?.name })}>
+      {placeholder && <li class="muted instead">{placeholder}</li>}
+      {lines.value.slice(-maxPreviewLines).map((line) => <li key={line.key}><span class="cut">{logSourceName(cluster, line.task)}</span><span>{line.text}</span></li>)}
     </ol>
   );
 }
 
-function Marked({ text, wanted }: { text: string; wanted: string }) {
-  const at = wanted ? text.toLowerCase().indexOf(wanted) : -1;
-  if (at < 0) return <span>{text}</span>;
-  const end = at + wanted.length;
-  return <span>{text.slice(0, at)}<mark>{text.slice(at, end)}</mark>{text.slice(end)}</span>;
+function Highlighted({ text, term }: { text: string; term: string }) {
+  const index = term ? text.toLowerCase().indexOf(term) : -1;
+  if (index < 0) return <span>{text}</span>;
+  const end = index + term.length;
+  return <span>{text.slice(0, index)}<mark>{text.slice(index, end)}</mark>{text.slice(end)}</span>;
 }
 
-/** "14:03:21" by this machine's clock. */
+/** Formats a timestamp as local time, such as "14:03:21". */
 const clockTime = (time: string): string => (time ? new Date(time).toLocaleTimeString('en-GB') : '');
 
-/** `begin`: what is searched for at first. */
-export function Log({ service, begin = '' }: { service: string; begin?: string | undefined }) {
-  const { cluster } = useDesk();
-  const tail = useSignal(firstTail);
-  const search = useSignal(begin);
-  const { lines, trouble } = useLog(service, tail.value);
+/** `initialSearch` prefills the search field. */
+export function Log({ service, initialSearch = '' }: { service: string; initialSearch?: string | undefined }) {
+  const { cluster } = useViewState();
+  const tail = useSignal(initialTail);
+  const search = useSignal(initialSearch);
+  const { lines, lastError: loadError } = useLog(service, tail.value);
   const found = useComputed(() => {
-    const wanted = search.value.toLowerCase();
-    if (!wanted) return lines.value;
-    return lines.value.filter((line) => `${speakerOf(cluster, line.task)} ${line.text}`.toLowerCase().includes(wanted));
+    const term = search.value.toLowerCase();
+    if (!term) return lines.value;
+    return lines.value.filter((line) => `${logSourceName(cluster, line.task)} ${line.text}`.toLowerCase().includes(term));
   }).value;
   const all = lines.value.length;
   const name = cluster.service(service)?.name ?? '';
 
-  const end = useEnd(found);
+  const scroll = useStickToBottom(found);
   return (
     <div class="whole-log">
       <div class="search">
         <input
-          class="field" type="search" placeholder={say('search')} aria-label={say('search')} spellcheck={false} autocomplete="off"
+          class="field" type="search" placeholder={msg('search')} aria-label={msg('search')} spellcheck={false} autocomplete="off"
           value={search.value} onInput={(event) => { search.value = event.currentTarget.value; }}
         />
-        <span class="muted small" role="status">{say('found', { a: found.length, b: all })}</span>
-        {all >= tail.value && <button type="button" class="quiet" onClick={() => { tail.value *= 10; }}>{say('earlier')}</button>}
+        <span class="muted small" role="status">{msg('found', { a: found.length, b: all })}</span>
+        {all >= tail.value && <button type="button" class="quiet" onClick={() => { tail.value *= 10; }}>{msg('earlier')}</button>}
       </div>
-      {trouble.value && <p class="bad">{say('unreadable', { why: trouble.value })}</p>}
-      {!found.length && <p class="muted">{say(all ? 'nothing' : 'empty')}</p>}
-      <ol class="log" {...end} tabIndex={0} aria-label={say('log', { service: name })}>
-        {found.slice(-mostShown).map((line) => (
+      {loadError.value && <p class="bad">{msg('unreadable', { why: loadError.value })}</p>}
+      {!found.length && <p class="muted">{msg(all ? 'nothing' : 'empty')}</p>}
+      <ol class="log" {...scroll} tabIndex={0} aria-label={msg('log', { service: name })}>
+        {found.slice(-maxShown).map((line) => (
           <li key={line.key}>
             <time>{clockTime(line.time)}</time>
-            <span class="cut">{speakerOf(cluster, line.task)}</span>
-            <Marked text={line.text} wanted={search.value.toLowerCase()} />
+            <span class="cut">{logSourceName(cluster, line.task)}</span>
+            <Highlighted text={line.text} term={search.value.toLowerCase()} />
           </li>
         ))}
       </ol>

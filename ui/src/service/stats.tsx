@@ -1,11 +1,11 @@
-// Processor, memory and requests, or else new connections, of a service, told by the engine for as long as somebody looks.
+// Live CPU, memory and traffic statistics, which are streamed only while they are displayed.
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { bytesInWords } from '../cluster/format';
-import { useDesk } from '../state/view_state';
-import { number, speak } from '../text/messages';
+import { scaleBytes } from '../cluster/format';
+import { useViewState } from '../state/view_state';
+import { formatNumber, defineMessages } from '../text/messages';
 
-const say = speak({
+const msg = defineMessages({
   cpu: ['CPU', 'CPU'],
   memory: ['Memory', 'Memoria'],
   answered: ['Requests per second', 'Solicitudes por segundo'],
@@ -13,58 +13,58 @@ const say = speak({
   why: ['Requests are counted only for services that autoscale on them, for example with the label panal.autoscale=1..10 requests=50', 'Las solicitudes solo se cuentan en servicios que escalan según ellas, por ejemplo con la etiqueta panal.autoscale=1..10 requests=50'],
 });
 
-export interface TaskFigures {
-  /** Processors in use: 1 is one core. */
+export interface TaskStats {
+  /** CPU usage, where 1 is one core. */
   cpu?: number;
   memory?: number;
-  /** Connections that it has accepted, a second. */
+  /** Accepted connections per second. */
   requests?: number;
-  /** Requests that it has answered, a second; only where autoscaling counts them. */
+  /** Requests per second, if autoscaling counts them. */
   answered?: number;
   counted?: boolean;
 }
 
 interface Line {
-  tasks?: Record<string, TaskFigures>;
+  tasks?: Record<string, TaskStats>;
 }
 
-export const cpuInWords = (cpu = 0): string => `${number(cpu * 100, cpu < 0.1 ? 1 : 0)} %`;
+export const formatCpu = (cpu = 0): string => `${formatNumber(cpu * 100, cpu < 0.1 ? 1 : 0)} %`;
 
-export function memoryInWords(memory = 0): string {
-  const [value, unit] = bytesInWords(memory);
-  return `${number(value, value < 10 ? 1 : 0)} ${unit}`;
+export function formatMemory(memory = 0): string {
+  const [value, unit] = scaleBytes(memory);
+  return `${formatNumber(value, value < 10 ? 1 : 0)} ${unit}`;
 }
 
-/** Of the tasks of a service or node. Empty until the first line has come. */
-export function useFigures(of: 'service' | 'node', id: string): Readonly<Record<string, TaskFigures>> {
-  const { cluster } = useDesk();
-  const figures = useSignal<Record<string, TaskFigures>>({});
+/** Returns the statistics of a service's or node's tasks, keyed by task ID. It is empty until the first sample. */
+export function useStats(scope: 'service' | 'node', id: string): Readonly<Record<string, TaskStats>> {
+  const { cluster } = useViewState();
+  const stats = useSignal<Record<string, TaskStats>>({});
   useEffect(() => {
-    const end = new AbortController();
-    figures.value = {};
-    const take = (line: Line) => {
-      if (line.tasks) figures.value = line.tasks;
+    const controller = new AbortController();
+    stats.value = {};
+    const onLine = (line: Line) => {
+      if (line.tasks) stats.value = line.tasks;
     };
-    void cluster.engine.lines<Line>(`/panal/figures?${of}=${encodeURIComponent(id)}`, take, end.signal).catch(() => undefined);
-    return () => end.abort();
-  }, [of, id]);
-  return figures.value;
+    void cluster.engine.lines<Line>(`/panal/figures?${scope}=${encodeURIComponent(id)}`, onLine, controller.signal).catch(() => undefined);
+    return () => controller.abort();
+  }, [scope, id]);
+  return stats.value;
 }
 
-/** `isPublished`: connections come through the mesh; none at all is a number, too. */
-export function Figures({ of, isPublished }: { of: Readonly<Record<string, TaskFigures>>; isPublished: boolean }) {
-  const all = Object.values(of);
-  const sum = (pick: (one: TaskFigures) => number | undefined) => all.reduce((total, one) => total + (pick(one) ?? 0), 0);
-  const isCounted = all.some((one) => one.counted);
+/** `isPublished` shows the connection rate, even if it is zero. */
+export function Stats({ stats, isPublished }: { stats: Readonly<Record<string, TaskStats>>; isPublished: boolean }) {
+  const all = Object.values(stats);
+  const sum = (select: (item: TaskStats) => number | undefined) => all.reduce((total, item) => total + (select(item) ?? 0), 0);
+  const isCounted = all.some((item) => item.counted);
   const rows = [
-    [say('cpu'), cpuInWords(sum((one) => one.cpu))],
-    [say('memory'), memoryInWords(sum((one) => one.memory))],
-    ...(isCounted ? [[say('answered'), number(sum((one) => one.answered))]] : []),
-    ...(isPublished && !isCounted ? [[say('connections'), number(sum((one) => one.requests)), say('why')]] : []),
+    [msg('cpu'), formatCpu(sum((item) => item.cpu))],
+    [msg('memory'), formatMemory(sum((item) => item.memory))],
+    ...(isCounted ? [[msg('answered'), formatNumber(sum((item) => item.answered))]] : []),
+    ...(isPublished && !isCounted ? [[msg('connections'), formatNumber(sum((item) => item.requests)), msg('why')]] : []),
   ];
   return (
-    <dl class="figures">
-      {rows.map(([name, value, why]) => <div key={name} title={why}><dt>{name}</dt><dd>{all.length ? value : '\u2026'}</dd></div>)}
+    <dl class="stats">
+      {rows.map(([name, value, hint]) => <div key={name} title={hint}><dt>{name}</dt><dd>{all.length ? value : '\u2026'}</dd></div>)}
     </dl>
   );
 }

@@ -1,10 +1,9 @@
-// The file: written, pasted, dropped or chosen, with numbers at its lines. The line of what is
-// wrong is marked.
+// The Compose file editor. It accepts typed, pasted, dropped or chosen files, and marks the line of an error.
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { speak } from '../text/messages';
-import type { Fault } from './stack_api';
+import { defineMessages } from '../text/messages';
+import type { StackError } from './stack_api';
 
-const say = speak({
+const msg = defineMessages({
   label: ['Compose file', 'Archivo Compose'],
   choose: ['Choose a file', 'Elegir un archivo'],
   drop: ['or paste it, or drop it here', 'o pégalo, o suéltalo aquí'],
@@ -13,66 +12,66 @@ const say = speak({
 });
 
 const lineHeight = 20;
-const mostBytes = 1_000_000;
+const maxBytes = 1_000_000;
 
 interface Props {
   text: string;
-  fault: Fault | undefined;
+  fault: StackError | undefined;
   change: (text: string, file?: string) => void;
-  /** Gets what leads to the place of the fault. */
-  toFault: { current: () => void };
+  /** Receives a function that moves the cursor to the error. */
+  jumpToError: { current: () => void };
 }
 
-/** Where a place in the text begins, as the text field counts. */
-const offsetOf = (text: string, { line = 1, column = 1 }: Fault): number =>
-  text.split('\n').slice(0, line - 1).reduce((sum, one) => sum + one.length + 1, 0) + column - 1;
+/** Converts an error's line and column to an offset in the text. */
+const offsetOf = (text: string, { line = 1, column = 1 }: StackError): number =>
+  text.split('\n').slice(0, line - 1).reduce((sum, item) => sum + item.length + 1, 0) + column - 1;
 
-export function Editor({ text, fault, change, toFault }: Props) {
+export function Editor({ text, fault: problem, change, jumpToError }: Props) {
   const area = useRef<HTMLTextAreaElement>(null);
   const [scrolled, setScrolled] = useState(0);
   const [isOver, setOver] = useState(false);
-  const [trouble, setTrouble] = useState('');
+  const [loadError, setLoadError] = useState('');
   const lines = text.split('\n').length;
-  useEffect(() => setTrouble(''), [text]);
+  useEffect(() => setLoadError(''), [text]);
 
-  const take = (file: File | null | undefined) => {
+  const load = (file: File | null | undefined) => {
     if (!file) return;
-    if (file.size > mostBytes) setTrouble(say('large'));
+    if (file.size > maxBytes) setLoadError(msg('large'));
     else void file.text().then((content) => change(content, file.name));
   };
   const drop = (event: DragEvent) => {
     event.preventDefault();
     setOver(false);
-    take(event.dataTransfer?.files[0]);
+    load(event.dataTransfer?.files[0]);
   };
-  toFault.current = () => {
-    if (!fault || !area.current) return;
-    const at = offsetOf(text, fault);
+  jumpToError.current = () => {
+    if (!problem || !area.current) return;
+    const offset = offsetOf(text, problem);
     area.current.focus();
-    area.current.setSelectionRange(at, at);
-    area.current.scrollTop = ((fault.line ?? 1) - 4) * lineHeight;
+    area.current.setSelectionRange(offset, offset);
+    area.current.scrollTop = ((problem.line ?? 1) - 4) * lineHeight;
   };
   return (
     <div class="file">
       <div class="editor-tools">
         <label class="button">
-          {say('choose')}
-          <input type="file" accept=".yaml,.yml,.txt" onChange={(event) => { take(event.currentTarget.files?.[0]); event.currentTarget.value = ''; }} />
+          {msg('choose')}
+          <input type="file" accept=".yaml,.yml,.txt" onChange={(event) => { load(event.currentTarget.files?.[0]); event.currentTarget.value = ''; }} />
         </label>
-        <span class="muted">{say('drop')}</span>
+        <span class="muted">{msg('drop')}</span>
       </div>
       <div
         class={`editor ${isOver ? 'is-over' : ''}`} onDrop={drop}
         onDragOver={(event) => { event.preventDefault(); setOver(true); }} onDragLeave={() => setOver(false)}
       >
         <div class="numbers" aria-hidden="true"><pre style={{ top: `${-scrolled}px` }}>{Array.from({ length: lines }, (_, i) => i + 1).join('\n')}</pre></div>
-        {fault?.line && <i class="at" style={{ top: `${8 + (fault.line - 1) * lineHeight - scrolled}px` }} />}
+        {problem?.line && <i class="at" style={{ top: `${8 + (problem.line - 1) * lineHeight - scrolled}px` }} />}
         <textarea
-          ref={area} aria-label={say('label')} wrap="off" spellcheck={false} autocapitalize="off" autocomplete="off" placeholder={say('hint')} value={text}
-          aria-invalid={fault !== undefined} onInput={(event) => change(event.currentTarget.value)} onScroll={(event) => setScrolled(event.currentTarget.scrollTop)}
+          ref={area} aria-label={msg('label')} wrap="off" spellcheck={false} autocapitalize="off" autocomplete="off" placeholder={msg('hint')} value={text}
+          aria-invalid={problem !== undefined} onInput={(event) => change(event.currentTarget.value)} onScroll={(event) => setScrolled(event.currentTarget.scrollTop)}
         />
       </div>
-      {trouble && <p class="bad" role="alert">{trouble}</p>}
+      {loadError && <p class="bad" role="alert">{loadError}</p>}
     </div>
   );
 }

@@ -1,8 +1,8 @@
-// What deploying the file will do, before it does: what is made, what changes and how, what stays.
-import { speak } from '../text/messages';
-import type { Draft, Planned, Variable } from './stack_api';
+// Shows what a deployment will create, update, remove and leave unchanged.
+import { defineMessages } from '../text/messages';
+import type { Draft, PlanEntry, Variable } from './stack_api';
 
-const say = speak({
+const msg = defineMessages({
   create: ['Will be created', 'Se creará'],
   update: ['Will be updated', 'Se actualizará'],
   keep: ['Unchanged', 'Sin cambios'],
@@ -22,40 +22,40 @@ const say = speak({
 });
 
 const groups = ['stuck', 'create', 'update', 'remove', 'keep'] as const;
-/** They start or stop tasks, and replace none. */
-const calm = ['deploy.replicas', 'deploy.labels'];
+/** Changes to these fields do not replace tasks. */
+const nonReplacingFields = ['deploy.replicas', 'deploy.labels'];
 
-function Item({ one, stack }: { one: Planned; stack: string }) {
-  const name = one.name.startsWith(`${stack}_`) ? one.name.slice(stack.length + 1) : one.name;
+function Item({ entry, stack }: { entry: PlanEntry; stack: string }) {
+  const name = entry.name.startsWith(`${stack}_`) ? entry.name.slice(stack.length + 1) : entry.name;
   return (
     <li>
-      <b>{name}</b> <span class="muted">{say(one.kind)}</span> {one.image && <code>{one.image}</code>}
-      {one.changes?.map(({ field, before, after }) => (
+      <b>{name}</b> <span class="muted">{msg(entry.kind)}</span> {entry.image && <code>{entry.image}</code>}
+      {entry.changes?.map(({ field, before, after }) => (
         <div key={field}><code>{field}</code> {(before || after) && <span>{before || '0'} → {after || '0'}</span>}</div>
       ))}
     </li>
   );
 }
 
-export function Plan({ plan, stack, draft, change }: { plan: readonly Planned[]; stack: string; draft: Draft; change: (draft: Draft) => void }) {
-  const replaces = plan.some(({ act, changes = [] }) => act === 'update' && changes.some(({ field }) => !calm.includes(field)));
+export function Plan({ plan, stack, draft, change }: { plan: readonly PlanEntry[]; stack: string; draft: Draft; change: (draft: Draft) => void }) {
+  const replaces = plan.some(({ act, changes = [] }) => act === 'update' && changes.some(({ field }) => !nonReplacingFields.includes(field)));
   return (
     <>
       {groups.map((act) => {
-        const all = plan.filter((one) => one.act === act);
+        const all = plan.filter((entry) => entry.act === act);
         if (!all.length) return null;
         return (
           <section key={act}>
-            <h3 class={act === 'stuck' || (act === 'remove' && draft.prune) ? 'bad' : ''}>{say(act)}</h3>
+            <h3 class={act === 'stuck' || (act === 'remove' && draft.prune) ? 'bad' : ''}>{msg(act)}</h3>
             {act === 'keep'
               ? <p class="muted">{all.map(({ name }) => (name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name)).join(', ')}</p>
-              : <ul>{all.map((one) => <Item key={`${one.kind} ${one.name}`} one={one} stack={stack} />)}</ul>}
-            {act === 'update' && replaces && <p class="muted">{say('turns')}</p>}
-            {act === 'stuck' && <p>{say('newName')}</p>}
+              : <ul>{all.map((entry) => <Item key={`${entry.kind} ${entry.name}`} entry={entry} stack={stack} />)}</ul>}
+            {act === 'update' && replaces && <p class="muted">{msg('turns')}</p>}
+            {act === 'stuck' && <p>{msg('newName')}</p>}
             {act === 'remove' && (
               <label class="tick">
                 <input type="checkbox" checked={draft.prune} onChange={(event) => change({ ...draft, prune: event.currentTarget.checked })} />
-                <span>{say('prune')} <span class="muted">{say(draft.prune ? 'removed' : 'stays')}</span></span>
+                <span>{msg('prune')} <span class="muted">{msg(draft.prune ? 'removed' : 'stays')}</span></span>
               </label>
             )}
           </section>
@@ -70,10 +70,10 @@ export function Variables({ variables, draft, change }: { variables: readonly Va
   const set = (name: string, value: string) => change({ ...draft, values: { ...draft.values, [name]: value } });
   return (
     <section class="variables">
-      <h3>{say('variables')}</h3>
+      <h3>{msg('variables')}</h3>
       {variables.map(({ name, fallback, missing, secret }) => {
         const field = {
-          class: 'field', autocomplete: 'off', spellcheck: false, autocapitalize: 'off' as const, value: draft.values[name] ?? '', placeholder: fallback ?? say('needed'),
+          class: 'field', autocomplete: 'off', spellcheck: false, autocapitalize: 'off' as const, value: draft.values[name] ?? '', placeholder: fallback ?? msg('needed'),
           'aria-invalid': missing, onInput: (event: { currentTarget: HTMLInputElement }) => set(name, event.currentTarget.value),
         };
         return <label key={name}><code class={missing ? 'bad' : ''}>{name}</code>{secret ? <input type="password" {...field} /> : <input {...field} />}</label>;

@@ -1,24 +1,24 @@
-// Stacks as `panal ui` deploys them: it reads the file, the page only shows what it says (docs/web-ui.md).
+// The client for the /stacks routes. `panal ui` parses and deploys the Compose file (see docs/web-ui.md).
 import { signal } from '@preact/signals';
-import { Engine } from '../api/client';
+import { ApiClient } from '../api/client';
 
 export interface Variable {
   name: string;
-  /** What the file has in its place; without one it needs a value. */
+  /** The default in the file. Without one, the variable is required. */
   fallback?: string;
   missing: boolean;
   secret: boolean;
 }
 
-export interface Fault {
+export interface StackError {
   message: string;
   line?: number;
   column?: number;
-  /** The file names others, which only a command beside them can find. */
+  /** The file refers to other files, so it can only be deployed from a terminal. */
   needs_files?: boolean;
 }
 
-export interface Planned {
+export interface PlanEntry {
   act: 'create' | 'update' | 'keep' | 'remove' | 'stuck';
   kind: 'service' | 'network' | 'secret' | 'config';
   name: string;
@@ -26,17 +26,17 @@ export interface Planned {
   changes?: { field: string; before: string; after: string }[];
 }
 
-export interface Look {
+export interface StackPreview {
   variables: Variable[];
   warnings: string[];
-  plan?: Planned[];
-  fault?: Fault;
+  plan?: PlanEntry[];
+  fault?: StackError;
 }
 
-/** A file that is being written. A swarm keeps none: it lasts as long as the page. */
+/** A Compose file that is being edited. The swarm does not store it, so a reload discards it. */
 export interface Draft {
   text: string;
-  /** As it was called where it was chosen. */
+  /** The name of the file that the user chose. */
   file: string;
   values: Record<string, string>;
   prune: boolean;
@@ -45,30 +45,30 @@ export interface Draft {
 
 export const emptyDraft: Draft = { text: '', file: '', values: {}, prune: false, login: false };
 
-/** By the stack's name; '' for a new one. */
+/** Keyed by stack name, with '' for a new stack. */
 export const drafts = signal<ReadonlyMap<string, Draft>>(new Map());
 
-export function keepDraft(stack: string, draft: Draft | null): void {
+export function saveDraft(stack: string, draft: Draft | null): void {
   const all = new Map(drafts.value);
   if (draft) all.set(stack, draft);
   else all.delete(stack);
   drafts.value = all;
 }
 
-const server = new Engine('/stacks');
+const server = new ApiClient('/stacks');
 
-/** Empty values are none: the file's own take their place. */
+/** Empty values are omitted, so that the file's defaults apply. */
 const bodyOf = (stack: string, { text, values, prune, login }: Draft) => ({
   stack, text, prune, login, values: Object.fromEntries(Object.entries(values).filter(([, value]) => value)),
 });
 
-export const lookAt = (stack: string, draft: Draft): Promise<Look> => server.post('/look', bodyOf(stack, draft));
+export const previewStack = (stack: string, draft: Draft): Promise<StackPreview> => server.post('/look', bodyOf(stack, draft));
 
 interface Step {
   told?: string;
   warning?: string;
   done?: boolean;
-  fault?: Fault;
+  fault?: StackError;
 }
 
 export interface Line {
@@ -76,21 +76,21 @@ export interface Line {
   isWarning: boolean;
 }
 
-/** Resolves with what went wrong, if anything did. */
-async function follow(path: string, body: unknown, onLine: (line: Line) => void): Promise<Fault | null> {
-  let end: Step = {};
-  const take = (step: Step) => {
+/** Resolves with the error, or null on success. */
+async function follow(path: string, body: unknown, onLine: (line: Line) => void): Promise<StackError | null> {
+  let last: Step = {};
+  const onStep = (step: Step) => {
     if (step.told) onLine({ text: step.told, isWarning: false });
     if (step.warning) onLine({ text: step.warning, isWarning: true });
-    if (step.done || step.fault) end = step;
+    if (step.done || step.fault) last = step;
   };
   try {
-    await server.follow<Step>(path, body, take);
+    await server.follow<Step>(path, body, onStep);
   } catch (error) {
     return { message: error instanceof Error ? error.message : String(error) };
   }
-  return end.done ? null : end.fault ?? { message: 'panal ui has ended' };
+  return last.done ? null : last.fault ?? { message: 'panal ui has ended' };
 }
 
-export const deploy = (stack: string, draft: Draft, onLine: (line: Line) => void): Promise<Fault | null> => follow('/deploy', bodyOf(stack, draft), onLine);
-export const remove = (stack: string, onLine: (line: Line) => void): Promise<Fault | null> => follow('/remove', { stack }, onLine);
+export const deploy = (stack: string, draft: Draft, onLine: (line: Line) => void): Promise<StackError | null> => follow('/deploy', bodyOf(stack, draft), onLine);
+export const remove = (stack: string, onLine: (line: Line) => void): Promise<StackError | null> => follow('/remove', { stack }, onLine);

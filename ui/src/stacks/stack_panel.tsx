@@ -1,21 +1,21 @@
-// One stack: its file on one side, on the other what the file asks for and will do, and what runs.
+// The panel for one stack: the editor, and next to it the variables, the plan and the running services.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { noticesOf } from '../cluster/notices';
 import { stack as open } from '../app/router';
 import { Command } from '../components/command';
 import { Icon } from '../components/icon';
-import { LoginTick, loginFlag } from '../components/login';
-import { useDesk } from '../state/view_state';
+import { LoginCheckbox, loginFlag } from '../components/login';
+import { useViewState } from '../state/view_state';
 import { tagOf } from '../state/events';
-import { type ServiceRow, tallyOf } from '../state/rows';
-import { quoted } from '../text/shell_quote';
-import { speak } from '../text/messages';
-import { type Draft, type Fault, type Line, type Look, deploy, drafts, emptyDraft, keepDraft, lookAt } from './stack_api';
+import { type ServiceRow, formatTaskCount } from '../state/rows';
+import { shellQuote } from '../text/shell_quote';
+import { defineMessages } from '../text/messages';
+import { type Draft, type StackError, type Line, type StackPreview, deploy, drafts, emptyDraft, saveDraft, previewStack } from './stack_api';
 import { Editor } from './editor';
 import { Plan, Variables } from './plan';
 import { Removal } from './removal';
 
-const say = speak({
+const msg = defineMessages({
   create: ['New stack', 'Stack nuevo'],
   name: ['Name', 'Nombre'],
   badName: ['Use lowercase letters, digits, - and _, starting with a letter or digit.', 'Usa minúsculas, dígitos, - y _, empezando por una letra o un dígito.'],
@@ -37,55 +37,55 @@ const say = speak({
   gone: ['Stack {stack} does not exist.', 'El stack {stack} no existe.'],
 });
 
-const settleMs = 300;
-const fitting = /^[a-z0-9][a-z0-9_-]*$/;
-/** While a name is missing, the file is looked at as if it had this one. */
-const unnamed = 'new';
+const debounceMs = 300;
+const validName = /^[a-z0-9][a-z0-9_-]*$/;
+/** The preview uses this name until the user enters one. */
+const placeholderName = 'new';
 
-function useLook(stack: string, draft: Draft, turn: number): Look | null {
-  const [look, setLook] = useState<Look | null>(null);
+function usePreview(stack: string, draft: Draft, deployCount: number): StackPreview | null {
+  const [preview, setPreview] = useState<StackPreview | null>(null);
   const { text, values } = draft;
   useEffect(() => {
-    let wanted = true;
+    let isCurrent = true;
     if (!text.trim()) {
-      setLook(null);
+      setPreview(null);
       return undefined;
     }
-    const fail = (error: unknown): Look => ({ variables: [], warnings: [], fault: { message: error instanceof Error ? error.message : String(error) } });
-    const timer = setTimeout(() => void lookAt(stack, draft).catch(fail).then((found) => wanted && setLook(found)), settleMs);
+    const fail = (error: unknown): StackPreview => ({ variables: [], warnings: [], fault: { message: error instanceof Error ? error.message : String(error) } });
+    const timer = setTimeout(() => void previewStack(stack, draft).catch(fail).then((found) => isCurrent && setPreview(found)), debounceMs);
     return () => {
-      wanted = false;
+      isCurrent = false;
       clearTimeout(timer);
     };
-  }, [stack, text, values, turn]);
-  return look;
+  }, [stack, text, values, deployCount]);
+  return preview;
 }
 
-/** "TAG=2 panal stack deploy ...": what is secret stands there by its name alone. */
-function commandOf(stack: string, { file, values, prune, login }: Draft, { variables }: Pick<Look, 'variables'>): string {
-  const given = variables.filter(({ name }) => values[name]).map(({ name, secret }) => `${name}=${secret ? '\u2026' : quoted(values[name] ?? '')}`);
+/** Returns the equivalent command, such as "TAG=2 panal stack deploy ...". The values of secrets are hidden. */
+function commandOf(stack: string, { file, values, prune, login }: Draft, { variables }: Pick<StackPreview, 'variables'>): string {
+  const assignments = variables.filter(({ name }) => values[name]).map(({ name, secret }) => `${name}=${secret ? '\u2026' : shellQuote(values[name] ?? '')}`);
   const flags = [prune && '--prune', login && loginFlag].filter(Boolean);
-  return [...given, 'panal stack deploy --compose-file', quoted(file || 'compose.yaml'), ...flags, stack ? quoted(stack) : '\u2026'].join(' ');
+  return [...assignments, 'panal stack deploy --compose-file', shellQuote(file || 'compose.yaml'), ...flags, stack ? shellQuote(stack) : '\u2026'].join(' ');
 }
 
 function Running({ services }: { services: readonly ServiceRow[] }) {
-  const { cluster } = useDesk();
-  void cluster.beat.value;
+  const { cluster } = useViewState();
+  void cluster.cardsVersion.value;
   const notices = noticesOf(cluster);
   return (
     <section>
-      <h3>{say('running')}</h3>
+      <h3>{msg('running')}</h3>
       <ul class="services">
         {services.map((service) => {
-          const notice = notices.find(({ pick }) => pick.kind === 'service' && pick.id === service.id);
+          const notice = notices.find(({ selection }) => selection.kind === 'service' && selection.id === service.id);
           return (
             <li key={service.id} class={`h${cluster.hue(service.id)}`}>
               <a class="service" href={`#/service/${encodeURIComponent(service.id)}`}>
                 <Icon of="run" />
                 <span class="cut">{service.name.replace(`${service.stack}_`, '')} <span class="muted">{tagOf(service.image)}</span></span>
-                <span class="count">{tallyOf(service)}</span>
+                <span class="count">{formatTaskCount(service)}</span>
               </a>
-              {notice && <p class={`small ${notice.level === 'calm' ? 'muted' : 'bad'}`}>{notice.title}. {notice.why('')}</p>}
+              {notice && <p class={`small ${notice.level === 'info' ? 'muted' : 'bad'}`}>{notice.title}. {notice.detail('')}</p>}
             </li>
           );
         })}
@@ -97,109 +97,109 @@ function Running({ services }: { services: readonly ServiceRow[] }) {
 interface Props {
   stack: string;
   services: readonly ServiceRow[];
-  taken: readonly string[];
+  existingNames: readonly string[];
   isGone: boolean;
-  /** A new stack has got its name. */
-  become: (stack: string) => void;
+  /** Called when a new stack has been deployed. */
+  onCreated: (stack: string) => void;
 }
 
-export function StackPanel({ stack, services, taken, isGone, become }: Props) {
+export function StackPanel({ stack, services, existingNames, isGone, onCreated }: Props) {
   const [name, setName] = useState(stack);
   const [lines, setLines] = useState<readonly Line[]>([]);
   const [state, setState] = useState<'' | 'working' | 'done' | 'failed'>('');
-  const [refusal, setRefusal] = useState<Fault | null>(null);
-  const [removes, setRemoves] = useState(false);
-  const [turn, setTurn] = useState(0);
-  const toFault = useRef(() => {});
+  const [serverError, setServerError] = useState<StackError | null>(null);
+  const [isRemoving, setRemoving] = useState(false);
+  const [deployCount, setDeployCount] = useState(0);
+  const jumpToError = useRef(() => {});
   const steps = useRef<HTMLDivElement>(null);
   const draft = drafts.value.get(stack) ?? emptyDraft;
-  const look = useLook(name || unnamed, draft, turn);
-  const isNamed = fitting.test(name);
+  const preview = usePreview(name || placeholderName, draft, deployCount);
+  const isNamed = validName.test(name);
   const change = (next: Draft) => {
-    keepDraft(stack, next);
-    setRefusal(null);
+    saveDraft(stack, next);
+    setServerError(null);
     if (state !== 'working') setState('');
   };
-  const take = (text: string, file?: string) => {
+  const onTextChange = (text: string, file?: string) => {
     change({ ...draft, text, file: file ?? draft.file });
-    const own = (file ?? '').replace(/\.\w+$/, '').toLowerCase();
-    if (!name && fitting.test(own) && !own.includes('compose')) setName(own);
+    const baseName = (file ?? '').replace(/\.\w+$/, '').toLowerCase();
+    if (!name && validName.test(baseName) && !baseName.includes('compose')) setName(baseName);
   };
   const start = async () => {
     setLines([]);
-    setRefusal(null);
+    setServerError(null);
     setState('working');
     requestAnimationFrame(() => steps.current?.scrollIntoView({ block: 'nearest' }));
-    const fault = await deploy(name, draft, (line) => setLines((before) => [...before, line]));
-    setRefusal(fault);
-    setState(fault ? 'failed' : 'done');
-    setTurn(turn + 1);
-    if (fault || stack) return;
-    keepDraft('', null);
-    keepDraft(name, draft);
-    become(name);
+    const problem = await deploy(name, draft, (line) => setLines((before) => [...before, line]));
+    setServerError(problem);
+    setState(problem ? 'failed' : 'done');
+    setDeployCount(deployCount + 1);
+    if (problem || stack) return;
+    saveDraft('', null);
+    saveDraft(name, draft);
+    onCreated(name);
   };
 
-  // Its text stays at hand, for another stack or the same again.
-  const leave = () => {
-    if (!drafts.value.has('') && draft.text) keepDraft('', draft);
-    keepDraft(stack, null);
+  // Keep the removed stack's text as the draft of a new stack.
+  const onRemoved = () => {
+    if (!drafts.value.has('') && draft.text) saveDraft('', draft);
+    saveDraft(stack, null);
     open.value = '';
   };
 
-  const fault = refusal ?? look?.fault;
-  const missing = look?.variables.filter((one) => one.missing).map((one) => one.name).join(', ');
-  const isOld = taken.includes(name);
-  const isReady = isNamed && look?.plan !== undefined && state !== 'working';
+  const problem = serverError ?? preview?.fault;
+  const missing = preview?.variables.filter((item) => item.missing).map((item) => item.name).join(', ');
+  const exists = existingNames.includes(name);
+  const isReady = isNamed && preview?.plan !== undefined && state !== 'working';
   const shownName = name || '\u2026';
-  if (isGone) return <div class="stack-panel"><p class="muted">{say('gone', { stack })}</p></div>;
+  if (isGone) return <div class="stack-panel"><p class="muted">{msg('gone', { stack })}</p></div>;
   return (
     <div class="stack-panel">
       <div class="heading">
         {stack ? <h1>{stack}</h1> : (
           <>
-            <h1>{say('create')}</h1>
+            <h1>{msg('create')}</h1>
             <label>
-              <span>{say('name')}</span>
+              <span>{msg('name')}</span>
               <input class="field" value={name} autocomplete="off" autocapitalize="off" spellcheck={false} aria-invalid={name !== '' && !isNamed} onInput={(event) => setName(event.currentTarget.value.trim())} />
             </label>
-            {name && !isNamed && <span class="bad small">{say('badName')}</span>}
-            {isOld && state === '' && <span class="muted small">{say('taken', { stack: name })}</span>}
+            {name && !isNamed && <span class="bad small">{msg('badName')}</span>}
+            {exists && state === '' && <span class="muted small">{msg('taken', { stack: name })}</span>}
           </>
         )}
       </div>
-      <Editor text={draft.text} fault={draft.text ? fault : undefined} change={take} toFault={toFault} />
+      <Editor text={draft.text} fault={draft.text ? problem : undefined} change={onTextChange} jumpToError={jumpToError} />
       <div class="beside">
-        {draft.text && fault && (
+        {draft.text && problem && (
           <p class="fault bad" role="alert">
-            {fault.line && <button type="button" class="place" onClick={() => toFault.current()}>{say('place', { line: String(fault.line), column: String(fault.column ?? 1) })}</button>}
-            <span>{!fault.line && missing ? say('fillIn', { names: missing }) : fault.message}</span>
+            {problem.line && <button type="button" class="place" onClick={() => jumpToError.current()}>{msg('place', { line: String(problem.line), column: String(problem.column ?? 1) })}</button>}
+            <span>{!problem.line && missing ? msg('fillIn', { names: missing }) : problem.message}</span>
           </p>
         )}
-        {!draft.text.trim() && <p class="muted">{say(stack ? 'noFile' : 'begin')}</p>}
-        {look && <Variables variables={look.variables} draft={draft} change={change} />}
-        {look?.plan && <Plan plan={look.plan} stack={name || unnamed} draft={draft} change={change} />}
-        {look?.plan?.every(({ act }) => act === 'keep') && <p>{say('sameAgain')}</p>}
-        {look?.warnings.map((one) => <p key={one} class="small">{one}</p>)}
-        {look && fault?.needs_files && <p>{say('needsFiles')}</p>}
-        {look && (
+        {!draft.text.trim() && <p class="muted">{msg(stack ? 'noFile' : 'begin')}</p>}
+        {preview && <Variables variables={preview.variables} draft={draft} change={change} />}
+        {preview?.plan && <Plan plan={preview.plan} stack={name || placeholderName} draft={draft} change={change} />}
+        {preview?.plan?.every(({ act }) => act === 'keep') && <p>{msg('sameAgain')}</p>}
+        {preview?.warnings.map((item) => <p key={item} class="small">{item}</p>)}
+        {preview && problem?.needs_files && <p>{msg('needsFiles')}</p>}
+        {preview && (
           <section>
-            {look.plan && <LoginTick value={draft.login} change={(login) => change({ ...draft, login })} />}
-            {!fault?.needs_files && <span class="muted small">{say('same')}</span>}
-            <Command line={commandOf(name, draft, look)} />
-            <div class="buttons"><button type="button" class="button go" disabled={!isReady} onClick={() => void start()}>{say(isOld ? 'doUpdate' : 'doCreate', { stack: shownName })}</button></div>
+            {preview.plan && <LoginCheckbox value={draft.login} change={(login) => change({ ...draft, login })} />}
+            {!problem?.needs_files && <span class="muted small">{msg('same')}</span>}
+            <Command line={commandOf(name, draft, preview)} />
+            <div class="buttons"><button type="button" class="button go" disabled={!isReady} onClick={() => void start()}>{msg(exists ? 'doUpdate' : 'doCreate', { stack: shownName })}</button></div>
           </section>
         )}
         {state && (
           <section class="steps" ref={steps} role="status">
-            <h3>{say(state === 'failed' ? 'working' : state)}</h3>
+            <h3>{msg(state === 'failed' ? 'working' : state)}</h3>
             <ul>{lines.map(({ text, isWarning }, i) => <li key={i} class={isWarning ? 'bad' : ''}><code>{text}</code></li>)}</ul>
-            {state === 'failed' && lines.length > 0 && <p class="muted">{say('failed')}</p>}
+            {state === 'failed' && lines.length > 0 && <p class="muted">{msg('failed')}</p>}
           </section>
         )}
         {services.length > 0 && <Running services={services} />}
-        {stack && services.length > 0 && !removes && <p><button type="button" class="quiet inset" onClick={() => setRemoves(true)}>{say('remove')}</button></p>}
-        {removes && <Removal stack={stack} services={services} close={() => setRemoves(false)} done={leave} />}
+        {stack && services.length > 0 && !isRemoving && <p><button type="button" class="quiet inset" onClick={() => setRemoving(true)}>{msg('remove')}</button></p>}
+        {isRemoving && <Removal stack={stack} services={services} close={() => setRemoving(false)} done={onRemoved} />}
       </div>
     </div>
   );

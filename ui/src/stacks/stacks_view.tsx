@@ -1,16 +1,16 @@
-// Stacks: those that the swarm has, and the file of the one that is open. A swarm keeps no file: of a stack that was
-// deployed earlier the page shows the services, and takes a new file for it.
+// The Stacks tab. The swarm does not store Compose files, so for an existing stack it shows the services and accepts a
+// new file.
 import { useEffect, useState } from 'preact/hooks';
 import { stack as open } from '../app/router';
 import { Command } from '../components/command';
 import { Icon } from '../components/icon';
-import { useDesk } from '../state/view_state';
+import { useViewState } from '../state/view_state';
 import type { ServiceRow } from '../state/rows';
-import { speak } from '../text/messages';
+import { defineMessages } from '../text/messages';
 import { drafts } from './stack_api';
 import { StackPanel } from './stack_panel';
 
-const say = speak({
+const msg = defineMessages({
   title: ['Stacks', 'Stacks'],
   create: ['New stack', 'Stack nuevo'],
   services: ['{n} service|{n} services', '{n} servicio|{n} servicios'],
@@ -27,17 +27,17 @@ export function stacksOf(services: readonly ServiceRow[]): Map<string, ServiceRo
   return new Map([...out].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-const sum = (services: readonly ServiceRow[], of: 'running' | 'wanted'): number => services.reduce((all, one) => all + (one[of] ?? 0), 0);
+const sum = (services: readonly ServiceRow[], field: 'running' | 'wanted'): number => services.reduce((all, item) => all + (item[field] ?? 0), 0);
 
 function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
-  const { cluster } = useDesk();
+  const { cluster } = useViewState();
   return (
-    <nav class="stack-list" aria-label={say('title')}>
+    <nav class="stack-list" aria-label={msg('title')}>
       <div class="title">
-        <h2>{say('title')} <span class="muted">{stacks.size || ''}</span></h2>
-        <a class="quiet" href="#/stacks" aria-current={open.value ? undefined : 'page'}>{say('create')}</a>
+        <h2>{msg('title')} <span class="muted">{stacks.size || ''}</span></h2>
+        <a class="quiet" href="#/stacks" aria-current={open.value ? undefined : 'page'}>{msg('create')}</a>
       </div>
-      {!stacks.size && <p class="muted">{say('none')}</p>}
+      {!stacks.size && <p class="muted">{msg('none')}</p>}
       <ul>
         {[...stacks].map(([name, services]) => (
           <li key={name}>
@@ -46,7 +46,7 @@ function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
               <span class={`count ${sum(services, 'running') ? '' : 'bad'}`}>{sum(services, 'running')}/{sum(services, 'wanted')}</span>
               <span class="under muted small">
                 {services.slice(0, 8).map((service) => <span key={service.id} class={`tinted h${cluster.hue(service.id)}`}><Icon of="run" /></span>)}
-                {say('services', { n: services.length })}
+                {msg('services', { n: services.length })}
               </span>
             </a>
           </li>
@@ -57,21 +57,21 @@ function List({ stacks }: { stacks: ReadonlyMap<string, ServiceRow[]> }) {
 }
 
 export function StacksView() {
-  const { cluster } = useDesk();
-  const about = cluster.about.value;
+  const { cluster } = useViewState();
+  const about = cluster.info.value;
   const stacks = stacksOf(cluster.services.value);
-  // The panel of a new stack goes on as that of the stack that it has become.
+  // The panel keeps its key, and so its state, when a new stack gets its name.
   const [panel, setPanel] = useState({ stack: open.value, key: 0 });
   useEffect(() => {
     if (panel.stack !== open.value) setPanel({ stack: open.value, key: panel.key + 1 });
   }, [open.value]);
   if (about?.swarm === 'none') {
-    return <section class="notice-page"><h1>{say('needsSwarm')}</h1><p>{say('needsSwarmWhy')}</p><Command line="docker swarm init" /></section>;
+    return <section class="notice-page"><h1>{msg('needsSwarm')}</h1><p>{msg('needsSwarmWhy')}</p><Command line="docker swarm init" /></section>;
   }
   if (about?.swarm === 'worker') {
-    return <section class="notice-page"><h1>{say('worker')}</h1><p>{say('workerWhy', { managers: about.managers.join(', ') })}</p></section>;
+    return <section class="notice-page"><h1>{msg('worker')}</h1><p>{msg('workerWhy', { managers: about.managers.join(', ') })}</p></section>;
   }
-  const become = (stack: string) => {
+  const onCreated = (stack: string) => {
     setPanel({ ...panel, stack });
     open.value = stack;
   };
@@ -79,7 +79,7 @@ export function StacksView() {
   return (
     <div class="stacks">
       <List stacks={stacks} />
-      <StackPanel key={panel.key} stack={panel.stack} services={stacks.get(panel.stack) ?? []} taken={[...stacks.keys()]} isGone={panel.stack !== '' && !isKnown} become={become} />
+      <StackPanel key={panel.key} stack={panel.stack} services={stacks.get(panel.stack) ?? []} existingNames={[...stacks.keys()]} isGone={panel.stack !== '' && !isKnown} onCreated={onCreated} />
     </div>
   );
 }

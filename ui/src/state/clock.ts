@@ -1,18 +1,18 @@
-// What time the engine has, and ages that go on by themselves: only the text that shows one is written again.
+// The daemon's clock, as a signal that ticks every second while the document is visible.
 import { effect, signal } from '@preact/signals';
 
-/** Seconds since 1970 by the engine's clock. */
+/** Seconds since the epoch on the daemon's clock. */
 export const now = signal(Date.now() / 1000);
 
-let ahead = 0; // seconds by which the engine's clock is ahead of ours
+let clockOffset = 0; // seconds that the daemon is ahead of the browser
 
 export function setClock(engineSeconds: number): void {
-  ahead = engineSeconds - Date.now() / 1000;
+  clockOffset = engineSeconds - Date.now() / 1000;
   tick();
 }
 
 export function tick(): void {
-  now.value = Date.now() / 1000 + ahead;
+  now.value = Date.now() / 1000 + clockOffset;
 }
 
 const visible = signal(!document.hidden);
@@ -27,8 +27,8 @@ effect(() => {
   return () => clearInterval(timer);
 });
 
-/** "48 s", "12 min", "2 h", "5 d": the same in both languages. */
-export function span(seconds: number): string {
+/** Returns text such as "48 s", "12 min", "2 h" or "5 d", which is the same in both languages. */
+export function formatAge(seconds: number): string {
   const s = Math.max(0, seconds);
   if (s < 90) return `${Math.round(s)} s`;
   if (s < 5400) return `${Math.round(s / 60)} min`;

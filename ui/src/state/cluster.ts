@@ -1,18 +1,18 @@
-// One cluster as its engine tells of it: tables that are patched row by row, and what the page shows of them. A view that
-// reads one node's cards is drawn again only when these change, whatever else happens in the cluster.
+// The client-side state of a cluster, updated row by row from the change feed. Each node's cards are a separate signal,
+// so a change renders only the nodes that it affects.
 import { type ReadonlySignal, type Signal, batch, signal } from '@preact/signals';
-import type { Engine } from '../api/client';
+import type { ApiClient } from '../api/client';
 import { Feed } from '../api/feed';
-import { type Card, cardsOf, firstLook } from './cards';
+import { type Card, cardsOf, nextVisibleAt } from './cards';
 import { now, setClock, tick } from './clock';
-import { type Happening, isOnlyWitnessed, ofCard, ofNode, ofService, ofTask, withAdded } from './events';
+import { type ClusterEvent, isTransient, cardEvents, nodeEvents, serviceEvents, taskEvents, mergeEvents } from './events';
 import type { Change, NetworkRow, NodeRow, SecretRow, ServiceRow, TaskRow, VolumeRow } from './rows';
 
-export interface About {
+export interface ClusterInfo {
   name: string;
-  /** The node whose engine this is. */
+  /** The ID of the connected node. */
   me: string;
-  /** 'none' and 'worker': what follows is this engine alone. */
+  /** For 'none' and 'worker', the rows describe only the connected node. */
   swarm: 'manager' | 'none' | 'worker';
   managers: readonly string[];
 }
@@ -22,7 +22,7 @@ interface Column {
   shown: Signal<readonly Card[]>;
 }
 
-/** Colours repeat after these. */
+/** The number of service colors. */
 export const hueCount = 12;
 
 const slotOf = (task: TaskRow): string => `${task.service}/${task.slot ?? task.node ?? ''}`;
@@ -37,20 +37,20 @@ export function shortNames(services: readonly ServiceRow[]): Map<string, string>
 }
 
 export class Cluster {
-  /** null until the engine has told the whole. */
-  readonly about = signal<About | null>(null);
+  /** Null until the first snapshot arrives. */
+  readonly info = signal<ClusterInfo | null>(null);
   readonly nodes = signal<readonly NodeRow[]>([]);
   readonly services = signal<readonly ServiceRow[]>([]);
   readonly networks = signal<readonly NetworkRow[]>([]);
   readonly volumes = signal<readonly VolumeRow[]>([]);
   readonly secrets = signal<readonly SecretRow[]>([]);
   readonly configs = signal<readonly SecretRow[]>([]);
-  /** Without their stack's name before them, where that leaves no doubt: cards are narrow. */
+  /** Service names without their stack prefix, where that is unambiguous. Cards have little room. */
   readonly shortNames = signal<ReadonlyMap<string, string>>(new Map());
-  readonly happenings = signal<readonly Happening[]>([]);
-  /** Another number after each change of any card. */
-  readonly beat = signal(0);
-  /** Called before the page is drawn again: cards are asked where they stand, so that they can glide. */
+  readonly events = signal<readonly ClusterEvent[]>([]);
+  /** Incremented whenever any card changes. */
+  readonly cardsVersion = signal(0);
+  /** Listeners that run before a change is rendered, so that animations can measure the old positions. */
   readonly beforeChange = new Set<() => void>();
   readonly feed: Feed<Change>;
 
@@ -59,11 +59,11 @@ export class Cluster {
   private readonly taskRows = new Map<string, TaskRow>();
   private readonly slots = new Map<string, { tasks: Map<string, TaskRow>; cards: Card[] }>();
   private readonly columns = new Map<string, Column>();
-  private readonly ranks = new Map<string, number>(); // of services, by creation: one that is new recolours no other
-  private readonly wakes = new Map<string, number>(); // slots that change with time alone
+  private readonly ranks = new Map<string, number>(); // creation order, which keeps service colors stable
+  private readonly refreshTimes = new Map<string, number>(); // when each slot's cards expire
   private timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(readonly engine: Engine) {
+  constructor(readonly engine: ApiClient) {
     this.feed = new Feed<Change>(engine, '/panal/changes', (change) => this.apply(change));
   }
 
@@ -72,8 +72,8 @@ export class Cluster {
     clearTimeout(this.timer);
   }
 
-  // Looking one up subscribes to nothing, so that a card is not drawn again with every change of any service. Who shows
-  // more of a row than its name reads `nodes` or `services`, too.
+  // Lookups do not subscribe to changes, so that a card is not rendered again for every service update. A component
+  // that shows more than a name must also read `nodes` or `services`.
   node(id: string | undefined): NodeRow | undefined {
     return id ? this.nodeRows.get(id) : undefined;
   }
@@ -82,12 +82,12 @@ export class Cluster {
     return id ? this.serviceRows.get(id) : undefined;
   }
 
-  /** The name of a node that may be gone by now. */
+  /** Falls back to the short ID for a node that has been removed. */
   nodeName(id: string | undefined): string {
     return this.node(id)?.name ?? (id ?? '').slice(0, 12);
   }
 
-  /** "web.3"; of a global service its name alone. */
+  /** Returns a name such as "web.3", or only the service's name for a global service. */
   taskName(task: TaskRow): string {
     const name = this.service(task.service)?.name ?? task.service.slice(0, 12);
     return task.slot ? `${name}.${task.slot}` : name;
@@ -101,7 +101,7 @@ export class Cluster {
     return this.rank(service) % hueCount;
   }
 
-  /** The cards in a node's column; of '' those without a node. */
+  /** Returns the cards on a node, or the unassigned cards for ''. */
   cardsOn(node: string): ReadonlySignal<readonly Card[]> {
     return this.column(node).shown;
   }
@@ -110,7 +110,7 @@ export class Cluster {
     for (const slot of this.slots.values()) yield* slot.cards;
   }
 
-  /** All that are known, also ended ones; the latest of each slot first. */
+  /** Returns all tasks of a service, including finished ones, by slot and then newest first. */
   tasksOf(service: string): TaskRow[] {
     const out = [...this.taskRows.values()].filter((task) => task.service === service);
     return out.sort((a, b) => (a.slot ?? 0) - (b.slot ?? 0) || (b.created ?? 0) - (a.created ?? 0));
@@ -123,32 +123,32 @@ export class Cluster {
   apply(change: Change): void {
     if (change.now) setClock(change.now);
     if (!change.all && !Object.keys(change).some((key) => key !== 'now')) return;
-    for (const look of this.beforeChange) look();
+    for (const listener of this.beforeChange) listener();
     batch(() => {
-      const happened: Happening[] = [];
-      const touched = new Set<string>();
-      if (change.all) this.forget(touched);
-      this.takeHead(change);
-      this.takeServices(change, happened, touched);
-      this.takeNodes(change, happened, touched);
-      this.takeTasks(change, happened, touched);
-      this.takeRest(change);
-      happened.push(...this.refresh(touched));
-      const before = this.happenings.value;
-      if (happened.length) this.happenings.value = withAdded(change.all ? before.filter(isOnlyWitnessed) : before, happened);
+      const events: ClusterEvent[] = [];
+      const dirtySlots = new Set<string>();
+      if (change.all) this.reset(dirtySlots);
+      this.applyInfo(change);
+      this.applyServices(change, events, dirtySlots);
+      this.applyNodes(change, events, dirtySlots);
+      this.applyTasks(change, events, dirtySlots);
+      this.applyResources(change);
+      events.push(...this.refresh(dirtySlots));
+      const before = this.events.value;
+      if (events.length) this.events.value = mergeEvents(change.all ? before.filter(isTransient) : before, events);
     });
   }
 
-  private forget(touched: Set<string>): void {
-    for (const slot of this.slots.keys()) touched.add(slot);
+  private reset(dirtySlots: Set<string>): void {
+    for (const slot of this.slots.keys()) dirtySlots.add(slot);
     for (const slot of this.slots.values()) slot.tasks.clear();
     for (const rows of [this.nodeRows, this.serviceRows, this.taskRows]) rows.clear();
   }
 
-  private takeHead(change: Change): void {
+  private applyInfo(change: Change): void {
     if (!change.cluster && !change.me && !change.swarm && !change.all) return;
-    const before = this.about.value;
-    this.about.value = {
+    const before = this.info.value;
+    this.info.value = {
       name: change.cluster?.name ?? before?.name ?? '',
       me: change.me ?? before?.me ?? '',
       swarm: change.swarm ?? (change.all ? 'manager' : before?.swarm ?? 'manager'),
@@ -156,56 +156,56 @@ export class Cluster {
     };
   }
 
-  private takeServices(change: Change, happened: Happening[], touched: Set<string>): void {
+  private applyServices(change: Change, events: ClusterEvent[], dirtySlots: Set<string>): void {
     const rows = [...(change.services ?? [])].sort((a, b) => (a.created ?? 0) - (b.created ?? 0) || byName(a, b));
-    const turned = new Set<string>(); // cards say which version they are while an update runs
+    const changedIds = new Set<string>(); // Cards show their version during an update.
     for (const row of rows) {
       const before = this.serviceRows.get(row.id);
-      happened.push(...ofService(now.value, row, before));
-      if (before && before.update?.state !== row.update?.state) turned.add(row.id);
+      events.push(...serviceEvents(now.value, row, before));
+      if (before && before.update?.state !== row.update?.state) changedIds.add(row.id);
       this.serviceRows.set(row.id, row);
       if (!this.ranks.has(row.id)) this.ranks.set(row.id, this.ranks.size);
     }
-    if (turned.size) for (const task of this.taskRows.values()) if (turned.has(task.service)) touched.add(slotOf(task));
+    if (changedIds.size) for (const task of this.taskRows.values()) if (changedIds.has(task.service)) dirtySlots.add(slotOf(task));
     for (const id of change.gone?.services ?? []) this.serviceRows.delete(id);
     if (!rows.length && !change.gone?.services?.length && !change.all) return;
     this.services.value = [...this.serviceRows.values()].sort((a, b) => this.rank(a.id) - this.rank(b.id));
     const short = shortNames(this.services.value);
-    const known = this.shortNames.value;
-    if (short.size !== known.size || [...short].some(([id, name]) => known.get(id) !== name)) this.shortNames.value = short;
+    const previous = this.shortNames.value;
+    if (short.size !== previous.size || [...short].some(([id, name]) => previous.get(id) !== name)) this.shortNames.value = short;
   }
 
-  private takeNodes(change: Change, happened: Happening[], touched: Set<string>): void {
-    const turned = new Set<string>(change.gone?.nodes);
+  private applyNodes(change: Change, events: ClusterEvent[], dirtySlots: Set<string>): void {
+    const changedIds = new Set<string>(change.gone?.nodes);
     for (const row of change.nodes ?? []) {
-      row.name ??= row.id.slice(0, 12); // a machine that has just joined has not told its name yet
+      row.name ??= row.id.slice(0, 12); // A node that has just joined has no name yet.
       const before = this.nodeRows.get(row.id);
-      happened.push(...ofNode(now.value, row, before));
-      if (before?.state !== row.state) turned.add(row.id);
+      events.push(...nodeEvents(now.value, row, before));
+      if (before?.state !== row.state) changedIds.add(row.id);
       this.nodeRows.set(row.id, row);
     }
     for (const id of change.gone?.nodes ?? []) this.nodeRows.delete(id);
     if (!change.nodes?.length && !change.gone?.nodes?.length && !change.all) return;
-    for (const task of this.taskRows.values()) if (task.node && turned.has(task.node)) touched.add(slotOf(task));
+    for (const task of this.taskRows.values()) if (task.node && changedIds.has(task.node)) dirtySlots.add(slotOf(task));
     const isManager = (node: NodeRow) => (node.role === 'manager' ? 0 : 1);
     this.nodes.value = [...this.nodeRows.values()].sort((a, b) => isManager(a) - isManager(b) || byName(a, b));
   }
 
-  private takeTasks(change: Change, happened: Happening[], touched: Set<string>): void {
+  private applyTasks(change: Change, events: ClusterEvent[], dirtySlots: Set<string>): void {
     const remove = (task: TaskRow) => {
       this.slots.get(slotOf(task))?.tasks.delete(task.id);
-      touched.add(slotOf(task));
+      dirtySlots.add(slotOf(task));
     };
     for (const row of change.tasks ?? []) {
       const before = this.taskRows.get(row.id);
-      happened.push(...ofTask(row, before));
+      events.push(...taskEvents(row, before));
       if (before && slotOf(before) !== slotOf(row)) remove(before);
       this.taskRows.set(row.id, row);
       const name = slotOf(row);
       const slot = this.slots.get(name) ?? { tasks: new Map<string, TaskRow>(), cards: [] };
       slot.tasks.set(row.id, row);
       this.slots.set(name, slot);
-      touched.add(name);
+      dirtySlots.add(name);
     }
     for (const id of change.gone?.tasks ?? []) {
       const task = this.taskRows.get(id);
@@ -214,7 +214,7 @@ export class Cluster {
     }
   }
 
-  private takeRest(change: Change): void {
+  private applyResources(change: Change): void {
     const patch = <Row extends { id?: string; name: string; node?: string }>(
       table: Signal<readonly Row[]>,
       rows: Row[] | undefined,
@@ -242,12 +242,12 @@ export class Cluster {
     return column;
   }
 
-  /** Makes the cards of these slots anew, and only the columns that had or have one of them. */
-  private refresh(touched: ReadonlySet<string>): Happening[] {
+  /** Rebuilds the cards of these slots, and updates only the columns that had or now have one of them. */
+  private refresh(dirtySlots: ReadonlySet<string>): ClusterEvent[] {
     const time = now.value;
-    const happened: Happening[] = [];
+    const events: ClusterEvent[] = [];
     const changed = new Set<Column>();
-    for (const name of touched) {
+    for (const name of dirtySlots) {
       const slot = this.slots.get(name);
       if (!slot) continue;
       const had = new Set(slot.cards.map((card) => `${card.task.id} ${card.shape}`));
@@ -262,41 +262,41 @@ export class Cluster {
         const column = this.column(card.task.node ?? '');
         column.cards.set(card.task.id, card);
         changed.add(column);
-        if (!had.has(`${card.task.id} ${card.shape}`)) happened.push(...ofCard(card));
+        if (!had.has(`${card.task.id} ${card.shape}`)) events.push(...cardEvents(card));
       }
-      this.wakeFor(name, [firstLook(tasks, time), ...slot.cards.map((card) => card.until)]);
+      this.setRefreshTime(name, [nextVisibleAt(tasks, time), ...slot.cards.map((card) => card.until)]);
       if (!tasks.length) this.slots.delete(name);
     }
     for (const column of changed) column.shown.value = [...column.cards.values()].sort((a, b) => this.compare(a, b));
-    if (changed.size) this.beat.value += 1;
-    this.sleep();
-    return happened;
+    if (changed.size) this.cardsVersion.value += 1;
+    this.scheduleRefresh();
+    return events;
   }
 
   private compare(a: Card, b: Card): number {
-    const one = a.task;
-    const two = b.task;
-    return this.rank(one.service) - this.rank(two.service) || (one.slot ?? 0) - (two.slot ?? 0)
-      || (one.created ?? 0) - (two.created ?? 0) || (one.id < two.id ? -1 : 1);
+    const first = a.task;
+    const second = b.task;
+    return this.rank(first.service) - this.rank(second.service) || (first.slot ?? 0) - (second.slot ?? 0)
+      || (first.created ?? 0) - (second.created ?? 0) || (first.id < second.id ? -1 : 1);
   }
 
-  private wakeFor(slot: string, times: (number | undefined)[]): void {
+  private setRefreshTime(slot: string, times: (number | undefined)[]): void {
     const next = Math.min(...times.map((time) => time ?? Infinity));
-    if (next === Infinity) this.wakes.delete(slot);
-    else this.wakes.set(slot, next);
+    if (next === Infinity) this.refreshTimes.delete(slot);
+    else this.refreshTimes.set(slot, next);
   }
 
-  private sleep(): void {
+  private scheduleRefresh(): void {
     clearTimeout(this.timer);
-    if (!this.wakes.size) return;
-    const seconds = Math.min(...this.wakes.values()) - now.value;
-    this.timer = setTimeout(() => this.wake(), Math.max(seconds, 0.2) * 1000 + 50);
+    if (!this.refreshTimes.size) return;
+    const seconds = Math.min(...this.refreshTimes.values()) - now.value;
+    this.timer = setTimeout(() => this.refreshDueSlots(), Math.max(seconds, 0.2) * 1000 + 50);
   }
 
-  private wake(): void {
+  private refreshDueSlots(): void {
     tick();
-    const due = [...this.wakes].filter(([, when]) => when <= now.value).map(([slot]) => slot);
-    for (const look of this.beforeChange) look();
+    const due = [...this.refreshTimes].filter(([, when]) => when <= now.value).map(([slot]) => slot);
+    for (const listener of this.beforeChange) listener();
     batch(() => this.refresh(new Set(due)));
   }
 }

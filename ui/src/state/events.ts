@@ -1,30 +1,29 @@
-// What has happened, as far as the rows tell: each change of a row may be one or more happenings. Alike ones that follow
-// each other closely count as one ("97 tasks started").
-import { type Card, hasFailed, shownFor } from './cards';
+// Derives events from changes to rows. Similar events that are close in time are merged, as in "97 tasks started".
+import { type Card, hasFailed, retentionSeconds } from './cards';
 import type { NodeRow, ServiceRow, TaskRow } from './rows';
 
-export type Kind =
+export type EventKind =
   | 'node-lost' | 'node-back' | 'drained' | 'active'
   | 'failed' | 'moved' | 'started'
-  | 'created' | 'removed' | 'scaled' | 'updating' | 'updated' | 'returned' | 'halted' | 'changed';
+  | 'created' | 'removed' | 'scaled' | 'updating' | 'updated' | 'returned' | 'paused' | 'changed';
 
-export interface Happening {
-  kind: Kind;
+export interface ClusterEvent {
+  kind: EventKind;
   time: number;
-  /** How many tasks, and the last of them. */
+  /** The number of merged events. `task` belongs to the latest one. */
   count: number;
   node?: string;
   service?: string;
   task?: TaskRow;
   to?: string;
-  /** Replicas or images before and after. */
+  /** The replica count or image tag before and after the change. */
   before?: string;
   after?: string;
 }
 
-const mostKept = 200;
-const togetherSeconds = 10;
-const countable: readonly Kind[] = ['failed', 'moved', 'started'];
+const maxKept = 200;
+const mergeWindowSeconds = 10;
+const countable: readonly EventKind[] = ['failed', 'moved', 'started'];
 
 export const tagOf = (image = ''): string => {
   const name = image.slice(image.lastIndexOf('/') + 1);
@@ -32,73 +31,73 @@ export const tagOf = (image = ''): string => {
   return tag ? tag.slice(0, 24) : first && 'latest';
 };
 
-/** What no row tells afterwards: it is known only to a page that was open when it happened. */
-export const isOnlyWitnessed = ({ kind }: Happening): boolean => ['node-back', 'drained', 'active', 'scaled'].includes(kind);
+/** Whether the event cannot be reconstructed from a snapshot, and must therefore survive a reconnection. */
+export const isTransient = ({ kind }: ClusterEvent): boolean => ['node-back', 'drained', 'active', 'scaled'].includes(kind);
 
-/** Adds to a list that is sorted, the latest first. */
-export function withAdded(list: readonly Happening[], added: readonly Happening[]): Happening[] {
+/** Merges events into a list that is sorted newest first. */
+export function mergeEvents(list: readonly ClusterEvent[], added: readonly ClusterEvent[]): ClusterEvent[] {
   const out = [...list];
-  for (const one of added) {
-    const isAlike = (other: Happening) =>
-      other.kind === one.kind && other.service === one.service && (one.kind === 'started' || other.node === one.node)
-      && Math.abs(other.time - one.time) < togetherSeconds;
-    const alike = out.findIndex(isAlike);
-    const near = out[alike];
-    if (near && !countable.includes(one.kind)) continue;
-    if (near?.task && near.task.id === one.task?.id) continue;
-    if (near) out.splice(alike, 1);
-    const latest = near && near.time > one.time ? near : one;
-    const place = out.findIndex((other) => other.time <= latest.time);
-    const at = place < 0 ? out.length : place;
-    if (at < mostKept) out.splice(at, 0, { ...latest, count: one.count + (near?.count ?? 0) });
+  for (const event of added) {
+    const isSimilar = (other: ClusterEvent) =>
+      other.kind === event.kind && other.service === event.service && (event.kind === 'started' || other.node === event.node)
+      && Math.abs(other.time - event.time) < mergeWindowSeconds;
+    const similarIndex = out.findIndex(isSimilar);
+    const similar = out[similarIndex];
+    if (similar && !countable.includes(event.kind)) continue;
+    if (similar?.task && similar.task.id === event.task?.id) continue;
+    if (similar) out.splice(similarIndex, 1);
+    const latest = similar && similar.time > event.time ? similar : event;
+    const position = out.findIndex((other) => other.time <= latest.time);
+    const index = position < 0 ? out.length : position;
+    if (index < maxKept) out.splice(index, 0, { ...latest, count: event.count + (similar?.count ?? 0) });
   }
-  return out.slice(0, mostKept);
+  return out.slice(0, maxKept);
 }
 
-export function ofNode(now: number, node: NodeRow, before: NodeRow | undefined): Happening[] {
-  const about = (kind: Kind): Happening[] => [{ kind, time: node.since ?? now, count: 1, node: node.id }];
-  if (node.state === 'down' && before?.state !== 'down') return about('node-lost');
-  if (node.state === 'ready' && before?.state === 'down') return about('node-back');
+export function nodeEvents(now: number, node: NodeRow, before: NodeRow | undefined): ClusterEvent[] {
+  const event = (kind: EventKind): ClusterEvent[] => [{ kind, time: node.since ?? now, count: 1, node: node.id }];
+  if (node.state === 'down' && before?.state !== 'down') return event('node-lost');
+  if (node.state === 'ready' && before?.state === 'down') return event('node-back');
   if (!before || node.availability === before.availability) return [];
-  return about(node.availability === 'drain' ? 'drained' : 'active');
+  return event(node.availability === 'drain' ? 'drained' : 'active');
 }
 
-function ofUpdate(service: ServiceRow, before: ServiceRow | undefined): Happening[] {
+function updateEvents(service: ServiceRow, before: ServiceRow | undefined): ClusterEvent[] {
   const update = service.update;
   if (!update?.started) return [];
-  const out: Happening[] = [];
+  const out: ClusterEvent[] = [];
   const versions = { before: tagOf(update.image_before), after: tagOf(service.image) };
-  const about = (kind: Kind, time: number) => out.push({ kind, time, count: 1, service: service.id, ...versions });
-  if (before?.update?.started !== update.started && !update.state?.startsWith('rollback')) about('updating', update.started);
+  const add = (kind: EventKind, time: number) => out.push({ kind, time, count: 1, service: service.id, ...versions });
+  if (before?.update?.started !== update.started && !update.state?.startsWith('rollback')) add('updating', update.started);
   if (before?.update?.state === update.state) return out;
   const ended = update.completed ?? service.updated ?? update.started;
-  if (update.state === 'completed') about('updated', ended);
-  if (update.state === 'rollback_completed') about('returned', ended);
-  if (update.state?.endsWith('paused')) about('halted', ended);
+  if (update.state === 'completed') add('updated', ended);
+  if (update.state === 'rollback_completed') add('returned', ended);
+  if (update.state?.endsWith('paused')) add('paused', ended);
   return out;
 }
 
-export function ofService(now: number, service: ServiceRow, before: ServiceRow | undefined): Happening[] {
-  const about = { count: 1, service: service.id };
-  if (!before) return [{ kind: 'created', time: service.created ?? now, ...about }, ...ofUpdate(service, before)];
-  const out = ofUpdate(service, before);
-  const isCounted = service.mode === 'replicated' && service.wanted !== before.wanted;
-  if (isCounted) {
-    out.push({ kind: 'scaled', time: now, ...about, before: String(before.wanted ?? 0), after: String(service.wanted ?? 0) });
+export function serviceEvents(now: number, service: ServiceRow, before: ServiceRow | undefined): ClusterEvent[] {
+  const common = { count: 1, service: service.id };
+  if (!before) return [{ kind: 'created', time: service.created ?? now, ...common }, ...updateEvents(service, before)];
+  const out = updateEvents(service, before);
+  const isScaled = service.mode === 'replicated' && service.wanted !== before.wanted;
+  if (isScaled) {
+    out.push({ kind: 'scaled', time: now, ...common, before: String(before.wanted ?? 0), after: String(service.wanted ?? 0) });
   }
   return out;
 }
 
-export function ofTask(task: TaskRow, before: TaskRow | undefined): Happening[] {
+export function taskEvents(task: TaskRow, before: TaskRow | undefined): ClusterEvent[] {
   if (!hasFailed(task) || task.state === before?.state) return [];
   return [{ kind: 'failed', time: task.since ?? 0, count: 1, service: task.service, node: task.node ?? '', task }];
 }
 
-/** A task that runs because another one moved or failed is no news beside that. */
-export function ofCard(card: Card): Happening[] {
+/** The start of a rescheduled task is not reported, because the move already is. */
+export function cardEvents(card: Card): ClusterEvent[] {
   const { task, shape } = card;
-  const about = { count: 1, service: task.service, node: task.node ?? '', task };
-  if (shape === 'run' && !card.from) return [{ kind: 'started', time: task.since ?? 0, ...about }];
+  const common = { count: 1, service: task.service, node: task.node ?? '', task };
+  if (shape === 'run' && !card.from) return [{ kind: 'started', time: task.since ?? 0, ...common }];
   if (shape !== 'gone' || !card.until) return [];
-  return [{ kind: 'moved', time: card.until - shownFor, to: card.to ?? '', ...about }];
+  return [{ kind: 'moved', time: card.until - retentionSeconds, to: card.to ?? '', ...common }];
 }

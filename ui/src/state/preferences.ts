@@ -1,17 +1,17 @@
-// What the browser remembers for its user: language, theme. Some browsers refuse; then it lasts as long as the page.
-export function kept<T extends string>(name: string, allowed: readonly T[]): T | null {
+// Stores the user's language and theme. If localStorage is unavailable, they last until the next reload.
+export function loadPreference<T extends string>(name: string, allowed: readonly T[]): T | null {
   try {
     const value = localStorage.getItem(`panal-${name}`);
-    return allowed.find((one) => one === value) ?? null;
+    return allowed.find((item) => item === value) ?? null;
   } catch {
     return null;
   }
 }
 
-export function keep(name: string, value: string): void {
+export function savePreference(name: string, value: string): void {
   try {
     localStorage.setItem(`panal-${name}`, value);
   } catch {
-    // private window
+    // Private windows may deny storage.
   }
 }

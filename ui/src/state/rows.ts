@@ -1,9 +1,10 @@
-// The rows that GET /panal/changes sends (docs/reference/api.md). What is empty, false or 0 is left out. Times: seconds since 1970.
+// The rows that GET /panal/changes sends (see docs/reference/api.md). Empty, false and zero values are omitted. Times
+// are seconds since the epoch.
 
 export interface NodeRow {
   id: string;
   name: string;
-  /** Left out where there is no swarm. */
+  /** Omitted outside a swarm. */
   role?: 'manager' | 'worker';
   leader?: boolean;
   reachable?: boolean;
@@ -46,7 +47,7 @@ export interface ServiceRow {
   mode: 'replicated' | 'global' | 'replicated-job' | 'global-job' | 'container';
   wanted?: number;
   running?: number;
-  /** Of a job: how many tasks have ended well, and how many must. Those wanted at a time are `wanted`. */
+  /** For a job: the completed and required numbers of tasks. `wanted` is then its concurrency. */
   completed?: number;
   total?: number;
   image?: string;
@@ -62,10 +63,10 @@ export interface ServiceRow {
 
 export const isJob = (mode: string | undefined): boolean => mode?.endsWith('-job') ?? false;
 
-/** "3/4": of the tasks that should, so many run, or have ended well. */
-export const tallyOf = ({ mode, running = 0, wanted = 0, completed = 0, total = 0 }: ServiceRow): string => (isJob(mode) ? `${completed}/${total}` : `${running}/${wanted}`);
+/** Returns running and desired tasks, or a job's completed and required tasks, as in "3/4". */
+export const formatTaskCount = ({ mode, running = 0, wanted = 0, completed = 0, total = 0 }: ServiceRow): string => (isJob(mode) ? `${completed}/${total}` : `${running}/${wanted}`);
 
-/** Why one node does not take a task: a code with what is needed to say it in words. */
+/** The reason that one node cannot run a task, as a code and its parameters. */
 export interface NodeReason {
   node: string;
   reason: string;
@@ -76,10 +77,13 @@ export interface NodeReason {
 }
 
 /**
- * Codes: 'no-node' with the nodes that come nearest to taking it, and how many more there are; 'task-before', which still
- * runs on `node`; 'pause' after a failure; 'text' in the engine's own words.
+ * The reason that a task is pending. `code` is one of:
+ * - 'no-node': `nodes` lists the closest candidates, and `more` counts the rest;
+ * - 'task-before': the previous task is still running on `node`;
+ * - 'pause': the restart delay after a failure has not passed;
+ * - 'text': `text` holds the daemon's message.
  */
-export interface Why {
+export interface PendingReason {
   code: string;
   text?: string;
   nodes?: NodeReason[];
@@ -89,7 +93,7 @@ export interface Why {
   help?: { command: string }[];
 }
 
-/** Of an engine without a swarm: one of its containers. */
+/** Whether the row is a standalone container rather than a swarm task. */
 export const isContainer = (task: TaskRow): boolean => task.container === task.id;
 
 export interface TaskRow {
@@ -107,7 +111,7 @@ export interface TaskRow {
   message?: string;
   error?: string;
   exit?: number;
-  why?: Why;
+  why?: PendingReason;
 }
 
 export interface NetworkRow {
@@ -116,12 +120,12 @@ export interface NetworkRow {
   driver?: string;
   scope?: string;
   subnet?: string;
-  /** The one that leads published ports to the tasks: no service joins it. */
+  /** The ingress network, which carries published ports. Services do not attach to it explicitly. */
   ingress?: boolean;
 }
 
-/** Whether its tasks are on a network, or, of the ingress one, reached by it. */
-export const isOn = ({ networks = [], ports = [] }: ServiceRow, { id, ingress }: NetworkRow): boolean =>
+/** Whether a service is attached to a network, or publishes ports through it. */
+export const usesNetwork = ({ networks = [], ports = [] }: ServiceRow, { id, ingress }: NetworkRow): boolean =>
   (ingress ? ports.some(({ published, mode }) => published && mode !== 'host') : networks.includes(id));
 
 export interface VolumeRow {
@@ -130,7 +134,7 @@ export interface VolumeRow {
   node?: string;
 }
 
-/** Of a secret or a config; never what is in it. */
+/** A secret or config, without its content. */
 export interface SecretRow {
   id: string;
   name: string;
@@ -148,7 +152,7 @@ export interface Tables {
   configs: SecretRow;
 }
 
-/** One line: the whole (`all`), or what changed since the line before. */
+/** One line of the feed: a full snapshot if `all` is set, and otherwise the changes since the previous line. */
 export type Change = { [name in keyof Tables]?: Tables[name][] } & {
   all?: boolean;
   now?: number;

@@ -1,5 +1,5 @@
-// What xterm takes for its <style> elements (bundle.mjs renames them): their text goes into a style sheet that was made
-// by script, which the content policy allows, while it forbids inline styles.
+// Replaces xterm's <style> elements (see bundle.mjs) with constructed style sheets. The Content Security Policy allows
+// these, but forbids inline styles.
 class SheetElement extends HTMLElement {
   private readonly sheet = new CSSStyleSheet();
 

@@ -1,5 +1,5 @@
-// The terminal itself, a file of its own: it is fetched when the first one is opened.
-// Binary frames are bytes of the terminal; text frames from here tell its size.
+// The xterm session, a separate bundle that is loaded on first use. Binary frames carry terminal data, and text frames
+// from the browser report the size.
 import { FitAddon } from '@xterm/addon-fit';
 import { type ITheme, Terminal } from '@xterm/xterm';
 import './sheet';
@@ -11,24 +11,24 @@ export interface Session {
   close(): void;
 }
 
-export interface Wishes {
+export interface TerminalOptions {
   theme: ITheme;
   font: string;
   label: string;
-  /** Opens the connection once the size is known. */
+  /** Opens the connection once the terminal's size is known. */
   connect: (rows: number, cols: number) => Promise<WebSocket>;
-  /** The other side has ended, or could not be reached: then with the reason. */
+  /** Called when the connection closes or fails, with the reason if there is one. */
   onEnd: (reason: string) => void;
 }
 
-export function open(place: HTMLElement, { theme, font, label, connect, onEnd }: Wishes): Session {
+export function open(container: HTMLElement, { theme, font, label, connect, onEnd }: TerminalOptions): Session {
   const terminal = new Terminal({
     theme, fontFamily: font, fontSize: 13, lineHeight: 1.25, scrollback: 5000, minimumContrastRatio: 4.5, cursorBlink: false,
     screenReaderMode: true,
   });
   const fit = new FitAddon();
   terminal.loadAddon(fit);
-  terminal.open(place);
+  terminal.open(container);
   terminal.textarea?.setAttribute('aria-label', label);
   fit.fit();
 
@@ -40,13 +40,13 @@ export function open(place: HTMLElement, { theme, font, label, connect, onEnd }:
     if (socket?.readyState === WebSocket.OPEN) socket.send(encoder.encode(text));
     else waiting.push(text);
   };
-  const tellSize = () => {
+  const sendSize = () => {
     if (socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify({ rows: terminal.rows, cols: terminal.cols }));
   };
   terminal.onData(send);
-  terminal.onResize(tellSize);
-  const watch = new ResizeObserver(() => fit.fit());
-  watch.observe(place);
+  terminal.onResize(sendSize);
+  const observer = new ResizeObserver(() => fit.fit());
+  observer.observe(container);
 
   const begin = async () => {
     socket = await connect(terminal.rows, terminal.cols);
@@ -59,7 +59,7 @@ export function open(place: HTMLElement, { theme, font, label, connect, onEnd }:
       if (!closed) onEnd(reason);
     };
     const ready = () => {
-      tellSize();
+      sendSize();
       waiting.splice(0).forEach(send);
     };
     if (socket.readyState === WebSocket.OPEN) ready();
@@ -81,7 +81,7 @@ export function open(place: HTMLElement, { theme, font, label, connect, onEnd }:
     },
     close: () => {
       closed = true;
-      watch.disconnect();
+      observer.disconnect();
       socket?.close();
       terminal.dispose();
     },

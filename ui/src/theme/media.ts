@@ -1,17 +1,17 @@
-// Which of the three layouts the window has room for. The same limits stand in the style sheets.
+// Media queries as signals. The style sheets use the same breakpoints.
 import { signal } from '@preact/signals';
 
-function matching(query: string) {
+function mediaSignal(query: string) {
   const media = matchMedia(query);
-  const found = signal(media.matches);
+  const matches = signal(media.matches);
   media.addEventListener('change', () => {
-    found.value = media.matches;
+    matches.value = media.matches;
   });
-  return found;
+  return matches;
 }
 
-/** A phone: one column, panels are sheets. */
-export const narrow = matching('(max-width: 760px)');
-/** A tablet, or half a screen. */
-export const medium = matching('(max-width: 1180px)');
-export const calm = matching('(prefers-reduced-motion: reduce)');
+/** Phones get one column, and panels become sheets. */
+export const narrow = mediaSignal('(max-width: 760px)');
+/** Tablets and half-screen windows. */
+export const medium = mediaSignal('(max-width: 1180px)');
+export const reducedMotion = mediaSignal('(prefers-reduced-motion: reduce)');

@@ -1,11 +1,11 @@
-// Light or dark: as the system has it, until somebody says otherwise.
+// The light or dark theme. It follows the system unless the user chooses one.
 import { computed, effect, signal } from '@preact/signals';
-import { keep, kept } from '../state/preferences';
+import { savePreference, loadPreference } from '../state/preferences';
 
 const choices = ['auto', 'light', 'dark'] as const;
 export type Theme = (typeof choices)[number];
 
-export const theme = signal<Theme>(kept('theme', choices) ?? 'auto');
+export const theme = signal<Theme>(loadPreference('theme', choices) ?? 'auto');
 
 const system = matchMedia('(prefers-color-scheme: dark)');
 const systemDark = signal(system.matches);
@@ -17,7 +17,7 @@ export const dark = computed(() => (theme.value === 'auto' ? systemDark.value : 
 effect(() => {
   if (theme.value === 'auto') delete document.documentElement.dataset['theme'];
   else document.documentElement.dataset['theme'] = theme.value;
-  keep('theme', theme.value);
+  savePreference('theme', theme.value);
 });
 
 export function nextTheme(): void {

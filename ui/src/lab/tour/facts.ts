@@ -1,4 +1,4 @@
-// What the tour looks at to see whether a step is done: the cluster and the playground as they are, never a click.
+// The state that the tour's checks evaluate. Steps complete when the cluster reaches a state, never because of a click.
 import type { NodeRow, ServiceRow, TaskRow } from '../../state/rows';
 import type { LabNode } from '../lab';
 
@@ -7,52 +7,52 @@ export interface Facts {
   nodes: readonly NodeRow[];
   services: readonly ServiceRow[];
   tasks: readonly TaskRow[];
-  /** How often the application has answered since the step asks it. */
+  /** The number of responses from the application since this step began to probe it. */
   answered: number;
 }
 
-/** The application of the tour, and its images: the playground has them, since it reaches no registry. */
+/** The tour's application. The lab has its images preloaded, because it cannot reach a registry. */
 export const app = { name: 'app', port: 3000, image: 'saludos:1', next: 'saludos:2', broken: 'saludos:3', few: 3, many: 6 } as const;
 
-export const answers = (node: NodeRow | undefined): boolean => node?.state === 'ready';
+export const isReady = (node: NodeRow | undefined): boolean => node?.state === 'ready';
 
 export const appOf = ({ services }: Facts): ServiceRow | undefined => services.find((service) => service.name === app.name);
 
-/** Those that really run: a silent node's tasks are still told as running. */
+/** Returns the application's running tasks on ready nodes. Tasks on a down node are still reported as running. */
 export function running(facts: Facts): TaskRow[] {
   const id = appOf(facts)?.id;
-  const alive = new Set(facts.nodes.filter(answers).map((node) => node.id));
+  const alive = new Set(facts.nodes.filter(isReady).map((node) => node.id));
   return facts.tasks.filter((task) => task.service === id && task.state === 'running' && task.wanted !== 'shutdown' && alive.has(task.node ?? ''));
 }
 
-/** A service's image may name its digest, too. */
-export const isOf = (image: string | undefined, name: string): boolean => (image ?? '').replace(/@sha256:.*$/, '') === name;
+/** Compares image references, ignoring a pinned digest. */
+export const isImage = (image: string | undefined, name: string): boolean => (image ?? '').replace(/@sha256:.*$/, '') === name;
 
-/** That many run, and all of that image. */
+/** Whether at least `count` tasks are running, all with `image`. */
 export function runsAll(facts: Facts, image: string, count: number): boolean {
   const tasks = running(facts);
-  return tasks.length >= count && tasks.every((task) => isOf(task.image, image));
+  return tasks.length >= count && tasks.every((task) => isImage(task.image, image));
 }
 
 export const nodeOf = (facts: Facts, name: string): NodeRow | undefined => facts.nodes.find((node) => node.name === name);
 
-/** The machine that waits to be joined by hand, or was. */
-export const newcomer = ({ machines }: Facts): LabNode | undefined => machines.findLast((machine) => machine.alone && !machine.unfinished);
+/** Returns the machine that was added for the user to join manually. */
+export const unjoinedMachine = ({ machines }: Facts): LabNode | undefined => machines.findLast((machine) => machine.alone && !machine.unfinished);
 
 /**
- * The node that a lesson is about to take away: one with tasks of the application, a worker before a manager, never the
- * leader and never the first, on whose terminal one types.
+ * Selects the node to drain or power off. It prefers a node with tasks, and then a worker. It is never the leader or
+ * the first machine, whose terminal the user types in.
  */
-export function victim(facts: Facts): string {
+export function nodeToDisrupt(facts: Facts): string {
   const busy = new Map<string, number>();
   for (const { node = '' } of running(facts)) busy.set(node, (busy.get(node) ?? 0) + 1);
   const first = facts.machines[0]?.name;
-  const fit = facts.nodes.filter((node) => answers(node) && !node.leader && node.name !== first && node.availability !== 'drain');
+  const candidates = facts.nodes.filter((node) => isReady(node) && !node.leader && node.name !== first && node.availability !== 'drain');
   const rank = (node: NodeRow) => (busy.has(node.id) ? 4 : 0) + (node.role === 'worker' ? 2 : 0);
-  return fit.sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name, 'en', { numeric: true }))[0]?.name ?? '';
+  return candidates.sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name, 'en', { numeric: true }))[0]?.name ?? '';
 }
 
-/** Of the application alone: others may have tasks that stay. */
+/** Counts only the application's tasks, because other services may stay on the node. */
 export const tasksOn = (facts: Facts, node: string): number => {
   const id = nodeOf(facts, node)?.id;
   return running(facts).filter((task) => task.node === id).length;

@@ -1,68 +1,68 @@
-// How far one has come. It is kept for this playground, in this tab: who loads the page again goes on where they were.
+// The user's progress in the tour. It is saved in sessionStorage, so it survives a reload.
 import { signal } from '@preact/signals';
 import { type Facts } from './facts';
-import { learned, steps } from './steps';
+import { passedChecks, steps } from './steps';
 
-interface Kept {
-  /** The playground's id: in another one the tour begins anew. */
+interface SavedProgress {
+  /** The lab's ID. The tour restarts in a different lab. */
   lab: string;
   at: number;
   subject: string;
   done: string[];
-  /** Steps that were learned; their number is the tour's end. */
+  /** The number of completed steps. */
   passed: number;
 }
 
-const place = 'panal-tour';
+const storageKey = 'panal-tour';
 
-function read(): Kept {
+function read(): SavedProgress {
   try {
-    return JSON.parse(sessionStorage.getItem(place) ?? '') as Kept;
+    return JSON.parse(sessionStorage.getItem(storageKey) ?? '') as SavedProgress;
   } catch {
     return { lab: '', at: 0, subject: '', done: [], passed: 0 };
   }
 }
 
 export class Progress {
-  private readonly kept = signal(read());
+  private readonly saved = signal(read());
 
   get at(): number {
-    return this.kept.value.at;
+    return this.saved.value.at;
   }
 
   get passed(): number {
-    return this.kept.value.passed;
+    return this.saved.value.passed;
   }
 
   get done(): readonly string[] {
-    return this.kept.value.done;
+    return this.saved.value.done;
   }
 
   get subject(): string {
-    return this.kept.value.subject;
+    return this.saved.value.subject;
   }
 
-  /** Called whenever the cluster or the playground has changed. */
-  look(lab: string, facts: Facts): void {
-    const before = this.kept.peek();
-    const now = before.lab === lab ? before : { lab, at: 0, subject: '', done: [], passed: 0 };
-    const step = steps[now.at];
+  /** Evaluates the current step. Called whenever the cluster or the lab changes. */
+  evaluate(lab: string, facts: Facts): void {
+    const before = this.saved.peek();
+    const current = before.lab === lab ? before : { lab, at: 0, subject: '', done: [], passed: 0 };
+    const step = steps[current.at];
     if (!step) return;
-    const subject = (step.isLate ? step.subject?.(facts) : now.subject || step.subject?.(facts)) ?? '';
-    const done = learned(step, facts, subject, now.done);
-    const passed = done.length === step.checks.length ? Math.max(now.passed, now.at + 1) : now.passed;
-    const isSame = now === before && subject === now.subject && done.length === now.done.length && passed === now.passed;
-    if (!isSame) this.keep({ ...now, subject, done, passed });
+    const subject = (step.hasLateSubject ? step.subject?.(facts) : current.subject || step.subject?.(facts)) ?? '';
+    const done = passedChecks(step, facts, subject, current.done);
+    const passed = done.length === step.checks.length ? Math.max(current.passed, current.at + 1) : current.passed;
+    const isSame = current === before && subject === current.subject && done.length === current.done.length && passed === current.passed;
+    if (!isSame) this.save({ ...current, subject, done, passed });
   }
 
-  go(at: number): void {
-    const step = steps[at];
-    const isPassed = at < this.passed;
-    this.keep({ ...this.kept.value, at, subject: '', done: isPassed && step ? step.checks.map(({ key }) => key) : [] });
+  goTo(index: number): void {
+    const step = steps[index];
+    const isPassed = index < this.passed;
+    this.save({ ...this.saved.value, at: index, subject: '', done: isPassed && step ? step.checks.map(({ key }) => key) : [] });
   }
 
-  private keep(next: Kept): void {
-    this.kept.value = next;
-    sessionStorage.setItem(place, JSON.stringify(next));
+  private save(next: SavedProgress): void {
+    this.saved.value = next;
+    sessionStorage.setItem(storageKey, JSON.stringify(next));
   }
 }
