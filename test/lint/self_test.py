@@ -13,6 +13,7 @@ import names
 import pages
 import python_files
 import ratchet
+import shell_scripts
 import statements
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -381,6 +382,17 @@ class Python(Tree):
         errors = python_files.check(self.root, os.path.join(self.root, "older.txt"))[1]
         self.assertEqual(sorted(":".join(e.split(":")[:2]) for e in errors),
                          ["older.txt: bench/gone.py is gone", "scripts/b.py:2", "scripts/tool:2", "scripts/tool:5", "test/e2e/test_a.py:1"])
+
+
+class ShellScripts(Tree):
+    def test_scripts_are_found_by_their_header_and_checked(self):
+        self.write("scripts/good", '#!/usr/bin/env bash\ncd "$1" || exit\n')
+        self.write("scripts/bad", '#!/bin/sh\ncd "$1"\nls\n')
+        self.write("scripts/sourced", "# A library.\n# shellcheck shell=bash\nunused=1\n")
+        self.write("scripts/python", "#!/usr/bin/env python3\n")
+        count, errors = shell_scripts.check(self.root)
+        self.assertEqual(count, 3)
+        self.assertEqual(sorted(e.split(":")[0] for e in errors), ["scripts/bad", "scripts/sourced"])
 
 
 class Text(unittest.TestCase):
