@@ -1,25 +1,13 @@
 #include "base/yaml.h"
 
-#include <yaml.h>
-
+#include <algorithm>
 #include <charconv>
+
+#include "base/yaml_reader.h"
 
 namespace panal {
 namespace {
 
-constexpr int kMaxDepth = 64;
-
-struct Event {
-  yaml_event_t event{};
-  Event() = default;
-  Event(const Event&) = delete;
-  Event& operator=(const Event&) = delete;
-  ~Event() { yaml_event_delete(&event); }
-};
-
-std::string_view text_of(const yaml_char_t* text, size_t length) {
-  return {reinterpret_cast<const char*>(text), length};
-}
 
 std::optional<int64_t> parse_integer(std::string_view text) {
   const bool negative = text.starts_with('-');
@@ -49,99 +37,83 @@ Json resolve_plain_scalar(std::string_view text) {
   return Json(text);
 }
 
-class Reader {
+class YamlToJson {
  public:
-  explicit Reader(std::string_view text) {
-    if (!yaml_parser_initialize(&parser_)) return;
-    ready_ = true;
-    yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(text.data()), text.size());
-  }
-  Reader(const Reader&) = delete;
-  Reader& operator=(const Reader&) = delete;
-  ~Reader() {
-    if (ready_) yaml_parser_delete(&parser_);
-  }
+  explicit YamlToJson(std::string_view text) : reader_(text) {}
 
   Result<Json> read_document() {
-    Event e;
+    YamlEvent event;
     do {
-      TRYV(next_event(e));
-    } while (e.event.type == YAML_STREAM_START_EVENT || e.event.type == YAML_DOCUMENT_START_EVENT);
-    if (e.event.type == YAML_STREAM_END_EVENT) return fail(Code::kInvalid, "yaml: the document is empty");
-    TRY(Json out, read_node(e.event, 0));
+      TRY(event, next_event());
+    } while (event.type == kStreamStart || event.type == kDocumentStart);
+    if (event.type == kStreamEnd) return fail(Code::kInvalid, "yaml: the document is empty");
+
+    TRY(Json out, read_node(event, 0));
     do {
-      TRYV(next_event(e));
-    } while (e.event.type == YAML_DOCUMENT_END_EVENT);
-    if (e.event.type != YAML_STREAM_END_EVENT)
-      return error_at(e.event, "multiple documents are not supported");
+      TRY(event, next_event());
+    } while (event.type == kDocumentEnd);
+    if (event.type != kStreamEnd) return error_at(event.position, "multiple documents are not supported");
     return out;
   }
 
  private:
-  static std::unexpected<Error> error_at(const yaml_event_t& event, const std::string& reason) {
-    return fail(Code::kInvalid, "yaml: line " + std::to_string(event.start_mark.line + 1) + ": " + reason);
+  using enum YamlEvent::Type;
+
+  static std::unexpected<Error> error_at(YamlPosition position, const std::string& reason) {
+    return fail(Code::kInvalid, "yaml: line " + std::to_string(position.line) + ": " + reason);
   }
 
-  Result<> next_event(Event& e) {
-    yaml_event_delete(&e.event);
-    if (ready_ && yaml_parser_parse(&parser_, &e.event)) return {};
-    return fail(Code::kInvalid, "yaml: line " + std::to_string(parser_.problem_mark.line + 1) + ": " +
-                                    (parser_.problem ? parser_.problem : "out of memory"));
+  Result<YamlEvent> next_event() {
+    if (auto event = reader_.next()) return std::move(*event);
+    const YamlSyntaxError error = reader_.error();
+    return error_at(error.position, error.problem);
   }
 
-  Result<Json> read_node(const yaml_event_t& e, int depth) {
-    if (depth > kMaxDepth) return error_at(e, "the document is nested too deeply");
-    switch (e.type) {
-      case YAML_SCALAR_EVENT: {
-        const auto& scalar = e.data.scalar;
-        const std::string_view text = text_of(scalar.value, scalar.length);
-        if (scalar.tag && std::string_view(reinterpret_cast<const char*>(scalar.tag)) != YAML_STR_TAG)
-          return error_at(e, "tags are not supported");
-        return scalar.tag || scalar.style != YAML_PLAIN_SCALAR_STYLE ? Json(text)
-                                                                     : resolve_plain_scalar(text);
-      }
-      case YAML_SEQUENCE_START_EVENT:
-        if (e.data.sequence_start.tag) return error_at(e, "tags are not supported");
+  Result<Json> read_node(const YamlEvent& event, int depth) {
+    if (depth > kMaxYamlDepth) return error_at(event.position, "the document is nested too deeply");
+    const bool has_string_tag = event.type == kScalar && event.tag == kYamlStringTag;
+    if (!event.tag.empty() && !has_string_tag) return error_at(event.position, "tags are not supported");
+    switch (event.type) {
+      case kScalar:
+        return event.is_plain && !has_string_tag ? resolve_plain_scalar(event.text) : Json(event.text);
+      case kSequenceStart:
         return read_sequence(depth);
-      case YAML_MAPPING_START_EVENT:
-        if (e.data.mapping_start.tag) return error_at(e, "tags are not supported");
+      case kMappingStart:
         return read_mapping(depth);
-      case YAML_ALIAS_EVENT:
-        return error_at(e, "aliases are not supported");
+      case kAlias:
+        return error_at(event.position, "aliases are not supported");
       default:
-        return error_at(e, "a value is missing");
+        return error_at(event.position, "a value is missing");
     }
   }
 
   Result<Json> read_sequence(int depth) {
     JsonArray out;
-    for (Event e;;) {
-      TRYV(next_event(e));
-      if (e.event.type == YAML_SEQUENCE_END_EVENT) return out;
-      TRY(Json item, read_node(e.event, depth + 1));
+    for (;;) {
+      TRY(const YamlEvent event, next_event());
+      if (event.type == kSequenceEnd) return out;
+      TRY(Json item, read_node(event, depth + 1));
       out.push_back(std::move(item));
     }
   }
 
   Result<Json> read_mapping(int depth) {
     JsonObject out;
-    for (Event e;;) {
-      TRYV(next_event(e));
-      if (e.event.type == YAML_MAPPING_END_EVENT) return out;
-      if (e.event.type != YAML_SCALAR_EVENT) return error_at(e.event, "a key must be a string");
-      const std::string key(text_of(e.event.data.scalar.value, e.event.data.scalar.length));
-      if (out.contains(key)) return error_at(e.event, "key \"" + key + "\" already set in map");
-      TRYV(next_event(e));
-      TRY(out[key], read_node(e.event, depth + 1));
+    for (;;) {
+      TRY(const YamlEvent key, next_event());
+      if (key.type == kMappingEnd) return out;
+      if (key.type != kScalar) return error_at(key.position, "a key must be a string");
+      if (out.contains(key.text)) return error_at(key.position, "key \"" + key.text + "\" already set in map");
+      TRY(const YamlEvent value, next_event());
+      TRY(out[key.text], read_node(value, depth + 1));
     }
   }
 
-  yaml_parser_t parser_{};
-  bool ready_ = false;
+  YamlReader reader_;
 };
 
 }  // namespace
 
-Result<Json> parse_yaml(std::string_view text) { return Reader(text).read_document(); }
+Result<Json> parse_yaml(std::string_view text) { return YamlToJson(text).read_document(); }
 
 }  // namespace panal

@@ -1,7 +1,5 @@
 #include "base/yaml_tree.h"
 
-#include <yaml.h>
-
 #include <algorithm>
 #include <charconv>
 #include <map>
@@ -9,31 +7,19 @@
 #include <unordered_map>
 
 #include "base/go_number.h"
+#include "base/yaml_reader.h"
 
 namespace panal {
 namespace {
 
 using Kind = YamlNode::Kind;
 
-constexpr int kMaxDepth = 64;
 // Limits on alias expansion. They are far above what real files need, and stop a "billion laughs" attack
 // early.
 constexpr size_t kMaxAliasValues = 100'000;
 constexpr size_t kMaxAliasBytes = 16 << 20;
 // A value takes about 200 bytes in memory, however short it is in the file.
 constexpr size_t kMaxValues = 500'000;
-
-struct Event {
-  yaml_event_t event{};
-  Event() = default;
-  Event(const Event&) = delete;
-  Event& operator=(const Event&) = delete;
-  ~Event() { yaml_event_delete(&event); }
-};
-
-std::string text_of(const yaml_char_t* text) {
-  return text ? reinterpret_cast<const char*>(text) : std::string();
-}
 
 std::optional<std::string> normalize_integer(std::string text) {
   std::erase(text, '_');
@@ -97,71 +83,74 @@ void resolve_plain_scalar(YamlNode& node) {
   }
 }
 
-class Reader {
+// Returns the tag unless it is one of YAML's standard tags.
+std::string custom_tag(const std::string& tag) { return tag.starts_with("tag:yaml.org,2002:") ? "" : tag; }
+
+// A standard tag other than !!str resolves a scalar even if it is quoted, and !!str never does.
+void set_scalar(const YamlEvent& event, YamlNode& node) {
+  node.kind = Kind::kString;
+  node.text = event.text;
+  const bool has_standard_tag = !event.tag.empty() && node.tag.empty();
+  if (has_standard_tag ? event.tag != kYamlStringTag : event.is_plain) resolve_plain_scalar(node);
+}
+
+// Returns the number of the last line up to `last_line` that has a non-breaking space, or 0. Text copied from
+// web pages often contains these invisible characters.
+int find_non_breaking_space(std::string_view text, int last_line) {
+  int found = 0;
+  for (int line = 1; line <= last_line && !text.empty(); ++line) {
+    const size_t end = text.find('\n');
+    if (text.substr(0, end).contains("\u00a0")) found = line;
+    text.remove_prefix(std::min(end, text.size() - 1) + 1);
+  }
+  return found;
+}
+
+class YamlTreeBuilder {
  public:
-  Reader(std::string_view text, int file) : text_(text), file_(file) {
-    if (!yaml_parser_initialize(&parser_)) return;
-    ready_ = true;
-    yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(text.data()), text.size());
-  }
-  Reader(const Reader&) = delete;
-  Reader& operator=(const Reader&) = delete;
-  ~Reader() {
-    if (ready_) yaml_parser_delete(&parser_);
-  }
+  YamlTreeBuilder(std::string_view text, int file) : text_(text), file_(file), reader_(text) {}
 
   Result<std::vector<YamlNode>> read_documents() {
     std::vector<YamlNode> out;
-    for (Event e;;) {
-      TRYV(next_event(e));
-      if (e.event.type == YAML_STREAM_END_EVENT) return out;
-      if (e.event.type == YAML_DOCUMENT_START_EVENT) {
-        anchors_.clear();
-        TRYV(next_event(e));
-        TRY(YamlNode root, read_node(e.event, 0));
-        out.push_back(std::move(root));
-      }
+    for (;;) {
+      TRY(const YamlEvent event, next_event());
+      if (event.type == kStreamEnd) return out;
+      if (event.type != kDocumentStart) continue;
+      anchors_.clear();
+      TRY(const YamlEvent first, next_event());
+      TRY(YamlNode root, read_node(first, 0));
+      out.push_back(std::move(root));
     }
   }
 
  private:
+  using enum YamlEvent::Type;
+
+  // An anchored node and the cost of copying it.
   struct Anchor {
     YamlNode node;
     size_t values = 0;
     size_t bytes = 0;
   };
 
-  YamlMark mark_of(const yaml_mark_t& position) const {
-    return {file_, static_cast<int>(position.line) + 1, static_cast<int>(position.column) + 1};
-  }
-  static std::unexpected<Error> error_at(const yaml_mark_t& position, const std::string& reason) {
-    return fail(Code::kInvalid, std::to_string(position.line + 1) + ":" +
-                                    std::to_string(position.column + 1) + ": " + reason);
+  YamlMark mark_of(YamlPosition position) const { return {file_, position.line, position.column}; }
+
+  static std::unexpected<Error> error_at(YamlPosition position, const std::string& reason) {
+    return fail(Code::kInvalid,
+                std::to_string(position.line) + ":" + std::to_string(position.column) + ": " + reason);
   }
 
-  Result<> next_event(Event& e) {
-    yaml_event_delete(&e.event);
-    if (ready_ && yaml_parser_parse(&parser_, &e.event)) return {};
-    std::string reason = parser_.problem ? parser_.problem : "out of memory";
+  Result<YamlEvent> next_event() {
+    if (auto event = reader_.next()) return std::move(*event);
+    const YamlSyntaxError error = reader_.error();
+    std::string reason = error.problem;
     if (reason == "found character that cannot start any token")
       reason += " (indent with spaces, not tabs, and quote values that begin with @, ` or %)";
-    if (const size_t line = last_non_breaking_space_line(parser_.problem_mark.line))
+    if (const int line = find_non_breaking_space(text_, error.position.line))
       reason += " (line " + std::to_string(line) +
                 " contains a non-breaking space: replace it with a normal space)";
-    if (parser_.context) reason += std::string(", ") + parser_.context;
-    return error_at(parser_.problem_mark, reason);
-  }
-
-  // Returns the 1-based line of the last non-breaking space at or before the 0-based `line`, or 0. Text
-  // copied from web pages often contains these invisible characters.
-  size_t last_non_breaking_space_line(size_t line) const {
-    size_t found = 0;
-    std::string_view rest = text_;
-    for (size_t number = 1; number <= line + 1 && !rest.empty(); ++number) {
-      if (rest.substr(0, rest.find('\n')).contains("\u00a0")) found = number;
-      rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
-    }
-    return found;
+    if (!error.context.empty()) reason += ", " + error.context;
+    return error_at(error.position, reason);
   }
 
   static void measure(const YamlNode& node, Anchor& total) {
@@ -174,67 +163,47 @@ class Reader {
     }
   }
 
-  Result<YamlNode> read_node(const yaml_event_t& e, int depth) {
-    if (depth > kMaxDepth) return error_at(e.start_mark, "the document is nested too deeply");
+  Result<YamlNode> read_node(const YamlEvent& event, int depth) {
+    if (depth > kMaxYamlDepth) return error_at(event.position, "the document is nested too deeply");
     if (++values_ > kMaxValues)
-      return error_at(e.start_mark, "the file has more than " + std::to_string(kMaxValues) + " values");
-    if (e.type == YAML_ALIAS_EVENT) return read_alias(e);
+      return error_at(event.position, "the file has more than " + std::to_string(kMaxValues) + " values");
+    if (event.type == kAlias) return read_alias(event);
+
     YamlNode out;
-    out.mark = mark_of(e.start_mark);
-    std::string anchor;
-    if (e.type == YAML_SCALAR_EVENT) {
-      anchor = text_of(e.data.scalar.anchor);
-      read_scalar(e, out);
-    } else if (e.type == YAML_SEQUENCE_START_EVENT) {
-      anchor = text_of(e.data.sequence_start.anchor);
-      out.tag = custom_tag(e.data.sequence_start.tag);
+    out.mark = mark_of(event.position);
+    out.tag = custom_tag(event.tag);
+    if (event.type == kScalar) {
+      set_scalar(event, out);
+    } else if (event.type == kSequenceStart) {
       TRYV(read_sequence(out, depth));
-    } else if (e.type == YAML_MAPPING_START_EVENT) {
-      anchor = text_of(e.data.mapping_start.anchor);
-      out.tag = custom_tag(e.data.mapping_start.tag);
+    } else if (event.type == kMappingStart) {
       TRYV(read_mapping(out, depth));
     } else {
-      return error_at(e.start_mark, "a value is missing");
+      return error_at(event.position, "a value is missing");
     }
-    if (!anchor.empty()) {
-      Anchor entry{out, 0, 0};
-      measure(out, entry);
-      TRYV(charge_expansion(entry, e.start_mark));
-      anchors_[anchor] = std::move(entry);
+
+    if (!event.anchor.empty()) {
+      Anchor anchor{out, 0, 0};
+      measure(out, anchor);
+      TRYV(charge_expansion(anchor, event.position));
+      anchors_[event.anchor] = std::move(anchor);
     }
     return out;
   }
 
-  static std::string custom_tag(const yaml_char_t* tag) {
-    const std::string text = text_of(tag);
-    return text.starts_with("tag:yaml.org,2002:") ? "" : text;
-  }
-
-  static void read_scalar(const yaml_event_t& e, YamlNode& out) {
-    const auto& scalar = e.data.scalar;
-    out.kind = Kind::kString;
-    out.text.assign(reinterpret_cast<const char*>(scalar.value), scalar.length);
-    out.tag = custom_tag(scalar.tag);
-    const std::string tag = text_of(scalar.tag);
-    const bool is_plain = scalar.style == YAML_PLAIN_SCALAR_STYLE;
-    if ((is_plain && (tag.empty() || !out.tag.empty())) ||
-        (out.tag.empty() && !tag.empty() && tag != YAML_STR_TAG))
-      resolve_plain_scalar(out);
-  }
-
-  Result<YamlNode> read_alias(const yaml_event_t& e) {
-    const std::string name = text_of(e.data.alias.anchor);
+  Result<YamlNode> read_alias(const YamlEvent& event) {
+    const std::string& name = event.anchor;
     const auto found = anchors_.find(name);
     if (found == anchors_.end())
-      return error_at(e.start_mark,
+      return error_at(event.position,
                       "alias *" + name + " refers to anchor &" + name + ", which is not defined before it");
-    TRYV(charge_expansion(found->second, e.start_mark));
+    TRYV(charge_expansion(found->second, event.position));
     return found->second.node;
   }
 
-  Result<> charge_expansion(const Anchor& expansion, const yaml_mark_t& position) {
-    alias_values_ += expansion.values;
-    alias_bytes_ += expansion.bytes;
+  Result<> charge_expansion(const Anchor& anchor, YamlPosition position) {
+    alias_values_ += anchor.values;
+    alias_bytes_ += anchor.bytes;
     if (alias_values_ > kMaxAliasValues || alias_bytes_ > kMaxAliasBytes)
       return error_at(position, "aliases expand to more than the limit of 100000 values or 16 MB");
     return {};
@@ -242,64 +211,58 @@ class Reader {
 
   Result<> read_sequence(YamlNode& out, int depth) {
     out.kind = Kind::kList;
-    for (Event e;;) {
-      TRYV(next_event(e));
-      if (e.event.type == YAML_SEQUENCE_END_EVENT) return {};
-      TRY(YamlNode item, read_node(e.event, depth + 1));
+    for (;;) {
+      TRY(const YamlEvent event, next_event());
+      if (event.type == kSequenceEnd) return {};
+      TRY(YamlNode item, read_node(event, depth + 1));
       out.items.push_back(std::move(item));
     }
   }
 
+  // Explicit keys override merged ones wherever "<<" appears, and earlier merge sources override later ones.
   Result<> read_mapping(YamlNode& out, int depth) {
     out.kind = Kind::kMap;
     std::unordered_map<std::string, int> key_lines;
-    std::vector<YamlNode> merged;
-    for (Event e;;) {
-      TRYV(next_event(e));
-      if (e.event.type == YAML_MAPPING_END_EVENT) break;
-      const yaml_mark_t position = e.event.start_mark;
-      if (e.event.type != YAML_SCALAR_EVENT) return error_at(position, "a key must be a string");
-      const auto& scalar = e.event.data.scalar;
-      const std::string key(reinterpret_cast<const char*>(scalar.value), scalar.length);
-      const bool is_merge_key = key == "<<" && scalar.style == YAML_PLAIN_SCALAR_STYLE;
-      TRYV(next_event(e));
-      const yaml_mark_t value_position = e.event.start_mark;
-      TRY(YamlNode value, read_node(e.event, depth + 1));
-      if (is_merge_key) {
-        TRYV(collect_merge_sources(std::move(value), merged, value_position));
+    std::vector<YamlNode> merge_sources;
+    for (;;) {
+      TRY(const YamlEvent key, next_event());
+      if (key.type == kMappingEnd) break;
+      if (key.type != kScalar) return error_at(key.position, "a key must be a string");
+      TRY(const YamlEvent event, next_event());
+      TRY(YamlNode value, read_node(event, depth + 1));
+      if (key.text == "<<" && key.is_plain) {
+        TRYV(collect_merge_sources(std::move(value), merge_sources, event.position));
         continue;
       }
-      const auto [line, is_new] = key_lines.emplace(key, position.line + 1);
+      const auto [previous, is_new] = key_lines.emplace(key.text, key.position.line);
       if (!is_new)
-        return error_at(
-            position, "mapping key \"" + key + "\" already defined at line " + std::to_string(line->second));
-      out.entries.push_back({key, mark_of(position), std::move(value)});
+        return error_at(key.position, "mapping key \"" + key.text + "\" already defined at line " +
+                                          std::to_string(previous->second));
+      out.entries.push_back({key.text, mark_of(key.position), std::move(value)});
     }
-    for (YamlNode& map : merged) {
-      for (YamlEntry& entry : map.entries) {
+
+    for (YamlNode& source : merge_sources) {
+      for (YamlEntry& entry : source.entries) {
         if (key_lines.emplace(entry.key, 0).second) out.entries.push_back(std::move(entry));
       }
     }
     return {};
   }
 
-  static Result<> collect_merge_sources(YamlNode value, std::vector<YamlNode>& merged,
-                                        const yaml_mark_t& position) {
+  static Result<> collect_merge_sources(YamlNode value, std::vector<YamlNode>& sources, YamlPosition position) {
     if (value.is_map()) {
-      merged.push_back(std::move(value));
+      sources.push_back(std::move(value));
       return {};
     }
-    const bool is_list_of_maps = value.is_list() && std::ranges::all_of(value.items, &YamlNode::is_map);
-    if (!is_list_of_maps)
+    if (!value.is_list() || !std::ranges::all_of(value.items, &YamlNode::is_map))
       return error_at(position, "the value of \"<<\" must be a mapping or a list of mappings");
-    for (YamlNode& item : value.items) merged.push_back(std::move(item));
+    for (YamlNode& item : value.items) sources.push_back(std::move(item));
     return {};
   }
 
   std::string_view text_;
   int file_;
-  yaml_parser_t parser_{};
-  bool ready_ = false;
+  YamlReader reader_;
   size_t values_ = 0;
   size_t alias_values_ = 0;
   size_t alias_bytes_ = 0;
@@ -309,7 +272,7 @@ class Reader {
 }  // namespace
 
 Result<std::vector<YamlNode>> parse_yaml_tree(std::string_view text, int file) {
-  return Reader(text, file).read_documents();
+  return YamlTreeBuilder(text, file).read_documents();
 }
 
 }  // namespace panal
