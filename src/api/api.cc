@@ -81,49 +81,75 @@ Task<Result<>> Api::dispatch(const Route& route, Call& call, Origin origin) {
   co_return co_await route.handler(call);
 }
 
+static Result<> check_api_version(const std::string& requested) {
+  if (requested.empty()) return {};
+  const int version = parse_api_version(requested);
+  if (version < parse_api_version(kMinApiVersion))
+    return fail(Code::kInvalid, "client version " + requested +
+                                    " is too old. Minimum supported API version is " + kMinApiVersion +
+                                    ", please upgrade your client to a newer version");
+  if (version > parse_api_version(kApiVersion))
+    return fail(Code::kInvalid, "client version " + requested +
+                                    " is too new. Maximum supported API version is " + kApiVersion);
+  return {};
+}
+
+Task<Result<>> Api::route_request(HttpExchange& http, Origin origin) {
+  const HttpRequest& request = http.request();
+  CO_TRYV(check_api_version(request.api_version));
+  Call call{http, {}};
+  if (const Route* route = match_route(request.method, request.path, call.args))
+    co_return co_await dispatch(*route, call, origin);
+
+  // Docker also responds with 404 if only the method is wrong.
+  if (request.method != "OPTIONS") co_return fail(Code::kNotFound, "page not found");
+  co_await http.reply(200, "");
+  co_return Result<>{};
+}
+
+// Sends the error response, unless the handler has already started another one.
+static Task<void> send_error(HttpExchange& http, const Error& error) {
+  const int status = http_status(error.code);
+  const bool is_unexpected = status >= 500 || http.has_started();
+  if (is_unexpected && error.code != Code::kCancelled && !http.is_closed()) {
+    const HttpRequest& request = http.request();
+    log::warn("request failed",
+              {{"method", request.method}, {"path", request.path}, {"error", error.message}});
+  }
+  if (http.has_started()) co_return;
+  std::string body = error.code == Code::kNotModified ? "" : error_json(error.message);
+  co_await http.reply(status, std::move(body));
+}
+
+// The query string and the body are never logged, because they can contain secrets such as build arguments.
 Task<void> Api::handle(HttpExchange& http, Origin origin) {
   const HttpRequest& request = http.request();
-  log::debug("msg=\"calling\" method={} path=\"{}\" version={} remote={}", request.method, request.path,
-             request.api_version, request.remote);
+  const uint64_t id = ++request_count_;
+  const MonoTime start = deps_.loop.now();
+  log::debug("request received", {{"request", id},
+                                  {"method", request.method},
+                                  {"path", request.path},
+                                  {"version", request.api_version},
+                                  {"remote", request.remote}});
   if (deps_.system_info.experimental) http.add_header("Docker-Experimental", "true");
-  if (!request.api_version.empty()) {
-    const int version = parse_api_version(request.api_version);
-    if (version < parse_api_version(kMinApiVersion)) {
-      co_await http.reply(400, error_json("client version " + request.api_version +
-                                          " is too old. Minimum supported API version is " + kMinApiVersion +
-                                          ", please upgrade your client to a newer version"));
-      co_return;
-    }
-    if (version > parse_api_version(kApiVersion)) {
-      co_await http.reply(400, error_json("client version " + request.api_version +
-                                          " is too new. Maximum supported API version is " + kApiVersion));
-      co_return;
-    }
+
+  const Result<> result = co_await route_request(http, origin);
+  if (!result) {
+    co_await send_error(http, result.error());
+  } else if (!http.has_started()) {
+    co_await http.reply(204, "");
   }
-  Call call{http, {}};
-  const Route* route = match_route(request.method, request.path, call.args);
-  if (!route) {
-    if (request.method == "OPTIONS") co_await http.reply(200, "");
-    // Docker also sends this for a wrong method.
-    else
-      co_await http.reply(404, error_json("page not found"));
-    co_return;
-  }
-  auto result = co_await dispatch(*route, call, origin);
+
+  if (!log::enabled(log::Level::kDebug)) co_return;
+  const std::string duration = format_go_duration(deps_.loop.now() - start);
   if (result) {
-    if (!http.has_started()) co_await http.reply(204, "");
-    co_return;
+    log::debug("request completed", {{"request", id}, {"duration", duration}});
+  } else {
+    log::debug("request ended with an error", {{"request", id},
+                                               {"duration", duration},
+                                               {"status", http_status(result.error().code)},
+                                               {"error", result.error().message}});
   }
-  const Error& error = result.error();
-  if ((http_status(error.code) >= 500 || http.has_started()) && error.code != Code::kCancelled &&
-      !http.is_closed())
-    log::warn("msg=\"request failed\" method={} path={} error=\"{}\"", request.method, request.path,
-              error.message);
-  if (http.has_started()) co_return;
-  if (error.code == Code::kNotModified)
-    co_await http.reply(304, "");
-  else
-    co_await http.reply(http_status(error.code), error_json(error.message));
 }
 
 }  // namespace panal

@@ -112,12 +112,14 @@ class Api {
     Handler handler;
     RouteScope scope;
   };
+  Task<Result<>> route_request(HttpExchange& http, Origin origin);
   Task<Result<>> dispatch(const Route& route, Call& call, Origin origin);
   const Route* match_route(const std::string& method, const std::string& path,
                            std::vector<std::string>& args) const;
 
   ApiDeps deps_;
   std::vector<Route> routes_;
+  uint64_t request_count_ = 0;  // numbers the requests in the debug log
 };
 
 void add_system_routes(Api&);

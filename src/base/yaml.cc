@@ -8,7 +8,6 @@
 namespace panal {
 namespace {
 
-
 std::optional<int64_t> parse_integer(std::string_view text) {
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
@@ -103,7 +102,8 @@ class YamlToJson {
       TRY(const YamlEvent key, next_event());
       if (key.type == kMappingEnd) return out;
       if (key.type != kScalar) return error_at(key.position, "a key must be a string");
-      if (out.contains(key.text)) return error_at(key.position, "key \"" + key.text + "\" already set in map");
+      if (out.contains(key.text))
+        return error_at(key.position, "key \"" + key.text + "\" already set in map");
       TRY(const YamlEvent value, next_event());
       TRY(out[key.text], read_node(value, depth + 1));
     }

@@ -249,7 +249,8 @@ class YamlTreeBuilder {
     return {};
   }
 
-  static Result<> collect_merge_sources(YamlNode value, std::vector<YamlNode>& sources, YamlPosition position) {
+  static Result<> collect_merge_sources(YamlNode value, std::vector<YamlNode>& sources,
+                                        YamlPosition position) {
     if (value.is_map()) {
       sources.push_back(std::move(value));
       return {};
