@@ -90,4 +90,14 @@ std::optional<std::vector<std::string>> split_shell_words(std::string_view text,
   return CommandSplitter(text, syntax).split();
 }
 
+std::string shell_quote(std::string_view text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) || std::string_view("-_./:=@%+,").contains(static_cast<char>(c));
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
+  std::string out = "'";
+  for (const char c : text) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return out + "'";
+}
+
 }  // namespace panal

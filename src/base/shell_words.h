@@ -1,5 +1,6 @@
-// Splits a command line into arguments. Quotes and backslashes work as in a shell, but nothing is expanded.
-// Docker's tools disagree about the other special characters, so the caller selects a syntax.
+// Splits a command line into arguments, and quotes arguments for a shell. In a split, quotes and backslashes
+// work as in a shell, but nothing is expanded. Docker's tools disagree about the other special characters, so
+// the caller selects a syntax.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -22,5 +23,8 @@ enum class ShellSyntax : uint8_t {
 
 // Returns nullopt for invalid input, such as an unterminated quote.
 std::optional<std::vector<std::string>> split_shell_words(std::string_view text, ShellSyntax syntax);
+
+/// Quotes `text` for a POSIX shell, unless that is unnecessary.
+std::string shell_quote(std::string_view text);
 
 }  // namespace panal

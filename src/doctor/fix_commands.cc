@@ -4,18 +4,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include "base/shell_words.h"
 
 namespace panal {
-
-std::string shell_quote(std::string_view text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) || std::string_view("-_./:=@%+,").contains(static_cast<char>(c));
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
-  std::string out = "'";
-  for (const char c : text) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
 
 static std::string ufw_command(const PortRule& rule, const std::string& source) {
   return fmt::format("ufw prepend allow from {} to any port {} proto {}", source.empty() ? "any" : source,

@@ -6,10 +6,7 @@
 
 namespace panal {
 
-/// Quotes `text` for a POSIX shell, unless that is unnecessary.
-std::string shell_quote(std::string_view text);
-
-/// What filters a node's incoming traffic, apart from Panal's own tables.
+// What filters a node's incoming traffic, apart from Panal's own tables.
 struct InputFilters {
   struct Chain {
     std::string family, table, name;
@@ -26,7 +23,7 @@ struct PortRule {
   std::vector<std::string> sources;  // empty: any address
 };
 
-/// Commands that accept the traffic ahead of the existing rules, in each of the filters.
+// Commands that accept the traffic ahead of the existing rules, in each of the filters.
 std::vector<std::string> commands_to_allow(const PortRule& rule, const InputFilters& filters);
 
 }  // namespace panal

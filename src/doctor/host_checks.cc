@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "doctor/fix_commands.h"
 #include "engine/disk/disk_warning.h"

@@ -72,7 +72,7 @@ struct DaemonFacts {
   bool starts_at_boot = true;
 };
 
-/// This node's own view of its swarm.
+// This node's own view of its swarm.
 struct MembershipFacts {
   std::string node_id;  // empty: not in a swarm
   std::string join_error;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "model/cluster_state.h"
 #include "model/swarm_ports.h"

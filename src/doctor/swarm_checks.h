@@ -14,9 +14,9 @@ struct NodeSurvey {
   Duration clock_offset{};  // ahead of this manager's clock, at least
   InputFilters filters;
   std::vector<Problem> problems;  // of its host
-  /// By TCP port: the IDs of the nodes that could not connect to it.
+  // By TCP port: the IDs of the nodes that could not connect to it.
   std::map<uint16_t, std::set<std::string>> closed_to;
-  /// The IDs of the nodes of which no probe, or only the small one, arrived on the data port.
+  // The IDs of the nodes of which no probe, or only the small one, arrived on the data port.
   std::set<std::string> lost_datagrams, lost_large_datagrams;
 };
 
@@ -29,7 +29,7 @@ struct SwarmFacts {
   std::map<std::string, NodeSurvey> nodes;  // by ID
 };
 
-/// Includes the problems that the nodes have reported.
+// Includes the problems that the nodes have reported.
 DoctorReport check_swarm(const Store& store, const SwarmFacts& facts);
 
 }  // namespace panal

@@ -27,7 +27,7 @@ struct SurveyedSwarm {
     return facts.nodes[id] = {is_down ? NodeSurvey::Status::kUnreachable : NodeSurvey::Status::kChecked};
   }
 
-  /// "CHECK@NODE" for each problem.
+  // "CHECK@NODE" for each problem.
   std::string summary() const {
     std::vector<std::string> items;
     for (const Problem& problem : check_swarm(store, facts).problems)

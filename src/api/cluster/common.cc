@@ -11,7 +11,7 @@ Task<Result<ManagerPtr>> synced_manager(Api& api) {
   const ManagerPtr manager = node->manager();
   if (!manager) co_return std::unexpected(node->not_manager_error());
   CO_TRYV(co_await manager->catch_up());
-  // demoted while it waited
+  // The node may have been demoted while it waited.
   if (node->manager() != manager) co_return std::unexpected(node->not_manager_error());
   co_return manager;
 }

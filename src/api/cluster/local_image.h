@@ -7,8 +7,8 @@
 
 namespace panal {
 
-/// Returns the image reference for `next`. It differs from the requested one if the update keeps the
-/// service's image, starts new tasks, and the tag has moved since it was pinned.
+// Returns the image reference for `next`. It differs from the requested one if the update keeps the
+// service's image, starts new tasks, and the tag has moved since it was pinned.
 Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpec next);
 
 }  // namespace panal

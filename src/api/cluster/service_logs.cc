@@ -279,7 +279,7 @@ class LogStream {
         const auto reader = std::ranges::find_if(
             logs_, [&](const TaskLogReader& reader) { return reader.task().meta.id == source.task.meta.id; });
         if (reader == logs_.end()) readers.spawn(stream_task(logs_.emplace_back(source), tail));
-        // the node was unreachable
+        // Resume a stream whose node was unreachable.
         else if (reader->failure() && reader->failure()->code == Code::kUnavailable)
           readers.spawn(resume_task(*reader));
       }

@@ -9,10 +9,10 @@ namespace panal {
 
 enum class Defaults { kOmit, kInsert };
 
-/// The optional sections that are present in a request body. `spec` is the parsed request.
+// The optional sections that are present in a request body. `spec` is the parsed request.
 std::vector<std::string> sections_in(const Json& request, const ServiceSpec& spec);
 Json spec_view(ServiceSpec spec, Defaults defaults);
-/// The spec of a task, in the notation of its service. `service` is null if the service was removed.
+// The spec of a task, in the notation of its service. `service` is null if the service was removed.
 Json task_spec_view(const TaskSpec& task, const Service* service);
 
 }  // namespace panal

@@ -151,7 +151,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
              (!v.empty() && task.node_id.starts_with(v));
     });
   };
-  // the tasks of a removed stack match by their container labels
+  // The tasks of a removed stack match by their container labels.
   const auto labels_of = [&](const ClusterTask& task) {
     const Service* service = manager->store().service(task.service_id);
     return service ? service->spec.labels : task.spec.container.labels;

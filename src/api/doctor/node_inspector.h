@@ -34,7 +34,7 @@ struct DiagnoseResponse {
   std::vector<std::string> lost, lost_large;    // collect: among the senders
 };
 
-/// The facts that need system calls or the daemon's settings.
+// The facts that need system calls or the daemon's settings.
 struct HostFactSource {
   std::function<Task<HostFacts>()> facts;
   std::function<Task<InputFilters>()> input_filters;
@@ -45,9 +45,9 @@ class NodeInspector {
   NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
 
   Task<std::vector<Problem>> check_this_host();
-  /// Returns the targets that accept no connection.
+  // Returns the targets that accept no connection.
   Task<std::vector<std::string>> probe_tcp(std::vector<std::string> targets);
-  /// Runs a step on the node with this address, or on this node if the address is empty.
+  // Runs a step on the node with this address, or on this node if the address is empty.
   Task<Result<DiagnoseResponse>> request(std::string address, DiagnoseRequest request);
 
  private:

@@ -5,8 +5,8 @@
 
 namespace panal {
 
-/// Returns the results by node ID. It contacts only the addresses of the store's nodes, and reads the store
-/// only before it first waits.
+// Returns the results by node ID. It contacts only the addresses of the store's nodes, and reads the store
+// only before it first waits.
 Task<std::map<std::string, NodeSurvey>> survey_nodes(ApiDeps& deps, NodeInspector& inspector,
                                                      const Store& store);
 

@@ -13,10 +13,10 @@ using FailureCounts = std::array<uint64_t, kFailureReasonNames.size()>;
 
 class ClusterCounters {
  public:
-  /// Commands from before `started` are not counted: a manager replays them after a restart.
+  // Commands from before `started` are not counted: a manager replays them after a restart.
   explicit ClusterCounters(WallTime started) : started_(started) {}
 
-  /// Finds the failures in a command. They count only if applied() follows, since a command may be void.
+  // Finds the failures in a command. They count only if applied() follows, since a command may be void.
   void prepare(const Store& before, const Command* command);
   void applied();
   void record_commit(Duration latency);
@@ -24,7 +24,7 @@ class ClusterCounters {
   void refresh(const Store& store);
 
   FailureCounts failures(const std::string& service_id) const;
-  /// The epoch if no successful run is known.
+  // The epoch if no successful run is known.
   WallTime last_job_success(const std::string& service_id) const;
   const LatencyHistogram& commit_latency() const { return commit_latency_; }
 

@@ -19,10 +19,10 @@ struct SampledNode {
 
 MetricLabels node_labels(const std::string& hostname, const std::string& node_id);
 
-/// Disk, certificate and Raft latency. Workers and standalone daemons pass only themselves.
+// Disk, certificate and Raft latency. Workers and standalone daemons pass only themselves.
 void write_node_samples(Exposition& out, const std::vector<SampledNode>& nodes);
 
-/// Everything about the cluster, including the nodes' samples.
+// Everything about the cluster, including the nodes' samples.
 void write_cluster_metrics(Exposition& out, const Store& store, const RaftView& raft,
                            const ClusterCounters& counters, const NodeSamples& samples);
 

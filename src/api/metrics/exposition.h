@@ -12,7 +12,7 @@ namespace panal {
 
 inline constexpr const char* kExpositionContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Labels in their escaped form, so that many samples can share them. Values may be any bytes.
+// Labels in their escaped form, so that many samples can share them. Values may be any bytes.
 class MetricLabels {
  public:
   MetricLabels() = default;
@@ -27,12 +27,12 @@ enum class MetricType { kCounter, kGauge, kHistogram, kUntyped };
 
 class Exposition {
  public:
-  /// Starts a metric. The samples that follow belong to it.
+  // Starts a metric. The samples that follow belong to it.
   void metric(std::string_view name, MetricType type, std::string_view help);
-  /// `suffix` selects a part of a histogram, such as "_bucket".
+  // `suffix` selects a part of a histogram, such as "_bucket".
   void sample(double value, const MetricLabels& labels = {}, const MetricLabels& more = {},
               std::string_view suffix = {});
-  /// Writes a metric with one sample.
+  // Writes a metric with one sample.
   void gauge(std::string_view name, std::string_view help, double value, const MetricLabels& labels = {});
 
   std::string take() { return std::move(text_); }
@@ -43,7 +43,7 @@ class Exposition {
 };
 
 inline double to_seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
-/// Whole seconds since the Unix epoch.
+// Whole seconds since the Unix epoch.
 inline double to_timestamp(WallTime time) { return static_cast<double>(time.time_since_epoch() / 1s); }
 
 }  // namespace panal

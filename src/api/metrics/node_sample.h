@@ -12,10 +12,10 @@
 namespace panal {
 
 struct LatencyHistogram {
-  /// The upper bounds of the buckets. Nodes exchange only the counts, so the bounds are frozen, too.
+  // The upper bounds of the buckets. Nodes exchange only the counts, so the bounds are frozen, too.
   static constexpr std::array<Duration, 12> kBounds = {1ms,   2500us, 5ms,   10ms, 25ms,   50ms,
                                                        100ms, 250ms,  500ms, 1s,   2500ms, 10s};
-  /// Not cumulative. The last bucket has no upper bound.
+  // Not cumulative. The last bucket has no upper bound.
   std::vector<uint64_t> counts = std::vector<uint64_t>(kBounds.size() + 1);
   int64_t sum_ns = 0;
 };
@@ -37,7 +37,7 @@ struct NodeSample {
   std::map<std::string, TaskSample> tasks;         // by task ID
 };
 
-/// By node ID.
+// By node ID.
 using NodeSamples = std::map<std::string, NodeSample>;
 
 }  // namespace panal

@@ -14,7 +14,7 @@ class NodeSampler {
  public:
   NodeSampler(ApiDeps& deps, Crypto& crypto, const ClusterCounters& counters);
 
-  /// On a manager, returns the samples of all nodes that are not down. Elsewhere, only this node's.
+  // On a manager, returns the samples of all nodes that are not down. Elsewhere, only this node's.
   Task<NodeSamples> collect();
 
  private:

@@ -158,7 +158,7 @@ Json service_row(const Store& store, const Service& service) {
 static Json rejected_node_json(const PendingReason::RejectedNode& rejected) {
   return Row()
       .with("node", rejected.node_id)
-      .with("reason", rejected.obstacle.code)
+      .with("reason", name_of(rejected.obstacle.code))
       .with("what", rejected.obstacle.detail)
       .with("free", rejected.obstacle.free)
       .with("needed", rejected.obstacle.needed)
@@ -171,7 +171,7 @@ static Json pending_reason_json(const std::optional<PendingReason>& pending) {
   for (const auto& rejected : pending->nodes) nodes.push_back(rejected_node_json(rejected));
   for (const auto& command : pending->commands) commands.push_back(JsonObject{{"command", command}});
   return Row()
-      .with("code", pending->code)
+      .with("code", name_of(pending->code))
       .with("text", pending->text)
       .with("node", pending->node_id)
       .with("until", pending->until)

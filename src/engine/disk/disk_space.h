@@ -13,10 +13,10 @@ struct DiskSpace {
   int64_t used_inodes = 0;
   int64_t available_inodes = 0;  // both are 0 on file systems that allocate inodes on demand
 
-  /// As `df` and `df -i` compute them: rounded up, and 100 when only reserved blocks are left.
+  // As `df` and `df -i` compute them: rounded up, and 100 when only reserved blocks are left.
   int bytes_percent() const;
   int inodes_percent() const;
-  /// The higher of the two.
+  // The higher of the two.
   int percent() const;
 };
 

@@ -9,9 +9,9 @@
 
 namespace panal {
 
-/// The size of a container's log files, whatever its log driver.
+// The size of a container's log files, whatever its log driver.
 Task<int64_t> log_bytes(Loop& loop, const Containers& containers, const Container& container);
-/// The size of the archive that is kept next to an unpacked layer, for pushes and for other nodes.
+// The size of the archive that is kept next to an unpacked layer, for pushes and for other nodes.
 int64_t archive_bytes(const LayerStore& layers, const Layer& layer);
 
 class DiskUsage {

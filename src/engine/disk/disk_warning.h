@@ -7,7 +7,7 @@
 
 namespace panal {
 
-/// One kind of data below the data root.
+// One kind of data below the data root.
 struct DiskConsumer {
   std::string name;    // "container logs"
   std::string remedy;  // how a user frees the space
@@ -21,7 +21,7 @@ struct DiskConsumer {
 // True from 85% of the bytes or inodes, unless the disk is so large that plenty of bytes are left.
 bool is_almost_full(const DiskSpace& space);
 
-/// Names the largest consumers. `consumers` is empty while they are still being measured.
+// Names the largest consumers. `consumers` is empty while they are still being measured.
 std::string disk_warning(const std::string& data_root, const DiskSpace& space,
                          std::vector<DiskConsumer> consumers);
 

@@ -34,7 +34,7 @@ void fields(A& a, CensusResponse& r) {
   a.opt("RegistryAuth", r.registry_auth);
 }
 
-/// Which of the requested image IDs a node has.
+// Which of the requested image IDs a node has.
 struct ImageCopies {
   std::vector<std::string> permanent;
   std::vector<std::string> removable;

@@ -20,11 +20,11 @@ struct CensusRequest {
   bool find_copies = false;
 };
 
-/// Lists image IDs. An image that it does not list counts as used.
+// Lists image IDs. An image that it does not list counts as used.
 struct CensusResponse {
   std::vector<std::string> unused;
   std::vector<std::string> kept_elsewhere;  // with `find_copies`, a subset of `unused`
-  /// Registry domain -> X-Registry-Auth header. Only from the caller's own tasks, so it has them already.
+  // Registry domain -> X-Registry-Auth header. Only from the caller's own tasks, so it has them already.
   std::map<std::string, std::string> registry_auth;
 };
 

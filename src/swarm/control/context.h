@@ -36,8 +36,7 @@ struct Context {
   }
 };
 
-// dockerd passes SwarmKit's gRPC errors on to its clients, which match on the prefix that these functions
-// add.
+// These errors have the prefixes of SwarmKit's gRPC errors, which dockerd passes on to its clients.
 std::unexpected<Error> invalid_argument(const std::string& reason);
 std::unexpected<Error> failed_precondition(const std::string& reason);
 

@@ -18,20 +18,20 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
 // Returns the version before the last change, or null if there is none.
 const SecretObject* previous_version(const Store& store, Kind kind, const SecretObject& current);
 
-/// Extends the removal of `name` to its earlier versions, and returns those that it removes. A version that a
-/// service uses stays as an ordinary object.
+// Extends the removal of `name` to its earlier versions, and returns those that it removes. A version that a
+// service uses stays as an ordinary object.
 std::vector<SecretObject> remove_versions(const Store& store, Kind kind, const std::string& name,
                                           Command& command);
-/// Extends the creation of `name`. Release 0.5.0 left the versions of a removed object behind; they become
-/// ordinary objects, so that the new object does not inherit them.
+// Extends the creation of `name`. Release 0.5.0 left the versions of a removed object behind; they become
+// ordinary objects, so that the new object does not inherit them.
 void detach_versions(const Store& store, Kind kind, const std::string& name, Command& command);
 
-/// Versions that were recently removed with their object. `docker stack rm` and `docker secret rm $(docker
-/// secret ls -q)` list first and then remove each entry, and must not fail for one that is already gone.
+// Versions that were recently removed with their object. `docker stack rm` and `docker secret rm $(docker
+// secret ls -q)` list first and then remove each entry, and must not fail for one that is already gone.
 class RemovedVersions {
  public:
   void add(const std::vector<SecretObject>& versions, MonoTime now);
-  /// True once for each version. `name` is its name, its ID or a prefix of its ID.
+  // True once for each version. `name` is its name, its ID or a prefix of its ID.
   bool take(const std::string& name, MonoTime now);
 
  private:

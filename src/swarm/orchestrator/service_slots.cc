@@ -55,8 +55,8 @@ void ServiceSlots::normalize_task(const ClusterTask& original) {
 
 // Sets the flags that make the agent report the usage that the autoscaler needs.
 void ServiceSlots::sync_usage_reporting(const ClusterTask& original) {
-  const bool reports_usage = service.scaled_replicas != 0,
-             reports_requests = reports_usage && counts_requests(service.spec);
+  const bool reports_usage = service.scaled_replicas != 0;
+  const bool reports_requests = reports_usage && counts_requests(service.spec);
   if ((original.reports_usage == reports_usage && original.reports_requests == reports_requests) ||
       is_terminal(original.status.state))
     return;

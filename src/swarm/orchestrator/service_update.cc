@@ -31,7 +31,7 @@ bool task_matches_spec(const ClusterTask& task, const ServiceSpec& spec, const N
 }
 
 void apply_task_status(ClusterTask& task, TaskStatus status, WallTime now) {
-  // an older manager did not set it
+  // A manager of an older release may have recorded the start without setting `started_at`.
   if (task.started_at == WallTime{} && is_running_healthy(task)) task.started_at = task.status.time;
   task.status = std::move(status);
   task.status.time = now;

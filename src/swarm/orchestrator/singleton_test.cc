@@ -176,7 +176,7 @@ TEST_CASE("attempts are counted within the restart window, regardless of each ru
       c.should_fail = [](const ClusterTask&) { return false; };
       c.settle_now();
     }
-    // after three restarts within a minute, the fourth failure is final
+    // After three restarts within a minute, the fourth failure is final.
     CHECK(runs == (run_time == 10s ? 5 : 11));
   }
 }

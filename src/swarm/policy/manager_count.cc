@@ -56,7 +56,7 @@ void reconcile_manager_count(Draft& draft) {
   const Node* lost = nullptr;
   for (const auto& [id, node] : draft.base.nodes) {
     const bool is_manager = node.spec.role == NodeRole::kManager;
-    // a role change is in progress
+    // Wait for a role change that is in progress.
     if (is_manager != (node.raft_id != 0) && node.state == NodeState::kReady) return;
     managers += is_manager;
     if (is_manager && node.state == NodeState::kDown &&

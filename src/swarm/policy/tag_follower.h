@@ -20,8 +20,8 @@ class TagFollower {
   std::optional<LookupRequest> next_lookup(const Store& store, WallTime wall, MonoTime now);
   // Records the digest that the image's tag resolves to.
   void record_result(const std::string& image, const std::string& digest);
-  /// After a failure no service follows the previous result, which may be outdated. A lookup that began in an
-  /// earlier term as leader is ignored.
+  // After a failure no service follows the previous result, which may be outdated. A lookup that began in an
+  // earlier term as leader is ignored.
   void finish_lookup(const std::string& image, const Result<std::string>& digest);
   void update_services(Draft& draft) const;
 

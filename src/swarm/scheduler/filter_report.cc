@@ -26,7 +26,7 @@ static std::string singular(const std::string& detail) {
 }
 
 void FilterReport::add(SchedulingFilter filter, const std::string& detail) {
-  ++counts_.at(filter);
+  ++counts_.at(static_cast<size_t>(filter));
   ++details_[detail];
 }
 
@@ -47,8 +47,9 @@ std::string FilterReport::message() const {
     if (count == 0) continue;
     const std::string nodes = std::to_string(count) + (count == 1 ? " node" : " nodes");
     const std::string docker_message = kDockerMessages.at(i);
-    docker_messages.push_back(i == kAvailability ? nodes + " " + docker_message
-                                                 : docker_message + " on " + nodes);
+    docker_messages.push_back(static_cast<SchedulingFilter>(i) == SchedulingFilter::kAvailability
+                                  ? nodes + " " + docker_message
+                                  : docker_message + " on " + nodes);
   }
   return "no suitable node: " + join(explanations, ", ") + " (" + join(docker_messages, "; ") + ")";
 }

@@ -14,16 +14,16 @@
 namespace panal {
 
 // The scheduler's filters, in the order in which it applies them.
-enum SchedulingFilter {
+enum class SchedulingFilter {
   kAvailability,
   kRelease,
   kPlatform,
   kConstraints,
   kResources,
   kMaxReplicas,
-  kHostPorts,
-  kFilterCount
+  kHostPorts
 };
+constexpr size_t kFilterCount = static_cast<size_t>(SchedulingFilter::kHostPorts) + 1;
 
 class FilterReport {
  public:

@@ -16,9 +16,9 @@ TEST_CASE("filter report: the most frequent reason comes first, and Docker's wor
   FilterReport empty_report;
   CHECK(empty_report.message() == "no suitable node");
   FilterReport report;
-  report.add(kAvailability, "are drained");
-  report.add(kConstraints, "lack label zone=a");
-  report.add(kConstraints, "lack label zone=a");
+  report.add(SchedulingFilter::kAvailability, "are drained");
+  report.add(SchedulingFilter::kConstraints, "lack label zone=a");
+  report.add(SchedulingFilter::kConstraints, "lack label zone=a");
   CHECK(report.message() ==
         "no suitable node: 2 nodes lack label zone=a, 1 node is drained (scheduling constraints not "
         "satisfied on 2 "

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/scheduler.h"
@@ -12,18 +13,31 @@
 
 namespace panal {
 
+std::string_view name_of(ObstacleCode code) {
+  static constexpr std::string_view kNames[] = {"down",    "not-ready", "drained",    "paused",
+                                                "release", "platform",  "constraint", "processors",
+                                                "memory",  "resource",  "replicas",   "port"};
+  return kNames[static_cast<size_t>(code)];
+}
+
+std::string_view name_of(PendingCode code) {
+  static constexpr std::string_view kNames[] = {"no-node", "task-before", "pause", "text"};
+  return kNames[static_cast<size_t>(code)];
+}
+
 std::optional<PendingReason> PendingReasons::explain(const ClusterTask& task) {
   if (task.status.state > TaskState::kPending || task.desired_state > TaskState::kRunning)
     return std::nullopt;
-  if (task.not_before > now_) return PendingReason{.code = "pause", .until = task.not_before};
+  if (task.not_before > now_)
+    return PendingReason{.code = PendingCode::kRestartDelay, .until = task.not_before};
   if (task.status.error.empty()) return std::nullopt;
   if (const ClusterTask* other = find_blocking_task(task))
-    return PendingReason{.code = "task-before", .node_id = other->node_id};
+    return PendingReason{.code = PendingCode::kPreviousTask, .node_id = other->node_id};
   // A global task is bound to one node, so the node is part of the key.
   const std::pair key(task.service_id + task.node_id, task.spec_version);
   const auto cached = cache_.find(key);
   PendingReason out = cached != cache_.end() ? cached->second : cache_[key] = explain_no_node(task);
-  if (out.code == "text") out.text = task.status.error;
+  if (out.code == PendingCode::kOther) out.text = task.status.error;
   return out;
 }
 
@@ -34,9 +48,7 @@ const ClusterTask* PendingReasons::find_blocking_task(const ClusterTask& task) c
   for (const auto& id : store_.indexes.tasks_by_service(task.service_id)) {
     const ClusterTask* other = store_.task(id);
     const Node* node = store_.node(other->node_id);
-    if (id != task.meta.id && is_placed(*other) && node &&
-        (node->state != NodeState::kDown || is_in_restart_grace(*node, now_)))
-      return other;
+    if (id != task.meta.id && node && may_be_running(*other, *node, now_)) return other;
   }
   return nullptr;
 }
@@ -44,10 +56,10 @@ const ClusterTask* PendingReasons::find_blocking_task(const ClusterTask& task) c
 // ---- Obstacles
 
 static std::optional<Obstacle> availability_obstacle(const Node& node) {
-  if (node.state == NodeState::kDown) return Obstacle{"down"};
-  if (node.state != NodeState::kReady) return Obstacle{"not-ready"};
-  if (node.spec.availability == Availability::kDrain) return Obstacle{"drained"};
-  if (node.spec.availability == Availability::kPause) return Obstacle{"paused"};
+  if (node.state == NodeState::kDown) return Obstacle{ObstacleCode::kNodeDown};
+  if (node.state != NodeState::kReady) return Obstacle{ObstacleCode::kNodeNotReady};
+  if (node.spec.availability == Availability::kDrain) return Obstacle{ObstacleCode::kNodeDrained};
+  if (node.spec.availability == Availability::kPause) return Obstacle{ObstacleCode::kNodePaused};
   return std::nullopt;
 }
 
@@ -59,11 +71,11 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
   const ClusterTask& task = requirements.task;
   std::vector<Obstacle> out;
   if (auto unavailable = availability_obstacle(node)) out.push_back(std::move(*unavailable));
-  if (!supports_task(node, task)) out.push_back({"release", node.description.engine_version});
+  if (!supports_task(node, task)) out.push_back({ObstacleCode::kRelease, node.description.engine_version});
   if (!satisfies_placement(requirements.platforms, node))
-    out.push_back({"platform", node.description.os + "/" + node.description.architecture});
+    out.push_back({ObstacleCode::kPlatform, node.description.os + "/" + node.description.architecture});
   for (const Constraint& constraint : requirements.constraints)
-    if (!matches(constraint, node)) out.push_back({"constraint", format_constraint(constraint)});
+    if (!matches(constraint, node)) out.push_back({ObstacleCode::kConstraint, format_constraint(constraint)});
   if (reserves_resources(task)) add_resource_obstacles(out, task, node);
   const uint64_t max_replicas = task.spec.placement.max_replicas;
   if (max_replicas == 0) return out;
@@ -72,7 +84,8 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
     if (const ClusterTask& other = *store_.task(id); other.node_id == node.meta.id && is_placed(other))
       slots.insert(other.slot);
   slots.erase(task.slot);
-  if (slots.size() >= max_replicas) out.push_back({"replicas", "", 0, static_cast<double>(max_replicas)});
+  if (slots.size() >= max_replicas)
+    out.push_back({ObstacleCode::kMaxReplicas, "", 0, static_cast<double>(max_replicas)});
   return out;
 }
 
@@ -91,59 +104,49 @@ void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const Cl
   const int64_t free_cpus = std::max<int64_t>(0, node.description.nano_cpus - reserved.nano_cpus);
   const int64_t free_memory = std::max<int64_t>(0, node.description.memory_bytes - reserved.memory_bytes);
   if (requested.nano_cpus > free_cpus)
-    out.push_back({"processors", "", to_cpus(free_cpus), to_cpus(requested.nano_cpus)});
+    out.push_back({ObstacleCode::kCpus, "", to_cpus(free_cpus), to_cpus(requested.nano_cpus)});
   if (requested.memory_bytes > free_memory)
-    out.push_back(
-        {"memory", "", static_cast<double>(free_memory), static_cast<double>(requested.memory_bytes)});
+    out.push_back({ObstacleCode::kMemory, "", static_cast<double>(free_memory),
+                   static_cast<double>(requested.memory_bytes)});
   const auto free = subtract_resources(node.description.generic_resources, reserved.generic);
   for (const GenericResource& resource : requested.generic)
     if (!claim_resources(free, {resource}))
-      out.push_back({"resource", resource.kind, 0, static_cast<double>(resource.count)});
+      out.push_back({ObstacleCode::kGenericResource, resource.kind, 0, static_cast<double>(resource.count)});
   for (const PortConfig& port : task.ports)
     if (port.mode == "host" && port.published &&
         reserved.host_ports.contains({port.protocol, port.published}))
-      out.push_back({"port", std::to_string(port.published) + "/" + port.protocol});
+      out.push_back({ObstacleCode::kHostPort, std::to_string(port.published) + "/" + port.protocol});
 }
 
 // ---- Suggested commands
-
-static std::string quote_argument(const std::string& text) {
-  const auto is_plain = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("-_./:=@%+,").contains(c);
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
-  std::string out = "'";
-  for (const char c : text) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
 
 static std::string label_command(const Constraint& constraint, const std::string& node) {
   constexpr std::string_view kLabels = "node.labels.";
   if (!lower(constraint.key).starts_with(kLabels)) return "";
   const std::string label = constraint.key.substr(kLabels.size());
-  const std::string flag = constraint.equal ? "--label-add " + quote_argument(label + "=" + constraint.value)
-                                            : "--label-rm " + quote_argument(label);
+  const std::string flag = constraint.equal ? "--label-add " + shell_quote(label + "=" + constraint.value)
+                                            : "--label-rm " + shell_quote(label);
   return "docker node update " + flag + " " + node;
 }
 
 std::string PendingReasons::suggest_command(const Obstacle& obstacle, const ClusterTask& task,
-                                            const Node& n) const {
-  const std::string node =
-      quote_argument(n.description.hostname.empty() ? n.meta.id : n.description.hostname);
-  if (obstacle.code == "drained" || obstacle.code == "paused")
-    return "docker node update --availability active " + node;
-  if (obstacle.code == "replicas")
+                                            const Node& node) const {
+  const std::string node_name =
+      shell_quote(node.description.hostname.empty() ? node.meta.id : node.description.hostname);
+  if (obstacle.code == ObstacleCode::kNodeDrained || obstacle.code == ObstacleCode::kNodePaused)
+    return "docker node update --availability active " + node_name;
+  if (obstacle.code == ObstacleCode::kMaxReplicas)
     return fmt::format("docker service update --replicas-max-per-node {} {}", obstacle.needed + 1,
                        task.service_name);
-  if (obstacle.code == "memory" && obstacle.free >= 4 << 20)
+  if (obstacle.code == ObstacleCode::kMemory && obstacle.free >= 4 << 20)
     return fmt::format("docker service update --reserve-memory {}m {}",
                        static_cast<int64_t>(obstacle.free) >> 20, task.service_name);
-  if (const double cpus = std::floor(obstacle.free * 100) / 100; obstacle.code == "processors" && cpus > 0)
+  if (const double cpus = std::floor(obstacle.free * 100) / 100;
+      obstacle.code == ObstacleCode::kCpus && cpus > 0)
     return fmt::format("docker service update --reserve-cpu {} {}", cpus, task.service_name);
-  if (obstacle.code != "constraint") return "";
+  if (obstacle.code != ObstacleCode::kConstraint) return "";
   const auto constraint = parse_constraints({obstacle.detail});
-  return constraint ? label_command(constraint->front(), node) : "";
+  return constraint ? label_command(constraint->front(), node_name) : "";
 }
 
 // Nodes with a single obstacle are the most useful, because one command fixes them. Once enough of them are
@@ -161,14 +164,14 @@ PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
   for (const auto& [id, node] : store_.nodes) {
     if (!task.node_id.empty() && task.node_id != id) continue;
     candidates.push_back({&node, obstacles(requirements, node)});
-    // a node fits, so the cause lies elsewhere
-    if (candidates.back().obstacles.empty()) return {.code = "text"};
+    // If a node fits, the cause lies elsewhere.
+    if (candidates.back().obstacles.empty()) return {.code = PendingCode::kOther};
     single_obstacle_count += candidates.back().obstacles.size() == 1;
     if (single_obstacle_count == kMaxNodes) break;
   }
   std::ranges::stable_sort(candidates, {},
                            [](const Candidate& candidate) { return candidate.obstacles.size(); });
-  PendingReason out{.code = "no-node"};
+  PendingReason out{.code = PendingCode::kNoNode};
   for (const Candidate& candidate : candidates) {
     if (out.nodes.size() < kMaxNodes)
       out.nodes.push_back({candidate.node->meta.id, candidate.obstacles.front()});

@@ -12,21 +12,42 @@
 
 namespace panal {
 
+enum class ObstacleCode {
+  kNodeDown,
+  kNodeNotReady,
+  kNodeDrained,
+  kNodePaused,
+  kRelease,
+  kPlatform,
+  kConstraint,
+  kCpus,
+  kMemory,
+  kGenericResource,
+  kMaxReplicas,
+  kHostPort
+};
+// The names of both kinds of code are part of GET /panal/changes.
+std::string_view name_of(ObstacleCode code);
+
 // One reason why a node cannot run a task.
 struct Obstacle {
-  // One of: down, not-ready, drained, paused, release, platform, constraint, `processors`, memory, resource,
-  // replicas, port.
-  std::string code;
+  ObstacleCode code = ObstacleCode::kNodeDown;
   // The constraint ("node.labels.disk==ssd"), port ("80/tcp"), resource kind, platform or release.
   std::string detail;
   double free = 0, needed = 0;  // in CPUs, bytes or items
   bool operator==(const Obstacle&) const = default;
 };
 
+enum class PendingCode {
+  kNoNode,        // see `nodes`
+  kPreviousTask,  // the previous task of a singleton still runs on `node_id`
+  kRestartDelay,  // see `until`
+  kOther,         // only the task's error in `text` is known
+};
+std::string_view name_of(PendingCode code);
+
 struct PendingReason {
-  // One of: no-node; task-before (the previous task still runs on `node_id`); pause (the restart delay lasts
-  // `until`); text (only the task's error in `text` is known).
-  std::string code;
+  PendingCode code = PendingCode::kOther;
   std::string text, node_id;
   WallTime until;
   struct RejectedNode {

@@ -17,9 +17,10 @@ std::optional<PendingReason> first_reason(Cluster& c, const std::string& service
 
 std::string summarize(const std::optional<PendingReason>& reason) {
   if (!reason) return "";
-  std::string out = reason->code;
+  std::string out(name_of(reason->code));
   for (const auto& node : reason->nodes)
-    out += " " + node.node_id + ":" + node.obstacle.code + "(" + node.obstacle.detail + ")";
+    out += " " + node.node_id + ":" + std::string(name_of(node.obstacle.code)) + "(" + node.obstacle.detail +
+           ")";
   for (const auto& command : reason->commands) out += " | " + command;
   return out;
 }
@@ -54,7 +55,8 @@ TEST_CASE("pending reason: memory, with the free and the needed amount") {
   c.settle();
   const auto waiting = first_reason(c, id);
   REQUIRE(waiting);
-  CHECK(waiting->nodes.at(0).obstacle == Obstacle{"memory", "", 3.0 * (1 << 30), 5.0 * (1 << 30)});
+  CHECK(waiting->nodes.at(0).obstacle ==
+        Obstacle{ObstacleCode::kMemory, "", 3.0 * (1 << 30), 5.0 * (1 << 30)});
   CHECK(waiting->commands == std::vector<std::string>{"docker service update --reserve-memory 3072m db"});
 }
 
@@ -96,7 +98,7 @@ TEST_CASE("pending reason: the restart delay") {
   c.settle_now();
   const auto waiting = first_reason(c, id);
   REQUIRE(waiting);
-  CHECK(waiting->code == "pause");
+  CHECK(waiting->code == PendingCode::kRestartDelay);
   CHECK(waiting->until > c.now);
 }
 

@@ -1,9 +1,10 @@
 #include "swarm/scheduler/scheduler.h"
 
-#include <array>
+#include <algorithm>
 #include <unordered_set>
 
 #include "swarm/scheduler/constraint.h"
+#include "swarm/scheduler/distribution.h"
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/spec/feature_gates.h"
@@ -20,6 +21,10 @@ static bool matches_all(const Result<std::vector<Constraint>>& constraints, cons
 bool satisfies_constraints(const TaskSpec& spec, const Node& node) {
   const auto& expressions = spec.placement.constraints;
   return expressions.empty() || matches_all(parse_constraints(expressions), node);
+}
+
+bool may_be_running(const ClusterTask& task, const Node& node, WallTime now) {
+  return is_placed(task) && (node.state != NodeState::kDown || is_in_restart_grace(node, now));
 }
 
 static std::string_view canonical_architecture(std::string_view architecture) {
@@ -43,63 +48,6 @@ bool satisfies_placement(const TaskSpec& spec, const Node& node) {
 
 namespace {
 
-// How a service's tasks are distributed over the nodes. It is computed once per service and pass.
-struct ServiceDistribution {
-  std::map<std::string, size_t> failures;  // by node, in the last five minutes
-  std::map<std::string, size_t> tasks;     // by node; only tasks that should run
-  // The slots that have a task on each node, including tasks that are stopping. The next task of such a slot
-  // does not count against the node's replica limit.
-  std::map<std::string, std::set<uint64_t>> slots;
-
-  static size_t count(const std::map<std::string, size_t>& counts, const std::string& node_id) {
-    const auto it = counts.find(node_id);
-    return it == counts.end() ? 0 : it->second;
-  }
-  // Repeated failures count against a node, so that a broken node does not win by being empty.
-  size_t failures_on(const std::string& node_id) const {
-    const size_t failure_count = count(failures, node_id);
-    return failure_count < 5 ? 0 : failure_count;
-  }
-  bool has_history_on(const std::string& node_id) const {
-    return tasks.contains(node_id) || failures_on(node_id) > 0;
-  }
-};
-
-// Counts a service's tasks in each branch of the tree that its spread preferences define. The scheduler
-// prefers the emptiest branch, comparing outer levels before inner ones.
-class SpreadTree {
- public:
-  struct Leaf {
-    const Node* node = nullptr;
-    std::vector<size_t*> branches;  // the task count of each enclosing branch, outermost first
-  };
-
-  SpreadTree(const Store& store, const std::vector<std::string>& labels,
-             const ServiceDistribution& distribution)
-      : labels_(labels) {
-    for (const auto& [id, node] : store.nodes) {
-      Leaf leaf{&node, {}};
-      std::string path;
-      for (const auto& key : labels) {
-        size_t& tasks = tasks_[path += node_attribute(key, node) + "\n"];
-        tasks += ServiceDistribution::count(distribution.tasks, id);
-        leaf.branches.push_back(&tasks);
-      }
-      leaves_.emplace(id, std::move(leaf));
-    }
-  }
-  const std::vector<std::string>& labels() const { return labels_; }
-  const std::map<std::string, Leaf>& leaves() const { return leaves_; }
-  void add(const std::string& node_id) {
-    for (size_t* tasks : leaves_.at(node_id).branches) ++*tasks;
-  }
-
- private:
-  const std::vector<std::string> labels_;
-  std::map<std::string, size_t> tasks_;
-  std::map<std::string, Leaf> leaves_;
-};
-
 class Scheduler {
  public:
   explicit Scheduler(Draft& draft) : draft_(draft) {}
@@ -121,21 +69,7 @@ class Scheduler {
       const std::string reason = explain_no_node(task);
       return keep_pending(std::move(task), reason);
     }
-    const std::string id = node->meta.id;
-    task.node_id = id;
-    task.next_node.clear();
-    task.generic_resources = claim_generic_resources(*node, task).value_or(std::vector<GenericResource>{});
-    task.status = {};
-    task.status.state = TaskState::kAssigned;
-    task.status.message = "scheduler assigned task to node";
-    task.status.time = draft_.now;
-    ServiceDistribution& distribution = distribution_of(task.service_id);
-    distribution.slots[id].insert(task.slot);
-    ++distribution.tasks[id];
-    if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
-      tree->second.add(id);
-    if (reserves_resources(task)) requirements_->no_node_message.clear();
-    draft_.put(std::move(task));
+    assign(std::move(task), *node);
   }
 
   // Chooses the node that the slot's next task would get if this task had already stopped.
@@ -161,7 +95,8 @@ class Scheduler {
   bool is_blocked_by_ports_of(const ClusterTask& next, const ClusterTask& old) {
     const Node* node = draft_.node(old.node_id);
     cache_requirements(next);
-    if (!node || failed_filter(next, *node) != kHostPorts) return false;  // ports are checked last
+    if (!node || failed_filter(next, *node) != SchedulingFilter::kHostPorts)
+      return false;  // ports are checked last
     auto reserved = draft_.inventory.reservations_on(old.node_id).host_ports;
     for (const auto& port : old.ports)
       if (port.mode == "host") reserved.erase({port.protocol, port.published});
@@ -175,7 +110,7 @@ class Scheduler {
     std::vector<size_t> highest_load;
     for (const auto& id : draft_.tasks_of(service.meta.id)) {
       const ClusterTask* task = draft_.task(id);
-      if (!is_placed(*task) || task->desired_state > TaskState::kRunning) continue;
+      if (!is_placed(*task) || !should_run(*task)) continue;
       auto load = load_vector(service, task->node_id);
       if (candidate && load <= highest_load) continue;
       candidate = task;
@@ -191,6 +126,20 @@ class Scheduler {
   }
 
  private:
+  void assign(ClusterTask task, const Node& node) {
+    task.node_id = node.meta.id;
+    task.next_node.clear();
+    task.generic_resources = claim_generic_resources(node, task).value_or(std::vector<GenericResource>{});
+    task.status = {
+        .state = TaskState::kAssigned, .time = draft_.now, .message = "scheduler assigned task to node"};
+
+    distribution_of(task.service_id).add(task.node_id, task.slot);
+    if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
+      tree->second.add(task.node_id);
+    if (reserves_resources(task)) requirements_->no_node_message.clear();
+    draft_.put(std::move(task));
+  }
+
   void invalidate(const std::string& service_id) {
     distributions_.erase(service_id);
     spread_trees_.erase(service_id);
@@ -208,7 +157,7 @@ class Scheduler {
     std::vector<size_t> load;
     if (const auto* branches = branches_of(service, node_id))
       for (const size_t* tasks : *branches) load.push_back(*tasks);
-    load.push_back(ServiceDistribution::count(distribution_of(service.meta.id).tasks, node_id));
+    load.push_back(distribution_of(service.meta.id).tasks_on(node_id));
     load.push_back(draft_.inventory.service_task_count_on(node_id));
     return load;
   }
@@ -263,59 +212,37 @@ class Scheduler {
     for (const auto& id : draft_.tasks_of(task.service_id)) {
       const ClusterTask* other = draft_.task(id);
       const Node* node = other ? draft_.node(other->node_id) : nullptr;
-      if (id != task.meta.id && node &&
-          (node->state != NodeState::kDown || is_in_restart_grace(*node, draft_.now)) &&
-          other->status.state >= TaskState::kAssigned && !is_terminal(other->status.state))
-        return other;
+      if (id != task.meta.id && node && may_be_running(*other, *node, draft_.now)) return other;
     }
     return nullptr;
   }
 
   std::optional<SchedulingFilter> failed_filter(const ClusterTask& task, const Node& node) {
-    if (!is_schedulable(node)) return kAvailability;
-    if (!supports_task(node, task)) return kRelease;
-    if (!supports_platform(task.spec.placement.platforms, node)) return kPlatform;
-    if (!matches_all(requirements_->constraints, node)) return kConstraints;
+    if (!is_schedulable(node)) return SchedulingFilter::kAvailability;
+    if (!supports_task(node, task)) return SchedulingFilter::kRelease;
+    if (!supports_platform(task.spec.placement.platforms, node)) return SchedulingFilter::kPlatform;
+    if (!matches_all(requirements_->constraints, node)) return SchedulingFilter::kConstraints;
     const Reservations& reserved = draft_.inventory.reservations_on(node.meta.id);
     const auto& requested = task.spec.reservations;
     if (requested.nano_cpus > 0 && reserved.nano_cpus + requested.nano_cpus > node.description.nano_cpus)
-      return kResources;
+      return SchedulingFilter::kResources;
     if (requested.memory_bytes > 0 &&
         reserved.memory_bytes + requested.memory_bytes > node.description.memory_bytes)
-      return kResources;
-    if (!claim_generic_resources(node, task)) return kResources;
+      return SchedulingFilter::kResources;
+    if (!claim_generic_resources(node, task)) return SchedulingFilter::kResources;
     if (task.spec.placement.max_replicas > 0 &&
-        count_other_slots(task, node) >= task.spec.placement.max_replicas)
-      return kMaxReplicas;
+        distribution_of(task.service_id).other_slots_on(node.meta.id, task.slot) >=
+            task.spec.placement.max_replicas)
+      return SchedulingFilter::kMaxReplicas;
     for (const auto& port : task.ports)
       if (port.mode == "host" && port.published &&
           reserved.host_ports.contains({port.protocol, port.published}))
-        return kHostPorts;
+        return SchedulingFilter::kHostPorts;
     return std::nullopt;
   }
 
   ServiceDistribution& distribution_of(const std::string& service_id) {
-    const auto [it, inserted] = distributions_.try_emplace(service_id);
-    if (!inserted) return it->second;
-    for (const auto& id : draft_.tasks_of(service_id)) {
-      const auto* task = draft_.task(id);
-      if (!task || task->node_id.empty()) continue;
-      const TaskState state = task->status.state;
-      if ((state == TaskState::kFailed || state == TaskState::kRejected) &&
-          !has_elapsed(draft_.now, task->status.time, 5min))
-        ++it->second.failures[task->node_id];
-      if (task->desired_state != TaskState::kRemove && is_placed(*task))
-        it->second.slots[task->node_id].insert(task->slot);
-      if (task->desired_state <= TaskState::kRunning && is_placed(*task)) ++it->second.tasks[task->node_id];
-    }
-    return it->second;
-  }
-
-  // Counts the service's slots on the node, excluding the task's own slot.
-  size_t count_other_slots(const ClusterTask& task, const Node& node) {
-    const auto& slots = distribution_of(task.service_id).slots;
-    const auto on_node = slots.find(node.meta.id);
-    return on_node == slots.end() ? 0 : on_node->second.size() - on_node->second.count(task.slot);
+    return distributions_.try_emplace(service_id, draft_, service_id).first->second;
   }
 
   // Returns the best node that passes all filters, or null. Nodes are ranked by recent failures, then by
@@ -325,30 +252,40 @@ class Scheduler {
       const Node* node = draft_.node(task.node_id);
       return node && !failed_filter(task, *node) ? node : nullptr;
     }
-    // it has prefetched the image
+    // The node that has prefetched the image wins, if it still qualifies.
     if (const Node* node = draft_.node(task.next_node); node && !failed_filter(task, *node)) return node;
     if (!task.spec.placement.spread.empty()) return choose_by_preferences(task);
+    const Node* unused = choose_unused_node(task);
+    return unused ? unused : choose_used_node(task);
+  }
+
+  // A node without tasks or failures of the service outranks all others, and the inventory has these in
+  // order.
+  const Node* choose_unused_node(const ClusterTask& task) {
     const ServiceDistribution& distribution = distribution_of(task.service_id);
     for (const auto& [tasks, id] : draft_.inventory.nodes_by_load()) {
       if (requirements_->ineligible.contains(id) || distribution.has_history_on(id)) continue;
       const Node* node = draft_.node(id);
-      const auto filter = node ? failed_filter(task, *node) : kAvailability;
+      const auto filter = node ? failed_filter(task, *node) : SchedulingFilter::kAvailability;
       if (!filter) return node;
-      if (*filter <= kConstraints) requirements_->ineligible.insert(id);
+      if (*filter <= SchedulingFilter::kConstraints) requirements_->ineligible.insert(id);
     }
+    return nullptr;
+  }
+
+  const Node* choose_used_node(const ClusterTask& task) {
+    const ServiceDistribution& distribution = distribution_of(task.service_id);
     const Node* best = nullptr;
     std::tuple<size_t, size_t, size_t, std::string> best_rank;
-    const auto compare = [&](const std::string& id) {
+    distribution.for_each_node_with_history([&](const std::string& id) {
       const Node* node = draft_.node(id);
-      if (!node || !distribution.has_history_on(id)) return;
-      std::tuple rank(distribution.failures_on(id), ServiceDistribution::count(distribution.tasks, id),
+      if (!node) return;
+      std::tuple rank(distribution.failures_on(id), distribution.tasks_on(id),
                       draft_.inventory.task_count_on(id), id);
       if ((best && rank >= best_rank) || failed_filter(task, *node)) return;
       best = node;
       best_rank = std::move(rank);
-    };
-    for (const auto& [id, tasks] : distribution.tasks) compare(id);
-    for (const auto& [id, failures] : distribution.failures) compare(id);
+    });
     return best;
   }
 
@@ -370,8 +307,7 @@ class Scheduler {
         return order < 0;
       for (size_t i = 0; i < leaf.branches.size(); ++i)
         if (const auto order = *leaf.branches[i] <=> *best->branches[i]; order != 0) return order < 0;
-      const auto by_tasks = ServiceDistribution::count(distribution.tasks, id) <=>
-                            ServiceDistribution::count(distribution.tasks, other);
+      const auto by_tasks = distribution.tasks_on(id) <=> distribution.tasks_on(other);
       if (by_tasks != 0) return by_tasks < 0;
       return draft_.inventory.task_count_on(id) < draft_.inventory.task_count_on(other);
     };
@@ -388,20 +324,20 @@ class Scheduler {
 
   std::string describe_failure(SchedulingFilter filter, const ClusterTask& task, const Node& node) const {
     switch (filter) {
-      case kRelease:
+      case SchedulingFilter::kRelease:
         return "run Panal " + node.description.engine_version + ", which is too old for this service";
-      case kPlatform:
+      case SchedulingFilter::kPlatform:
         return "are " + node.description.os + "/" + node.description.architecture +
                ", which the image does not support";
-      case kConstraints:
+      case SchedulingFilter::kConstraints:
         return explain_constraints(requirements_->constraints.value_or(std::vector<Constraint>{}), node);
-      case kResources:
+      case SchedulingFilter::kResources:
         return explain_resources(task.spec.reservations, node,
                                  draft_.inventory.reservations_on(node.meta.id));
-      case kMaxReplicas:
+      case SchedulingFilter::kMaxReplicas:
         return "have reached the limit of " + std::to_string(task.spec.placement.max_replicas) +
                " replicas per node";
-      case kHostPorts:
+      case SchedulingFilter::kHostPorts:
         return explain_ports(task.ports, draft_.inventory.reservations_on(node.meta.id));
       default:
         return explain_availability(node);
@@ -449,34 +385,34 @@ std::optional<TaskMove> find_better_node(Draft& draft, const Service& service) {
   return Scheduler(draft).find_better_node(service);
 }
 
-// Returns the pending tasks whose restart delay has passed, in two groups. Tasks of an update step come
-// first, because their slot had a node a moment ago and must not lose it to a task that has been waiting.
-static std::array<std::vector<std::string>, 2> pending_tasks(Draft& draft) {
-  std::array<std::vector<std::string>, 2> out;
+// Returns the IDs of the pending tasks whose restart delay has passed. Tasks of an update step come first,
+// because their slot had a node a moment ago and must not lose it to a task that has been waiting.
+static std::vector<std::string> schedulable_tasks(Draft& draft) {
+  std::vector<std::string> updating, others;
   draft.for_each_task([&](const ClusterTask& task) {
-    const bool is_pending = task.status.state == TaskState::kPending;  // a new task has no addresses yet
-    if (!is_pending || task.desired_state > TaskState::kRunning) return;
+    // A task in the state "new" has no addresses yet.
+    if (task.status.state != TaskState::kPending || !should_run(task)) return;
     const Duration delay = std::max(clamped_duration(task.spec.restart.delay),
                                     restart_backoff(task.spec.restart, task.failures));
     if (draft.has_elapsed(task.service_id, task.not_before - delay, delay))
-      out[task.verdict == Verdict::kPending ? 0 : 1].push_back(task.meta.id);
+      (task.verdict == Verdict::kPending ? updating : others).push_back(task.meta.id);
   });
-  return out;
+  updating.insert(updating.end(), others.begin(), others.end());
+  return updating;
 }
 
 void schedule(Draft& draft) {
-  auto tasks = pending_tasks(draft);
+  auto task_ids = schedulable_tasks(draft);
+  // When resources are freed or claimed, the tasks that already wait for them take part, too.
   const auto reserves = [&](const std::string& id) { return reserves_resources(*draft.task(id)); };
-  if (draft.inventory.have_reservations_changed() || std::ranges::any_of(tasks[0], reserves) ||
-      std::ranges::any_of(tasks[1], reserves)) {
+  if (draft.inventory.have_reservations_changed() || std::ranges::any_of(task_ids, reserves)) {
     draft.add_waiting_subjects(&WaitCondition::needs_resources);
-    tasks = pending_tasks(draft);
+    task_ids = schedulable_tasks(draft);
   }
+
   Scheduler scheduler(draft);
-  for (const auto& ids : tasks)
-    for (const auto& id : ids)
-      if (const auto& task = *draft.task(id); draft.can_change(task.service_id))
-        scheduler.schedule_task(task);
+  for (const auto& id : task_ids)
+    if (const auto& task = *draft.task(id); draft.can_change(task.service_id)) scheduler.schedule_task(task);
   for (const auto& id : draft.next_node_requests())
     if (const auto& task = *draft.task(id); draft.can_change(task.service_id))
       scheduler.choose_next_node(task);

@@ -10,14 +10,17 @@ namespace panal {
 bool satisfies_constraints(const TaskSpec& spec, const Node& node);
 // Like satisfies_constraints(), but also checks the image's platforms.
 bool satisfies_placement(const TaskSpec& spec, const Node& node);
+// Whether the task may have a running container on its node. A singleton's next task waits until none may.
+bool may_be_running(const ClusterTask& task, const Node& node, WallTime now);
+
 // The value of ClusterTask::next_node if no node would accept the successor.
 inline constexpr const char* kNoNextNode = "none";
 
 // Assigns each pending task of the draft's subjects to a node, or records why it stays pending.
 void schedule(Draft& draft);
 
-/// True if the node of `old` would accept `next` as soon as `old` releases its host ports. A start-first
-/// update then has to stop `old` first.
+// True if the node of `old` would accept `next` as soon as `old` releases its host ports. A start-first
+// update then has to stop `old` first.
 bool is_blocked_by_ports_of(Draft& draft, const ClusterTask& next, const ClusterTask& old);
 
 struct TaskMove {

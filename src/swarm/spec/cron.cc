@@ -138,8 +138,8 @@ bool Cron::matches_day(std::chrono::sys_days at) const {
   const auto has = [this](int field, unsigned n) {
     return (fields_.at(static_cast<size_t>(field)) >> n & 1) != 0;
   };
-  const bool day = has(kDay, static_cast<unsigned>(date.day())),
-             weekday = has(kWeekday, std::chrono::weekday(at).c_encoding());
+  const bool day = has(kDay, static_cast<unsigned>(date.day()));
+  const bool weekday = has(kWeekday, std::chrono::weekday(at).c_encoding());
   const bool either_suffices = !any_day_ && !any_weekday_;
   return has(kMonth, static_cast<unsigned>(date.month())) &&
          (either_suffices ? day || weekday : day && weekday);

@@ -13,7 +13,7 @@ namespace panal {
 class Cron {
  public:
   // `zone` is a name from the system's time zone database. Empty means UTC.
-  static Result<Cron> parse(const std::string& fields, const std::string& zone);
+  static Result<Cron> parse(const std::string& expression, const std::string& zone);
   // Returns the first occurrence after `after`. A time that daylight saving skips is due at the end of the
   // gap. A time that it repeats is due once, unless the schedule runs every hour.
   std::optional<WallTime> next(WallTime after) const;

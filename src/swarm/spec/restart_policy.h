@@ -13,13 +13,13 @@ struct Restart {
   uint64_t failures = 0;
 };
 
-/// The longest time between two starts of a task that keeps failing. A restart writes over 1 MB to an ext4
-/// disk, so this keeps a crash loop below 200 MB a day.
+// The longest time between two starts of a task that keeps failing. A restart writes over 1 MB to an ext4
+// disk, so this keeps a crash loop below 200 MB a day.
 constexpr Duration kMaxBackoff = 15min;
 
-/// The minimum time from one start to the next after `failures` consecutive failures. It is zero for the
-/// first five, and for as many as the policy's `max_attempts` allows. Then it doubles up to five minutes,
-/// stays there for an hour, in which most outages end, and rises to kMaxBackoff.
+// The minimum time from one start to the next after `failures` consecutive failures. It is zero for the
+// first five, and for as many as the policy's `max_attempts` allows. Then it doubles up to five minutes,
+// stays there for an hour, in which most outages end, and rises to kMaxBackoff.
 Duration restart_backoff(const TaskRestartPolicy& policy, uint64_t failures);
 
 // Returns nullopt if the policy does not restart the slot after `last`.

@@ -231,7 +231,7 @@ void RolloutChecker::check_steps(const Store& store, const View& view, Rollout& 
   std::erase_if(rollout.steps, [&](const auto& step) {
     const auto slot = next.slots.find(step.first);
     if (slot == next.slots.end()) return true;
-    // canceled: the old task is serving again
+    // The step was canceled if the old task is serving again.
     return !slot->second.has_current_task && !slot->second.serving.empty();
   });
   const auto open = std::ranges::count_if(rollout.steps, [&](const auto& step) {

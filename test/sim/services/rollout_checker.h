@@ -33,7 +33,7 @@ class RolloutChecker {
     std::set<std::string> unevaluated;  // tasks without a verdict
   };
   struct Rollout {
-    // by slot: when its new task became healthy or exited
+    // For each slot in an update step: when its new task became healthy or exited.
     std::map<std::string, std::optional<WallTime>> steps;
     uint64_t failures = 0;
   };

@@ -64,7 +64,7 @@ ServiceSpec random_spec(Random& random, const Store& store, std::optional<Servic
   if (random.chance(0.7)) spec.update = random_rollout(random);
   if (random.chance(0.4)) {
     spec.rollback = random_rollout(random);
-    // as the API requires
+    // Docker does not allow a rollback to roll back.
     if (spec.rollback->failure_action == FailureAction::kRollback)
       spec.rollback->failure_action = FailureAction::kPause;
   }

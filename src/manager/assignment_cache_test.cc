@@ -1,7 +1,6 @@
-#include "swarm/assignments.h"
-
 #include "manager/assignment_cache.h"
 
+#include "swarm/assignments.h"
 #include "swarm/testing/fake_cluster_test.h"
 
 namespace panal {
@@ -94,6 +93,29 @@ TEST_CASE("a task that is not serving stays in the table, marked as such") {
   c.set_state("b", NodeState::kDown);
   const Assignments a = assignments_for(c.store, "a");
   for (const auto& r : a.mesh_rows) CHECK(r.serving == (r.node_id == "a"));
+}
+
+TEST_CASE("a node's tasks receive traffic while its daemon restarts, until the node counts as lost") {
+  Cluster c = make_web_cluster(1);
+  const std::string home = c.running("service-web").at(0).node_id;
+  const auto stop_daemon = [&](WallTime grace_until) {
+    Node node = c.store.nodes.at(home);
+    node.state = NodeState::kDown;
+    node.restart_grace_until = grace_until;
+    c.put(Kind::kNode, node);
+  };
+  const auto serving_by_node = [&] {
+    const Assignments assignments = assignments_for(c.store, home == "a" ? "b" : "a");
+    std::map<std::string, bool> serving;
+    for (const MeshRow& row : assignments.mesh_rows) serving[row.node_id] = row.serving;
+    return serving;
+  };
+
+  stop_daemon(c.now + kDaemonRestartGrace);
+  c.settle(4min);
+  CHECK(serving_by_node() == std::map<std::string, bool>{{home, true}});
+  stop_daemon({});
+  CHECK(serving_by_node() == std::map<std::string, bool>{{home, false}});
 }
 
 TEST_CASE("a routine status update changes no assignments") {

@@ -1,0 +1,77 @@
+#include "swarm/scheduler/distribution.h"
+
+#include "swarm/scheduler/constraint.h"
+
+namespace panal {
+
+// A node is avoided once this many tasks of a service have failed on it within the window.
+static constexpr size_t kFailuresToAvoidNode = 5;
+static constexpr Duration kNodeFailureWindow = 5min;
+
+ServiceDistribution::ServiceDistribution(const Draft& draft, const std::string& service_id) {
+  for (const auto& id : draft.tasks_of(service_id)) {
+    const ClusterTask* task = draft.task(id);
+    if (!task || task->node_id.empty()) continue;
+    const bool has_failed =
+        task->status.state == TaskState::kFailed || task->status.state == TaskState::kRejected;
+    if (has_failed && !has_elapsed(draft.now, task->status.time, kNodeFailureWindow))
+      ++failures_[task->node_id];
+    if (!is_placed(*task)) continue;
+    if (task->desired_state != TaskState::kRemove) slots_[task->node_id].insert(task->slot);
+    if (should_run(*task)) ++tasks_[task->node_id];
+  }
+  std::erase_if(failures_, [](const auto& entry) { return entry.second < kFailuresToAvoidNode; });
+}
+
+void ServiceDistribution::add(const std::string& node_id, uint64_t slot) {
+  slots_[node_id].insert(slot);
+  ++tasks_[node_id];
+}
+
+size_t ServiceDistribution::tasks_on(const std::string& node_id) const {
+  const auto found = tasks_.find(node_id);
+  return found == tasks_.end() ? 0 : found->second;
+}
+
+size_t ServiceDistribution::failures_on(const std::string& node_id) const {
+  const auto found = failures_.find(node_id);
+  return found == failures_.end() ? 0 : found->second;
+}
+
+bool ServiceDistribution::has_history_on(const std::string& node_id) const {
+  return tasks_.contains(node_id) || failures_.contains(node_id);
+}
+
+void ServiceDistribution::for_each_node_with_history(
+    const std::function<void(const std::string&)>& visit) const {
+  for (const auto& [node_id, count] : tasks_) visit(node_id);
+  for (const auto& [node_id, count] : failures_)
+    if (!tasks_.contains(node_id)) visit(node_id);
+}
+
+size_t ServiceDistribution::other_slots_on(const std::string& node_id, uint64_t slot) const {
+  const auto found = slots_.find(node_id);
+  return found == slots_.end() ? 0 : found->second.size() - found->second.count(slot);
+}
+
+SpreadTree::SpreadTree(const Store& store, const std::vector<std::string>& labels,
+                       const ServiceDistribution& distribution)
+    : labels_(labels) {
+  for (const auto& [id, node] : store.nodes) {
+    Leaf leaf{&node, {}};
+    std::string path;
+    for (const auto& key : labels) {
+      path += node_attribute(key, node) + "\n";
+      size_t& tasks = tasks_[path];
+      tasks += distribution.tasks_on(id);
+      leaf.branches.push_back(&tasks);
+    }
+    leaves_.emplace(id, std::move(leaf));
+  }
+}
+
+void SpreadTree::add(const std::string& node_id) {
+  for (size_t* tasks : leaves_.at(node_id).branches) ++*tasks;
+}
+
+}  // namespace panal
