@@ -10,6 +10,7 @@
 #include "cli/command/parse.h"
 #include "cli/compose/completion.h"
 #include "client/config.h"
+#include "client/process.h"
 
 namespace panal::cli {
 
@@ -94,30 +95,10 @@ bool is_shell_safe(const std::string& candidate) {
 
 }  // namespace
 
-std::string find_placeholder(const Command& command, size_t index) {
-  std::string placeholder;
-  size_t position = 0;
-  for (auto token : split(command.arguments, ' ')) {
-    while (token.starts_with('[')) token.erase(0, 1);
-    placeholder = token;
-    if (position++ == index) break;
-  }
-  return position <= index && !command.arguments.contains("...") ? "" : placeholder;
-}
-
-std::set<std::string> flag_names(std::span<const Flags> flag_sets) {
-  std::set<std::string> out;
-  for (const Flags& flag_set : flag_sets)
-    for (const Flag& flag : flag_set)
-      if (flag.replaced_by.empty()) out.insert("--" + std::string(flag.name));
-  return out;
-}
-
 int complete_daemon(const std::string& program, const std::string& prefix) {
-  FILE* help = ::popen(("'" + program + "' --help").c_str(), "r");
+  const auto help = client::capture_output({.argv = {program, "--help"}});
   if (!help) return 1;
-  char line[4096];
-  while (std::fgets(line, sizeof line, help)) {
+  for (const std::string& line : split(help->output, '\n')) {
     const std::string_view text = trim(line);
     // The line may start as in "-H, --host".
     const size_t flag = text.starts_with("--") ? 0 : text.find(", --") + 2;
@@ -125,7 +106,7 @@ int complete_daemon(const std::string& program, const std::string& prefix) {
     const std::string_view name = text.substr(flag, text.find_first_of(" =", flag) - flag);
     if (name.starts_with(prefix)) std::printf("%.*s\n", static_cast<int>(name.size()), name.data());
   }
-  ::pclose(help);
+
   return 0;
 }
 

@@ -9,10 +9,10 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/suggest.h"
 #include "cli/command/help.h"
 #include "cli/command/parse.h"
 #include "cli/command/session.h"
-#include "cli/command/suggest.h"
 #include "cli/command/unsupported.h"
 #include "cli/commands.h"
 #include "cli/completion.h"
@@ -69,7 +69,7 @@ static std::string suggest_command(const std::vector<std::string>& args, const s
         return "\nDid you mean '" + program + " " + std::string(command.name) + "'?";
       if (!in_group) candidates.push_back(name.substr(0, name.find(' ')));
     }
-  const std::string suggestion = find_closest(unknown, candidates);
+  const std::string suggestion = closest_command_word(unknown, candidates);
   if (suggestion.empty()) return "";
   return "\nDid you mean '" + program + " " + (in_group ? args[0] + " " : "") + suggestion + "'?";
 }

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -15,6 +14,7 @@
 #include "base/path.h"
 #include "cli/command/session.h"
 #include "cli/terminal/signals.h"
+#include "client/process.h"
 
 namespace panal::cli {
 
@@ -36,38 +36,11 @@ std::string find_plugin(const std::string& name, const Config& config) {
   return "";
 }
 
-// If `capture` is a descriptor, it receives the child's stdout, and stdin and stderr are /dev/null. With -1,
-// the child inherits all three.
-Result<pid_t> spawn(std::string program, std::vector<std::string> arguments, int capture) {
-  std::vector<char*> argv = {program.data()};
-  for (auto& argument : arguments) argv.push_back(argument.data());
-  argv.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  ::posix_spawn_file_actions_init(&actions);
-  if (capture >= 0) {
-    ::posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
-    ::posix_spawn_file_actions_adddup2(&actions, capture, 1);
-    ::posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0);
-  }
-  pid_t pid = 0;
-  const auto on_broken_pipe = ::signal(SIGPIPE, SIG_DFL);  // A child would inherit SIG_IGN.
-  const int error = ::posix_spawn(&pid, program.c_str(), &actions, nullptr, argv.data(), environ);
-  ::signal(SIGPIPE, on_broken_pipe);
-  ::posix_spawn_file_actions_destroy(&actions);
-  if (error) return fail(sys_error(error, "start", program));
-  return pid;
-}
-
 Result<> check_metadata(const std::string& program) {
-  TRY(auto pipe, make_pipe());
-  TRY(const pid_t pid, spawn(program, {"docker-cli-plugin-metadata"}, pipe.second.get()));
-  pipe.second.reset();
-  const auto output = read_all(pipe.first.get(), 1 << 20);
-  pipe.first.reset();
-  int status = 0;
-  if (::waitpid(pid, &status, 0) < 0 || status != 0 || !output)
-    return fail(Code::kInvalid, "failed to fetch metadata");
-  const auto metadata = parse_json(*output);
+  const auto run = client::capture_output(
+      {.argv = {program, "docker-cli-plugin-metadata"}, .stderr_fd = client::kNullStream});
+  if (!run || run->exit.code != 0) return fail(Code::kInvalid, "failed to fetch metadata");
+  const auto metadata = parse_json(run->output);
   if (!metadata || !metadata->is_object()) return fail(Code::kInvalid, "invalid metadata");
   const auto read_field = [&](std::string_view name) {
     const Json* value = find_field(metadata->get_object(), name);
@@ -105,12 +78,13 @@ class CancelSocket {
 
 // On a terminal, the kernel sends Ctrl-C to the plugin too. Elsewhere a signal for the client cancels the
 // plugin through the socket, and the third one kills it.
-Result<int> run_until_exit(const std::string& program, const std::vector<std::string>& arguments) {
+Result<int> run_until_exit(const std::string& program, std::vector<std::string> arguments) {
   CancelSocket socket;
   SignalPipe signals(SignalPipe::Set::kInterrupts);
   // The handler only has to interrupt poll(); the timeout covers an exit just before that call.
   ::signal(SIGCHLD, [](int) {});
-  TRY(const pid_t pid, spawn(program, arguments, -1));
+  arguments.insert(arguments.begin(), program);
+  TRY(const pid_t pid, client::start_process({.argv = std::move(arguments)}));
   int interrupts = 0;
   int status = 0;
   while (::waitpid(pid, &status, WNOHANG) == 0) {
@@ -124,7 +98,7 @@ Result<int> run_until_exit(const std::string& program, const std::vector<std::st
     ::kill(pid, SIGKILL);
     return fail(Code::kCancelled, "got 3 SIGTERM/SIGINTs, forcefully exiting");
   }
-  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  return client::ProcessExit::from_wait_status(status).code;
 }
 
 }  // namespace
@@ -139,7 +113,7 @@ void run_plugin(const std::string& name, std::vector<std::string> args, const Co
     print_error("WARNING: ignoring plugin " + program + ": " + valid.error().message);
     return;
   }
-  const auto exit_code = run_until_exit(program, args);
+  const auto exit_code = run_until_exit(program, std::move(args));
   if (!exit_code) print_error(exit_code.error().message);
   std::exit(exit_code.value_or(1));
 }

@@ -146,4 +146,21 @@ std::vector<std::string> to_command_line_flags(const Config& config, const Conne
   return out;
 }
 
+std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host) {
+  std::map<std::string, std::string> out;
+  JsonObject proxies = object_at(config.values(), {"proxies", host});
+  if (proxies.empty()) proxies = object_at(config.values(), {"proxies", "default"});
+  for (const auto& [key, name] : {std::pair{"httpProxy", "HTTP_PROXY"},
+                                  {"httpsProxy", "HTTPS_PROXY"},
+                                  {"noProxy", "NO_PROXY"},
+                                  {"ftpProxy", "FTP_PROXY"},
+                                  {"allProxy", "ALL_PROXY"}}) {
+    const Json* value = proxies.if_contains(key);
+    if (!value || str(*value).empty()) continue;
+    out[name] = str(*value);
+    out[lower(name)] = str(*value);
+  }
+  return out;
+}
+
 }  // namespace panal::client

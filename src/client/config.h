@@ -31,6 +31,9 @@ class Config {
 
 std::string get_env(const char* name);
 
+// Returns the proxy variables that config.json sets for containers and builds, in upper and lower case.
+std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host);
+
 // A stored context and the daemon address that it resolves to.
 struct ContextEntry {
   std::string name, description;
@@ -67,6 +70,7 @@ using client::context_names;
 using client::current_context;
 using client::get_env;
 using client::normalize_host;
+using client::proxy_variables;
 using client::read_context;
 using client::resolve_address;
 using client::to_command_line_flags;

@@ -101,12 +101,13 @@ Result<StreamEnd> relay_streams(HijackedConnection connection, const StreamOptio
   return StreamRelay(std::move(connection), options).run();
 }
 
-void resize_tty(Client& client, const std::string& path, int attempts, int extra) {
+void resize_tty(const TtyResizer& resize, int attempts, int extra) {
   const TerminalSize size = terminal_size();
   if (size.rows == 0 && size.columns == 0) return;
-  const std::string query =
-      "/resize?h=" + std::to_string(size.rows + extra) + "&w=" + std::to_string(size.columns + extra);
-  for (int i = 0; i < attempts && !client.call("POST", path + query); ++i) ::usleep(10'000 * (i + 1));
+  for (int attempt = 1; attempt <= attempts; ++attempt) {
+    if (resize(size.rows + extra, size.columns + extra)) return;
+    ::usleep(10'000 * attempt);
+  }
 }
 
 }  // namespace panal::cli

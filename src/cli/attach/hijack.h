@@ -23,8 +23,11 @@ enum class StreamEnd { kClosed, kDetached };
 // writing the output.
 Result<StreamEnd> relay_streams(HijackedConnection connection, const StreamOptions& options);
 
+// Resizes the TTY of a container or of an exec process.
+using TtyResizer = std::function<Result<>(int rows, int columns)>;
+
 // Sends the terminal's size to the daemon. A process that is still starting can need several attempts.
 // `extra` is added to the rows and columns.
-void resize_tty(Client& client, const std::string& path, int attempts, int extra = 0);
+void resize_tty(const TtyResizer& resize, int attempts, int extra = 0);
 
 }  // namespace panal::cli

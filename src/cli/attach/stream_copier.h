@@ -4,8 +4,6 @@
 #include <string>
 #include <string_view>
 
-#include "cli/command/command.h"
-
 namespace panal::cli {
 
 class StreamCopier {
@@ -24,8 +22,5 @@ class StreamCopier {
   size_t remaining_ = 0;  // payload bytes left in the current frame
   char stream_ = 0;
 };
-
-// Returns the "&since=" and "&until=" query parameters. Relative times use the client's clock.
-Result<std::string> make_time_query(const Args& args);
 
 }  // namespace panal::cli

@@ -15,13 +15,12 @@
 #include "base/path.h"
 #include "cli/build/build.h"
 #include "cli/build/request/build_request.h"
-#include "cli/container/attach.h"
-#include "cli/container/create_request.h"
 #include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
 #include "cli/format/json_progress.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
+#include "cli/options/platform.h"
 #include "cli/options/resources.h"
 #include "client/credentials.h"
 #include "dockerfile/ignore.h"
@@ -30,13 +29,27 @@ namespace panal::cli {
 
 namespace {
 
-std::string encode_map_parameter(const char* name, const JsonObject& values) {
-  return values.empty() ? "" : "&" + std::string(name) + "=" + url_encode(dump(values));
+// A build argument without a value takes it from the environment. If the variable is unset, null selects the
+// Dockerfile's default.
+JsonObject collect_build_args(const Session& session) {
+  JsonObject values;
+  for (const auto& [name, value] : proxy_variables(session.config, session.client.address().host))
+    values[name] = value;
+  for (const auto& text : session.args.get_list("build-arg")) {
+    const size_t equals = text.find('=');
+    const std::string name = text.substr(0, equals);
+    if (equals != text.npos)
+      values[name] = text.substr(equals + 1);
+    else if (const char* value = std::getenv(name.c_str()))
+      values[name] = value;
+    else
+      values[name] = nullptr;
+  }
+  return values;
 }
 
-Result<std::string> build_query(const Session& session, const std::string& dockerfile) {
-  const Args& args = session.args;
-  std::string out = "/build?version=1&dockerfile=" + url_encode(dockerfile);
+// Adds the flags that map directly to a query parameter.
+void add_simple_flags(const Args& args, client::Query& query) {
   for (const auto& [flag, name] : {std::pair{"cgroup-parent", "cgroupparent"},
                                    {"cpu-period", "cpuperiod"},
                                    {"cpu-quota", "cpuquota"},
@@ -45,46 +58,40 @@ Result<std::string> build_query(const Session& session, const std::string& docke
                                    {"cpuset-mems", "cpusetmems"},
                                    {"network", "networkmode"},
                                    {"target", "target"}})
-    if (args.has(flag)) out += "&" + std::string(name) + "=" + url_encode(args.get(flag));
+    if (args.has(flag)) query.add(name, args.get(flag));
   for (const auto& [flag, name] :
        {std::pair{"memory", "memory"}, {"memory-swap", "memswap"}, {"shm-size", "shmsize"}})
-    if (args.has(flag)) out += "&" + std::string(name) + "=" + std::to_string(flag_bytes(args.get(flag)));
+    if (args.has(flag)) query.add(name, std::to_string(flag_bytes(args.get(flag))));
   for (const auto& [flag, name] : {std::pair{"force-rm", "forcerm"},
                                    {"no-cache", "nocache"},
                                    {"pull", "pull"},
                                    {"quiet", "q"},
                                    {"squash", "squash"}})
-    if (args.get_bool(flag)) out += "&" + std::string(name) + "=1";
-  if (!args.get_bool("rm")) out += "&rm=0";
-  if (const std::string platform = resolve_platform(args); !platform.empty())
-    out += "&platform=" + url_encode(platform);
-  for (const auto& tag : args.get_list("tag")) out += "&t=" + url_encode(tag);
-  for (const auto& host : args.get_list("add-host")) out += "&extrahosts=" + url_encode(host);
-  JsonObject values;
-  for (const auto& [name, value] : proxy_variables(session.config, session.client.address().host))
-    values[name] = value;
-  for (const auto& text : args.get_list("build-arg")) {
-    const size_t equals = text.find('=');
-    const std::string name = text.substr(0, equals);
-    if (equals != text.npos)
-      values[name] = text.substr(equals + 1);
-    else if (::getenv(name.c_str()))
-      values[name] = get_env(name.c_str());
-    else
-      values[name] = nullptr;
-  }
+    query.add_flag(name, args.get_bool(flag));
+  if (!args.get_bool("rm")) query.add_bool("rm", false);
+  query.add_if_set("platform", resolve_platform(args));
+  query.add_each("t", args.get_list("tag")).add_each("extrahosts", args.get_list("add-host"));
+}
+
+// Returns the target of the POST /build request.
+Result<std::string> build_query(const Session& session, const std::string& dockerfile) {
+  const Args& args = session.args;
+  client::Query query("/build");
+  query.add("version", "1").add("dockerfile", dockerfile);
+  add_simple_flags(args, query);
+  if (const JsonObject build_args = collect_build_args(session); !build_args.empty())
+    query.add("buildargs", dump(build_args));
   TRY(const JsonObject labels, collect_key_values(args, "label"));
-  out += encode_map_parameter("buildargs", values) + encode_map_parameter("labels", labels);
+  if (!labels.empty()) query.add("labels", dump(labels));
   if (args.has("cache-from"))
-    out +=
-        "&cachefrom=" + url_encode(dump(to_json_array(split(join(args.get_list("cache-from"), ","), ','))));
+    query.add("cachefrom", dump(to_json_array(split(join(args.get_list("cache-from"), ","), ','))));
   JsonArray ulimits;
   for (const auto& text : args.get_list("ulimit")) {
     TRY(Json ulimit, parse_ulimit(text));
     ulimits.push_back(std::move(ulimit));
   }
-  if (!ulimits.empty()) out += "&ulimits=" + url_encode(dump(ulimits));
-  return out;
+  if (!ulimits.empty()) query.add("ulimits", dump(ulimits));
+  return query.target();
 }
 
 struct BuildContext {
@@ -148,8 +155,7 @@ Result<int> upload_context(Session& session, const std::string& query, int archi
                            JsonProgressPrinter& progress) {
   Headers headers = auth_header_for_build(session.config);
   headers.emplace_back("Content-Type", "application/x-tar");
-  TRYV(session.client.upload(
-      "POST", query, archive_fd, [&](std::string_view data) { return progress.feed(data); }, headers));
+  TRYV(session.client.upload("POST", query, archive_fd, progress.sink(), headers));
   if (const auto result = progress.result(); !result) {
     print_error(result.error().message);
     return progress.exit_code();
@@ -177,7 +183,8 @@ Result<int> upload_directory(Session& session, BuildContext& context, JsonProgre
   const auto upload_result = upload_context(session, query, worker.fd(), progress);
   const auto tar_result = worker.finish();
   if (!context.temp_file.empty()) ::unlink(context.temp_file.c_str());
-  if (!tar_result && !tar_result.error().message.contains("Broken pipe")) return fail(tar_result.error());
+  // If the upload ended early, its result explains why.
+  if (!tar_result && !tar_result.error().is(kArchiveReaderClosed)) return fail(tar_result.error());
   return upload_result;
 }
 

@@ -242,14 +242,14 @@ class Solver {
 
 }  // namespace
 
-Result<cli::HijackedConnection> connect_builder(Client& client) {
+Result<cli::HijackedConnection> connect_builder(const Client& client) {
   auto out = client.upgrade("/grpc", "h2c");
   const Code code = out ? Code::kUnsupported : out.error().code;
   if (out || code == Code::kUnavailable || code == Code::kForbidden) return out;
   return fail(Code::kUnsupported, out.error().message);
 }
 
-Result<BuildResult> run_build(Client& client, cli::HijackedConnection control, BuildRequest& request,
+Result<BuildResult> run_build(const Client& client, cli::HijackedConnection control, BuildRequest& request,
                               Trace& trace, BuildDisplay& display) {
   const std::string session_id = generate_id();
   request.solve_request.set_ref(generate_id());

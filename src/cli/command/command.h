@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -48,6 +49,10 @@ class Args {
   const std::vector<std::string>& get_list(std::string_view name) const;
   // Returns 0 if the flag has no value.
   int64_t get_int(std::string_view name) const;
+  // Returns nullopt if the flag is not given.
+  std::optional<int64_t> get_optional_int(std::string_view name) const {
+    return has(name) ? std::optional(get_int(name)) : std::nullopt;
+  }
   void add(const Flag& flag, std::string value);
   void set_defaults(std::span<const Flags> flag_sets);
 
@@ -57,6 +62,16 @@ class Args {
   std::map<std::string, std::vector<std::string>, std::less<>> values_;
   std::map<std::string, std::string, std::less<>> defaults_;
 };
+
+// A flag's value is invalid. Commands print their usage line with such an error.
+inline constexpr ErrorReason kInvalidFlagValue{"invalid flag value"};
+
+// Returns the error of the Docker CLI. `flag` is its name as the help shows it, such as "-e, --env".
+inline std::unexpected<Error> invalid_flag_value(const std::string& flag, const std::string& value,
+                                                 const std::string& problem) {
+  return fail(Code::kInvalid, kInvalidFlagValue,
+              "invalid argument \"" + value + "\" for \"" + flag + "\" flag: " + problem);
+}
 
 struct Session;
 

@@ -215,4 +215,23 @@ std::string all_commands_help() {
   return out;
 }
 
+std::string find_placeholder(const Command& command, size_t index) {
+  std::string placeholder;
+  size_t position = 0;
+  for (auto token : split(command.arguments, ' ')) {
+    while (token.starts_with('[')) token.erase(0, 1);
+    placeholder = token;
+    if (position++ == index) break;
+  }
+  return position <= index && !command.arguments.contains("...") ? "" : placeholder;
+}
+
+std::set<std::string> flag_names(std::span<const Flags> flag_sets) {
+  std::set<std::string> out;
+  for (const Flags& flag_set : flag_sets)
+    for (const Flag& flag : flag_set)
+      if (flag.replaced_by.empty()) out.insert("--" + std::string(flag.name));
+  return out;
+}
+
 }  // namespace panal::cli

@@ -1,5 +1,7 @@
 // Formats help text from the command tables.
 #pragma once
+#include <set>
+
 #include "cli/command/command.h"
 
 namespace panal::cli {
@@ -22,5 +24,11 @@ std::string group_help(std::string_view group, const std::string& program);
 std::string root_help(const std::string& program);
 // Returns the help of all commands, for the manual page.
 std::string all_commands_help();
+
+// Returns the placeholder of the positional argument at `index`, such as "CONTAINER", without opening
+// brackets. A variadic placeholder covers all later arguments.
+std::string find_placeholder(const Command& command, size_t index);
+// Returns the long flags, such as "--all", without their old names.
+std::set<std::string> flag_names(std::span<const Flags> flag_sets);
 
 }  // namespace panal::cli

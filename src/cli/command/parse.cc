@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/suggest.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "cli/command/suggest.h"
 
 namespace panal::cli {
 
@@ -125,7 +125,7 @@ class ArgParser {
     std::vector<std::string> flag_names;
     for (const Flags& flag_set : flag_sets_)
       for (const Flag& flag : flag_set) flag_names.emplace_back(flag.name);
-    const std::string suggestion = find_closest(name, flag_names);
+    const std::string suggestion = closest_command_word(name, flag_names);
     return fail(Code::kInvalid, "unknown flag: --" + name +
                                     (suggestion.empty() ? "" : "\nDid you mean --" + suggestion + "?"));
   }
@@ -155,8 +155,7 @@ class ArgParser {
     if (const std::string value_error = check_flag_value(flag, value); !value_error.empty()) {
       const std::string name =
           (flag.shorthand ? "-" + std::string(1, flag.shorthand) + ", --" : "--") + std::string(flag.name);
-      return fail(Code::kInvalid, "invalid argument " + double_quoted(value) + " for " + double_quoted(name) +
-                                      " flag: " + value_error);
+      return invalid_flag_value(name, value, value_error);
     }
     if (flag.type == FlagType::kBool) value = *parse_bool(value) ? "true" : "false";
     if (flag.replaced_by.empty()) {
@@ -208,6 +207,26 @@ void Args::set_defaults(std::span<const Flags> flag_sets) {
   for (const Flags& flag_set : flag_sets)
     for (const Flag& flag : flag_set)
       if (!flag.default_value.empty()) defaults_.emplace(flag.name, flag.default_value);
+}
+
+std::optional<int64_t> parse_cpus(std::string_view text) {
+  if (const size_t slash = text.find('/'); slash != text.npos) {
+    const auto numerator = parse_int(text.substr(0, slash)), denominator = parse_int(text.substr(slash + 1));
+    if (!numerator || !denominator || *denominator <= 0 || *numerator < 0 || *numerator > 1'000'000)
+      return std::nullopt;
+    if (*numerator * 1'000'000'000 % *denominator != 0) return std::nullopt;
+    return *numerator * 1'000'000'000 / *denominator;
+  }
+  const size_t dot = std::min(text.find('.'), text.size());
+  const std::string_view integer_part = text.substr(0, dot);
+  std::string decimals(dot < text.size() ? text.substr(dot + 1) : "");
+  if ((integer_part.empty() && decimals.empty()) || decimals.size() > 9 || integer_part.size() > 6)
+    return std::nullopt;
+  if ((std::string(integer_part) + decimals).find_first_not_of("0123456789") != std::string::npos)
+    return std::nullopt;
+  decimals.resize(9, '0');
+  return parse_int(integer_part.empty() ? "0" : integer_part).value_or(0) * 1'000'000'000 +
+         *parse_int(decimals);
 }
 
 Result<Args> parse_args(std::span<const std::string> argv, std::span<const Flags> flag_sets,

@@ -13,4 +13,8 @@ Result<Args> parse_args(std::span<const std::string> argv, std::span<const Flags
 // Returns a message such as "requires at least 1 argument", or an empty string if the count is valid.
 std::string check_argument_count(const Command& command, size_t count);
 
+// Converts "1.5" or "3/2" to nano-CPUs. Returns nullopt if the number is invalid or has more than nine
+// decimals.
+std::optional<int64_t> parse_cpus(std::string_view text);
+
 }  // namespace panal::cli

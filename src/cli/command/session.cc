@@ -14,6 +14,12 @@ void print_error(const std::string& message) {
   std::fprintf(stderr, "%s\n", escape_control_characters(message).c_str());
 }
 
+int print_errors(const std::vector<std::string>& errors) {
+  std::fflush(stdout);
+  for (const auto& error : errors) print_error(error);
+  return errors.empty() ? 0 : 1;
+}
+
 static void cancel_prompt(int) { ::_exit(::write(1, "\n", 1) == 1 ? 0 : 1); }
 
 bool confirm(const std::string& question) {
@@ -38,9 +44,7 @@ Result<int> for_each_argument(const Session& session,
     else
       errors.push_back(result.error().message);
   }
-  std::fflush(stdout);
-  for (const auto& error : errors) print_error(error);
-  return errors.empty() ? 0 : 1;
+  return print_errors(errors);
 }
 
 }  // namespace panal::cli

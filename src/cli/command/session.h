@@ -22,6 +22,8 @@ struct Session {
 
 // Prints a line to stderr, with control characters escaped.
 void print_error(const std::string& message);
+// Prints the errors after all pending output. Returns exit code 1 if there are any, and 0 otherwise.
+int print_errors(const std::vector<std::string>& errors);
 // Prompts on stdout and returns true if the user enters "y" or "Y". End of input counts as no.
 bool confirm(const std::string& question);
 // Calls `action` for each positional argument and prints the argument if it succeeds. Prints all errors at

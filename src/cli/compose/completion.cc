@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "cli/command/help.h"
 #include "cli/command/parse.h"
-#include "cli/completion.h"
 #include "cli/compose/compose.h"
 
 namespace panal::compose {

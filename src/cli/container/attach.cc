@@ -6,11 +6,16 @@
 #include <cstdio>
 
 #include "cli/attach/hijack.h"
-#include "cli/container/commands.h"
 #include "cli/terminal/stdio.h"
 #include "cli/terminal/terminal.h"
+#include "client/containers.h"
 
 namespace panal::cli {
+
+Result<> check_stdin_is_tty(bool has_tty, bool attach_stdin) {
+  if (has_tty && attach_stdin && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
+  return {};
+}
 
 Result<std::string> resolve_detach_keys(const Session& session) {
   std::string keys = session.args.get("detach-keys");
@@ -27,44 +32,51 @@ static std::function<void(int)> make_signal_forwarder(Session& session, const st
       ::_exit(1);
     }
     // A failure means that the container has exited, which the attach stream reports.
-    (void)session.client.call("POST", container_path(id, "/kill?signal=" + signal_name(signal_number)));
+    (void)session.client.containers().kill(id, signal_name(signal_number));
   };
 }
 
+static client::WaitCondition wait_condition(const AttachOptions& options) {
+  if (options.auto_remove) return client::WaitCondition::kRemoved;
+  return options.start ? client::WaitCondition::kNextExit : client::WaitCondition::kNotRunning;
+}
+
+// The client attaches and registers its wait before it starts the container. Otherwise, it could miss the
+// output and the exit code of a short-lived process.
 Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
+  const client::ContainerApi containers = session.client.containers();
+  const TtyResizer resize = [&](int rows, int columns) {
+    return containers.resize(options.id, rows, columns);
+  };
+
   TRY(const std::string keys, resolve_detach_keys(session));
-  const bool forwards_signals =
-      session.args.get("sig-proxy") != "false" && (options.start || !options.has_tty);
-  std::string query = "/attach?stream=1";
-  for (const auto& [is_attached, name] : {std::pair{options.attach_stdin, "stdin"},
-                                          {options.attach_stdout, "stdout"},
-                                          {options.attach_stderr, "stderr"}})
-    if (is_attached) query += "&" + std::string(name) + "=1";
-  if (!session.args.get("detach-keys").empty())
-    query += "&detachKeys=" + url_encode(session.args.get("detach-keys"));
-  const std::string condition = options.auto_remove ? "removed" : options.start ? "next-exit" : "not-running";
   StreamOptions stream_options{.send_stdin = options.attach_stdin,
                                .has_tty = options.has_tty,
                                .detach_keys = options.has_tty ? keys : ""};
+  const bool forwards_signals =
+      session.args.get("sig-proxy") != "false" && (options.start || !options.has_tty);
   if (forwards_signals) {
     stream_options.signals = SignalPipe::Set::kAll;
     stream_options.on_signal = make_signal_forwarder(session, options.id);
   }
-  if (options.has_tty)
-    stream_options.on_resize = [&] { resize_tty(session.client, container_path(options.id), 1); };
+  if (options.has_tty) stream_options.on_resize = [&] { resize_tty(resize, 1); };
+
   const bool has_streams = options.attach_stdin || options.attach_stdout || options.attach_stderr;
+  const client::AttachStreams streams{.attach_stdin = options.attach_stdin,
+                                      .attach_stdout = options.attach_stdout,
+                                      .attach_stderr = options.attach_stderr,
+                                      .detach_keys = session.args.get("detach-keys")};
   HijackedConnection stream;
   if (has_streams) {
-    TRY(stream, session.client.upgrade(container_path(options.id, query), "tcp"));
+    TRY(stream, containers.attach(options.id, streams));
   }
-  TRY(PendingResponse pending_wait,
-      session.client.begin_post(container_path(options.id, "/wait?condition=" + condition)));
-  if (options.start) TRYV(session.client.call("POST", container_path(options.id, "/start")));
+  TRY(PendingResponse pending_wait, containers.begin_wait(options.id, wait_condition(options)));
+  if (options.start) TRYV(containers.start(options.id));
   if (options.has_tty && ::isatty(1)) {
-    // A size change makes full-screen programs redraw.
-    if (!options.start) resize_tty(session.client, container_path(options.id), 1, 1);
-    resize_tty(session.client, container_path(options.id), 10);
+    if (!options.start) resize_tty(resize, 1, 1);  // A size change makes full-screen programs redraw.
+    resize_tty(resize, 10);
   }
+
   if (has_streams) {
     const Result<StreamEnd> stream_end = relay_streams(std::move(stream), stream_options);
     // A client that forwards signals is not terminated by SIGPIPE.
@@ -76,10 +88,10 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
     if (*stream_end == StreamEnd::kDetached)
       return options.start ? Result<int>(0) : fail(Code::kCancelled, "read escape sequence");
   }
-  TRY(const Json status, session.client.finish_post(std::move(pending_wait)));
-  const std::string error = string_at(status, {"Error", "Message"});
-  if (!error.empty()) return fail(Code::kInternal, error);
-  return static_cast<int>(int_at(status, {"StatusCode"}));
+
+  TRY(const client::WaitResult result, containers.finish_wait(std::move(pending_wait)));
+  if (!result.error.empty()) return fail(Code::kInternal, result.error);
+  return result.exit_code;
 }
 
 }  // namespace panal::cli

@@ -16,8 +16,10 @@ struct AttachOptions {
 // Returns the container's exit code. If the user detaches, the result is 0 when `start` is set, and
 // kCancelled otherwise.
 Result<int> attach_and_wait(Session& session, const AttachOptions& options);
+// Fails if stdin is to be forwarded to a TTY but is not a terminal itself.
+Result<> check_stdin_is_tty(bool has_tty, bool attach_stdin);
+
 // Returns the detach sequence from --detach-keys, from config.json, or the default ctrl-p,ctrl-q.
 Result<std::string> resolve_detach_keys(const Session& session);
-std::string resolve_platform(const Args& args);
 
 }  // namespace panal::cli

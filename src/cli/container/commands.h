@@ -14,6 +14,8 @@ Result<int> unpause_containers(Session& session);
 Result<int> wait_containers(Session& session);
 Result<int> rename_container(Session& session);
 Result<int> update_containers(Session& session);
+// list.cc
+Result<int> list_containers(Session& session);
 // inspect.cc
 Result<int> show_logs(Session& session);
 Result<int> show_top(Session& session);
@@ -36,7 +38,5 @@ Result<int> exec_in_container(Session& session);
 // The flags of `create` and `run`. `update` shares the resource flags.
 Flags create_flags();
 Flags resource_flags();
-
-std::string container_path(const std::string& name, std::string_view suffix = {});
 
 }  // namespace panal::cli

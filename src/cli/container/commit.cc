@@ -1,24 +1,25 @@
 // Implements `container commit`.
+#include <cstdio>
+
 #include "cli/container/commands.h"
-#include "cli/image/reference.h"
-#include "cli/options/key_values.h"
+#include "client/containers.h"
+#include "client/image_reference.h"
 
 namespace panal::cli {
 
 Result<int> commit_container(Session& session) {
-  std::string query = "/commit?container=" + url_encode(session.args.positional[0]);
-  if (session.args.positional.size() > 1) {
-    const ImageReference name = split_reference(session.args.positional[1]);
-    query += "&repo=" + url_encode(name.repository) + "&tag=" + url_encode(name.tag);
-  }
-  query += "&comment=" + url_encode(session.args.get("message")) +
-           "&author=" + url_encode(session.args.get("author"));
-  for (const auto& change : session.args.get_list("change")) query += "&changes=" + url_encode(change);
-  if (session.args.has("pause") && session.args.has("no-pause"))
+  const Args& args = session.args;
+  if (args.has("pause") && args.has("no-pause"))
     return fail(Code::kInvalid, "conflicting options: --no-pause and --pause cannot be used together");
-  if (!session.args.get_bool("pause") || session.args.get_bool("no-pause")) query += "&pause=0";
-  TRY(const Json created, session.client.post(query, JsonObject{}));
-  std::puts(string_at(created, {"Id"}).c_str());
+  const ImageReference reference = split_reference(args.positional.size() > 1 ? args.positional[1] : "");
+  const client::CommitOptions options{.repository = reference.repository,
+                                      .tag = reference.tag,
+                                      .comment = args.get("message"),
+                                      .author = args.get("author"),
+                                      .changes = args.get_list("change"),
+                                      .pause = args.get_bool("pause") && !args.get_bool("no-pause")};
+  TRY(const std::string image_id, session.client.containers().commit(args.positional[0], options));
+  std::puts(image_id.c_str());
   return 0;
 }
 

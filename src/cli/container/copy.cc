@@ -9,11 +9,10 @@
 #include "base/path.h"
 #include "cli/container/commands.h"
 #include "cli/files/download.h"
-#include "cli/files/output_file.h"
 #include "cli/files/pipe_worker.h"
 #include "cli/files/tar.h"
 #include "cli/format/values.h"
-#include "cli/terminal/stdio.h"
+#include "client/containers.h"
 
 namespace panal::cli {
 
@@ -30,29 +29,8 @@ CopyPath parse_copy_path(const std::string& text) {
   return {text.substr(0, colon), text.substr(colon + 1)};
 }
 
-constexpr int64_t kGoModeDir = 1ll << 31, kGoModeSymlink = 1ll << 27;
-
-struct PathStat {
-  std::string name, link_target;
-  bool is_dir = false, is_symlink = false;
-};
-
-Result<PathStat> stat_container_path(Session& session, const CopyPath& copy_path) {
-  const std::string path = container_path(copy_path.container, "/archive?path=" + url_encode(copy_path.path));
-  const auto headers = session.client.send({"HEAD", path});
-  if (!headers) {  // A HEAD response has no body, so a GET fetches the error message.
-    TRYV(session.client.stream("GET", path, [](std::string_view) { return false; }));
-    return fail(headers.error());
-  }
-  for (const auto& [name, value] : headers->headers) {
-    if (name != "x-docker-container-path-stat") continue;
-    TRY(const Json stat, parse_json(base64_decode(value).value_or("")));
-    const int64_t mode = int_at(stat, {"mode"});
-    return PathStat{string_at(stat, {"name"}), string_at(stat, {"linkTarget"}), (mode & kGoModeDir) != 0,
-                    (mode & kGoModeSymlink) != 0};
-  }
-  return fail(Code::kNotFound, "Error response from daemon: Could not find the file " + copy_path.path +
-                                   " in container " + copy_path.container);
+Result<client::PathStat> stat_container_path(const Session& session, const CopyPath& copy_path) {
+  return session.client.containers().stat_path(copy_path.container, copy_path.path);
 }
 
 bool selects_contents(const std::string& path) { return path == "." || path.ends_with("/."); }
@@ -75,31 +53,34 @@ void report_copied(const Session& session, int64_t bytes, const std::string& to)
                  escape_control_characters(to).c_str());
 }
 
-Result<int> stream_to_stdout(Session& session, const std::string& path) {
-  TRYV(session.client.stream("GET", path, [](std::string_view data) {
-    write_or_exit(1, data);
-    return true;
-  }));
-  return 0;
+// Replaces the path with its target if it is a symlink, and reports whether it was one.
+bool follow_symlink(CopyPath& copy_path, const client::PathStat& stat) {
+  if (!stat.is_symlink || stat.link_target.empty()) return false;
+  const bool is_absolute = stat.link_target.starts_with('/');
+  copy_path.path = is_absolute ? stat.link_target : parent_dir(copy_path.path) + "/" + stat.link_target;
+  return true;
 }
 
 Result<int> copy_from_container(Session& session, CopyPath from, const std::string& to) {
   if (session.args.get_bool("follow-link")) {
-    TRY(const PathStat source_stat, stat_container_path(session, from));
-    if (source_stat.is_symlink && !source_stat.link_target.empty())
-      from.path = source_stat.link_target.starts_with('/')
-                      ? source_stat.link_target
-                      : parent_dir(from.path) + "/" + source_stat.link_target;
+    TRY(const client::PathStat link_stat, stat_container_path(session, from));
+    follow_symlink(from, link_stat);
   }
-  const std::string query = container_path(from.container, "/archive?path=" + url_encode(from.path));
-  if (to == "-") return stream_to_stdout(session, query);
-  TRY(const PathStat source_stat, stat_container_path(session, from));
+  const ArchiveSource source = [&](const BodySink& sink) {
+    return session.client.containers().get_archive(from.container, from.path, sink);
+  };
+  if (to == "-") {
+    TRYV(download_to_stdout(source));
+    return 0;
+  }
+
+  TRY(const client::PathStat source_stat, stat_container_path(session, from));
   struct stat info{};
   const bool destination_exists = ::stat(to.c_str(), &info) == 0,
              into_dir = destination_exists && S_ISDIR(info.st_mode);
-  if (!into_dir && to.ends_with('/') && !(source_stat.is_dir && !destination_exists))
+  if (!into_dir && to.ends_with('/') && !(source_stat.is_directory && !destination_exists))
     return fail(Code::kInvalid, destination_exists ? "not a directory" : "no such directory");
-  if (destination_exists && !into_dir && source_stat.is_dir)
+  if (destination_exists && !into_dir && source_stat.is_directory)
     return fail(Code::kInvalid, "cannot copy directory");
   const std::string dir = into_dir ? to : parent_dir(to);
   std::string name = into_dir ? base_name(from.path) : base_name(std::filesystem::absolute(to).string());
@@ -111,8 +92,8 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
     return extract_tar(fd, dir, selects_contents(from.path) && archive_root == "." ? "" : archive_root, name,
                        session.args.get_bool("archive"));
   });
-  const auto download_result = session.client.stream(
-      "GET", query, [&](std::string_view data) { return write_all(worker.fd(), data).has_value(); });
+  const auto download_result =
+      source([&](std::string_view data) { return write_all(worker.fd(), data).has_value(); });
   const auto written = worker.finish();
   if (!download_result) return fail(download_result.error());
   if (!written) return fail(written.error());
@@ -122,18 +103,11 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
 
 Result<int> copy_to_container(Session& session, const std::string& from, CopyPath to) {
   auto target = stat_container_path(session, to);
-  if (target && target->is_symlink && !target->link_target.empty()) {
-    to.path = target->link_target.starts_with('/') ? target->link_target
-                                                   : parent_dir(to.path) + "/" + target->link_target;
-    target = stat_container_path(session, to);
-  }
-  const bool into_dir = target && target->is_dir;
+  if (target && follow_symlink(to, *target)) target = stat_container_path(session, to);
+  const bool into_dir = target && target->is_directory;
   const auto upload = [&](const std::string& dir, int fd) {
-    const std::string query = "/archive?noOverwriteDirNonDir=true&path=" + url_encode(dir) +
-                              (session.args.get_bool("archive") ? "&copyUIDGID=true" : "");
-    return session.client.upload("PUT", container_path(to.container, query), fd,
-                                 [](std::string_view) { return true; },
-                                 {{"Content-Type", "application/x-tar"}});
+    return session.client.containers().upload_archive(to.container, dir, fd,
+                                                      session.args.get_bool("archive"));
   };
   if (from == "-") {
     if (!into_dir)
@@ -174,24 +148,12 @@ Result<int> copy_files(Session& session) {
   return copy_to_container(session, from.path, to);
 }
 
-Result<int> download(Session& session, const std::string& path) {
-  const std::string file = session.args.get("output");
-  if (file.empty() && ::isatty(1))
-    return fail(Code::kInvalid, "cowardly refusing to save to a terminal. Use the -o flag or redirect");
-  if (file.empty()) return stream_to_stdout(session, path);
-  TRYV(write_output_file(file, 0600, [&](int fd) -> Result<> {
-    Result<> written;
-    TRYV(session.client.stream("GET", path, [&](std::string_view data) {
-      written = write_all(fd, data);
-      return written.has_value();
-    }));
-    return written;
-  }));
-  return 0;
-}
-
 Result<int> export_container(Session& session) {
-  return download(session, container_path(session.args.positional[0], "/export"));
+  const ArchiveSource source = [&](const BodySink& sink) {
+    return session.client.containers().export_filesystem(session.args.positional[0], sink);
+  };
+  TRYV(download(source, session.args.get("output")));
+  return 0;
 }
 
 }  // namespace panal::cli

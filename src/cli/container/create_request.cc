@@ -42,8 +42,7 @@ Result<> add_streams(const Args& args, JsonObject& body) {
   for (const auto& name : args.get_list("attach")) {
     const std::string stream = lower(name);
     if (stream != "stdin" && stream != "stdout" && stream != "stderr")
-      return invalid("invalid argument \"" + name +
-                     "\" for \"-a, --attach\" flag: valid streams are STDIN, STDOUT and STDERR");
+      return invalid_flag_value("-a, --attach", name, "valid streams are STDIN, STDOUT and STDERR");
     attach_stdin |= stream == "stdin";
     attach_stdout |= stream == "stdout";
     attach_stderr |= stream == "stderr";
@@ -140,8 +139,7 @@ Result<> add_mounts(const Session& session, JsonObject& body, JsonObject& host) 
   }
   for (const auto& text : args.get_list("mount")) {
     auto mount = parse_mount(text);
-    if (!mount)
-      return invalid("invalid argument \"" + text + "\" for \"--mount\" flag: " + mount.error().message);
+    if (!mount) return invalid_flag_value("--mount", text, mount.error().message);
     mounts.push_back(std::move(*mount));
   }
   if (args.get_bool("use-api-socket"))
@@ -190,9 +188,7 @@ Result<> add_networks(const Args& args, JsonObject& body, JsonObject& host) {
   std::vector<NetworkAttachmentOptions> attachments;
   for (const auto& text : args.get_list("network")) {
     auto attachment = parse_network(text);
-    if (!attachment)
-      return invalid("invalid argument \"" + text +
-                     "\" for \"--network\" flag: " + attachment.error().message);
+    if (!attachment) return invalid_flag_value("--network", text, attachment.error().message);
     attachments.push_back(std::move(*attachment));
   }
   if (attachments.empty()) attachments.push_back({.name = "default"});
@@ -363,23 +359,6 @@ Result<JsonObject> make_host_config(const Session& session, JsonObject& body) {
 }
 
 }  // namespace
-
-std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host) {
-  std::map<std::string, std::string> out;
-  JsonObject proxies = object_at(config.values(), {"proxies", host});
-  if (proxies.empty()) proxies = object_at(config.values(), {"proxies", "default"});
-  for (const auto& [key, name] : {std::pair{"httpProxy", "HTTP_PROXY"},
-                                  {"httpsProxy", "HTTPS_PROXY"},
-                                  {"noProxy", "NO_PROXY"},
-                                  {"ftpProxy", "FTP_PROXY"},
-                                  {"allProxy", "ALL_PROXY"}}) {
-    const Json* value = proxies.if_contains(key);
-    if (!value || str(*value).empty()) continue;
-    out[name] = str(*value);
-    out[lower(name)] = str(*value);
-  }
-  return out;
-}
 
 Result<JsonObject> make_create_body(const Session& session) {
   JsonObject body;

@@ -9,7 +9,4 @@ inline constexpr std::string_view kContainerConfigDir = "/run/secrets/docker";
 
 Result<JsonObject> make_create_body(const Session& session);
 
-// Returns the proxy variables that config.json sets for containers and builds, in upper and lower case.
-std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host);
-
 }  // namespace panal::cli

@@ -1,7 +1,6 @@
 // Registers the `container` commands and their flags.
 #include "cli/command/tables.h"
 #include "cli/container/commands.h"
-#include "cli/container/list.h"
 #include "cli/system/prune.h"
 
 namespace panal::cli {

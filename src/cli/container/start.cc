@@ -8,35 +8,35 @@
 #include "cli/container/commands.h"
 #include "cli/options/key_values.h"
 #include "cli/terminal/terminal.h"
+#include "client/containers.h"
 
 namespace panal::cli {
 
 static Result<int> start_attached(Session& session) {
   if (session.args.positional.size() > 1)
     return fail(Code::kInvalid, "you cannot start and attach multiple containers at once");
-  TRY(const Json container, session.client.get(container_path(session.args.positional[0], "/json")));
-  const bool has_tty = string_at(container, {"Config", "Tty"}) == "true";
-  const bool attach_stdin =
-      session.args.get_bool("interactive") && string_at(container, {"Config", "OpenStdin"}) == "true";
-  if (has_tty && attach_stdin && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
-  return attach_and_wait(session,
-                         {.id = string_at(container, {"Id"}),
-                          .attach_stdin = attach_stdin,
-                          .has_tty = has_tty,
-                          .auto_remove = string_at(container, {"HostConfig", "AutoRemove"}) == "true",
-                          .start = true});
+  TRY(const auto container, session.client.containers().inspect(session.args.positional[0]));
+  const bool attach_stdin = session.args.get_bool("interactive") && container.open_stdin;
+  TRYV(check_stdin_is_tty(container.has_tty, attach_stdin));
+  return attach_and_wait(session, {.id = container.id,
+                                   .attach_stdin = attach_stdin,
+                                   .has_tty = container.has_tty,
+                                   .auto_remove = container.auto_remove,
+                                   .start = true});
+}
+
+static Result<> start_one(const Session& session, const std::string& name) {
+  const Args& args = session.args;
+  if (!args.has("checkpoint")) return session.client.containers().start(name);
+  return session.client.containers().start_from_checkpoint(name, args.get("checkpoint"),
+                                                           args.get("checkpoint-dir"));
 }
 
 Result<int> start_containers(Session& session) {
   if (session.args.get_bool("attach") || session.args.get_bool("interactive")) return start_attached(session);
-  std::string query = "/start";
-  if (session.args.has("checkpoint"))
-    query += "?checkpoint=" + url_encode(session.args.get("checkpoint")) +
-             "&checkpoint-dir=" + url_encode(session.args.get("checkpoint-dir"));
   std::vector<std::string> failed;
   for (const auto& name : session.args.positional) {
-    const auto result = session.client.call("POST", container_path(name, query));
-    if (result) {
+    if (const auto result = start_one(session, name)) {
       std::puts(name.c_str());
       std::fflush(stdout);
     } else {
@@ -49,22 +49,19 @@ Result<int> start_containers(Session& session) {
 }
 
 Result<int> attach_container(Session& session) {
-  TRY(const Json container, session.client.get(container_path(session.args.positional[0], "/json")));
-  if (string_at(container, {"State", "Running"}) != "true")
+  TRY(const auto container, session.client.containers().inspect(session.args.positional[0]));
+  if (!container.is_running)
     return fail(Code::kConflict, "cannot attach to a stopped container, start it first");
-  if (string_at(container, {"State", "Paused"}) == "true")
+  if (container.is_paused)
     return fail(Code::kConflict, "cannot attach to a paused container, unpause it first");
-  if (string_at(container, {"State", "Restarting"}) == "true")
+  if (container.is_restarting)
     return fail(Code::kConflict, "cannot attach to a restarting container, wait until it is running");
-  const bool has_tty = string_at(container, {"Config", "Tty"}) == "true";
-  const bool attach_stdin =
-      !session.args.get_bool("no-stdin") && string_at(container, {"Config", "OpenStdin"}) == "true";
-  if (has_tty && attach_stdin && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
-  return attach_and_wait(session,
-                         {.id = string_at(container, {"Id"}),
-                          .attach_stdin = attach_stdin,
-                          .has_tty = has_tty,
-                          .auto_remove = string_at(container, {"HostConfig", "AutoRemove"}) == "true"});
+  const bool attach_stdin = !session.args.get_bool("no-stdin") && container.open_stdin;
+  TRYV(check_stdin_is_tty(container.has_tty, attach_stdin));
+  return attach_and_wait(session, {.id = container.id,
+                                   .attach_stdin = attach_stdin,
+                                   .has_tty = container.has_tty,
+                                   .auto_remove = container.auto_remove});
 }
 
 static Result<JsonObject> make_exec_body(const Session& session) {
@@ -86,10 +83,10 @@ static Result<JsonObject> make_exec_body(const Session& session) {
 
 // A hijacked connection has no end marker. If the process still runs after it closed, the output is
 // incomplete. Some daemons record the exit shortly after closing, so the client retries for two seconds.
-static Result<int> wait_for_exec_exit(Session& session, const std::string& path) {
+static Result<int> wait_for_exec_exit(const client::ExecApi& execs, const std::string& id) {
   for (int attempt = 0; attempt < 20; ++attempt) {
-    TRY(const Json state, session.client.get(path + "/json"));
-    if (string_at(state, {"Running"}) != "true") return static_cast<int>(int_at(state, {"ExitCode"}));
+    TRY(const client::ExecDetails process, execs.inspect(id));
+    if (!process.is_running) return process.exit_code;
     ::usleep(100'000);
   }
   return fail(Code::kUnavailable, "unexpected EOF: the connection closed while the command was running");
@@ -97,28 +94,31 @@ static Result<int> wait_for_exec_exit(Session& session, const std::string& path)
 
 // As in the Docker CLI, signals are not forwarded: Ctrl-C terminates only the client.
 Result<int> exec_in_container(Session& session) {
-  const bool has_tty = session.args.get_bool("tty"),
-             attach_stdin = session.args.get_bool("interactive") && !session.args.get_bool("detach");
-  if (has_tty && attach_stdin && !::isatty(0)) return fail(Code::kInvalid, "the input device is not a TTY");
+  const bool has_tty = session.args.get_bool("tty");
+  const bool detach = session.args.get_bool("detach");
+  const bool attach_stdin = session.args.get_bool("interactive") && !detach;
+  TRYV(check_stdin_is_tty(has_tty, attach_stdin));
   TRY(const std::string keys, resolve_detach_keys(session));
   TRY(JsonObject body, make_exec_body(session));
   if (const TerminalSize size = terminal_size(); has_tty && size.rows > 0)
     body["ConsoleSize"] = JsonArray{size.rows, size.columns};
-  TRY(const Json created, session.client.post(container_path(session.args.positional[0], "/exec"), body));
-  const std::string path = "/exec/" + string_at(created, {"Id"});
-  const JsonObject start{{"Detach", session.args.get_bool("detach")}, {"Tty", has_tty}};
-  if (session.args.get_bool("detach")) {
-    TRYV(session.client.post(path + "/start", start));
+
+  const client::ExecApi execs = session.client.execs();
+  TRY(const std::string id, execs.create(session.args.positional[0], body));
+  if (detach) {
+    TRYV(execs.start_detached(id, has_tty));
     return 0;
   }
-  TRY(HijackedConnection stream, session.client.upgrade(path + "/start", "tcp", dump(start)));
+
+  TRY(HijackedConnection stream, execs.start_attached(id, has_tty));
+  const TtyResizer resize = [&](int rows, int columns) { return execs.resize(id, rows, columns); };
   StreamOptions stream_options{
       .send_stdin = attach_stdin, .has_tty = has_tty, .detach_keys = has_tty ? keys : ""};
-  if (has_tty) stream_options.on_resize = [&] { resize_tty(session.client, path, 1); };
-  if (has_tty && ::isatty(1)) resize_tty(session.client, path, 10);
+  if (has_tty) stream_options.on_resize = [&] { resize_tty(resize, 1); };
+  if (has_tty && ::isatty(1)) resize_tty(resize, 10);
   TRY(const StreamEnd stream_end, relay_streams(std::move(stream), stream_options));
   if (stream_end == StreamEnd::kDetached) return fail(Code::kCancelled, "read escape sequence");
-  return wait_for_exec_exit(session, path);
+  return wait_for_exec_exit(execs, id);
 }
 
 }  // namespace panal::cli

@@ -1,11 +1,15 @@
-// Downloads an archive for `image save` and `container export`.
+// Writes an archive from the daemon to a file or to stdout, for `save`, `export` and `cp`.
 #pragma once
-#include "cli/command/session.h"
+#include "client/http.h"
 
 namespace panal::cli {
 
-// Writes the body of a GET request to the --output file, atomically, or to stdout. It refuses to write to a
-// terminal.
-Result<int> download(Session& session, const std::string& path);
+// Requests an archive and passes it to the sink.
+using ArchiveSource = std::function<Result<>(const client::BodySink&)>;
+
+// A failed write terminates the process, as described in cli/terminal/stdio.h.
+Result<> download_to_stdout(const ArchiveSource& source);
+// Writes the file atomically. If `file` is empty, it writes to stdout unless that is a terminal.
+Result<> download(const ArchiveSource& source, const std::string& file);
 
 }  // namespace panal::cli

@@ -22,7 +22,9 @@ using ArchivePtr = std::unique_ptr<archive, int (*)(archive*)>;
 
 std::unexpected<Error> archive_error(archive* handle, const std::string& what) {
   const char* reason = archive_error_string(handle);
-  return fail(Code::kInternal, what + ": " + (reason ? reason : "the archive is corrupt"));
+  Error error{Code::kInternal, what + ": " + (reason ? reason : "the archive is corrupt")};
+  if (archive_errno(handle) == EPIPE) error.reason = &kArchiveReaderClosed;
+  return fail(std::move(error));
 }
 
 // Archives a directory tree in the order of its file names.

@@ -9,6 +9,9 @@
 
 namespace panal::cli {
 
+// The other end of the pipe was closed before the archive was complete.
+inline constexpr ErrorReason kArchiveReaderClosed{"archive reader closed"};
+
 struct TarOptions {
   std::string path;  // a file, or a directory that is archived recursively
   std::string name;  // its name in the archive; if empty, only the directory's contents are archived

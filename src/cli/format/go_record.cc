@@ -152,10 +152,12 @@ std::string_view detect_type(const Json& object) {
 
 }  // namespace
 
-Json labels_column(const JsonObject& labels) {
-  const std::string text = format_labels(labels);
+Json labels_column(const std::map<std::string, std::string>& labels) {
+  JsonObject map;
+  for (const auto& [key, value] : labels) map[key] = value;
+  const std::string text = format_labels(map);
   Json out = printed_as(Json(text), text);
-  out.get_object()["Map"] = labels;
+  out.get_object()["Map"] = std::move(map);
   return out;
 }
 

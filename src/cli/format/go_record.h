@@ -8,6 +8,6 @@ namespace panal::cli {
 Json to_go_record(const Json& object);
 // Returns the Labels column of a list. It prints as "k=v,k=v" and keeps the map for `.Label KEY`, because a
 // value can contain commas.
-Json labels_column(const JsonObject& labels);
+Json labels_column(const std::map<std::string, std::string>& labels);
 
 }  // namespace panal::cli

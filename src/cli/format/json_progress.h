@@ -14,6 +14,10 @@ class JsonProgressPrinter {
  public:
   explicit JsonProgressPrinter(FILE* out, bool quiet = false);
   bool feed(std::string_view data);
+  // Returns a function that calls feed(). It must not outlive the printer.
+  std::function<bool(std::string_view)> sink() {
+    return [this](std::string_view data) { return feed(data); };
+  }
   // Returns the first error that the daemon reported, or an error if the stream was cut off.
   Result<> result() const;
   int exit_code() const { return exit_code_; }

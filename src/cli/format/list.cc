@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "cli/format/json.h"
+#include "cli/format/table.h"
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
 
@@ -13,7 +14,7 @@ namespace panal::cli {
 
 namespace {
 
-constexpr size_t kMinColumnWidth = 10, kColumnGap = 3;  // as in the Docker CLI
+constexpr size_t kMinColumnWidth = 10;  // as in the Docker CLI
 
 std::string field_name(std::string_view field) {
   if (!field.starts_with("{{.")) return std::string(field);
@@ -76,24 +77,10 @@ Result<std::string> run_template(const ListSpec& list_spec, std::string format,
 }  // namespace
 
 std::string align_columns(const std::string& lines) {
-  std::vector<std::vector<std::string>> rows;
-  std::vector<size_t> widths;
-  for (const auto& line : split(lines, '\n')) {
-    rows.push_back(split(line, '\t'));
-    const auto& cells = rows.back();
-    if (widths.size() < cells.size()) widths.resize(cells.size(), kMinColumnWidth);
-    for (size_t i = 0; i + 1 < cells.size(); ++i)
-      if (!cells[i].empty()) widths[i] = std::max(widths[i], display_width(cells[i]) + kColumnGap);
-  }
-  std::string out;
-  for (const auto& cells : rows) {
-    for (size_t i = 0; i < cells.size(); ++i) {
-      out += cells[i];
-      if (i + 1 < cells.size()) out.append(widths[i] - display_width(cells[i]), ' ');
-    }
-    out += '\n';
-  }
-  if (!out.empty()) out.pop_back();
+  TableRows rows;
+  for (const auto& line : split(lines, '\n')) rows.push_back(split(line, '\t'));
+  std::string out = format_table(rows, {.min_width = kMinColumnWidth});
+  if (!out.empty()) out.pop_back();  // The text after the last newline is not a line.
   return out;
 }
 

@@ -30,10 +30,9 @@ std::string format_binary_size(double bytes) {
 WallTime wall_time_now() { return std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now()); }
 
 std::string format_time_since(WallTime then) { return human_duration(wall_time_now() - then); }
-std::string format_time_since(const std::string& text) {
-  const auto then = parse_rfc3339(text);
-  return then ? format_time_since(*then) : "";
-}
+std::string format_time_since(std::optional<WallTime> then) { return then ? format_time_since(*then) : ""; }
+
+std::string format_time_since(const std::string& text) { return format_time_since(parse_rfc3339(text)); }
 
 static std::string format_local_time(WallTime time, const char* format) {
   const time_t seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();

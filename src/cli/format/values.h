@@ -15,6 +15,8 @@ std::string format_size(double bytes, int digits);
 std::string format_binary_size(double bytes);
 // Formats the time since `then` by the client's clock, such as "2 hours".
 std::string format_time_since(WallTime then);
+// These return an empty string if the time is absent or invalid.
+std::string format_time_since(std::optional<WallTime> then);
 std::string format_time_since(const std::string& rfc3339);
 // Formats a time in the local time zone, such as "2026-12-18 16:50:45 +0000 UTC".
 std::string format_go_time(WallTime time);

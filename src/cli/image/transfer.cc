@@ -7,14 +7,15 @@
 #include <filesystem>
 
 #include "base/fd.h"
-#include "cli/container/attach.h"
 #include "cli/files/download.h"
 #include "cli/format/json_progress.h"
 #include "cli/format/values.h"
 #include "cli/image/commands.h"
 #include "cli/image/reference.h"
+#include "cli/options/platform.h"
 #include "cli/terminal/terminal.h"
 #include "client/credentials.h"
+#include "client/system.h"
 
 namespace panal::cli {
 
@@ -45,26 +46,23 @@ Result<int> push_images(Session& session) {
   if (all_tags && !name.tag.empty()) return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
   if (!all_tags && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
   std::fflush(stdout);
-  std::string query =
-      "/push?" + (all_tags ? "" : "tag=" + url_encode(name.tag.empty() ? "latest" : name.tag));
-  query += make_platform_query(session.args);
-  Headers auth = auth_header_for_image(session.config, name.repository);
-  // The daemon requires the header; this encodes "{}".
-  if (auth.empty()) auth = {{"X-Registry-Auth", "e30="}};
+  client::PushOptions options{.repository = name.repository,
+                              .platforms = session.args.get_list("platform"),
+                              .auth = auth_header_for_image(session.config, name.repository)};
+  if (!all_tags) options.tag = name.tag.empty() ? "latest" : name.tag;
   JsonProgressPrinter progress(stdout, quiet);
-  TRYV(session.client.stream(
-      "POST", image_path(name.repository, query), [&](std::string_view data) { return progress.feed(data); },
-      "", auth));
-  if (const auto result = progress.result(); !result) return fail(result.error());
+  TRYV(session.client.images().push(options, progress.sink()));
+  TRYV(progress.result());
   if (quiet) std::puts(format_qualified_name(name, all_tags).c_str());
   return 0;
 }
 
 Result<int> save_images(Session& session) {
-  std::string query = "/images/get?";
-  for (const auto& name : session.args.positional) query += "names=" + url_encode(name) + "&";
-  query.pop_back();
-  return download(session, query + make_platform_query(session.args));
+  const ArchiveSource source = [&](const BodySink& sink) {
+    return session.client.images().save(session.args.positional, session.args.get_list("platform"), sink);
+  };
+  TRYV(download(source, session.args.get("output")));
+  return 0;
 }
 
 static Result<Fd> open_input(const std::string& file) {
@@ -79,29 +77,29 @@ Result<int> load_images(Session& session) {
     return fail(Code::kInvalid, "requested load from stdin, but stdin is empty");
   TRY(const Fd input, open_input(file));
   TRYV(load_archive(session.client, input.get(), session.args.get_bool("quiet") || !::isatty(1),
-                    make_platform_query(session.args)));
+                    session.args.get_list("platform")));
   return 0;
 }
 
 Result<int> import_image(Session& session) {
-  const std::string source = session.args.positional[0];
-  const bool is_url = source.starts_with("http://") || source.starts_with("https://");
-  const ImageReference name =
-      split_reference(session.args.positional.size() > 1 ? session.args.positional[1] : "");
-  std::string query = "/images/create?fromSrc=" + url_encode(is_url ? source : "-") +
-                      "&repo=" + url_encode(name.repository) + "&tag=" + url_encode(name.tag) +
-                      "&message=" + url_encode(session.args.get("message"));
-  for (const auto& change : session.args.get_list("change")) query += "&changes=" + url_encode(change);
-  if (session.args.has("platform")) query += "&platform=" + url_encode(session.args.get("platform"));
-  JsonProgressPrinter progress(stdout);
-  const BodySink sink = [&](std::string_view data) { return progress.feed(data); };
-  if (is_url) {
-    TRYV(session.client.stream("POST", query, sink));
+  const Args& args = session.args;
+  const ImageReference name = split_reference(args.positional.size() > 1 ? args.positional[1] : "");
+  client::ImportOptions options{.repository = name.repository,
+                                .tag = name.tag,
+                                .message = args.get("message"),
+                                .changes = args.get_list("change"),
+                                .platform = args.get("platform")};
+  const std::string& source = args.positional[0];
+  Fd input;
+  if (source.starts_with("http://") || source.starts_with("https://")) {
+    options.url = source;
   } else {
-    TRY(const Fd input, open_input(source));
-    TRYV(session.client.upload("POST", query, input.get(), sink, {{"Content-Type", "application/x-tar"}}));
+    TRY(input, open_input(source));
+    options.archive_fd = input.get();
   }
-  if (const auto result = progress.result(); !result) return fail(result.error());
+  JsonProgressPrinter progress(stdout);
+  TRYV(session.client.images().import_filesystem(options, progress.sink()));
+  TRYV(progress.result());
   return 0;
 }
 
@@ -137,18 +135,14 @@ Result<int> log_in(Session& session) {
   const std::string registry =
       registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
   TRY(Credentials credentials, collect_credentials(session, registry));
-  JsonObject body{
-      {"serveraddress", registry}, {"username", credentials.user}, {"password", credentials.password}};
-  if (!credentials.token.empty()) body["identitytoken"] = credentials.token;
-  TRY(const Json response, session.client.post("/auth", body));
-  if (const std::string token = string_at(response, {"IdentityToken"}); !token.empty())
-    credentials = {credentials.user, "", token};
+  TRY(const client::LoginResult login, session.client.system().log_in(registry, credentials));
+  if (!login.identity_token.empty()) credentials = {credentials.user, "", login.identity_token};
   TRYV(store_credentials(session.config, registry, credentials));
   if (is_stored_unencrypted(session.config, registry))
     print_error("\nWARNING! Your credentials are stored unencrypted in '" + session.config.dir() +
                 "/config.json'.\nConfigure a credential helper to remove this warning. See\n"
                 "https://docs.docker.com/go/credential-store/\n");
-  std::puts(escape_control_characters(string_at(response, {"Status"})).c_str());
+  std::puts(escape_control_characters(login.status).c_str());
   return 0;
 }
 

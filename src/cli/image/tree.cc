@@ -31,43 +31,32 @@ std::array<std::string, 4> make_cells(std::string_view id, int64_t size, int64_t
           format_size(static_cast<double>(content), 3), is_used ? "U" : ""};
 }
 
-std::string format_platform(const Json& manifest) {
-  const auto field = [&](std::string_view name) {
-    return string_at(manifest, {"ImageData", "Platform", name});
-  };
-  const std::string variant = field("variant");
-  return field("os") + "/" + field("architecture") + (variant.empty() ? "" : "/" + variant);
-}
-
 // Sorts the longest tag first. The last tag shares its row with the other columns.
-std::vector<std::string> sorted_tags(const Json& image) {
-  std::vector<std::string> out;
-  for (const auto& name : array_at(image, {"RepoTags"}))
-    if (str(name) != "<none>:<none>") out.push_back(str(name));
+std::vector<std::string> sorted_tags(const client::ImageSummary& image) {
+  std::vector<std::string> out = image.tags;
+  std::erase(out, "<none>:<none>");
   std::ranges::stable_sort(out, std::greater<>(), &std::string::size);
   return out;
 }
 
-void add_image(std::vector<Row>& rows, const Json& image) {
+void add_image(std::vector<Row>& rows, const client::ImageSummary& image) {
   std::vector<Row> platform_rows;
   int64_t content = 0;
-  bool is_used = int_at(image, {"Containers"}) > 0;
-  for (const auto& manifest : array_at(image, {"Manifests"})) {
-    const int64_t content_size = int_at(manifest, {"Size", "Content"});
-    content += content_size;
-    if (string_at(manifest, {"Kind"}) != "image") continue;
-    const bool has_containers = !array_at(manifest, {"ImageData", "Containers"}).empty();
-    is_used |= has_containers;
-    platform_rows.push_back({"\u251c\u2500 " + format_platform(manifest),
-                             make_cells(string_at(manifest, {"ID"}), int_at(manifest, {"Size", "Total"}),
-                                        content_size, has_containers)});
+  bool is_used = image.container_count > 0;
+  for (const client::ImageManifest& manifest : image.manifests) {
+    content += manifest.content_bytes;
+    if (!manifest.is_image) continue;
+    is_used |= manifest.has_containers;
+    platform_rows.push_back(
+        {"\u251c\u2500 " + manifest.platform.to_string(),
+         make_cells(manifest.id, manifest.total_bytes, manifest.content_bytes, manifest.has_containers)});
   }
   if (!platform_rows.empty())
     platform_rows.back().name.replace(0, std::string_view("\u251c").size(), "\u2514");
   std::vector<std::string> names = sorted_tags(image);
   if (names.empty()) names.emplace_back("<untagged>");
   for (std::string& name : names) rows.push_back({std::move(name), {}});
-  rows.back().cells = make_cells(string_at(image, {"Id"}), int_at(image, {"Size"}), content, is_used);
+  rows.back().cells = make_cells(image.id, image.size_bytes, content, is_used);
   rows.insert(rows.end(), platform_rows.begin(), platform_rows.end());
 }
 
@@ -84,18 +73,15 @@ std::string format_row(const Row& row, size_t name_width) {
 
 }  // namespace
 
-Result<int> show_image_tree(const Session& session, const Json& images) {
+Result<int> show_image_tree(const Session& session, std::vector<client::ImageSummary> images) {
   for (const char* flag : {"quiet", "no-trunc", "digests", "format"})
     if (session.args.has(flag))
       return fail(Code::kInvalid, "--" + std::string(flag) + " is not supported with --tree");
-  std::vector<Json> sorted_images(array_at(images, {}).begin(), array_at(images, {}).end());
-  std::ranges::stable_sort(sorted_images, std::greater<>(),
-                           [](const Json& image) { return int_at(image, {"Created"}); });
+  std::ranges::stable_sort(images, std::greater<>(), &client::ImageSummary::created);
   std::vector<Row> rows = {{"IMAGE", {}}};
   for (size_t i = 0; i < std::size(kColumns); ++i) rows[0].cells[i] = kColumns[i].heading;
-  for (const auto& image : sorted_images)
-    if (session.args.get_bool("all") || !sorted_tags(image).empty() ||
-        !array_at(image, {"RepoDigests"}).empty())
+  for (const auto& image : images)
+    if (session.args.get_bool("all") || !sorted_tags(image).empty() || !image.digests.empty())
       add_image(rows, image);
   size_t width = 0;
   for (const Row& row : rows) width = std::max(width, display_width(row.name));

@@ -3,14 +3,15 @@
 #include <cstdio>
 
 #include "cli/command/tables.h"
-#include "cli/container/list.h"
 #include "cli/format/go_record.h"
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/options/addresses.h"
+#include "cli/options/filters.h"
 #include "cli/options/key_values.h"
 #include "cli/system/prune.h"
+#include "client/networks.h"
 
 namespace panal::cli {
 
@@ -67,24 +68,20 @@ constexpr Flag kInspectFlags[] = {
     {"verbose", 'v', FlagType::kBool, "Include the services and tasks on an overlay network"},
 };
 
-std::string network_path(const std::string& name) { return "/networks/" + url_encode(name); }
-
 Result<int> list_networks(Session& session) {
-  const std::string filters = encode_filters(session.args);
-  TRY(const Json response, session.client.get("/networks" + (filters.empty() ? "" : "?filters=" + filters)));
+  TRY(const auto networks, session.client.networks().list(parse_filter_flags(session.args)));
+  const auto format_bool = [](bool value) { return value ? "true" : "false"; };
   std::vector<JsonObject> rows;
-  for (const auto& network : array_at(response, {})) {
-    const std::string id = string_at(network, {"Id"});
-    rows.push_back({{"CreatedAt", rfc3339_to_go_time(string_at(network, {"Created"}))},
-                    {"Driver", string_at(network, {"Driver"})},
-                    {"ID", session.args.get_bool("no-trunc") ? id : short_id(id)},
-                    {"IPv4", string_at(network, {"EnableIPv4"}) == "false" ? "false" : "true"},
-                    {"IPv6", string_at(network, {"EnableIPv6"}) == "true" ? "true" : "false"},
-                    {"Internal", string_at(network, {"Internal"})},
-                    {"Labels", labels_column(object_at(network, {"Labels"}))},
-                    {"Name", string_at(network, {"Name"})},
-                    {"Scope", string_at(network, {"Scope"})}});
-  }
+  for (const client::NetworkSummary& network : networks)
+    rows.push_back({{"CreatedAt", rfc3339_to_go_time(network.created)},
+                    {"Driver", network.driver},
+                    {"ID", session.args.get_bool("no-trunc") ? network.id : short_id(network.id)},
+                    {"IPv4", format_bool(network.has_ipv4)},
+                    {"IPv6", format_bool(network.has_ipv6)},
+                    {"Internal", format_bool(network.is_internal)},
+                    {"Labels", labels_column(network.labels)},
+                    {"Name", network.name},
+                    {"Scope", network.scope}});
   sort_rows(rows);
   const ListSpec list_spec{
       .config_key = "networksFormat",
@@ -153,10 +150,9 @@ Result<int> create_network(Session& session) {
       JsonObject{{"Driver", args.get("ipam-driver")}, {"Options", ipam_options}, {"Config", subnets}};
   TRY(request["Options"], collect_key_values(args, "opt"));
   TRY(request["Labels"], collect_key_values(args, "label"));
-  TRY(const Json created, session.client.post("/networks/create", request));
-  if (const std::string warning = string_at(created, {"Warning"}); !warning.empty())
-    print_error("WARNING: " + warning);
-  std::puts(string_at(created, {"Id"}).c_str());
+  TRY(const client::WriteResult created, session.client.networks().create(request));
+  for (const std::string& warning : created.warnings) print_error("WARNING: " + warning);
+  std::puts(created.id.c_str());
   return 0;
 }
 
@@ -164,7 +160,7 @@ Result<int> create_network(Session& session) {
 Result<int> remove_networks(Session& session) {
   bool failed = false;
   for (const auto& name : session.args.positional) {
-    const auto result = session.client.remove(network_path(name));
+    const auto result = session.client.networks().remove(name);
     if (result) {
       std::puts(name.c_str());
       std::fflush(stdout);
@@ -189,21 +185,20 @@ Result<int> connect_network(Session& session) {
   if (args.has("gw-priority")) endpoint["GwPriority"] = args.get_int("gw-priority");
   TRY(const JsonObject options, collect_key_values(args, "driver-opt"));
   if (!options.empty()) endpoint["DriverOpts"] = options;
-  TRYV(session.client.post(network_path(args.positional[0]) + "/connect",
-                           JsonObject{{"Container", args.positional[1]}, {"EndpointConfig", endpoint}}));
+  TRYV(session.client.networks().connect(args.positional[0], args.positional[1], endpoint));
   return 0;
 }
 
 Result<int> disconnect_network(Session& session) {
-  const JsonObject body{{"Container", session.args.positional[1]}, {"Force", session.args.get_bool("force")}};
-  TRYV(session.client.post(network_path(session.args.positional[0]) + "/disconnect", body));
+  const Args& args = session.args;
+  TRYV(session.client.networks().disconnect(args.positional[0], args.positional[1], args.get_bool("force")));
   return 0;
 }
 
 Result<int> inspect_networks(Session& session) {
-  const std::string query = session.args.get_bool("verbose") ? "?verbose=true" : "";
-  return run_inspect(session,
-                     [&](const std::string& name) { return session.client.get(network_path(name) + query); });
+  return run_inspect(session, [&](const std::string& name) {
+    return session.client.networks().inspect_raw(name, {.verbose = session.args.get_bool("verbose")});
+  });
 }
 
 }  // namespace

@@ -52,8 +52,7 @@ Result<std::vector<std::string>> collect_env(const Args& args, std::string_view 
   }
   for (const auto& text : args.get_list(flag)) {
     if (text.empty() || text[0] == '=')
-      return fail(Code::kInvalid, "invalid argument \"" + text +
-                                      "\" for \"-e, --env\" flag: invalid environment variable: " + text);
+      return invalid_flag_value("-e, --env", text, "invalid environment variable: " + text);
     const auto entry = text.contains('=') ? std::optional(text) : lookup_variable(text);
     if (entry || keep_unset) set_variable(out, entry.value_or(text));
   }

@@ -1,7 +1,7 @@
 #include "cli/options/resources.h"
 
 #include "base/time.h"
-#include "cli/command/suggest.h"
+#include "cli/command/parse.h"
 
 namespace panal::cli {
 

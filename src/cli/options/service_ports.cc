@@ -78,31 +78,26 @@ Result<> remove_port(const std::string& text, JsonArray& ports) {
   return {};
 }
 
-std::string format_service_ports(const JsonArray& ports) {
-  struct Row {
-    int64_t published, target;
-    std::string protocol;
+std::string format_service_ports(std::vector<client::PublishedPort> ports) {
+  using Port = client::PublishedPort;
+  std::erase_if(ports, [](const Port& port) { return port.is_host_mode; });
+  std::ranges::sort(ports, {},
+                    [](const Port& port) { return std::tie(port.protocol, port.target, port.published); });
+  const auto follows = [](const Port& port, const Port& previous) {
+    return port.protocol == previous.protocol && port.target == previous.target + 1 &&
+           port.published == previous.published + 1;
   };
-  std::vector<Row> rows;
-  for (const auto& port : ports)
-    if (string_at(port, {"PublishMode"}) != "host")
-      rows.push_back(
-          {int_at(port, {"PublishedPort"}), int_at(port, {"TargetPort"}), string_at(port, {"Protocol"})});
-  std::ranges::sort(rows, {},
-                    [](const Row& row) { return std::tuple(row.protocol, row.target, row.published); });
+  const auto format_range = [](int64_t first, int64_t last) {
+    return first == last ? std::to_string(first) : std::to_string(first) + "-" + std::to_string(last);
+  };
+
   std::vector<std::string> out;
-  for (size_t i = 0, end; i < rows.size(); i = end) {
-    for (end = i + 1; end < rows.size(); ++end) {
-      const int64_t step = static_cast<int64_t>(end - i);
-      if (rows[end].protocol != rows[i].protocol || rows[end].target != rows[i].target + step ||
-          rows[end].published != rows[i].published + step)
-        break;
-    }
-    const auto range = [](int64_t first, int64_t last) {
-      return first == last ? std::to_string(first) : std::to_string(first) + "-" + std::to_string(last);
-    };
-    out.push_back("*:" + range(rows[i].published, rows[end - 1].published) + "->" +
-                  range(rows[i].target, rows[end - 1].target) + "/" + rows[i].protocol);
+  for (auto first = ports.begin(); first != ports.end();) {
+    auto last = first;
+    while (last + 1 != ports.end() && follows(last[1], *last)) ++last;
+    out.push_back("*:" + format_range(first->published, last->published) + "->" +
+                  format_range(first->target, last->target) + "/" + first->protocol);
+    first = last + 1;
   }
   return join(out, ", ");
 }

@@ -1,6 +1,7 @@
 // Parses and formats the published ports of services.
 #pragma once
 #include "base/json.h"
+#include "client/swarm_types.h"
 
 namespace panal::cli {
 
@@ -9,6 +10,6 @@ Result<JsonArray> parse_service_port(const std::string& text);
 // Removes the ports with the target port, protocol and publish mode that `text` specifies.
 Result<> remove_port(const std::string& text, JsonArray& ports);
 // Formats the ingress ports as in "*:8080->80/tcp", merging consecutive ports into ranges.
-std::string format_service_ports(const JsonArray& ports);
+std::string format_service_ports(std::vector<client::PublishedPort> ports);
 
 }  // namespace panal::cli

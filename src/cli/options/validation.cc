@@ -134,8 +134,7 @@ Result<> validate_flags(const Command& command, const Args& args) {
     for (const std::string& flag : split(rule.flags, ' '))
       for (const std::string& value : args.get_list(flag))
         if (const auto valid = rule.check(value); !valid)
-          return fail(Code::kInvalid, "invalid argument \"" + value + "\" for \"" +
-                                          display_name(command, flag) + "\" flag: " + valid.error().message);
+          return invalid_flag_value(display_name(command, flag), value, valid.error().message);
   }
   return {};
 }

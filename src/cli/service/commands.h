@@ -1,6 +1,7 @@
 // Declares the handlers of the `service` commands, grouped by the file that defines them.
 #pragma once
 #include "cli/command/session.h"
+#include "client/swarm.h"
 
 namespace panal::cli {
 
@@ -12,8 +13,8 @@ Result<int> scale_services(Session& session);
 Result<int> remove_services(Session& session);
 // list.cc
 Result<int> list_services(Session& session);
-// Prints a response of GET /services?status=true.
-Result<int> print_services(Session& session, const Json& services);
+// The services must include their task counts.
+Result<int> print_services(Session& session, const std::vector<client::ServiceInfo>& services);
 // tasks.cc
 Result<int> list_service_tasks(Session& session);
 // logs.cc
@@ -25,7 +26,5 @@ Result<int> inspect_services(Session& session);
 Flags service_flags();
 Flags service_create_flags();
 Flags service_update_flags();
-
-std::string service_path(const std::string& name, std::string_view suffix = {});
 
 }  // namespace panal::cli

@@ -1,17 +1,16 @@
 // Pins a service's image to its current digest in the registry, so that every node runs the same image.
-#include "cli/image/reference.h"
 #include "cli/service/spec.h"
 #include "client/credentials.h"
+#include "client/image_reference.h"
+#include "client/images.h"
 
 namespace panal::cli {
 
-static void pin_digest(const Json& distribution, std::string& image, JsonObject& task) {
-  image += "@" + string_at(distribution, {"Descriptor", "digest"});
+static void pin_digest(const client::DistributionInfo& distribution, std::string& image, JsonObject& task) {
+  image += "@" + distribution.digest;
   JsonArray platforms;
-  for (const auto& platform : array_at(distribution, {"Platforms"})) {
-    std::string architecture = string_at(platform, {"architecture"});
-    platforms.push_back(JsonObject{{"Architecture", architecture}, {"OS", string_at(platform, {"os"})}});
-  }
+  for (const client::ImagePlatform& platform : distribution.platforms)
+    platforms.push_back(JsonObject{{"Architecture", platform.architecture}, {"OS", platform.os}});
   if (!platforms.empty()) ensure_object(task, "Placement")["Platforms"] = platforms;
 }
 
@@ -29,9 +28,7 @@ Result<> set_image(const ImageResolveOptions& options, const std::string& refere
   if (options.query_registry && name.digest.empty()) {
     Headers auth;
     if (options.send_credentials) auth = auth_header_for_image(options.config, name.repository);
-    const auto response = options.client.call("GET", "/distribution/" + image + "/json", "", auth);
-    const auto distribution = response ? parse_json(*response) : Result<Json>(fail(response.error()));
-    if (distribution)
+    if (const auto distribution = options.client.images().inspect_in_registry(image, auth))
       pin_digest(*distribution, image, task);
     else
       warn(

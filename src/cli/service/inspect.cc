@@ -5,6 +5,7 @@
 #include "cli/format/values.h"
 #include "cli/service/commands.h"
 #include "cli/service/spec.h"
+#include "client/networks.h"
 
 namespace panal::cli {
 
@@ -231,11 +232,12 @@ class ServiceSummary {
 
 // Replaces the network IDs in the spec with names.
 void resolve_network_names(Session& session, Json& service) {
-  JsonObject& task = ensure_object(ensure_object(service.as_object(), "Spec"), "TaskTemplate");
+  if (!service.is_object()) return;
+  JsonObject& task = ensure_object(ensure_object(service.get_object(), "Spec"), "TaskTemplate");
   JsonArray networks = array_at(task, {"Networks"});
   for (Json& network : networks) {
-    const auto found = session.client.get("/networks/" + string_at(network, {"Target"}));
-    if (found) network.as_object()["Target"] = string_at(*found, {"Name"});
+    const auto found = session.client.networks().inspect(string_at(network, {"Target"}));
+    if (found && network.is_object()) network.get_object()["Target"] = found->name;
   }
   task["Networks"] = std::move(networks);
 }
@@ -244,7 +246,7 @@ void resolve_network_names(Session& session, Json& service) {
 
 Result<int> inspect_services(Session& session) {
   const auto lookup = [&](const std::string& name) -> Result<Json> {
-    auto service = session.client.get(service_path(name, "?insertDefaults=true"));
+    auto service = session.client.services().inspect_raw(name);
     if (!service && service.error().code == Code::kNotFound)
       return fail(Code::kNotFound, "Error: no such service: " + name);
     return service;

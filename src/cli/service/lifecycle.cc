@@ -3,19 +3,15 @@
 #include <cstdio>
 
 #include "cli/command/help.h"
-#include "cli/image/reference.h"
 #include "cli/options/key_values.h"
 #include "cli/service/commands.h"
 #include "cli/service/progress.h"
 #include "cli/service/rebalance.h"
 #include "cli/service/spec.h"
 #include "client/credentials.h"
+#include "client/image_reference.h"
 
 namespace panal::cli {
-
-std::string service_path(const std::string& name, std::string_view suffix) {
-  return "/services/" + url_encode(name) + std::string(suffix);
-}
 
 namespace {
 
@@ -39,17 +35,16 @@ Result<> set_initial_mode(const Args& args, JsonObject& spec) {
   return fail(Code::kInvalid, "Unknown mode: " + mode + ", only replicated and global supported");
 }
 
-int print_warnings(const Json& response) {
-  for (const auto& warning : array_at(response, {"Warnings"})) print_error(str(warning));
-  return 0;
+bool is_rollback(const Session& session) {
+  return session.args.get_bool("rollback") || session.command.name == "service rollback";
 }
 
 Result<int> wait_unless_detached(Session& session, const std::string& id) {
   if (session.args.get_bool("detach")) return 0;
-  const bool is_rollback = session.args.get_bool("rollback") || session.command.name == "service rollback";
+
   ServiceWaitOptions options{.quiet = session.args.get_bool("quiet"),
                              .strict = session.args.get_bool("wait"),
-                             .expects_rollback = is_rollback};
+                             .expects_rollback = is_rollback(session)};
   if (session.args.get_bool("rebalance")) options.extra_condition = describe_rebalance;
   return wait_for_service(session.client, id, options);
 }
@@ -57,19 +52,15 @@ Result<int> wait_unless_detached(Session& session, const std::string& id) {
 // Reads the service's spec, edits it and writes it back, and returns the service's ID. As in the Docker CLI,
 // a concurrent update is an error.
 Result<std::string> update_spec(Session& session, const std::string& name,
-                                const std::function<Result<>(JsonObject&)>& edit, const std::string& query) {
-  TRY(const Json service, session.client.get(service_path(name, "?insertDefaults=false")));
-  JsonObject spec = object_at(service, {"Spec"});
+                                const std::function<Result<>(JsonObject&)>& edit) {
+  TRY(const client::ServiceInfo service, session.client.services().inspect(name));
+  JsonObject spec = service.spec;
   TRYV(edit(spec));
-  const Headers auth = registry_auth(session, spec);
-  const std::string id = string_at(service, {"ID"});
-  const std::string auth_source = auth.empty() ? "&registryAuthFrom=spec" : "";
-  TRY(const Json response,
-      session.client.post(service_path(id, "/update?version=" + string_at(service, {"Version", "Index"}) +
-                                               auth_source + query),
-                          spec, auth));
-  print_warnings(response);
-  return id;
+  const client::ServiceUpdateOptions options{.auth = registry_auth(session, spec),
+                                             .rollback = is_rollback(session)};
+  TRY(const client::WriteResult result, session.client.services().update(service, spec, options));
+  for (const std::string& warning : result.warnings) print_error(warning);
+  return service.id;
 }
 
 }  // namespace
@@ -89,13 +80,13 @@ Result<int> create_service(Session& session) {
   TRYV(apply_list_flags(session, spec));
   TRYV(apply_reference_flags(session, spec));
   TRYV(set_image(session, args.positional[0], spec));
-  const Headers auth = registry_auth(session, spec);
-  TRY(const Json created, session.client.post("/services/create", spec, auth));
-  const std::string id = string_at(created, {"ID"});
-  print_warnings(created);
-  std::puts(id.c_str());
+
+  TRY(const client::WriteResult created,
+      session.client.services().create(spec, registry_auth(session, spec)));
+  for (const std::string& warning : created.warnings) print_error(warning);
+  std::puts(created.id.c_str());
   std::fflush(stdout);
-  return wait_unless_detached(session, id);
+  return wait_unless_detached(session, created.id);
 }
 
 /// A rollback restores the previous spec, so any change to the spec would be lost.
@@ -121,10 +112,10 @@ Result<int> update_service(Session& session) {
   };
   std::string id;
   if (!session.args.get_bool("rebalance") || has_spec_flags(session.args)) {
-    TRY(id, update_spec(session, name, edit, session.args.get_bool("rollback") ? "&rollback=previous" : ""));
+    TRY(id, update_spec(session, name, edit));
   }
   if (session.args.get_bool("rebalance")) {
-    TRY(id, start_rebalance(session, name));
+    TRY(id, session.client.services().rebalance(name));
   }
   std::puts(name.c_str());
   std::fflush(stdout);
@@ -133,8 +124,7 @@ Result<int> update_service(Session& session) {
 
 Result<int> roll_back_service(Session& session) {
   const std::string name = session.args.positional[0];
-  TRY(const std::string id,
-      update_spec(session, name, [](JsonObject&) { return Result<>{}; }, "&rollback=previous"));
+  TRY(const std::string id, update_spec(session, name, [](JsonObject&) { return Result<>{}; }));
   std::puts(name.c_str());
   std::fflush(stdout);
   return wait_unless_detached(session, id);
@@ -167,7 +157,7 @@ Result<int> scale_services(Session& session) {
         ensure_object(mode, "Replicated")["Replicas"] = *count;
       return {};
     };
-    const auto id = update_spec(session, name, edit, "");
+    const auto id = update_spec(session, name, edit);
     if (!id) {
       errors.push_back(name + ": " + id.error().message);
       continue;
@@ -186,8 +176,8 @@ Result<int> scale_services(Session& session) {
 }
 
 Result<int> remove_services(Session& session) {
-  return for_each_argument(
-      session, [&](const std::string& name) { return session.client.remove(service_path(name)); });
+  return for_each_argument(session,
+                           [&](const std::string& name) { return session.client.services().remove(name); });
 }
 
 }  // namespace panal::cli

@@ -1,8 +1,11 @@
 // Implements `service ls`.
 #include <algorithm>
 
-#include "cli/container/list.h"
+#include <fmt/core.h>
+
+#include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
 #include "cli/options/service_ports.h"
 #include "cli/service/commands.h"
 
@@ -10,42 +13,33 @@ namespace panal::cli {
 
 namespace {
 
-struct ModeColumns {
-  std::string mode, replicas;
-};
+std::string_view format_mode(const client::ServiceInfo& service) {
+  if (service.is_global()) return service.is_job() ? "global job" : "global";
+  return service.is_job() ? "replicated job" : "replicated";
+}
 
-ModeColumns format_mode(const Json& service) {
-  const auto has_mode = [&](const char* mode) { return find_at(service, {"Spec", "Mode", mode}) != nullptr; };
-  const int64_t desired = int_at(service, {"ServiceStatus", "DesiredTasks"}),
-                completed = int_at(service, {"ServiceStatus", "CompletedTasks"});
-  const std::string counts =
-      std::to_string(int_at(service, {"ServiceStatus", "RunningTasks"})) + "/" + std::to_string(desired);
-  if (!has_mode("ReplicatedJob") && !has_mode("GlobalJob")) {
-    const int64_t max_per_node = int_at(service, {"Spec", "TaskTemplate", "Placement", "MaxReplicas"});
-    return {has_mode("Global") ? "global" : "replicated",
-            counts + (max_per_node ? " (max " + std::to_string(max_per_node) + " per node)" : "")};
+std::string format_replicas(const client::ServiceInfo& service) {
+  const std::string counts = fmt::format("{}/{}", service.running_tasks, service.desired_tasks);
+  if (service.is_job()) {
+    const int64_t total =
+        service.is_global() ? service.desired_tasks + service.completed_tasks : service.total_completions;
+    return fmt::format("{} ({}/{} completed)", counts, service.completed_tasks, total);
   }
-  const int64_t total = has_mode("ReplicatedJob")
-                            ? int_at(service, {"Spec", "Mode", "ReplicatedJob", "TotalCompletions"})
-                            : desired + completed;
-  return {has_mode("ReplicatedJob") ? "replicated job" : "global job",
-          counts + " (" + std::to_string(completed) + "/" + std::to_string(total) + " completed)"};
+  if (service.max_replicas_per_node == 0) return counts;
+  return fmt::format("{} (max {} per node)", counts, service.max_replicas_per_node);
 }
 
 }  // namespace
 
-Result<int> print_services(Session& session, const Json& services) {
+Result<int> print_services(Session& session, const std::vector<client::ServiceInfo>& services) {
   std::vector<JsonObject> rows;
-  for (const auto& service : array_at(services, {})) {
-    const auto [mode, replicas] = format_mode(service);
-    const std::string image = string_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Image"});
-    rows.push_back({{"ID", short_id(string_at(service, {"ID"}))},
-                    {"Image", image.substr(0, image.find('@'))},
-                    {"Mode", mode},
-                    {"Name", string_at(service, {"Spec", "Name"})},
-                    {"Ports", format_service_ports(array_at(service, {"Endpoint", "Ports"}))},
-                    {"Replicas", replicas}});
-  }
+  for (const client::ServiceInfo& service : services)
+    rows.push_back({{"ID", short_id(service.id)},
+                    {"Image", service.image.substr(0, service.image.find('@'))},
+                    {"Mode", format_mode(service)},
+                    {"Name", service.name},
+                    {"Ports", format_service_ports(service.ports)},
+                    {"Replicas", format_replicas(service)}});
   sort_rows(rows);
   const ListSpec list_spec{
       .config_key = "servicesFormat",
@@ -63,9 +57,7 @@ Result<int> print_services(Session& session, const Json& services) {
 }
 
 Result<int> list_services(Session& session) {
-  const std::string filters = encode_filters(session.args);
-  TRY(const Json services,
-      session.client.get("/services?status=true" + (filters.empty() ? "" : "&filters=" + filters)));
+  TRY(const auto services, session.client.services().list_with_status(parse_filter_flags(session.args)));
   return print_services(session, services);
 }
 

@@ -5,6 +5,7 @@
 #include "base/fd.h"
 #include "cli/attach/stream_copier.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
 #include "cli/service/commands.h"
 #include "cli/service/tasks.h"
 #include "cli/terminal/stdio.h"
@@ -49,11 +50,11 @@ class PrefixCache {
     std::string& prefix = prefixes_[origin.task];
     if (!prefix.empty()) return prefix;
     const bool resolve = !session_.args.get_bool("no-resolve");
-    const auto task = session_.client.get("/tasks/" + origin.task);
+    const auto task = session_.client.tasks().inspect(origin.task);
     std::string name = origin.service, padding(slot_width_, ' ');
     if (task) {
       name = names_.task_name(*task, resolve);
-      const std::string slot = string_at(*task, {"Slot"});
+      const std::string slot = task->slot == 0 ? "" : std::to_string(task->slot);
       padding.resize(slot.size() < slot_width_ ? slot_width_ - slot.size() : 0);
     }
     if (!session_.args.get_bool("no-task-ids"))
@@ -114,38 +115,42 @@ class LogPrinter {
   std::string buffer_, error_;
 };
 
+// The service or the single task whose logs the command shows.
+struct LogSource {
+  std::string id;
+  bool is_task = false;
+  bool has_tty = false;
+  int64_t highest_slot = 0;
+};
+
+Result<LogSource> find_log_source(const Client& client, const std::string& name) {
+  const auto service = client.services().inspect(name);
+  if (service)
+    return LogSource{
+        .id = service->id, .has_tty = service->has_tty, .highest_slot = service->replicas.value_or(0)};
+  if (const auto task = client.tasks().inspect(name))
+    return LogSource{.id = name, .is_task = true, .has_tty = task->has_tty, .highest_slot = task->slot};
+  if (service.error().code == Code::kNotFound)
+    return fail(Code::kNotFound, "no such task or service: " + name);
+  return fail(service.error());
+}
+
 }  // namespace
 
 Result<int> show_service_logs(Session& session) {
-  const std::string name = session.args.positional[0];
-  std::string path = "/services/", id = name;
-  bool has_tty = false;
-  size_t slots = 1;
-  if (const auto service = session.client.get(service_path(name))) {
-    id = string_at(*service, {"ID"});
-    has_tty = string_at(*service, {"Spec", "TaskTemplate", "ContainerSpec", "TTY"}) == "true";
-    slots = static_cast<size_t>(int_at(*service, {"Spec", "Mode", "Replicated", "Replicas"}));
-  } else if (const auto task = session.client.get("/tasks/" + url_encode(name))) {
-    path = "/tasks/";
-    has_tty = string_at(*task, {"Spec", "ContainerSpec", "TTY"}) == "true";
-    slots = static_cast<size_t>(int_at(*task, {"Slot"}));
-  } else {
-    return fail(Code::kNotFound, service.error().code == Code::kNotFound ? "no such task or service: " + name
-                                                                         : service.error().message);
-  }
-  const bool raw = session.args.get_bool("raw") || has_tty;
-  TRY(const std::string time_range, make_time_query(session.args));
-  std::string query =
-      path + id + "/logs?stdout=1&stderr=1&tail=" + url_encode(session.args.get("tail")) + time_range;
-  if (!raw || session.args.get_bool("details")) query += "&details=1";
-  for (const char* flag : {"follow", "timestamps"})
-    if (session.args.get_bool(flag)) query += "&" + std::string(flag) + "=1";
-  PrefixCache prefixes(session, slots);
+  TRY(const LogSource source, find_log_source(session.client, session.args.positional[0]));
+  TRY(client::LogOptions options, parse_log_flags(session.args));
+  // The stream of a TTY has no frames, so its lines cannot be attributed to tasks.
+  const bool raw = session.args.get_bool("raw") || source.has_tty;
+  if (!raw) options.details = true;  // The details name the task and the node.
+
+  PrefixCache prefixes(session, static_cast<size_t>(source.highest_slot));
   LogPrinter printer(session, prefixes);
-  StreamCopier copier(!has_tty);
-  TRYV(session.client.stream(
-      "GET", query, [&](std::string_view data) { return raw ? copier.feed(data) : printer.feed(data); }));
-  const std::string error = raw ? copier.error() : printer.error();
+  StreamCopier copier(!source.has_tty);
+  const BodySink sink = [&](std::string_view data) { return raw ? copier.feed(data) : printer.feed(data); };
+  TRYV(source.is_task ? session.client.tasks().logs(source.id, options, sink)
+                      : session.client.services().logs(source.id, options, sink));
+  const std::string& error = raw ? copier.error() : printer.error();
   if (!error.empty()) return fail(Code::kInternal, error);
   return 0;
 }

@@ -2,8 +2,8 @@
 #pragma once
 #include <optional>
 
-#include "base/json.h"
 #include "base/result.h"
+#include "client/swarm_types.h"
 
 namespace panal::cli {
 
@@ -11,6 +11,7 @@ namespace panal::cli {
 /// progress, and also when all of its tasks run. Returns success if a scheduled job is waiting for its time,
 /// or if the remaining tasks have exited with code 0 and will not be restarted. Returns an error if tasks
 /// have failed and will not be restarted.
-std::optional<Result<>> final_outcome(const Json& service, const Json& tasks);
+std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
+                                      const std::vector<client::TaskInfo>& tasks);
 
 }  // namespace panal::cli

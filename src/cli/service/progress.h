@@ -3,7 +3,7 @@
 #pragma once
 #include <functional>
 
-#include "client/client.h"
+#include "client/swarm.h"
 
 namespace panal::cli {
 
@@ -13,11 +13,11 @@ struct ServiceWaitOptions {
   bool expects_rollback = false;  // The user requested a rollback.
   // An additional condition to wait for. It returns a progress line, or an empty string once the condition
   // holds.
-  std::function<Result<std::string>(const Json& service)> extra_condition = nullptr;
+  std::function<Result<std::string>(const client::ServiceInfo& service)> extra_condition = nullptr;
 };
 
 // Returns 0 if the service converged, and 1 after an automatic rollback (2 if `strict`). A paused update is
 // an error.
-Result<int> wait_for_service(Client& client, const std::string& id, const ServiceWaitOptions& options);
+Result<int> wait_for_service(const Client& client, const std::string& id, const ServiceWaitOptions& options);
 
 }  // namespace panal::cli

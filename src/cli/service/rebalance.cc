@@ -17,20 +17,13 @@ bool has_spec_flags(const Args& args) {
   return false;
 }
 
-Result<std::string> start_rebalance(Session& session, const std::string& service) {
-  TRY(const Json response, session.client.post(service_path(service, "/rebalance"), JsonObject{}));
-  return string_at(response, {"ID"});
-}
-
-Result<std::string> describe_rebalance(const Json& service) {
-  const std::string state = string_at(service, {"RebalanceStatus", "State"});
-  if (state == "failed")
-    return fail(Code::kInternal,
-                "failed to rebalance the tasks: " + string_at(service, {"RebalanceStatus", "Message"}));
-  if (state != "moving") return std::string();
-  const int64_t moved = int_at(service, {"RebalanceStatus", "Moved"});
-  return moved == 0 ? "rebalance: waiting for all tasks to run"
-                    : "rebalance: moving task " + std::to_string(moved);
+Result<std::string> describe_rebalance(const client::ServiceInfo& service) {
+  using State = client::ServiceInfo::RebalanceState;
+  if (service.rebalance_state == State::kFailed)
+    return fail(Code::kInternal, "failed to rebalance the tasks: " + service.rebalance_message);
+  if (service.rebalance_state == State::kIdle) return "";
+  if (service.rebalanced_tasks == 0) return "rebalance: waiting for all tasks to run";
+  return "rebalance: moving task " + std::to_string(service.rebalanced_tasks);
 }
 
 }  // namespace panal::cli

@@ -1,14 +1,13 @@
 // Implements `service update --rebalance`, which spreads a service's tasks evenly over the nodes once.
 #pragma once
 #include "cli/command/session.h"
+#include "client/swarm_types.h"
 
 namespace panal::cli {
 
 // Reports whether any given flag changes the service's spec.
 bool has_spec_flags(const Args& args);
-// Starts the rebalance and returns the service's ID.
-Result<std::string> start_rebalance(Session& session, const std::string& service);
 // Returns a progress line, or an empty string if the rebalance has finished.
-Result<std::string> describe_rebalance(const Json& service);
+Result<std::string> describe_rebalance(const client::ServiceInfo& service);
 
 }  // namespace panal::cli

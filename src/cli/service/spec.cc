@@ -1,6 +1,6 @@
 #include "cli/service/spec.h"
 
-#include "cli/command/suggest.h"
+#include "cli/command/parse.h"
 #include "cli/format/values.h"
 #include "cli/options/health.h"
 #include "cli/options/key_values.h"

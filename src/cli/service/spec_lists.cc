@@ -144,9 +144,7 @@ Result<> update_mounts(const Args& args, JsonObject& container) {
   for (const auto& target : args.get_list("mount-rm")) remove_by_key(mounts, field_key("Target"), target);
   for (const auto& text : to_add) {
     auto mount = parse_mount(text);
-    if (!mount)
-      return fail(Code::kInvalid,
-                  "invalid argument \"" + text + "\" for \"--mount\" flag: " + mount.error().message);
+    if (!mount) return invalid_flag_value("--mount", text, mount.error().message);
     replace_by_key(mounts, field_key("Target"), std::move(*mount));
   }
   return {};

@@ -6,16 +6,23 @@
 #include "cli/options/mount.h"
 #include "cli/options/network.h"
 #include "cli/service/spec.h"
+#include "client/networks.h"
+#include "client/swarm.h"
 
 namespace panal::cli {
 
 namespace {
 
+// What differs between references to secrets and to configs.
 struct ReferenceKind {
-  const char *flag, *path, *list_key, *id_key, *name_key, *label;
+  const char* noun;  // also the name of the flag
+  const char* list_key;
+  const char* id_key;
+  const char* name_key;
+  client::SecretApi (Client::*api)() const;
 };
-constexpr ReferenceKind kSecrets = {"secret", "/secrets", "Secrets", "SecretID", "SecretName", "secret"};
-constexpr ReferenceKind kConfigs = {"config", "/configs", "Configs", "ConfigID", "ConfigName", "config"};
+constexpr ReferenceKind kSecrets = {"secret", "Secrets", "SecretID", "SecretName", &Client::secrets};
+constexpr ReferenceKind kConfigs = {"config", "Configs", "ConfigID", "ConfigName", &Client::configs};
 
 // Parses "NAME" or "source=NAME,target=FILE,uid=0,gid=0,mode=0444". The caller adds the ID.
 Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& kind) {
@@ -41,7 +48,7 @@ Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& 
         if (value.empty() || *end != '\0') return fail(Code::kInvalid, "invalid mode specified: " + value);
         file["Mode"] = static_cast<int64_t>(mode);
       } else {
-        return fail(Code::kInvalid, "invalid field in " + std::string(kind.label) + " request: " + key);
+        return fail(Code::kInvalid, "invalid field in " + std::string(kind.noun) + " request: " + key);
       }
     }
   }
@@ -51,15 +58,15 @@ Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& 
 }
 
 Result<std::string> find_id(Session& session, const ReferenceKind& kind, const std::string& name) {
-  TRY(const Json found,
-      session.client.get(std::string(kind.path) + "?filters=" + encode_filter("name", name)));
-  for (const auto& object : array_at(found, {}))
-    if (string_at(object, {"Spec", "Name"}) == name) return string_at(object, {"ID"});
-  return fail(Code::kNotFound, std::string(kind.label) + " not found: " + name);
+  // The name filter also matches longer names.
+  TRY(const auto objects, (session.client.*kind.api)().list({{"name", name}}));
+  for (const client::SecretInfo& object : objects)
+    if (object.name == name) return object.id;
+  return fail(Code::kNotFound, std::string(kind.noun) + " not found: " + name);
 }
 
 Result<> update_file_references(Session& session, const ReferenceKind& kind, JsonObject& container) {
-  const std::string flag = kind.flag;
+  const std::string flag = kind.noun;
   const auto& to_add =
       session.args.has(flag + "-add") ? session.args.get_list(flag + "-add") : session.args.get_list(flag);
   const auto& to_remove = session.args.get_list(flag + "-rm");
@@ -83,8 +90,8 @@ Result<> update_networks(Session& session, JsonObject& task) {
   const auto& to_remove = session.args.get_list("network-rm");
   if (to_add.empty() && to_remove.empty()) return {};
   const auto resolve_network_id = [&](const std::string& name) -> Result<std::string> {
-    TRY(const Json network, session.client.get("/networks/" + url_encode(name) + "?scope=swarm"));
-    return string_at(network, {"Id"});
+    TRY(const auto network, session.client.networks().inspect(name, {.swarm_scope_only = true}));
+    return network.id;
   };
   JsonArray& list = ensure_array(task, "Networks");
   const auto remove = [&](const std::string& id) {

@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
-#include "base/json.h"
 #include "base/time.h"
+#include "client/swarm_types.h"
 
 namespace panal::cli {
 
@@ -14,7 +14,8 @@ class StallDetector {
  public:
   // Takes one poll of a service and of its tasks with the current spec. Returns the reason why they will not
   // run, or an empty string if they still may. `is_complete` means that they all run.
-  std::string observe(const Json& service, const Json& tasks, bool is_complete);
+  std::string observe(const client::ServiceInfo& service, const std::vector<client::TaskInfo>& tasks,
+                      bool is_complete, WallTime now);
 
  private:
   std::optional<std::set<std::string>> initial_failures_;  // tasks that had failed before the wait began

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
-#include "cli/container/list.h"
+#include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
 #include "cli/service/commands.h"
 
 namespace panal::cli {
@@ -11,34 +12,39 @@ namespace panal::cli {
 std::string NameResolver::service_name(const std::string& id) {
   const auto [entry, is_new] = services_.try_emplace(id, id);
   if (is_new && !id.empty())
-    if (const auto service = client_.get("/services/" + id))
-      entry->second = string_at(*service, {"Spec", "Name"});
+    if (const auto service = client_.services().inspect(id)) entry->second = service->name;
   return entry->second;
 }
 
 std::string NameResolver::node_name(const std::string& id) {
   const auto [entry, is_new] = nodes_.try_emplace(id, id);
   if (is_new && !id.empty())
-    if (const auto node = client_.get("/nodes/" + id)) {
-      const std::string name = string_at(*node, {"Spec", "Name"}),
-                        host = string_at(*node, {"Description", "Hostname"});
-      entry->second = !name.empty() ? name : host;
-    }
+    if (const auto node = client_.nodes().inspect(id))
+      entry->second = node->name.empty() ? node->hostname : node->name;
   return entry->second;
 }
 
-std::string NameResolver::task_name(const Json& task, bool resolve) {
-  const std::string id = string_at(task, {"ServiceID"}), slot = string_at(task, {"Slot"});
-  const std::string suffix = slot.empty() || slot == "0" ? string_at(task, {"NodeID"}) : slot;
-  return (resolve ? service_name(id) : id) + (suffix.empty() ? "" : "." + suffix);
+std::string NameResolver::task_name(const client::TaskInfo& task, bool resolve) {
+  const std::string suffix = task.slot == 0 ? task.node_id : std::to_string(task.slot);
+  return (resolve ? service_name(task.service_id) : task.service_id) + (suffix.empty() ? "" : "." + suffix);
 }
 
-static std::string format_task_ports(const Json& task) {
+static std::string format_task_ports(const client::TaskInfo& task) {
   std::vector<std::string> out;
-  for (const auto& port : array_at(task, {"Status", "PortStatus", "Ports"}))
-    out.push_back("*:" + string_at(port, {"PublishedPort"}) + "->" + string_at(port, {"TargetPort"}) + "/" +
-                  string_at(port, {"Protocol"}));
+  for (const client::PublishedPort& port : task.host_ports)
+    out.push_back("*:" + std::to_string(port.published) + "->" + std::to_string(port.target) + "/" +
+                  port.protocol);
   return join(out, ",");
+}
+
+static std::string format_current_state(const client::TaskInfo& task) {
+  return capitalize(client::task_state_name(task.state)) + " " +
+         lower(format_time_since(task.state_changed)) + " ago";
+}
+
+static std::string format_task_error(const client::TaskInfo& task, bool no_trunc) {
+  if (task.error.empty()) return "";
+  return "\"" + (no_trunc ? task.error : ellipsize(task.error, 30)) + "\"";
 }
 
 static ListSpec task_list_spec() {
@@ -58,38 +64,37 @@ static ListSpec task_list_spec() {
               "error: {{.Error}}\nports: {{.Ports}}\n"};
 }
 
-Result<int> print_tasks(Session& session, std::vector<Json> tasks, TaskIdFormat quiet_format) {
-  const bool no_trunc = session.args.get_bool("no-trunc"), resolve = !session.args.get_bool("no-resolve");
+// Tasks with the same name share a slot. The newest comes first, and a table indents the older ones below it.
+Result<int> print_tasks(Session& session, std::vector<client::TaskInfo> tasks, TaskIdFormat quiet_format) {
+  const bool no_trunc = session.args.get_bool("no-trunc");
+  const bool resolve = !session.args.get_bool("no-resolve");
+  const bool full_ids = no_trunc || (session.args.get_bool("quiet") && quiet_format == TaskIdFormat::kFull);
+
   NameResolver names(session.client);
-  std::vector<std::pair<std::string, Json>> named;
-  for (auto& task : tasks) named.emplace_back(names.task_name(task, resolve), std::move(task));
+  std::vector<std::pair<std::string, client::TaskInfo>> named;
+  for (auto& task : tasks) {
+    std::string name = names.task_name(task, resolve);
+    named.emplace_back(std::move(name), std::move(task));
+  }
   std::ranges::stable_sort(named, [](const auto& a, const auto& b) {
-    if (a.first != b.first) return natural_less(a.first, b.first);
-    return string_at(a.second, {"CreatedAt"}) > string_at(b.second, {"CreatedAt"});
+    return a.first != b.first ? natural_less(a.first, b.first) : a.second.created > b.second.created;
   });
+
   const ListSpec list_spec = task_list_spec();
   const std::string format = resolve_list_format(session, list_spec);
   const bool is_table = format.empty() || format.starts_with("table");
   std::vector<JsonObject> rows;
   std::string previous_name;
   for (const auto& [name, task] : named) {
-    const std::string id = string_at(task, {"ID"}), node = string_at(task, {"NodeID"}),
-                      image = string_at(task, {"Spec", "ContainerSpec", "Image"});
-    std::string error = string_at(task, {"Status", "Err"});
-    if (!error.empty()) error = "\"" + (no_trunc ? error : ellipsize(error, 30)) + "\"";
-    const bool is_history = name == previous_name && is_table;
-    rows.push_back(
-        {{"CurrentState", capitalize(string_at(task, {"Status", "State"})) + " " +
-                              lower(format_time_since(string_at(task, {"Status", "Timestamp"}))) + " ago"},
-         {"DesiredState", capitalize(string_at(task, {"DesiredState"}))},
-         {"Error", error},
-         {"ID", no_trunc || (session.args.get_bool("quiet") && quiet_format == TaskIdFormat::kFull)
-                    ? id
-                    : short_id(id)},
-         {"Image", no_trunc ? image : image.substr(0, image.find('@'))},
-         {"Name", (is_history ? " \\_ " : "") + name},
-         {"Node", resolve ? names.node_name(node) : node},
-         {"Ports", format_task_ports(task)}});
+    const bool is_history = is_table && name == previous_name;
+    rows.push_back({{"CurrentState", format_current_state(task)},
+                    {"DesiredState", capitalize(client::task_state_name(task.desired_state))},
+                    {"Error", format_task_error(task, no_trunc)},
+                    {"ID", full_ids ? task.id : short_id(task.id)},
+                    {"Image", no_trunc ? task.image : task.image.substr(0, task.image.find('@'))},
+                    {"Name", (is_history ? " \\_ " : "") + name},
+                    {"Node", resolve ? names.node_name(task.node_id) : task.node_id},
+                    {"Ports", format_task_ports(task)}});
     previous_name = name;
   }
   return print_list(session, list_spec, rows);
@@ -97,24 +102,21 @@ Result<int> print_tasks(Session& session, std::vector<Json> tasks, TaskIdFormat 
 
 Result<int> list_service_tasks(Session& session) {
   std::vector<std::string> errors;
-  std::vector<Json> tasks;
+  std::vector<client::TaskInfo> tasks;
   for (const auto& name : session.args.positional) {
-    const auto service = session.client.get(service_path(name));
+    const auto service = session.client.services().inspect(name);
     if (!service) {
-      errors.push_back(service.error().code == Code::kNotFound ? "no such service: " + name
-                                                               : service.error().message);
+      const bool is_missing = service.error().code == Code::kNotFound;
+      errors.push_back(is_missing ? "no such service: " + name : service.error().message);
       continue;
     }
-    Args args = session.args;
-    args.add({"filter", 0, FlagType::kFilter, ""}, "service=" + string_at(*service, {"ID"}));
-    TRY(const Json service_tasks, session.client.get("/tasks?filters=" + encode_filters(args)));
-    tasks.insert(tasks.end(), array_at(service_tasks, {}).begin(), array_at(service_tasks, {}).end());
+    TRY(const auto service_tasks,
+        session.client.tasks().list(parse_filter_flags(session.args).add("service", service->id)));
+    tasks.insert(tasks.end(), service_tasks.begin(), service_tasks.end());
   }
   if (errors.size() < session.args.positional.size())
     TRYV(print_tasks(session, std::move(tasks), TaskIdFormat::kFull));
-  std::fflush(stdout);
-  for (const auto& error : errors) print_error(error);
-  return errors.empty() ? 0 : 1;
+  return print_errors(errors);
 }
 
 }  // namespace panal::cli

@@ -1,6 +1,7 @@
 // Prints task lists for `service ps`, `stack ps` and `node ps`.
 #pragma once
 #include "cli/command/session.h"
+#include "client/swarm.h"
 
 namespace panal::cli {
 
@@ -8,18 +9,18 @@ namespace panal::cli {
 // name.
 class NameResolver {
  public:
-  explicit NameResolver(Client& client) : client_(client) {}
+  explicit NameResolver(const Client& client) : client_(client) {}
   std::string service_name(const std::string& id);
   std::string node_name(const std::string& id);
   // Returns a name such as "web.1", or "web.NODEID" for a task of a global service.
-  std::string task_name(const Json& task, bool resolve);
+  std::string task_name(const client::TaskInfo& task, bool resolve);
 
  private:
-  Client& client_;
+  const Client& client_;
   std::map<std::string, std::string> services_, nodes_;
 };
 
 enum class TaskIdFormat { kFull, kShort };  // how --quiet prints IDs
-Result<int> print_tasks(Session& session, std::vector<Json> tasks, TaskIdFormat quiet_format);
+Result<int> print_tasks(Session& session, std::vector<client::TaskInfo> tasks, TaskIdFormat quiet_format);
 
 }  // namespace panal::cli

@@ -6,8 +6,9 @@
 #include <cstdio>
 
 #include "cli/command/tables.h"
-#include "cli/container/list.h"
+#include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
 #include "cli/service/commands.h"
 #include "cli/service/tasks.h"
 #include "cli/stack/deploy.h"
@@ -58,7 +59,8 @@ std::string stack_label_filter(const std::string& stack) { return std::string(kL
 Result<Json> list_stack_objects(Session& session, const std::string& stack, const std::string& path) {
   Args args = session.args;
   args.add({"filter", 0, FlagType::kFilter, ""}, "label=" + stack_label_filter(stack));
-  return session.client.get(path + (path.contains('?') ? "&" : "?") + "filters=" + encode_filters(args));
+  return session.client.get(path + (path.contains('?') ? "&" : "?") +
+                            "filters=" + url_encode(parse_filter_flags(args).to_json()));
 }
 
 Result<int> list_stacks(Session& session) {
@@ -83,7 +85,7 @@ Result<int> list_stack_services(Session& session) {
     print_error("Nothing found in stack: " + stack);
     return 0;
   }
-  return print_services(session, services);
+  return print_services(session, client::decode_list<client::ServiceInfo>(services));
 }
 
 Result<int> list_stack_tasks(Session& session) {
@@ -91,7 +93,7 @@ Result<int> list_stack_tasks(Session& session) {
   TRY(const Json tasks, list_stack_objects(session, stack, "/tasks"));
   if (array_at(tasks, {}).empty()) return fail(Code::kNotFound, "nothing found in stack: " + stack);
   const JsonArray& task_list = array_at(tasks, {});
-  return print_tasks(session, {task_list.begin(), task_list.end()}, TaskIdFormat::kShort);
+  return print_tasks(session, client::decode_list<client::TaskInfo>(task_list), TaskIdFormat::kShort);
 }
 
 Result<> wait_for_tasks_to_stop(Session& session, const std::string& stack) {

@@ -13,7 +13,7 @@
 namespace panal::cli {
 
 // Compose sends requests from several threads, so the API version is negotiated in advance.
-static compose::Api make_compose_api(Client& engine) {
+static compose::Api make_compose_api(const Client& engine) {
   (void)engine.negotiate_version();
   return {[&engine](const std::string& method, const std::string& path, const std::string& body) {
             return engine.call(method, path, body);
@@ -27,7 +27,7 @@ static compose::ParentCli parent_cli_of(const Session& session) {
 }
 
 // Whether the image was built or loaded locally and has never been pushed or pulled.
-static bool is_local_only_image(Client& engine, const std::string& image) {
+static bool is_local_only_image(const Client& engine, const std::string& image) {
   const auto inspected = engine.get("/images/" + url_encode(image) + "/json");
   return inspected && array_at(*inspected, {"RepoDigests"}).empty();
 }
@@ -49,7 +49,7 @@ struct ImageResolution {
 static Result<> resolve_service_image(const ImageResolution& resolution, const std::string& path,
                                       JsonObject& spec) {
   const std::string image = string_at(spec, {"TaskTemplate", "ContainerSpec", "Image"});
-  Client& engine = resolution.lookup.client;
+  const Client& engine = resolution.lookup.client;
   const size_t end = path.find("/update");
   if (resolution.policy != "always" && end != path.npos) {
     TRY(const Json current, engine.get(path.substr(0, end)));
@@ -108,7 +108,7 @@ static compose::Api make_stack_api(Session& session, const compose::MessageSink&
 }
 
 // Compose pulls with the user's credentials, so `up --swarm` also sends them to the nodes.
-int run_compose(Client& engine, const Config& config, const std::vector<std::string>& args,
+int run_compose(const Client& engine, const Config& config, const std::vector<std::string>& args,
                 const compose::ParentCli& parent_cli) {
   const ImageResolveOptions lookup{.client = engine, .config = config, .send_credentials = true};
   compose::ParentCli with_proxies = parent_cli;

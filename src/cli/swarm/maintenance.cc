@@ -12,6 +12,8 @@
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "cli/files/output_file.h"
+#include "cli/service/spec.h"
+#include "cli/swarm/secrets_and_configs.h"
 #include "cli/terminal/stdio.h"
 #include "cli/terminal/terminal.h"
 #include "sys/disk/aes_seal.h"
@@ -50,7 +52,7 @@ Result<int> back_up_swarm(Session& session) {
   if (file == "-" && ::isatty(1))
     return fail(Code::kInvalid, "cannot write a backup to a terminal: name a file or redirect the output");
   std::string text;
-  TRYV(session.client.stream("GET", "/swarm/backup", [&](std::string_view data) {
+  TRYV(session.client.swarm().back_up([&](std::string_view data) {
     text += data;
     return text.size() <= kMaxBackupBytes;
   }));
@@ -94,10 +96,10 @@ Result<int> restore_swarm(Session& session) {
   const std::string& file = session.args.positional[0];
   TRY(const std::string text, file == "-" ? read_all(0, kMaxBackupBytes) : read_file(file, kMaxBackupBytes));
   TRY(const std::string backup, decode_backup(text));
-  const std::string query = "?listen=" + url_encode(session.args.get("listen-addr")) +
-                            "&advertise=" + url_encode(session.args.get("advertise-addr")) +
-                            "&datapath=" + url_encode(session.args.get("data-path-addr"));
-  TRYV(session.client.call("POST", "/swarm/restore" + query, backup));
+  const client::NodeAddresses addresses{.listen = session.args.get("listen-addr"),
+                                        .advertise = session.args.get("advertise-addr"),
+                                        .data_path = session.args.get("data-path-addr")};
+  TRYV(session.client.swarm().restore(backup, addresses));
   std::puts(
       "The swarm is restored, with this node as its only manager. Other nodes reconnect automatically\n"
       "if this node has its old address. Otherwise, they must leave the swarm and join it again.");
@@ -105,47 +107,41 @@ Result<int> restore_swarm(Session& session) {
 }
 
 Result<int> set_managers(Session& session) {
-  TRY(const Json swarm, session.client.get("/swarm"));
-  JsonObject spec = object_at(swarm, {"Spec"});
-  JsonObject labels = object_at(swarm, {"Spec", "Labels"});
+  constexpr const char* kLabel = "panal.managers";
+  TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
   if (session.args.positional.empty()) {
-    const std::string desired_count = string_at(swarm, {"Spec", "Labels", "panal.managers"});
-    std::puts(desired_count.empty() ? "as many as are promoted" : desired_count.c_str());
+    const auto count = swarm.labels.find(kLabel);
+    const bool is_set = count != swarm.labels.end() && !count->second.empty();
+    std::puts(is_set ? count->second.c_str() : "as many as are promoted");
     return 0;
   }
+  JsonObject spec = swarm.spec;
+  JsonObject& labels = ensure_object(spec, "Labels");
   if (session.args.positional[0] == "0")
-    labels.erase("panal.managers");
+    labels.erase(kLabel);
   else
-    labels["panal.managers"] = session.args.positional[0];
-  spec["Labels"] = std::move(labels);
-  TRYV(session.client.post("/swarm/update?version=" + string_at(swarm, {"Version", "Index"}), spec));
+    labels[kLabel] = session.args.positional[0];
+  TRYV(session.client.swarm().update(swarm, spec));
   return 0;
-}
-
-std::string versioned_object_path(const Session& session) {
-  return (session.command.name.starts_with("secret") ? "/secrets/" : "/configs/") +
-         url_encode(session.args.positional[0]);
 }
 
 Result<int> update_content(Session& session) {
   const std::string& file = session.args.positional[1];
   TRY(const std::string data, file == "-" ? read_all(0) : read_file(file));
-  TRY(const Json object, session.client.get(versioned_object_path(session)));
-  JsonObject spec = object_at(object, {"Spec"});
-  JsonObject labels = object_at(object, {"Spec", "Labels"});
-  if (!labels.contains("panal.versions")) labels["panal.versions"] = "5";
-  spec["Labels"] = std::move(labels);
+  const client::SecretApi api = secrets_or_configs(session);
+  TRY(const client::SecretInfo object, api.inspect(session.args.positional[0]));
+  JsonObject spec = object.spec;
+  // The label enables updates and sets the number of versions to keep. An existing value stays.
+  ensure_object(spec, "Labels").emplace("panal.versions", "5");
   spec["Data"] = base64_encode(data);
-  TRYV(session.client.post(
-      versioned_object_path(session) + "/update?version=" + string_at(object, {"Version", "Index"}), spec));
+  TRYV(api.update(object, spec));
   return 0;
 }
 
 Result<int> roll_back_content(Session& session) {
-  TRY(const Json object, session.client.get(versioned_object_path(session)));
-  TRYV(session.client.post(versioned_object_path(session) +
-                               "/update?rollback=previous&version=" + string_at(object, {"Version", "Index"}),
-                           object_at(object, {"Spec"})));
+  const client::SecretApi api = secrets_or_configs(session);
+  TRY(const client::SecretInfo object, api.inspect(session.args.positional[0]));
+  TRYV(api.roll_back(object));
   return 0;
 }
 

@@ -3,9 +3,12 @@
 #include <cstdio>
 
 #include "cli/command/tables.h"
-#include "cli/container/list.h"
 #include "cli/format/inspect.h"
+#include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
+#include "cli/options/key_values.h"
+#include "cli/service/spec.h"
 #include "cli/service/tasks.h"
 
 namespace panal::cli {
@@ -35,47 +38,47 @@ constexpr Flag kUpdateFlags[] = {
     {"role", 0, FlagType::kString, "New role of the node: worker or manager"},
 };
 
-std::string node_path(const std::string& name, std::string_view suffix = {}) {
-  return "/nodes/" + url_encode(name) + std::string(suffix);
-}
-
-// The name "self" refers to the node that the client is connected to.
-Result<Json> find_node(Session& session, const std::string& name) {
-  if (name != "self") return session.client.get(node_path(name));
-  TRY(const Json info, session.client.get("/info"));
-  const std::string id = string_at(info, {"Swarm", "NodeID"});
-  if (!id.empty()) return session.client.get(node_path(id));
-  TRYV(session.client.get("/nodes"));  // This fails with the daemon's own explanation.
+// Replaces "self" with the ID of the node that the client is connected to.
+Result<std::string> resolve_self(const Session& session, const std::string& name) {
+  if (name != "self") return name;
+  TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
+  if (!local.node_id.empty()) return local.node_id;
+  TRYV(session.client.nodes().list());  // This fails with the daemon's own explanation.
   return fail(Code::kUnavailable,
               "this node is not part of a swarm; run `panal swarm init` or `panal swarm join` first");
 }
 
+Result<client::NodeInfo> find_node(const Session& session, const std::string& name) {
+  TRY(const std::string resolved, resolve_self(session, name));
+  return session.client.nodes().inspect(resolved);
+}
+
+Result<Json> find_node_raw(const Session& session, const std::string& name) {
+  TRY(const std::string resolved, resolve_self(session, name));
+  return session.client.nodes().inspect_raw(resolved);
+}
+
+const char* format_tls_status(const client::NodeInfo& node, const std::string& cluster_root) {
+  if (cluster_root.empty() || node.trust_root.empty()) return "Unknown";
+  return node.trust_root == cluster_root ? "Ready" : "Needs Rotation";
+}
+
 Result<int> list_nodes(Session& session) {
-  const std::string filters = encode_filters(session.args);
-  TRY(const Json nodes, session.client.get("/nodes" + (filters.empty() ? "" : "?filters=" + filters)));
-  std::string self, cluster_root;
+  TRY(const auto nodes, session.client.nodes().list(parse_filter_flags(session.args)));
+  client::LocalNodeInfo local;
   if (!session.args.get_bool("quiet")) {
-    TRY(const Json info, session.client.get("/info"));
-    self = string_at(info, {"Swarm", "NodeID"});
-    cluster_root = string_at(info, {"Swarm", "Cluster", "TLSInfo", "TrustRoot"});
+    TRY(local, session.client.swarm().local_node());
   }
   std::vector<JsonObject> rows;
-  for (const auto& node : array_at(nodes, {})) {
-    const std::string id = string_at(node, {"ID"}),
-                      node_root = string_at(node, {"Description", "TLSInfo", "TrustRoot"});
-    const bool is_leader = string_at(node, {"ManagerStatus", "Leader"}) == "true";
-    rows.push_back({{"Availability", capitalize(string_at(node, {"Spec", "Availability"}))},
-                    {"EngineVersion", string_at(node, {"Description", "Engine", "EngineVersion"})},
-                    {"Hostname", string_at(node, {"Description", "Hostname"})},
-                    {"ID", id},
-                    {"ManagerStatus",
-                     is_leader ? "Leader" : capitalize(string_at(node, {"ManagerStatus", "Reachability"}))},
-                    {"Self", id == self},
-                    {"Status", capitalize(string_at(node, {"Status", "State"}))},
-                    {"TLSStatus", cluster_root.empty() || node_root.empty() ? "Unknown"
-                                  : node_root == cluster_root               ? "Ready"
-                                                                            : "Needs Rotation"}});
-  }
+  for (const client::NodeInfo& node : nodes)
+    rows.push_back({{"Availability", capitalize(node.availability)},
+                    {"EngineVersion", node.engine_version},
+                    {"Hostname", node.hostname},
+                    {"ID", node.id},
+                    {"ManagerStatus", node.is_leader ? "Leader" : capitalize(node.reachability)},
+                    {"Self", node.id == local.node_id},
+                    {"Status", capitalize(node.state)},
+                    {"TLSStatus", format_tls_status(node, local.trust_root)}});
   sort_rows(rows, "Hostname");
   const ListSpec list_spec{
       .config_key = "nodesFormat",
@@ -95,7 +98,7 @@ Result<int> list_nodes(Session& session) {
 
 Result<int> list_node_tasks(Session& session) {
   if (session.args.positional.empty()) session.args.positional.push_back("self");
-  std::vector<Json> tasks;
+  std::vector<client::TaskInfo> tasks;
   std::vector<std::string> errors;
   for (const auto& name : session.args.positional) {
     const auto node = find_node(session, name);
@@ -103,72 +106,60 @@ Result<int> list_node_tasks(Session& session) {
       errors.push_back(node.error().message);
       continue;
     }
-    Args args = session.args;
-    args.add({"filter", 0, FlagType::kFilter, ""}, "node=" + string_at(*node, {"ID"}));
-    TRY(const Json node_tasks, session.client.get("/tasks?filters=" + encode_filters(args)));
-    tasks.insert(tasks.end(), array_at(node_tasks, {}).begin(), array_at(node_tasks, {}).end());
+    TRY(const auto node_tasks,
+        session.client.tasks().list(parse_filter_flags(session.args).add("node", node->id)));
+    tasks.insert(tasks.end(), node_tasks.begin(), node_tasks.end());
   }
   if (errors.empty() || !tasks.empty()) TRYV(print_tasks(session, std::move(tasks), TaskIdFormat::kShort));
-  std::fflush(stdout);
-  for (const auto& error : errors) print_error(error);
-  return errors.empty() ? 0 : 1;
+  return print_errors(errors);
 }
 
-Result<> update_node_spec(Session& session, const std::string& name,
-                          const std::function<Result<>(JsonObject&)>& edit) {
-  TRY(const Json node, find_node(session, name));
-  JsonObject spec = object_at(node, {"Spec"});
-  TRYV(edit(spec));
-  TRYV(session.client.post(
-      node_path(string_at(node, {"ID"}), "/update?version=" + string_at(node, {"Version", "Index"})), spec));
+Result<> apply_node_flags(const Args& args, JsonObject& spec) {
+  if (args.has("role")) spec["Role"] = lower(args.get("role"));
+  if (args.has("availability")) spec["Availability"] = lower(args.get("availability"));
+  JsonObject& labels = ensure_object(spec, "Labels");
+  TRY(const JsonObject added, collect_key_values(args, "label-add"));
+  for (const auto& [key, value] : added) labels[key] = value;
+  for (const auto& key : args.get_list("label-rm"))
+    if (labels.erase(key) == 0)
+      return fail(Code::kNotFound, "key " + key + " doesn't exist in node's labels");
   return {};
 }
 
 Result<int> update_node(Session& session) {
-  const std::string name = session.args.positional[0];
-  TRYV(update_node_spec(session, name, [&](JsonObject& spec) -> Result<> {
-    for (const auto& [flag, key] : {std::pair{"role", "Role"}, {"availability", "Availability"}})
-      if (session.args.has(flag)) spec[key] = lower(session.args.get(flag));
-    JsonObject labels = object_at(Json(spec), {"Labels"});
-    for (const auto& text : session.args.get_list("label-add"))
-      labels[text.substr(0, text.find('='))] = text.contains('=') ? text.substr(text.find('=') + 1) : "";
-    for (const auto& key : session.args.get_list("label-rm"))
-      if (labels.erase(key) == 0)
-        return fail(Code::kNotFound, "key " + key + " doesn't exist in node's labels");
-    spec["Labels"] = labels;
-    return {};
-  }));
+  const std::string& name = session.args.positional[0];
+  TRY(const client::NodeInfo node, find_node(session, name));
+  JsonObject spec = node.spec;
+  TRYV(apply_node_flags(session.args, spec));
+  TRYV(session.client.nodes().update(node, spec));
   std::puts(name.c_str());
   return 0;
 }
 
-Result<int> set_role(Session& session, const char* role, const char* unchanged_message, const char* noun,
-                     const char* changed_message) {
+Result<int> set_role(Session& session, const std::string& role) {
   for (const auto& name : session.args.positional) {
-    TRY(const Json node, find_node(session, name));
-    if (string_at(node, {"Spec", "Role"}) == role) {
-      std::printf("Node %s %s\n", string_at(node, {"ID"}).c_str(), unchanged_message);
+    TRY(const client::NodeInfo node, find_node(session, name));
+    if (node.role == role) {
+      std::printf("Node %s is already a %s.\n", node.id.c_str(), role.c_str());
       continue;
     }
-    TRYV(update_node_spec(session, name, [&](JsonObject& spec) -> Result<> {
-      spec["Role"] = role;
-      return {};
-    }));
-    std::printf("%s %s %s\n", noun, name.c_str(), changed_message);
+    JsonObject spec = node.spec;
+    spec["Role"] = role;
+    TRYV(session.client.nodes().update(node, spec));
+    if (role == "manager")
+      std::printf("Node %s promoted to a manager in the swarm.\n", name.c_str());
+    else
+      std::printf("Manager %s demoted in the swarm.\n", name.c_str());
   }
   return 0;
 }
 
-Result<int> promote_nodes(Session& session) {
-  return set_role(session, "manager", "is already a manager.", "Node", "promoted to a manager in the swarm.");
-}
-Result<int> demote_nodes(Session& session) {
-  return set_role(session, "worker", "is already a worker.", "Manager", "demoted in the swarm.");
-}
+Result<int> promote_nodes(Session& session) { return set_role(session, "manager"); }
+Result<int> demote_nodes(Session& session) { return set_role(session, "worker"); }
 
 Result<int> remove_nodes(Session& session) {
   return for_each_argument(session, [&](const std::string& name) {
-    return session.client.remove(node_path(name, session.args.get_bool("force") ? "?force=1" : ""));
+    return session.client.nodes().remove(name, session.args.get_bool("force"));
   });
 }
 
@@ -222,11 +213,11 @@ std::string format_node_summary(const Json& node) {
 Result<int> inspect_nodes(Session& session) {
   if (!session.args.get_bool("pretty"))
     return run_inspect(
-        session, [&](const std::string& name) { return find_node(session, name); }, RawFallback::kNo);
+        session, [&](const std::string& name) { return find_node_raw(session, name); }, RawFallback::kNo);
   if (session.args.has("format"))
     return fail(Code::kInvalid, "--format is incompatible with human friendly format");
   for (const auto& name : session.args.positional) {
-    TRY(const Json node, find_node(session, name));
+    TRY(const Json node, find_node_raw(session, name));
     std::fputs(escape_control_characters(format_node_summary(node)).c_str(), stdout);
   }
   return 0;

@@ -4,11 +4,13 @@
 
 #include "base/fd.h"
 #include "cli/command/tables.h"
-#include "cli/container/list.h"
 #include "cli/format/go_record.h"
 #include "cli/format/inspect.h"
+#include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
 #include "cli/options/key_values.h"
+#include "cli/swarm/secrets_and_configs.h"
 
 namespace panal::cli {
 
@@ -30,25 +32,17 @@ constexpr Flag kInspectFlags[] = {
     {"pretty", 0, FlagType::kBool, "Print a human-readable summary instead of JSON"},
 };
 
-bool is_secret_command(const Session& session) { return session.command.name.starts_with("secret"); }
-std::string object_path(const Session& session, const std::string& name = {}) {
-  return (is_secret_command(session) ? "/secrets" : "/configs") +
-         (name.empty() ? "" : "/" + url_encode(name));
-}
-
 Result<int> list_objects(Session& session) {
-  const std::string filters = encode_filters(session.args);
-  TRY(const Json objects,
-      session.client.get(object_path(session) + (filters.empty() ? "" : "?filters=" + filters)));
+  TRY(const auto objects, secrets_or_configs(session).list(parse_filter_flags(session.args)));
   const bool is_secret = is_secret_command(session);
   std::vector<JsonObject> rows;
-  for (const auto& object : array_at(objects, {})) {
-    JsonObject row{{"CreatedAt", lower(format_time_since(string_at(object, {"CreatedAt"}))) + " ago"}};
-    if (is_secret) row["Driver"] = string_at(object, {"Spec", "Driver", "Name"});
-    row["ID"] = string_at(object, {"ID"});
-    row["Labels"] = labels_column(object_at(object, {"Spec", "Labels"}));
-    row["Name"] = string_at(object, {"Spec", "Name"});
-    row["UpdatedAt"] = lower(format_time_since(string_at(object, {"UpdatedAt"}))) + " ago";
+  for (const client::SecretInfo& object : objects) {
+    JsonObject row{{"CreatedAt", lower(format_time_since(object.created)) + " ago"}};
+    if (is_secret) row["Driver"] = object.driver;
+    row["ID"] = object.id;
+    row["Labels"] = labels_column(object.labels);
+    row["Name"] = object.name;
+    row["UpdatedAt"] = lower(format_time_since(object.updated)) + " ago";
     rows.push_back(std::move(row));
   }
   sort_rows(rows);
@@ -76,14 +70,14 @@ Result<int> create_object(Session& session) {
   }
   if (session.args.has("template-driver"))
     spec["Templating"] = JsonObject{{"Name", session.args.get("template-driver")}};
-  TRY(const Json created, session.client.post(object_path(session) + "/create", spec));
-  std::puts(string_at(created, {"ID"}).c_str());
+  TRY(const std::string id, secrets_or_configs(session).create(spec));
+  std::puts(id.c_str());
   return 0;
 }
 
 Result<int> remove_objects(Session& session) {
-  return for_each_argument(
-      session, [&](const std::string& name) { return session.client.remove(object_path(session, name)); });
+  return for_each_argument(session,
+                           [&](const std::string& name) { return secrets_or_configs(session).remove(name); });
 }
 
 void print_summary(const Json& object, bool is_secret) {
@@ -108,11 +102,11 @@ void print_summary(const Json& object, bool is_secret) {
 Result<int> inspect_objects(Session& session) {
   if (!session.args.get_bool("pretty"))
     return run_inspect(
-        session, [&](const std::string& name) { return session.client.get(object_path(session, name)); });
+        session, [&](const std::string& name) { return secrets_or_configs(session).inspect_raw(name); });
   if (session.args.has("format"))
     return fail(Code::kInvalid, "--format is incompatible with human friendly format");
   for (const auto& name : session.args.positional) {
-    TRY(const Json object, session.client.get(object_path(session, name)));
+    TRY(const Json object, secrets_or_configs(session).inspect_raw(name));
     print_summary(object, is_secret_command(session));
   }
   return 0;

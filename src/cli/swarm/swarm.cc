@@ -11,6 +11,7 @@
 #include "cli/options/resources.h"
 #include "cli/service/spec.h"
 #include "cli/terminal/terminal.h"
+#include "client/swarm.h"
 
 namespace panal::cli {
 
@@ -121,17 +122,16 @@ Result<> apply_spec_flags(const Args& args, JsonObject& spec) {
 }
 
 Result<int> print_join_command(Session& session, const std::string& role, bool token_only) {
-  TRY(const Json swarm, session.client.get("/swarm"));
-  const std::string token = string_at(swarm, {"JoinTokens", role == "manager" ? "Manager" : "Worker"});
+  TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
+  const std::string& token = role == "manager" ? swarm.manager_token : swarm.worker_token;
   if (token_only) {
     std::puts(token.c_str());
     return 0;
   }
-  TRY(const Json info, session.client.get("/info"));
-  const std::string self = string_at(info, {"Swarm", "NodeID"});
-  std::string address = string_at(info, {"Swarm", "NodeAddr"}) + ":2377";
-  for (const auto& manager : array_at(info, {"Swarm", "RemoteManagers"}))
-    if (string_at(manager, {"NodeID"}) == self) address = string_at(manager, {"Addr"});
+  TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
+  const auto manager = local.manager_addresses.find(local.node_id);
+  const std::string address =
+      manager != local.manager_addresses.end() ? manager->second : local.address + ":2377";
   std::printf("To add a %s to this swarm, run the following command:\n\n    %s swarm join --token %s %s\n\n",
               role.c_str(), session.program.c_str(), token.c_str(), address.c_str());
   return 0;
@@ -146,10 +146,10 @@ void print_unlock_key(const Session& session, const std::string& key) {
       session.program.c_str(), key.c_str());
 }
 
-Result<std::string> fetch_unlock_key(Session& session) {
-  auto response = session.client.get("/swarm/unlockkey");
-  if (!response) return fail(wrap("could not fetch unlock key", response.error()));
-  return string_at(*response, {"UnlockKey"});
+Result<std::string> fetch_unlock_key(const Session& session) {
+  auto key = session.client.swarm().unlock_key();
+  if (!key) return fail(wrap("could not fetch unlock key", key.error()));
+  return key;
 }
 
 Result<int> init_swarm(Session& session) {
@@ -168,12 +168,15 @@ Result<int> init_swarm(Session& session) {
   JsonObject spec;
   TRYV(apply_spec_flags(args, spec));
   request["Spec"] = spec;
-  auto created = session.client.post("/swarm/init", request);
-  if (!created && created.error().message.contains("could not choose an IP address") &&
-      !created.error().message.contains("--advertise-addr"))
-    created.error().message += " - specify one with --advertise-addr";
-  if (!created) return fail(created.error());
-  std::printf("Swarm initialized: current node (%s) is now a manager.\n\n", str(*created).c_str());
+  auto node_id = session.client.swarm().init(request);
+  if (!node_id) {
+    // Unlike Panal, Docker's daemon leaves this hint to the client.
+    Error& error = node_id.error();
+    if (error.is(client::kAmbiguousAddress) && !error.message.contains("--advertise-addr"))
+      error.message += " - specify one with --advertise-addr";
+    return fail(std::move(error));
+  }
+  std::printf("Swarm initialized: current node (%s) is now a manager.\n\n", node_id->c_str());
   TRYV(print_join_command(session, "worker", false));
   std::printf(
       "To add a manager to this swarm, run '%s swarm join-token manager' and follow the instructions.\n\n",
@@ -187,43 +190,41 @@ Result<int> init_swarm(Session& session) {
 
 Result<int> join_swarm(Session& session) {
   const Args& args = session.args;
-  TRYV(session.client.post("/swarm/join", JsonObject{{"ListenAddr", args.get("listen-addr")},
-                                                     {"AdvertiseAddr", args.get("advertise-addr")},
-                                                     {"DataPathAddr", args.get("data-path-addr")},
-                                                     {"RemoteAddrs", to_json_array({args.positional[0]})},
-                                                     {"JoinToken", args.get("token")},
-                                                     {"Availability", lower(args.get("availability"))}}));
-  TRY(const Json info, session.client.get("/info"));
-  std::printf("This node joined a swarm as a %s.\n",
-              string_at(info, {"Swarm", "ControlAvailable"}) == "true" ? "manager" : "worker");
+  TRYV(session.client.swarm().join(JsonObject{{"ListenAddr", args.get("listen-addr")},
+                                              {"AdvertiseAddr", args.get("advertise-addr")},
+                                              {"DataPathAddr", args.get("data-path-addr")},
+                                              {"RemoteAddrs", to_json_array({args.positional[0]})},
+                                              {"JoinToken", args.get("token")},
+                                              {"Availability", lower(args.get("availability"))}}));
+  TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
+  std::printf("This node joined a swarm as a %s.\n", local.is_manager ? "manager" : "worker");
   return 0;
 }
 
 Result<int> leave_swarm(Session& session) {
-  TRYV(session.client.call(
-      "POST", std::string("/swarm/leave?force=") + (session.args.get_bool("force") ? "1" : "0")));
+  TRYV(session.client.swarm().leave(session.args.get_bool("force")));
   std::puts("Node left the swarm.");
   return 0;
 }
 
-// Reads the swarm's spec, edits it and writes it back. `query` holds additional parameters, such as those
-// that rotate a token.
-Result<> update_swarm_spec(Session& session, const std::function<Result<>(JsonObject&)>& edit,
-                           const std::string& query) {
-  TRY(const Json swarm, session.client.get("/swarm"));
-  JsonObject spec = object_at(swarm, {"Spec"});
+// Reads the swarm's spec, edits it and writes it back.
+Result<> update_swarm_spec(const Session& session, const std::function<Result<>(JsonObject&)>& edit) {
+  TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
+  JsonObject spec = swarm.spec;
   TRYV(edit(spec));
-  TRYV(session.client.post("/swarm/update?version=" + string_at(swarm, {"Version", "Index"}) + query, spec));
-  return {};
+  return session.client.swarm().update(swarm, spec);
 }
-Result<> keep_spec(JsonObject&) { return {}; }
+Result<> rotate_secret(const Session& session, client::SwarmRotation rotation) {
+  TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
+  return session.client.swarm().update(swarm, swarm.spec, rotation);
+}
 
 Result<int> show_join_token(Session& session) {
   const std::string role = session.args.positional[0];
   if (role != "worker" && role != "manager") return fail(Code::kInvalid, "unknown role " + role);
   if (session.args.get_bool("rotate")) {
-    TRYV(update_swarm_spec(session, keep_spec,
-                           role == "manager" ? "&rotateManagerToken=true" : "&rotateWorkerToken=true"));
+    TRYV(rotate_secret(session, role == "manager" ? client::SwarmRotation::kManagerToken
+                                                  : client::SwarmRotation::kWorkerToken));
     if (!session.args.get_bool("quiet")) std::printf("Successfully rotated %s join token.\n\n", role.c_str());
   }
   return print_join_command(session, role, session.args.get_bool("quiet"));
@@ -235,8 +236,7 @@ Result<int> update_swarm(Session& session) {
   if (!has_spec_flag)
     return fail(Code::kInvalid, "no settings to update: specify at least one flag; see '" +
                                     session.command_path + " --help'");
-  TRYV(
-      update_swarm_spec(session, [&](JsonObject& spec) { return apply_spec_flags(session.args, spec); }, ""));
+  TRYV(update_swarm_spec(session, [&](JsonObject& spec) { return apply_spec_flags(session.args, spec); }));
   std::puts("Swarm updated.");
   if (session.args.get_bool("autolock")) {
     TRY(const std::string key, fetch_unlock_key(session));
@@ -247,7 +247,7 @@ Result<int> update_swarm(Session& session) {
 
 Result<int> show_unlock_key(Session& session) {
   if (session.args.get_bool("rotate")) {
-    TRYV(update_swarm_spec(session, keep_spec, "&rotateManagerUnlockKey=true"));
+    TRYV(rotate_secret(session, client::SwarmRotation::kUnlockKey));
     if (!session.args.get_bool("quiet")) std::puts("Successfully rotated manager unlock key.\n");
   }
   TRY(const std::string key, fetch_unlock_key(session));
@@ -261,7 +261,7 @@ Result<int> show_unlock_key(Session& session) {
 
 Result<int> unlock_swarm(Session& session) {
   const std::string key = prompt_line(::isatty(0) ? "Enter unlock key: " : "", true);
-  TRYV(session.client.post("/swarm/unlock", JsonObject{{"UnlockKey", trim(key)}}));
+  TRYV(session.client.swarm().unlock(trim(key)));
   return 0;
 }
 
@@ -279,7 +279,7 @@ Result<int> show_ca(Session& session) {
       ca["ForceRotate"] = int_at(Json(ca), {"ForceRotate"}) + 1;
       return {};
     };
-    TRYV(update_swarm_spec(session, edit, ""));
+    TRYV(update_swarm_spec(session, edit));
     if (args.get_bool("detach")) return 0;
   } else {
     for (const char* flag : {"ca-cert", "ca-key", "cert-expiry", "external-ca"})
@@ -288,9 +288,9 @@ Result<int> show_ca(Session& session) {
                     "`--" + std::string(flag) + "` flag requires the `--rotate` flag to update the CA");
   }
   for (bool is_notice_printed = args.get_bool("quiet");; ::usleep(200'000)) {
-    TRY(const Json swarm, session.client.get("/swarm"));
-    if (!args.get_bool("rotate") || string_at(swarm, {"RootRotationInProgress"}) != "true") {
-      const std::string root = string_at(swarm, {"TLSInfo", "TrustRoot"});
+    TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
+    if (!args.get_bool("rotate") || !swarm.is_rotating_root) {
+      const std::string& root = swarm.trust_root;
       if (root.empty()) return fail(Code::kNotFound, "No CA information available");
       std::printf("%s%s", root.c_str(), root.ends_with('\n') ? "" : "\n");
       return 0;

@@ -1,13 +1,13 @@
 // Implements `system df`, which reports the daemon's disk usage.
 #include <cstdio>
 
-#include "cli/container/list.h"
+#include "cli/format/container_row.h"
+#include "cli/format/image_row.h"
 #include "cli/format/list.h"
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
-#include "cli/image/commands.h"
-#include "cli/image/reference.h"
 #include "cli/system/commands.h"
+#include "client/system.h"
 
 namespace panal::cli {
 
@@ -17,6 +17,15 @@ struct UsageSummary {
   size_t total = 0, active = 0;
   int64_t bytes = 0, reclaimable = 0;
   bool has_percent = true;
+
+  void add(int64_t size, bool is_in_use) {
+    ++total;
+    bytes += size;
+    if (is_in_use)
+      ++active;
+    else
+      reclaimable += size;
+  }
 };
 
 JsonObject summary_row(const char* type, const UsageSummary& summary) {
@@ -30,105 +39,86 @@ JsonObject summary_row(const char* type, const UsageSummary& summary) {
           {"Type", type}};
 }
 
-UsageSummary summarize_images(const Json& usage) {
-  UsageSummary out;
-  int64_t used = 0;
-  for (const auto& image : array_at(usage, {"Images"})) {
-    ++out.total;
-    if (int_at(image, {"Containers"}) <= 0) continue;
+// Layers can be shared, so only the layers that belong to a used image alone count as unreclaimable.
+UsageSummary summarize_images(const client::DiskUsage& usage) {
+  UsageSummary out{
+      .total = usage.images.size(), .bytes = usage.layer_bytes, .reclaimable = usage.layer_bytes};
+  for (const client::ImageSummary& image : usage.images) {
+    if (image.container_count <= 0) continue;
     ++out.active;
-    const int64_t size = int_at(image, {"Size"}), shared = int_at(image, {"SharedSize"});
-    if (size > 0 && shared >= 0) used += size - shared;
+    if (image.size_bytes > 0 && image.shared_bytes >= 0)
+      out.reclaimable -= image.size_bytes - image.shared_bytes;
   }
-  out.bytes = int_at(usage, {"LayersSize"});
-  out.reclaimable = out.bytes - used;
   return out;
 }
 
-UsageSummary summarize_containers(const Json& usage) {
+UsageSummary summarize_containers(const client::DiskUsage& usage) {
   UsageSummary out;
-  for (const auto& container : array_at(usage, {"Containers"})) {
-    const std::string state = string_at(container, {"State"});
-    const bool is_active = state == "running" || state == "paused" || state == "restarting";
-    ++out.total;
-    out.active += is_active;
-    out.bytes += int_at(container, {"SizeRw"});
-    if (!is_active) out.reclaimable += int_at(container, {"SizeRw"});
-  }
+  for (const auto& container : usage.containers) out.add(container.writable_bytes, container.is_active());
   return out;
 }
 
-UsageSummary summarize_volumes(const Json& usage) {
+UsageSummary summarize_volumes(const client::DiskUsage& usage) {
   UsageSummary out;
-  for (const auto& volume : array_at(usage, {"Volumes"})) {
-    const int64_t size = std::max<int64_t>(0, int_at(volume, {"UsageData", "Size"}));
-    const bool used = int_at(volume, {"UsageData", "RefCount"}) > 0;
-    ++out.total;
-    out.active += used;
-    out.bytes += size;
-    if (!used) out.reclaimable += size;
-  }
+  for (const auto& volume : usage.volumes)
+    out.add(std::max<int64_t>(0, volume.size_bytes), volume.reference_count > 0);
   return out;
 }
 
-UsageSummary summarize_build_cache(const Json& usage) {
-  UsageSummary out;
-  out.has_percent = false;
-  for (const auto& record : array_at(usage, {"BuildCache"})) {
-    const bool used = string_at(record, {"InUse"}) == "true",
-               shared = string_at(record, {"Shared"}) == "true";
-    ++out.total;
-    out.active += used;
-    if (shared) continue;
-    out.bytes += int_at(record, {"Size"});
-    if (!used) out.reclaimable += int_at(record, {"Size"});
-  }
+// The size of a shared record is already counted for an image.
+UsageSummary summarize_build_cache(const client::DiskUsage& usage) {
+  UsageSummary out{.has_percent = false};
+  for (const auto& record : usage.build_cache)
+    out.add(record.is_shared ? 0 : record.size_bytes, record.is_in_use);
   return out;
 }
 
-std::vector<JsonObject> image_rows(const Json& usage) {
+std::vector<JsonObject> image_rows(const client::DiskUsage& usage) {
   std::vector<JsonObject> out;
-  for (const auto& image : array_at(usage, {"Images"})) {
-    const auto& tags = array_at(image, {"RepoTags"});
-    const ImageReference name = split_reference(tags.empty() ? "<none>:<none>" : str(tags[0]));
-    out.push_back(image_row(image, name.repository, name.tag, "<none>", false));
+  for (const client::ImageSummary& image : usage.images) {
+    ImageReference reference = split_reference(image.tags.empty() ? "<none>:<none>" : image.tags[0]);
+    reference.digest = "<none>";
+    out.push_back(image_row(image, reference, false));
   }
   return out;
 }
 
-std::vector<JsonObject> volume_rows(const Json& usage) {
+std::vector<JsonObject> container_rows(const client::DiskUsage& usage) {
   std::vector<JsonObject> out;
-  for (const auto& volume : array_at(usage, {"Volumes"}))
-    out.push_back({{"Links", string_at(volume, {"UsageData", "RefCount"})},
-                   {"Name", string_at(volume, {"Name"})},
-                   {"Size", format_size(static_cast<double>(int_at(volume, {"UsageData", "Size"})), 4)}});
-  return out;
-}
-
-std::vector<JsonObject> build_cache_rows(const Json& usage) {
-  std::vector<JsonObject> out;
-  for (const auto& record : array_at(usage, {"BuildCache"}))
-    out.push_back(
-        {{"CacheType", string_at(record, {"Type"})},
-         {"CreatedSince", format_time_since(string_at(record, {"CreatedAt"})) + " ago"},
-         {"ID", short_id(string_at(record, {"ID"})) + (string_at(record, {"InUse"}) == "true" ? "*" : "")},
-         {"LastUsedSince", string_at(record, {"LastUsedAt"}).empty()
-                               ? ""
-                               : format_time_since(string_at(record, {"LastUsedAt"})) + " ago"},
-         {"Shared", string_at(record, {"Shared"})},
-         {"Size", format_size(static_cast<double>(int_at(record, {"Size"})), 4)},
-         {"UsageCount", string_at(record, {"UsageCount"})}});
-  return out;
-}
-
-Result<int> show_verbose_usage(Session& session, const Json& usage) {
-  const std::vector<JsonObject> images = image_rows(usage), volumes = volume_rows(usage),
-                                build_cache = build_cache_rows(usage);
-  std::vector<JsonObject> containers;
-  for (const auto& entry : array_at(usage, {"Containers"})) {
-    containers.push_back(container_row(entry, false));
-    containers.back()["Size"] = format_size(static_cast<double>(int_at(entry, {"SizeRw"})), 3);
+  for (const client::ContainerSummary& container : usage.containers) {
+    out.push_back(container_row(container, false));
+    out.back()["Size"] = format_size(static_cast<double>(container.writable_bytes), 3);
   }
+  return out;
+}
+
+std::vector<JsonObject> volume_rows(const client::DiskUsage& usage) {
+  std::vector<JsonObject> out;
+  for (const client::VolumeSummary& volume : usage.volumes)
+    out.push_back({{"Links", std::to_string(volume.reference_count)},
+                   {"Name", volume.name},
+                   {"Size", format_size(static_cast<double>(volume.size_bytes), 4)}});
+  return out;
+}
+
+std::vector<JsonObject> build_cache_rows(const client::DiskUsage& usage) {
+  std::vector<JsonObject> out;
+  for (const client::BuildCacheRecord& record : usage.build_cache)
+    out.push_back({{"CacheType", record.type},
+                   {"CreatedSince", format_time_since(record.created) + " ago"},
+                   {"ID", short_id(record.id) + (record.is_in_use ? "*" : "")},
+                   {"LastUsedSince", record.last_used ? format_time_since(record.last_used) + " ago" : ""},
+                   {"Shared", record.is_shared ? "true" : "false"},
+                   {"Size", format_size(static_cast<double>(record.size_bytes), 4)},
+                   {"UsageCount", std::to_string(record.usage_count)}});
+  return out;
+}
+
+Result<int> show_verbose_usage(Session& session, const client::DiskUsage& usage) {
+  const std::vector<JsonObject> images = image_rows(usage);
+  const std::vector<JsonObject> containers = container_rows(usage);
+  const std::vector<JsonObject> volumes = volume_rows(usage);
+  const std::vector<JsonObject> build_cache = build_cache_rows(usage);
   const std::string format = session.args.get("format");
   const auto list = [](const std::vector<JsonObject>& rows) { return JsonArray(rows.begin(), rows.end()); };
   const JsonObject document{{"BuildCache", list(build_cache)},
@@ -192,7 +182,7 @@ Result<int> show_verbose_usage(Session& session, const Json& usage) {
 }  // namespace
 
 Result<int> show_disk_usage(Session& session) {
-  TRY(const Json usage, session.client.get("/system/df"));
+  TRY(const client::DiskUsage usage, session.client.system().disk_usage());
   if (session.args.get_bool("verbose")) return show_verbose_usage(session, usage);
   const std::vector<JsonObject> rows = {summary_row("Images", summarize_images(usage)),
                                         summary_row("Containers", summarize_containers(usage)),

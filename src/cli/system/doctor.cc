@@ -1,14 +1,15 @@
 // Implements `panal doctor`, which prints the problems of the host and the swarm, each with its fix.
 #include <poll.h>
-#include <sys/wait.h>
 
 #include <cstdio>
 
 #include "cli/command/session.h"
 #include "cli/command/tables.h"
 #include "cli/format/values.h"
+#include "client/process.h"
+#include "client/system.h"
+#include "io/request_head.h"
 #include "model/doctor_report.h"
-#include "sys/process/spawn.h"
 
 namespace panal::cli {
 namespace {
@@ -22,7 +23,8 @@ bool is_local(const Session& session) { return session.client.address().host.sta
 Result<> ping(const Session& session) {
   if (!is_local(session)) return {};
   TRY(const Fd fd, session.client.connect());
-  TRYV(write_all(fd.get(), "GET /_ping HTTP/1.1\r\nHost: docker\r\nConnection: close\r\n\r\n"));
+  TRYV(write_all(fd.get(),
+                 RequestHead("GET", "/_ping").add("Host", "docker").add("Connection", "close").text()));
   pollfd response{fd.get(), POLLIN, 0};
   if (::poll(&response, 1, kPingTimeoutMs) == 0) return fail(Code::kTimeout, "no response");
   return {};
@@ -63,7 +65,7 @@ Problem connection_problem(const Session& session, const Error& error) {
 
 Problem foreign_daemon_problem(Session& session) {
   const std::string& host = session.client.address().host;
-  const auto version = session.client.get("/version");
+  const auto version = session.client.system().version();
   if (version && string_at(*version, {"Platform", "Name"}).starts_with("Panal"))
     return {"upgrade",
             "The daemon at " + host + " runs an older release of Panal, which has no checks.",
@@ -77,16 +79,12 @@ Problem foreign_daemon_problem(Session& session) {
 
 // panald knows the settings and the checks, so it examines the host when no daemon runs.
 Result<DoctorReport> diagnose_without_daemon(const Session& session) {
-  TRY(auto pipe, make_pipe());
-  SpawnOptions program{.argv = {session.bin_dir + "/panald", "--diagnose"}, .fds = {{pipe.second.get(), 1}}};
+  client::ProcessOptions program{.argv = {session.bin_dir + "/panald", "--diagnose"},
+                                 .stderr_fd = client::kNullStream};
   if (session.args.has("config-file"))
     program.argv.insert(program.argv.end(), {"--config-file", session.args.get("config-file")});
-  TRY(const int pid, spawn(program));
-  pipe.second.reset();
-  const auto output = read_all(pipe.first.get());
-  ::waitpid(pid, nullptr, 0);
-  TRYV(output);
-  return decode_json<DoctorReport>(*output);
+  TRY(const client::ProcessOutput run, client::capture_output(program));
+  return decode_json<DoctorReport>(run.output);
 }
 
 Result<DoctorReport> diagnose(Session& session) {

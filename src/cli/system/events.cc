@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/attach/stream_copier.h"
-#include "cli/container/list.h"
 #include "cli/format/inspect.h"
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
 #include "cli/system/commands.h"
 #include "cli/terminal/stdio.h"
+#include "client/system.h"
 
 namespace panal::cli {
 
@@ -40,10 +40,7 @@ Result<int> show_events(Session& session) {
     print_error("Error parsing format: " + parsed_template.error().message);
     return 64;
   }
-  TRY(std::string query, make_time_query(session.args));
-  if (const std::string filters = encode_filters(session.args); !filters.empty())
-    query += "&filters=" + filters;
-  std::string buffer;
+  TRY(const client::TimeRange range, parse_time_range(session.args));
   Result<> printed;
   const auto print_event = [&](const Json& event) -> Result<> {
     std::string line;
@@ -57,13 +54,10 @@ Result<int> show_events(Session& session) {
     write_or_exit(1, (::isatty(1) ? escape_control_characters(line) : line) + "\n");
     return {};
   };
-  TRYV(session.client.stream(
-      "GET", "/events" + (query.empty() ? "" : "?" + query.substr(1)), [&](std::string_view data) {
-        buffer += data;
-        for (size_t end; printed && (end = buffer.find('\n')) != buffer.npos; buffer.erase(0, end + 1))
-          if (const auto event = parse_json(buffer.substr(0, end))) printed = print_event(*event);
-        return printed.has_value();
-      }));
+  TRYV(session.client.system().events(range, parse_filter_flags(session.args), [&](const Json& event) {
+    printed = print_event(event);
+    return printed.has_value();
+  }));
   if (!printed) return fail(printed.error());
   return 0;
 }

@@ -7,6 +7,7 @@
 #include "cli/format/template_functions.h"
 #include "cli/format/values.h"
 #include "cli/system/commands.h"
+#include "client/system.h"
 
 namespace panal::cli {
 
@@ -158,10 +159,10 @@ Result<int> show_info(Session& session) {
                           {"Context", context},
                           {"Plugins", JsonArray{}},
                           {"Warnings", nullptr}};
-  const auto info = session.client.get("/info");
+  const auto info = session.client.system().info();
   if (!format.empty()) {
     JsonObject document =
-        info ? info->as_object() : JsonObject{{"ServerErrors", JsonArray{Json(info.error().message)}}};
+        info ? object_at(*info, {}) : JsonObject{{"ServerErrors", JsonArray{Json(info.error().message)}}};
     document["ClientInfo"] = client;
     if (format == "json") {
       std::puts(dump(document).c_str());

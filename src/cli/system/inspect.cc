@@ -28,8 +28,7 @@ constexpr ObjectKind kKinds[] = {
 bool should_try_next_kind(const ObjectKind& kind, const Error& error) {
   return error.code == Code::kNotFound || error.code == Code::kUnsupported ||
          (kind.type == "image" && error.code != Code::kUnavailable) ||
-         (kind.needs_swarm && error.code == Code::kUnavailable) ||
-         error.message.contains("is not a swarm manager");
+         (kind.needs_swarm && error.code == Code::kUnavailable) || error.is(client::kNotSwarmManager);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "cli/format/values.h"
 #include "cli/system/client_version.h"
 #include "cli/system/commands.h"
+#include "client/system.h"
 #include "model/api_version.h"
 
 namespace panal::cli {
@@ -45,7 +46,7 @@ static void print_server(const Json& server) {
 
 Result<int> show_version(Session& session) {
   const std::string format = session.args.get("format");
-  auto server = session.client.get("/version");
+  auto server = session.client.system().version();
   const auto api_version = session.client.negotiate_version();
   const std::string context = current_context(session.config, session.connection),
                     version = api_version ? *api_version : kApiVersion;

@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "base/time.h"
-#include "cli/container/memory.h"
 #include "cli/top/view.h"
+#include "client/engine_types.h"
 
 namespace panal::cli {
 
@@ -17,7 +17,7 @@ UsageSampler::Sample UsageSampler::parse_sample(const Json& stats, const Sample&
   out.cpu_seconds = static_cast<double>(int_at(stats, {"cpu_stats", "cpu_usage", "total_usage"})) / 1e9;
   const auto read = parse_rfc3339(string_at(stats, {"read"}));
   if (read) out.time_seconds = std::chrono::duration<double>(read->time_since_epoch()).count();
-  out.usage.memory = memory_usage_bytes(stats);
+  out.usage.memory = static_cast<double>(client::ContainerStats::decode(stats).memory_bytes);
   const bool is_later_sample = previous.time_seconds > 0 && out.time_seconds > previous.time_seconds &&
                                out.cpu_seconds >= previous.cpu_seconds;
   if (is_later_sample)

@@ -21,8 +21,8 @@ std::optional<CredentialRequest> find_credential_request(const HttpRequest& requ
 Result<Headers> registry_auth_headers(const CredentialRequest& credentials, const std::string& config_dir) {
   Headers found = auth_header_for_image(Config::load(config_dir), credentials.image);
   if (credentials.is_required && found.empty()) {
-    const std::string registry = registry_for_image(credentials.image);
-    const std::string registry_arg = registry == kDockerHub ? "" : " " + registry;
+    const std::string registry = client::registry_for_image(credentials.image);
+    const std::string registry_arg = registry == client::kDockerHub ? "" : " " + registry;
     return fail(Code::kInvalid,
                 "no credentials are stored for " + credentials.image + ": run panal login" + registry_arg);
   }

@@ -3,13 +3,14 @@
 #include <cstdio>
 
 #include "cli/command/tables.h"
-#include "cli/container/list.h"
 #include "cli/format/go_record.h"
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "cli/options/filters.h"
 #include "cli/options/key_values.h"
 #include "cli/system/prune.h"
+#include "client/volumes.h"
 
 namespace panal::cli {
 
@@ -31,21 +32,18 @@ constexpr Flag kInspectFlags[] = {
     {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"}};
 constexpr Flag kPruneFlags[] = {{"all", 'a', FlagType::kBool, "Also remove unused named volumes"}};
 
-std::string volume_path(const std::string& name) { return "/volumes/" + url_encode(name); }
-
 Result<int> list_volumes(Session& session) {
-  const std::string filters = encode_filters(session.args);
-  TRY(const Json response, session.client.get("/volumes" + (filters.empty() ? "" : "?filters=" + filters)));
+  TRY(const auto volumes, session.client.volumes().list(parse_filter_flags(session.args)));
   std::vector<JsonObject> rows;
-  for (const auto& volume : array_at(response, {"Volumes"}))
+  for (const client::VolumeSummary& volume : volumes)
     rows.push_back({{"Availability", "N/A"},
-                    {"Driver", string_at(volume, {"Driver"})},
+                    {"Driver", volume.driver},
                     {"Group", "N/A"},
-                    {"Labels", labels_column(object_at(volume, {"Labels"}))},
+                    {"Labels", labels_column(volume.labels)},
                     {"Links", "N/A"},
-                    {"Mountpoint", string_at(volume, {"Mountpoint"})},
-                    {"Name", string_at(volume, {"Name"})},
-                    {"Scope", string_at(volume, {"Scope"})},
+                    {"Mountpoint", volume.mountpoint},
+                    {"Name", volume.name},
+                    {"Scope", volume.scope},
                     {"Size", "N/A"},
                     {"Status", "N/A"}});
   sort_rows(rows);
@@ -74,20 +72,20 @@ Result<int> create_volume(Session& session) {
       {"Driver", session.args.get("driver")}};
   TRY(request["DriverOpts"], collect_key_values(session.args, "opt"));
   TRY(request["Labels"], collect_key_values(session.args, "label"));
-  TRY(const Json created, session.client.post("/volumes/create", request));
-  std::puts(string_at(created, {"Name"}).c_str());
+  TRY(const client::VolumeSummary created, session.client.volumes().create(request));
+  std::puts(created.name.c_str());
   return 0;
 }
 
 Result<int> remove_volumes(Session& session) {
   return for_each_argument(session, [&](const std::string& name) {
-    return session.client.remove(volume_path(name) + (session.args.get_bool("force") ? "?force=1" : ""));
+    return session.client.volumes().remove(name, session.args.get_bool("force"));
   });
 }
 
 Result<int> inspect_volumes(Session& session) {
   return run_inspect(
-      session, [&](const std::string& name) { return session.client.get(volume_path(name)); },
+      session, [&](const std::string& name) { return session.client.volumes().inspect_raw(name); },
       RawFallback::kNo);
 }
 

@@ -20,7 +20,7 @@ static Result<std::string> ensure_image(ImageSource& source, const std::string& 
   const cli::ImageReference name = cli::split_reference(image);
   const std::string tagged = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
   for (const std::string& candidate : {tagged, image}) {  // the second may be an image ID
-    const auto inspected = source.client.get(cli::image_path(candidate, "/json"));
+    const auto inspected = source.client.get(client::object_path("images", candidate, "json"));
     if (inspected) return candidate;
     if (inspected.error().code != Code::kNotFound) return fail(inspected.error());
   }

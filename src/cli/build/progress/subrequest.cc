@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cli/build/progress/display.h"
+#include "cli/format/table.h"
 #include "cli/format/values.h"
 #include "client/client.h"
 
@@ -12,49 +13,34 @@ namespace panal::cli {
 
 namespace {
 
-using Rows = std::vector<std::vector<std::string>>;
-
-std::string format_columns(const Rows& rows, size_t gap = 3) {
-  std::vector<size_t> widths(rows[0].size());
-  for (const auto& row : rows)
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], display_width(row[i]));
-  std::string out;
-  for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i)
-      out += row[i] + (i + 1 < row.size() ? std::string(widths[i] - display_width(row[i]) + gap, ' ') : "");
-    out += "\n";
-  }
-  return out;
-}
-
 std::string format_targets(const Json& result) {
-  Rows rows{{"TARGET", "DESCRIPTION"}};
+  TableRows rows{{"TARGET", "DESCRIPTION"}};
   for (const auto& target : array_at(result, {"targets"})) {
     std::string name = string_at(target, {"name"});
     if (string_at(target, {"default"}) == "true") name += name.empty() ? "(default)" : " (default)";
     rows.push_back({name, string_at(target, {"description"})});
   }
-  return format_columns(rows, 1);
+  return format_table(rows, {.gap = 1});
 }
 
 std::string format_outline(const Json& result) {
   const std::string name = string_at(result, {"name"}), description = string_at(result, {"description"});
   std::string out;
   if (!name.empty() || !description.empty()) {
-    Rows header{{"TARGET:", name.empty() ? "(default)" : name}};
+    TableRows header{{"TARGET:", name.empty() ? "(default)" : name}};
     if (!description.empty()) header.push_back({"DESCRIPTION:", description});
-    out += format_columns(header) + "\n";
+    out += format_table(header) + "\n";
   }
-  Rows arguments{{"BUILD ARG", "VALUE", "DESCRIPTION"}};
+  TableRows arguments{{"BUILD ARG", "VALUE", "DESCRIPTION"}};
   for (const auto& entry : array_at(result, {"args"}))
     arguments.push_back(
         {string_at(entry, {"name"}), string_at(entry, {"value"}), string_at(entry, {"description"})});
-  if (arguments.size() > 1) out += format_columns(arguments) + "\n";
+  if (arguments.size() > 1) out += format_table(arguments) + "\n";
   for (const auto& [field, heading] : {std::pair{"secrets", "SECRET"}, {"ssh", "SSH"}}) {
-    Rows rows{{heading, "REQUIRED"}};
+    TableRows rows{{heading, "REQUIRED"}};
     for (const auto& entry : array_at(result, {field}))
       rows.push_back({string_at(entry, {"name"}), string_at(entry, {"required"})});
-    if (rows.size() > 1) out += format_columns(rows) + "\n";
+    if (rows.size() > 1) out += format_table(rows) + "\n";
   }
   return out;
 }

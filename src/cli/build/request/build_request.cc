@@ -9,7 +9,6 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "cli/build/session/content_store.h"
-#include "cli/container/create_request.h"
 #include "cli/options/key_values.h"
 #include "cli/options/resources.h"
 

@@ -1,14 +1,10 @@
 #include "cli/build/session/ssh_key_agent.h"
 
-#include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <utility>
 
-extern char** environ;
+#include "client/process.h"
 
 namespace panal::cli {
 
@@ -17,29 +13,10 @@ namespace panal::cli {
 constexpr const char* kExitOnStdinClose = "cat > /dev/null; kill $SSH_AGENT_PID";
 constexpr int kMaxSocketPolls = 500;  // 10 ms apart
 
-// If `input` is negative, the child inherits stdin and stdout.
-static Result<pid_t> spawn(std::vector<std::string> command, int input) {
-  std::vector<char*> argv;
-  for (auto& arg : command) argv.push_back(arg.data());
-  argv.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  ::posix_spawn_file_actions_init(&actions);
-  if (input >= 0) {
-    ::posix_spawn_file_actions_adddup2(&actions, input, 0);
-    ::posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0);
-  }
-  pid_t pid = 0;
-  const int error = ::posix_spawnp(&pid, argv[0], &actions, nullptr, argv.data(), environ);
-  ::posix_spawn_file_actions_destroy(&actions);
-  if (error) return fail(sys_error(error, "start", command[0] + " (install the package openssh-client)"));
-  return pid;
-}
-
-static int wait_for_exit(pid_t pid) {
-  int status = 0;
-  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  return status;
+// Adds the name of the package to the error for a missing program.
+static Result<pid_t> start_openssh(client::ProcessOptions options) {
+  options.description = options.argv[0] + " (install the package openssh-client)";
+  return client::start_process(options);
 }
 
 SshKeyAgent::SshKeyAgent(SshKeyAgent&& other) noexcept
@@ -48,18 +25,21 @@ SshKeyAgent::SshKeyAgent(SshKeyAgent&& other) noexcept
 SshKeyAgent::~SshKeyAgent() {
   if (pid_ == 0) return;
   keepalive_.reset();
-  wait_for_exit(pid_);
+  (void)client::wait_for_process(pid_);  // The agent is no longer needed, however it exits.
 }
 
 Result<SshKeyAgent> SshKeyAgent::start(const std::string& socket, const std::vector<std::string>& keys) {
   TRY(auto pipe, make_pipe());
-  TRY(const pid_t pid, spawn({"ssh-agent", "-a", socket, "sh", "-c", kExitOnStdinClose}, pipe.first.get()));
+  TRY(const pid_t pid, start_openssh({.argv = {"ssh-agent", "-a", socket, "sh", "-c", kExitOnStdinClose},
+                                      .stdin_fd = pipe.first.get(),
+                                      .stdout_fd = client::kNullStream}));
   SshKeyAgent agent(pid, std::move(pipe.second));
   for (int attempt = 0; attempt < kMaxSocketPolls && !exists(socket); ++attempt) ::usleep(10'000);
   std::vector<std::string> command = {"env", "SSH_AUTH_SOCK=" + socket, "ssh-add", "-q", "--"};
   command.insert(command.end(), keys.begin(), keys.end());
-  TRY(const pid_t ssh_add_pid, spawn(std::move(command), -1));
-  if (wait_for_exit(ssh_add_pid) != 0)
+  TRY(const pid_t ssh_add_pid, start_openssh({.argv = std::move(command)}));
+  TRY(const client::ProcessExit ssh_add, client::wait_for_process(ssh_add_pid));
+  if (ssh_add.code != 0)
     return fail(Code::kInvalid,
                 "failed to load the keys given with --ssh: check that each file is a private key without a "
                 "passphrase");

@@ -16,6 +16,7 @@
 #include "cli/compose/operations/startup.h"
 #include "cli/compose/operations/subprocess.h"
 #include "cli/compose/selection.h"
+#include "cli/options/filters.h"
 #include "cli/options/key_values.h"
 #include "cli/terminal/stdio.h"
 #include "compose/load/env_file.h"
@@ -239,7 +240,10 @@ Result<int> logs_command(CommandContext& ctx) {
                         .follow = args.get_bool("follow"),
                         .show_timestamps = args.get_bool("timestamps")};
   if (!args.positional.empty()) options.services.emplace(args.positional.begin(), args.positional.end());
-  TRY(std::string query, cli::make_time_query(args));
+  TRY(const client::TimeRange range, cli::parse_time_range(args));
+  client::Query range_query("?");
+  range.add_to(range_query);
+  std::string query = range_query.target().substr(1);
   if (const size_t until = query.find("&until="); until != query.npos) {
     options.until = query.substr(until);
     query.resize(until);

@@ -110,7 +110,8 @@ Result<bool> ServiceWait::has_converged(const Json& service, const Json& tasks,
 // Detects services that can make no more progress: a scheduled job that waits for its next run, or tasks that
 // have exited and will not be restarted.
 Result<bool> ServiceWait::has_finished(const Json& service, const Json& tasks) {
-  const auto outcome = cli::final_outcome(service, tasks);
+  const auto outcome =
+      cli::final_outcome(client::ServiceInfo::decode(service), client::decode_list<client::TaskInfo>(tasks));
   final_polls_ = outcome ? final_polls_ + 1 : 0;
   if (final_polls_ < kFinalPolls) return false;
   if (outcome->has_value()) return true;

@@ -1,0 +1,12 @@
+// Formats an image as a row of `image ls` and `system df`.
+#pragma once
+#include "client/engine_types.h"
+#include "client/image_reference.h"
+
+namespace panal::cli {
+
+// Returns the fields that list templates can use, for the image under one of its references.
+JsonObject image_row(const client::ImageSummary& image, const client::ImageReference& reference,
+                     bool no_trunc);
+
+}  // namespace panal::cli

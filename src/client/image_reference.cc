@@ -1,0 +1,31 @@
+#include "client/image_reference.h"
+
+namespace panal::client {
+
+std::string ImageReference::to_string() const {
+  return repository + (tag.empty() ? "" : ":" + tag) + (digest.empty() ? "" : "@" + digest);
+}
+
+ImageReference split_reference(const std::string& text) {
+  ImageReference out{text, "", ""};
+  if (const size_t at = text.find('@'); at != text.npos) {
+    out.digest = text.substr(at + 1);
+    out.repository.resize(at);
+  }
+  const size_t colon = out.repository.rfind(':');
+  if (colon != text.npos && out.repository.find('/', colon) == text.npos) {
+    out.tag = out.repository.substr(colon + 1);
+    out.repository.resize(colon);
+  }
+  return out;
+}
+
+std::string qualify_repository(const std::string& repository) {
+  const std::string first = repository.substr(0, repository.find('/'));
+  const bool has_host =
+      first != repository && (first.find_first_of(".:") != first.npos || first == "localhost");
+  if (has_host) return repository;
+  return "docker.io/" + std::string(repository.contains('/') ? "" : "library/") + repository;
+}
+
+}  // namespace panal::client

@@ -1,0 +1,23 @@
+// Splits image references as users write them. The daemon validates them.
+#pragma once
+#include <string>
+
+namespace panal::client {
+
+struct ImageReference {
+  std::string repository, tag, digest;
+  std::string to_string() const;
+};
+// Splits "alpine:3" into {"alpine", "3"}. The tag is empty if the reference has none.
+ImageReference split_reference(const std::string& text);
+// Adds the implied "docker.io/" and "library/" prefixes.
+std::string qualify_repository(const std::string& repository);
+
+}  // namespace panal::client
+
+// COMPAT
+namespace panal::cli {
+using client::ImageReference;
+using client::qualify_repository;
+using client::split_reference;
+}  // namespace panal::cli
