@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Which files can be compiled as one: batches.py LINES FILE... prints a line `BATCH FILE` for each, and none for a file that stays alone.
+"""Groups source files into unity batches: batches.py MAX_LINES FILE...
 
-Much of what it costs to compile a file are the headers and templates it shares with its neighbours. Files never come together when one
-has for itself what another one names as well (a static function, a constant), or a type or constant that a header of the other has, too; a file that
-opens a namespace or takes a macro back stays alone. LINES: the most of a batch; files keep their order, so that neighbours share what they include.
+Prints `BATCH FILE` for each file that shares a batch. Files keep their order, so that neighbors share the cost of their headers and
+templates. Two files never share a batch if a private name of one, such as a static function, could clash with a name in the other or
+in the other's headers. A file with `using namespace` or `#undef` is compiled alone.
 """
 import os
 import re
@@ -12,85 +12,78 @@ from dataclasses import dataclass, field
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TYPE = re.compile(r"^(?:struct|class|enum class|enum|using) (\w+)(?= *(?:[:={]|final))", re.M)
-PROMISED = re.compile(r"^(?:struct|class) (\w+);", re.M)
-UNNAMED = re.compile(r"^namespace \{\n(.*?)^\}", re.M | re.S)
-# What a line at the beginning of which a declaration stands gives a name to: `static Result<> name(`, `int name = `.
-DECLARED = re.compile(r"^[A-Za-z][\w:<>,*& ]*?[ *&](\w+)(?:\(|\{| = |\[)", re.M)
+FORWARD_DECLARATION = re.compile(r"^(?:struct|class) (\w+);", re.M)
+UNNAMED_NAMESPACE = re.compile(r"^namespace \{\n(.*?)^\}  // namespace$", re.M | re.S)
+# The name in a declaration that starts in the first column, such as `static Result<> name(` or `int name = `.
+DECLARATION = re.compile(r"^[A-Za-z][\w:<>,*& ]*?[ *&](\w+)(?:\(|\{| = |\[)", re.M)
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.M)
 CONSTANT = re.compile(r"\b(k[A-Z]\w*)(?: =|\{|\[)")
-SHARED = re.compile(r"^(?:inline |static )?const(?:expr)? .*?\b(k[A-Z]\w*)(?: =|\{|\[)", re.M)
+HEADER_CONSTANT = re.compile(r"^(?:inline |static )?const(?:expr)? .*?\b(k[A-Z]\w*)(?: =|\{|\[)", re.M)
 
 
 class Headers:
-    """The types and constants that a file gets from our own headers, and from those that they include."""
+    """Finds the types and constants that a file gets from the project's headers, directly or indirectly."""
 
     def __init__(self) -> None:
-        self.names: dict[str, set[str]] = {}  # by path; while a header is being looked at: empty
+        self.names_by_path: dict[str, set[str]] = {}
 
-    def names_for(self, path: str, text: str) -> set[str]:
-        found: set[str] = set()
-        for name in INCLUDE.findall(text):
-            near = os.path.join(os.path.dirname(path), name)
-            tried = [near, os.path.join(ROOT, "src", name), os.path.join(ROOT, "test", name)]
-            header = next((os.path.normpath(place) for place in tried if os.path.exists(place)), None)
+    def included_names(self, path: str, text: str) -> set[str]:
+        names: set[str] = set()
+        for include in INCLUDE.findall(text):
+            candidates = (os.path.join(base, include) for base in (os.path.dirname(path), ROOT + "/src", ROOT + "/test"))
+            header = next(filter(os.path.exists, candidates), None)
             if header is not None:
-                found |= self.names_in(header)
-        return found
+                names |= self.names_in(os.path.normpath(header))
+        return names
 
     def names_in(self, header: str) -> set[str]:
-        if header not in self.names:
-            self.names[header] = set()
+        if header not in self.names_by_path:
+            self.names_by_path[header] = set()  # This ends the recursion if headers include each other.
             with open(header, encoding="utf-8") as file:
                 text = file.read()
-            self.names[header] = set(TYPE.findall(text)) | set(PROMISED.findall(text)) | set(SHARED.findall(text)) | self.names_for(header, text)
-        return self.names[header]
-
-
-@dataclass
-class Names:
-    own: set[str]  # nobody else may see them
-    given: set[str]  # all of them
-    seen: set[str]  # what its headers give it
-
-
-def names_of(path: str, text: str, headers: Headers) -> Names:
-    own = set(CONSTANT.findall(text)) | set(TYPE.findall(text)) | set(re.findall(r"^#define (\w+)", text, re.M))
-    for part in [*UNNAMED.findall(text), "\n".join(re.findall(r"^static .*", text, re.M))]:
-        own |= set(DECLARED.findall(part))
-    return Names(own, own | set(DECLARED.findall(text)), headers.names_for(path, text))
+            declared = {name for pattern in (TYPE, FORWARD_DECLARATION, HEADER_CONSTANT) for name in pattern.findall(text)}
+            self.names_by_path[header] = declared | self.included_names(header, text)
+        return self.names_by_path[header]
 
 
 @dataclass
 class Batch:
-    lines: int = 0
-    own: set[str] = field(default_factory=set)
-    given: set[str] = field(default_factory=set)
-    seen: set[str] = field(default_factory=set)
     files: list[str] = field(default_factory=list)
+    lines: int = 0
+    private_names: set[str] = field(default_factory=set)
+    visible_names: set[str] = field(default_factory=set)  # Everything that the files and their headers declare.
 
-    def takes(self, names: Names, lines: int, most: int) -> bool:
-        apart = self.own & names.given or self.given & names.own or self.own & names.seen or self.seen & names.own
-        return self.lines + lines <= most and not apart
+    def clashes_with(self, other: "Batch") -> bool:
+        return bool(self.private_names & other.visible_names or self.visible_names & other.private_names)
+
+    def merge(self, other: "Batch") -> None:
+        self.files += other.files
+        self.lines += other.lines
+        self.private_names |= other.private_names
+        self.visible_names |= other.visible_names
+
+
+def batch_of_file(path: str, text: str, headers: Headers) -> Batch:
+    private = {*CONSTANT.findall(text), *TYPE.findall(text), *re.findall(r"^#define (\w+)", text, re.M)}
+    for part in [*UNNAMED_NAMESPACE.findall(text), *re.findall(r"^static .*", text, re.M)]:
+        private |= set(DECLARATION.findall(part))
+    return Batch([path], text.count("\n"), private, private | set(DECLARATION.findall(text)) | headers.included_names(path, text))
 
 
 def main() -> None:
-    most, headers = int(sys.argv[1]), Headers()
+    max_lines, headers = int(sys.argv[1]), Headers()
     batches: list[Batch] = []
     for path in sys.argv[2:]:
         with open(path, encoding="utf-8") as file:
             text = file.read()
         if re.search(r"^(#undef|using namespace) ", text, re.M):
             continue
-        names, lines = names_of(path, text, headers), text.count("\n")
-        fit = next((batch for batch in batches if batch.takes(names, lines, most)), None)
-        if fit is None:
-            fit = Batch()
-            batches.append(fit)
-        fit.lines += lines
-        fit.own |= names.own
-        fit.given |= names.given
-        fit.seen |= names.seen
-        fit.files.append(path)
+        new = batch_of_file(path, text, headers)
+        target = next((batch for batch in batches if batch.lines + new.lines <= max_lines and not batch.clashes_with(new)), None)
+        if target is None:
+            batches.append(new)
+        else:
+            target.merge(new)
     for number, batch in enumerate(batches):
         for path in batch.files if len(batch.files) > 1 else []:
             print(number, path)

@@ -118,7 +118,7 @@ class NoticesTest(_Case):
             with open(os.path.join(lab.REPO, path), encoding="utf-8") as file:
                 return file.read()
 
-        static = re.findall(r"find_library\(\w+ (lib[\w-]+)\.a\b", read("CMakeLists.txt"))
+        static = re.findall(r"find_library\(\w+ (lib[\w-]+)\.a\b", read("cmake/dependencies.cmake"))
         bundled = re.findall(r"^(@[\w/-]+|[a-z][\w-]*)$", read("ui/built/licenses.txt"), re.M)
         self.assertIn("libraft", static)
         self.assertIn("preact", bundled)

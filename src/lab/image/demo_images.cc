@@ -16,7 +16,7 @@
 #include "cli/files/tar.h"
 #include "client/client.h"
 
-// The statically linked build of greeter.c, embedded by CMakeLists.txt.
+// The statically linked build of greeter.c, embedded by cmake/generated.cmake.
 extern "C" {
 extern const char panal_greeter[];
 extern const char panal_greeter_end[];

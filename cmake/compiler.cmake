@@ -1,0 +1,54 @@
+# The compiler, the build types and the flags of all targets.
+
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
+  message(FATAL_ERROR "Panal needs clang 19 or newer (GCC 12 miscompiles coroutines); run scripts/setup")
+endif()
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+
+if(NOT CMAKE_BUILD_TYPE)
+  set(CMAKE_BUILD_TYPE Release)
+endif()
+set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")
+# Quick is for tests. It compiles faster, but the programs are slower and stack traces have no line numbers.
+set(CMAKE_CXX_FLAGS_QUICK "-O0 -g0")
+set(CMAKE_C_FLAGS_QUICK "-O1")
+
+find_program(CCACHE ccache)
+if(CCACHE)
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
+  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+endif()
+# Without timestamps in the precompiled headers, ccache can reuse the results of an earlier clone at the same path.
+add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")
+
+add_compile_options(-Wall -Wextra -Wno-missing-field-initializers -Wno-deprecated-declarations)
+add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-missing-designated-field-initializers>)
+if(PANAL_WERROR)
+  add_compile_options(-Werror)
+endif()
+add_compile_options(-fno-omit-frame-pointer -ffunction-sections -fdata-sections)
+add_link_options(-fuse-ld=lld-19 -Wl,--gc-sections,--as-needed)
+add_compile_definitions(BOOST_ASIO_NO_DEPRECATED)
+include_directories(${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/gen)
+
+if(PANAL_SANITIZE STREQUAL address)
+  # AddressSanitizer already catches null pointers and out-of-bounds accesses. Calling its checks instead of inlining them halves
+  # the amount of code to compile.
+  add_compile_options(-fsanitize=address,undefined,float-cast-overflow -fno-sanitize=null,object-size,vptr,alignment -fno-sanitize-recover=all
+                      "SHELL:-mllvm -asan-instrumentation-with-call-threshold=0")
+  add_link_options(-fsanitize=address,undefined)
+elseif(PANAL_SANITIZE)
+  add_compile_options(-fsanitize=${PANAL_SANITIZE})
+  add_link_options(-fsanitize=${PANAL_SANITIZE})
+endif()
+if(PANAL_SANITIZE)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
+  add_compile_options(-g1)  # Reports need line numbers.
+endif()
+if(PANAL_FUZZ)
+  add_compile_options(-fsanitize=fuzzer-no-link)
+endif()

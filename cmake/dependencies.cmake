@@ -1,0 +1,44 @@
+# Third-party libraries. docs/internals/dependencies.md explains the choices.
+
+find_package(PkgConfig REQUIRED)
+find_package(Boost 1.83 REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
+pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
+pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
+pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp)
+pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # Only the headers: panal-unpack loads the library on demand.
+find_library(TIME_ZONES date-tz REQUIRED)
+
+# panal-unpack starts once for each layer and each build. The shared libarchive pulls in libxml2, ICU and nettle, which would double
+# its start time, so it is linked statically. A security update of libarchive therefore requires a rebuild.
+pkg_check_modules(ARCHIVE REQUIRED libarchive)
+find_library(ARCHIVE_STATIC libarchive.a REQUIRED)
+find_library(CRYPTO_STATIC libcrypto.a REQUIRED)  # Only for SHA-256.
+set(UNPACK_LIBRARIES ${ARCHIVE_STATIC} lzma bz2 zstd z ${CRYPTO_STATIC})
+
+# The names of the shared protobuf, RE2 and {fmt} libraries differ between distributions, so a build on Debian 12 links them
+# statically, and its package also runs on later releases.
+pkg_check_modules(PROTOBUF REQUIRED protobuf-lite)
+find_library(PROTOBUF_STATIC libprotobuf-lite.a REQUIRED)
+pkg_check_modules(RE2 REQUIRED re2)
+if(RE2_LIBRARIES STREQUAL re2)  # Newer versions need Abseil and stay shared.
+  find_library(RE2_STATIC libre2.a REQUIRED)
+  set(RE2_LIBRARIES ${RE2_STATIC})
+endif()
+pkg_check_modules(FMT REQUIRED fmt)
+if(FMT_VERSION VERSION_LESS 10)
+  add_library(panal_fmt STATIC cmake/fmt.cc)
+  set(FMT_LIBRARIES panal_fmt)
+endif()
+
+# Earlier versions of libraft violate Raft's safety, and src/sys/raft/shim.c writes to the internal structures of this one. It is
+# linked statically, because the package must run on a Debian 12 without backports, which has only 0.15.
+pkg_check_modules(RAFT REQUIRED raft)
+if(NOT RAFT_VERSION VERSION_EQUAL 0.22.1)
+  message(FATAL_ERROR "Panal requires exactly libraft 0.22.1, but found ${RAFT_VERSION}; see docs/internals/dependencies.md")
+endif()
+find_library(RAFT_STATIC libraft.a REQUIRED)
+add_library(panal_raft_shim STATIC src/sys/raft/shim.c)
+target_link_libraries(panal_raft_shim PUBLIC ${RAFT_STATIC})

@@ -1,0 +1,73 @@
+# Defines panal_layer(), which builds a directory of src/ as a static library with a precompiled header and optional unity builds.
+
+set(common_headers <fmt/core.h> <boost/json.hpp> <functional> <map> <memory> <string> <vector> <expected> <coroutine> <chrono> <set>
+    <list> <deque> <optional> <variant> <algorithm> <array> <unordered_map>)
+add_library(pch OBJECT src/base/pch.cc)
+target_precompile_headers(pch PRIVATE ${common_headers})
+
+# The unit tests and the simulator spend most of their time in these layers, so a sanitized Quick build optimizes them.
+if(PANAL_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Quick)
+  set(optimized_layers base raft store swarm)
+  add_library(pch_optimized OBJECT src/base/pch.cc)
+  target_precompile_headers(pch_optimized PRIVATE ${common_headers})
+  target_compile_options(pch_optimized PRIVATE -O1)
+endif()
+
+# Files of these layers spend half of their compile time in the same project headers, so each layer precompiles them too.
+set(api_headers api/api.h base/text.h node/swarm_node.h engine/containers/containers.h)
+set(engine_headers base/json.h base/log.h base/task.h base/text.h model/container.h model/image.h io/loop.h io/stream.h)
+
+# Unit tests and fuzzers need only a few files of the upper layers. These files form a library of their own, so that a sanitized
+# build can skip the rest. It holds each file that has a _test.cc, and the files listed here. Add a file if `unit` lacks its symbols.
+set(unit_tested_sources src/api/query_parameters.cc src/daemon/config/unsupported.cc src/daemon/config/setting_table.cc src/daemon/config/validation.cc src/daemon/config/runtimes.cc)
+foreach(layer build api client cli daemon)
+  file(GLOB_RECURSE tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/src/${layer}/*_test.cc)
+  foreach(test ${tests})
+    string(REGEX REPLACE "_test\\.cc$" ".cc" tested ${test})
+    if(EXISTS ${CMAKE_SOURCE_DIR}/${tested})
+      list(APPEND unit_tested_sources ${tested})
+    endif()
+  endforeach()
+endforeach()
+list(REMOVE_DUPLICATES unit_tested_sources)
+list(TRANSFORM unit_tested_sources PREPEND ${CMAKE_SOURCE_DIR}/)
+
+# Groups the sources of a target into unity batches if PANAL_BATCHES is set.
+function(panal_batches target sources)
+  if(NOT PANAL_BATCHES)
+    return()
+  endif()
+  list(FILTER sources EXCLUDE REGEX "/unpack/sandbox\\.cc$")  # Fuzz targets replace this object file.
+  execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/batches.py 3000 ${sources} OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
+  string(REGEX MATCHALL "[^\n]+" batches "${batches}")
+  foreach(line ${batches})
+    string(REGEX MATCH "^([0-9]+) (.*)" line ${line})
+    set_source_files_properties(${CMAKE_MATCH_2} PROPERTIES UNITY_GROUP "${target}_${CMAKE_MATCH_1}")
+  endforeach()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+endfunction()
+
+# panal_library(NAME SOURCES LIBRARIES...) defines the static library panal_NAME.
+function(panal_library name sources)
+  add_library(panal_${name} STATIC ${sources})
+  if(DEFINED ${name}_headers)
+    list(TRANSFORM ${name}_headers PREPEND ${CMAKE_SOURCE_DIR}/src/)
+    target_precompile_headers(panal_${name} PRIVATE ${common_headers} ${${name}_headers})
+  elseif(name IN_LIST optimized_layers)
+    target_compile_options(panal_${name} PRIVATE -O1)
+    target_precompile_headers(panal_${name} REUSE_FROM pch_optimized)
+  else()
+    target_precompile_headers(panal_${name} REUSE_FROM pch)
+  endif()
+  panal_batches(panal_${name} "${sources}")
+  target_link_libraries(panal_${name} PUBLIC ${ARGN})
+endfunction()
+
+# panal_layer(NAME USES LIBRARIES...) builds src/NAME, without its tests and its main.cc, as panal_NAME.
+function(panal_layer name)
+  cmake_parse_arguments(LAYER "" "" "USES" ${ARGN})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
+  list(FILTER sources EXCLUDE REGEX "_test\\.cc$|/main\\.cc$|/pch\\.cc$")
+  list(REMOVE_ITEM sources ${unit_tested_sources})
+  panal_library(${name} "${sources}" ${LAYER_USES})
+endfunction()

@@ -1,0 +1,55 @@
+# Test and benchmark programs.
+
+set(tested_libraries panal_compose panal_filesync panal_unit_tested panal_sys panal_unpack)
+
+# One program holds all unit tests.
+file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*_test.cc)
+file(GLOB_RECURSE integration_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/test/unit/*_test.cc)
+add_executable(unit EXCLUDE_FROM_ALL test/unit_main.cc test/sim/disk.cc ${unit_sources} ${integration_sources})
+target_precompile_headers(unit REUSE_FROM pch)
+panal_batches(unit "${unit_sources}")
+# Both doctest and base/check.h define CHECK. Each file of a unity batch must start with doctest's.
+set_target_properties(unit PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE
+  "#include \"base/check.h\"\n#include <doctest/doctest.h>\n#undef CHECK\n#define CHECK(...) DOCTEST_CHECK(__VA_ARGS__)")
+target_include_directories(unit PRIVATE ${CMAKE_SOURCE_DIR}/test)
+target_link_libraries(unit PRIVATE ${tested_libraries})
+
+# The simulators run the daemon's code on virtual time.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS test/sim/sources.txt)
+file(STRINGS ${CMAKE_SOURCE_DIR}/test/sim/sources.txt sim_sources REGEX "\\.cc$")
+list(TRANSFORM sim_sources PREPEND ${CMAKE_SOURCE_DIR}/)
+add_executable(sim ${sim_sources})
+target_precompile_headers(sim REUSE_FROM pch)
+panal_batches(sim "${sim_sources}")
+target_include_directories(sim PRIVATE ${CMAKE_SOURCE_DIR}/test)
+target_link_libraries(sim PRIVATE panal_unit_tested panal_sys)
+
+# Each line of test/fuzz/targets.txt becomes bin/fuzz-NAME. Use PANAL_FUZZ together with PANAL_SANITIZE.
+if(PANAL_FUZZ)
+  add_custom_target(fuzzers)
+  file(STRINGS ${CMAKE_SOURCE_DIR}/test/fuzz/targets.txt fuzz_targets REGEX "^[a-z]")
+  foreach(line ${fuzz_targets})
+    string(REGEX MATCH "^([^ ]+) ([^ ]+)" line ${line})
+    set(name fuzz-${CMAKE_MATCH_1})
+    add_executable(${name} EXCLUDE_FROM_ALL test/fuzz/${CMAKE_MATCH_2})
+    target_precompile_headers(${name} REUSE_FROM pch)
+    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+    target_link_libraries(${name} PRIVATE ${tested_libraries})
+    add_dependencies(fuzzers ${name})
+  endforeach()
+endif()
+
+# Simulated workers for bench/swarm.
+file(GLOB agent_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/bench/agents/*.cc)
+add_executable(swarm-agents EXCLUDE_FROM_ALL ${agent_sources})
+target_precompile_headers(swarm-agents REUSE_FROM pch)
+target_link_libraries(swarm-agents PRIVATE panal_node panal_sys)
+
+# The example's Dockerfile compiles this program itself. The target exists for clang-tidy and for development.
+pkg_check_modules(VIPS IMPORTED_TARGET vips)
+pkg_check_modules(HIREDIS IMPORTED_TARGET hiredis)
+if(VIPS_FOUND AND HIREDIS_FOUND)
+  file(GLOB pipeline_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/examples/image-pipeline/src/*.cc)
+  add_executable(image-pipeline EXCLUDE_FROM_ALL ${pipeline_sources})
+  target_link_libraries(image-pipeline PRIVATE PkgConfig::VIPS PkgConfig::HIREDIS)
+endif()
