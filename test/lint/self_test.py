@@ -8,6 +8,7 @@ import unittest
 
 import coroutines
 import cpp_text
+import cycles
 import floors
 import names
 import pages
@@ -34,6 +35,36 @@ class Tree(unittest.TestCase):
     def script(self, name, *arguments):
         return subprocess.run([sys.executable, os.path.join(HERE, name), "--root", self.root, *arguments],
                               capture_output=True, text=True, timeout=60, check=False)
+
+
+class Cycles(Tree):
+    def test_includes_in_one_direction_pass(self):
+        self.write("src/cli/a.h", '#include "cli/format/b.h"\n#include "cli/c.h"\n')
+        self.write("src/cli/c.h", "")
+        self.write("src/cli/format/b.h", "")
+        self.write("src/cli/format/b_test.cc", '#include "cli/a.h"\n')
+        self.assertEqual(cycles.check(self.root), (3, [], []))
+
+    def test_cycle_through_three_directories_names_each_include(self):
+        for source, target in ("ab", "bc", "ca"):
+            self.write(f"src/cli/{source}/x.h", f'#include "cli/{target}/x.h"\n')
+        error, = cycles.check(self.root)[1]
+        for source, target in ("ab", "bc", "ca"):
+            self.assertIn(f"src/cli/{source}/x.h:1 includes cli/{target}/x.h", error)
+
+    def test_class_in_two_directories_fails(self):
+        self.write("src/node/node.h", "class Node {\n};\n")
+        self.write("src/node/node.cc", "void Node::join() {\n}\n")
+        self.write("src/node/lock/lock.cc", "Task<Result<>> Node::unlock(std::string key) {\n}\n")
+        self.assertEqual(cycles.check(self.root)[2], ["class Node is defined in several directories: src/node, src/node/lock"])
+
+    def test_class_with_too_many_methods_fails(self):
+        self.write("src/node/node.h", "class Node {\n};\n")
+        methods = [f"void Node::method_{number}() {{\n  Node::call();\n}}\n" for number in range(cycles.MAX_METHODS + 1)]
+        self.write("src/node/node.cc", "".join(methods[1:]))
+        self.assertEqual(cycles.check(self.root)[2], [])
+        self.write("src/node/more.cc", methods[0])
+        self.assertIn(f"class Node has {len(methods)} methods", cycles.check(self.root)[2][0])
 
 
 class Floors(Tree):
