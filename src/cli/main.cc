@@ -14,14 +14,13 @@
 #include "cli/command/parse.h"
 #include "cli/command/session.h"
 #include "cli/command/unsupported.h"
-#include "cli/commands.h"
 #include "cli/completion.h"
 #include "cli/compose/compose.h"
 #include "cli/compose/standalone.h"
+#include "cli/lab_command.h"
 #include "cli/markdown_reference.h"
 #include "cli/options/validation.h"
 #include "cli/plugins.h"
-#include "cli/stack/deploy.h"
 #include "cli/system/client_version.h"
 #include "cli/terminal/stdio.h"
 #include "cli/ui/ui.h"
@@ -142,8 +141,7 @@ static int run_compose_command(const std::vector<std::string>& args, const Args&
   }
   address->docker_wording = program == "docker";
   Client client(*address, config.headers(), get_env("DOCKER_API_VERSION"));
-  return run_compose(client, config, {args.begin() + 1, args.end()},
-                     {bin_dir + "/panal", to_command_line_flags(config, connection)});
+  return compose::run_compose({client, config, bin_dir, connection}, {args.begin() + 1, args.end()});
 }
 
 // Returns the directory of Panal's executables. /proc may belong to another PID namespace, so AT_EXECFN is

@@ -26,6 +26,7 @@ ContainerPort ContainerPort::decode(const Json& json) {
 ContainerMount ContainerMount::decode(const Json& json) {
   return {.name = string_at(json, {"Name"}),
           .source = string_at(json, {"Source"}),
+          .destination = string_at(json, {"Destination"}),
           .driver = string_at(json, {"Driver"})};
 }
 
@@ -57,6 +58,7 @@ PortBinding PortBinding::decode(const Json& json) {
 ContainerDetails ContainerDetails::decode(const Json& json) {
   ContainerDetails out{.id = string_at(json, {"Id"}),
                        .name = without_leading_slash(string_at(json, {"Name"})),
+                       .image = string_at(json, {"Config", "Image"}),
                        .image_id = string_at(json, {"Image"}),
                        .status = string_at(json, {"State", "Status"}),
                        .health = string_at(json, {"State", "Health", "Status"}),
@@ -66,7 +68,10 @@ ContainerDetails ContainerDetails::decode(const Json& json) {
                        .exit_code = static_cast<int>(int_at(json, {"State", "ExitCode"})),
                        .has_tty = bool_at(json, {"Config", "Tty"}),
                        .open_stdin = bool_at(json, {"Config", "OpenStdin"}),
-                       .auto_remove = bool_at(json, {"HostConfig", "AutoRemove"})};
+                       .auto_remove = bool_at(json, {"HostConfig", "AutoRemove"}),
+                       .started = parse_rfc3339(string_at(json, {"State", "StartedAt"})),
+                       .restart_count = int_at(json, {"RestartCount"}),
+                       .mounts = decode_list<ContainerMount>(json, {"Mounts"})};
   if (out.health == "none") out.health.clear();
   for (const auto& [port, bindings] : object_at(json, {"NetworkSettings", "Ports"}))
     out.ports.emplace(port, decode_list<PortBinding>(bindings));

@@ -20,6 +20,7 @@ struct ContainerPort {
 struct ContainerMount {
   std::string name;  // empty for a bind mount
   std::string source;
+  std::string destination;
   std::string driver;
 
   static ContainerMount decode(const Json& json);
@@ -56,7 +57,8 @@ struct PortBinding {
 
 struct ContainerDetails {
   std::string id;
-  std::string name;  // without the leading slash
+  std::string name;   // without the leading slash
+  std::string image;  // as the user named it
   std::string image_id;
   std::string status;  // such as "running"
   std::string health;  // empty if the container has no health check
@@ -67,6 +69,9 @@ struct ContainerDetails {
   bool has_tty = false;
   bool open_stdin = false;
   bool auto_remove = false;
+  std::optional<WallTime> started;
+  int64_t restart_count = 0;
+  std::vector<ContainerMount> mounts;
   std::map<std::string, std::vector<PortBinding>> ports;  // by container port, such as "80/tcp"
 
   static ContainerDetails decode(const Json& json);

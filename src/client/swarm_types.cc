@@ -33,6 +33,10 @@ std::string_view task_state_name(TaskInfo::State state) {
   return kTaskStateNames[static_cast<size_t>(state)];
 }
 
+std::string_view update_state_name(ServiceInfo::UpdateState state) {
+  return state == ServiceInfo::UpdateState::kUnknown ? "" : kUpdateStateNames[static_cast<size_t>(state)];
+}
+
 SwarmObject SwarmObject::decode(const Json& json) {
   return {.id = string_at(json, {"ID"}),
           .version = string_at(json, {"Version", "Index"}),
@@ -88,6 +92,7 @@ ServiceInfo ServiceInfo::decode(const Json& json) {
   out.update_state = parse_update_state(string_at(json, {"UpdateStatus", "State"}));
   out.update_message = string_at(json, {"UpdateStatus", "Message"});
 
+  out.has_task_counts = find_at(json, {"ServiceStatus"}) != nullptr;
   out.running_tasks = int_at(json, {"ServiceStatus", "RunningTasks"});
   out.desired_tasks = int_at(json, {"ServiceStatus", "DesiredTasks"});
   out.completed_tasks = int_at(json, {"ServiceStatus", "CompletedTasks"});
@@ -101,6 +106,7 @@ ServiceInfo ServiceInfo::decode(const Json& json) {
 }
 
 TaskInfo TaskInfo::decode(const Json& json) {
+  const Json* exit_code = find_at(json, {"Status", "ContainerStatus", "ExitCode"});
   return {.id = string_at(json, {"ID"}),
           .service_id = string_at(json, {"ServiceID"}),
           .node_id = string_at(json, {"NodeID"}),
@@ -114,6 +120,7 @@ TaskInfo TaskInfo::decode(const Json& json) {
           .state_changed = parse_rfc3339(string_at(json, {"Status", "Timestamp"})),
           .error = string_at(json, {"Status", "Err"}),
           .container_id = string_at(json, {"Status", "ContainerStatus", "ContainerID"}),
+          .exit_code = exit_code ? std::optional(int_at(*exit_code, {})) : std::nullopt,
           .host_ports = decode_list<PublishedPort>(json, {"Status", "PortStatus", "Ports"})};
 }
 

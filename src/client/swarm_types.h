@@ -68,6 +68,7 @@ struct ServiceInfo : SwarmObject {
   std::string update_message;
 
   // The task counts are reported only on request.
+  bool has_task_counts = false;
   int64_t running_tasks = 0;
   int64_t desired_tasks = 0;
   int64_t completed_tasks = 0;
@@ -116,6 +117,7 @@ struct TaskInfo {
   std::optional<WallTime> state_changed;
   std::string error;
   std::string container_id;
+  std::optional<int64_t> exit_code;
   std::vector<PublishedPort> host_ports;
 
   bool has_failed() const { return state == State::kFailed || state == State::kRejected; }
@@ -127,6 +129,8 @@ struct TaskInfo {
 
 // Returns the API's name, such as "running", or an empty string for kUnknown.
 std::string_view task_state_name(TaskInfo::State state);
+// Returns the API's name, such as "updating", or an empty string for kNone and kUnknown.
+std::string_view update_state_name(ServiceInfo::UpdateState state);
 
 struct NodeInfo : SwarmObject {
   std::string hostname;

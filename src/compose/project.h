@@ -28,7 +28,7 @@ struct Project {
   // The contents of the seccomp profiles in `security_opt`, by the path as written. A read error is reported
   // only when a container needs the profile.
   std::map<std::string, Result<std::string>> seccomp_profiles;
-  /// Variables that every container gets unless its service sets them: the client's proxy settings.
+  // Variables that every container gets unless its service sets them: the client's proxy settings.
   Variables default_environment;
 
   // Returns a top-level section such as "services", or an empty map if the project has none.

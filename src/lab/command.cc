@@ -12,8 +12,9 @@
 #include "base/text.h"
 #include "cli/command/parse.h"
 #include "cli/command/session.h"
-#include "cli/commands.h"
 #include "cli/completion.h"
+#include "cli/format/table.h"
+#include "cli/lab_command.h"
 #include "lab/exec.h"
 #include "lab/image/copy.h"
 #include "lab/lab.h"
@@ -57,12 +58,12 @@ struct LabCommandContext {
 
 Result<int> list_nodes(const LabCommandContext& ctx) {
   const LabState& lab = ctx.state;
-  std::vector<std::vector<std::string>> rows = {{"NODE", "ROLE AT START", "ADDRESS", "DAEMON", "SOCKET"}};
+  cli::TableRows rows = {{"NODE", "ROLE AT START", "ADDRESS", "DAEMON", "SOCKET"}};
   for (const auto& node : lab.nodes())
     rows.push_back({node.name, node.is_manager ? "manager" : "worker", ip_address(node),
                     is_running(node) ? "pid " + std::to_string(node.daemon_pid) : "stopped",
                     lab.api_host(node)});
-  print_table(rows);
+  std::fputs(cli::format_table(rows).c_str(), stdout);
   return 0;
 }
 
@@ -113,12 +114,12 @@ Result<std::string> reachable_daemon_host(const LabState& lab) {
 }
 
 Result<ImageSource> host_image_source(const LabState& lab, const GlobalOptions& globals) {
-  cli::Config config = cli::Config::load(globals.config_dir);
-  TRY(const cli::Address address, cli::resolve_address(config, globals.connection));
+  client::Config config = client::Config::load(globals.config_dir);
+  TRY(const client::Address address, client::resolve_address(config, globals.connection));
   if (lab.owns_api_host(address.host))
     return fail(Code::kInvalid,
                 "cannot load images from inside a lab node; run `panal lab load` in a shell on the host");
-  cli::Client client(address, config.headers(), cli::get_env("DOCKER_API_VERSION"));
+  client::Client client(address, config.headers(), client::get_env("DOCKER_API_VERSION"));
   return ImageSource{std::move(config), std::move(client)};
 }
 
@@ -130,7 +131,7 @@ Result<int> load_images(const LabCommandContext& ctx) {
         "usage: panal lab load IMAGE...   Copy images from the host's daemon\n       panal lab load -i FILE  "
         "  Load an archive created by `panal save`");
   TRY(const std::string host, reachable_daemon_host(ctx.state));
-  cli::Client target({.host = host}, {}, "");
+  client::Client target({.host = host}, {}, "");
   if (args.has("input")) {
     TRYV(load_image_file(args.get("input"), target));
     return 0;
@@ -242,8 +243,8 @@ std::string help() {
   return out + std::string(kHelpOptions);
 }
 
-/// Whether the help flag replaces the command or directly follows it. A later one may belong to `exec`'s
-/// command.
+// Whether the help flag replaces the command or directly follows it. A later one may belong to `exec`'s
+// command.
 bool requests_help(const Argv& argv) {
   const auto is_help = [&](size_t i) { return i < argv.size() && (argv[i] == "--help" || argv[i] == "-h"); };
   return argv.empty() || is_help(0) || is_help(1);

@@ -1,6 +1,5 @@
 #include "lab/exec.h"
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -9,6 +8,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "client/process.h"
 #include "lab/machines.h"
 
 namespace panal {
@@ -51,10 +51,8 @@ Result<int> run_on_node(const LabState& state, const std::string& bin_dir, const
     std::perror(argv[0]);
     ::_exit(127);
   }
-  int status = 0;
-  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  TRY(const client::ProcessExit exit, client::wait_for_process(pid));
+  return exit.code;
 }
 
 // Most shells take PS1 from the environment. Bash overrides it in its startup files, so it gets an rcfile

@@ -16,7 +16,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "client/client.h"
+#include "client/system.h"
 #include "lab/mounts.h"
 #include "lab/process.h"
 #include "sys/netlink/link_kinds.h"
@@ -257,7 +257,7 @@ Result<> LabMachines::wait_ready(const LabNode& node) const {
   constexpr size_t kQuotedLogBytes = 400;
   bool is_ready = false;
   poll_until([&] {
-    is_ready = cli::Client({.host = state_.api_host(node)}, {}, "").call("GET", "/_ping").has_value();
+    is_ready = client::Client({.host = state_.api_host(node)}, {}, "").system().ping().has_value();
     return is_ready || !is_running(node);
   });
   if (is_ready) return {};

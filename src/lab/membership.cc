@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.h"
-#include "client/client.h"
+#include "client/swarm.h"
 #include "lab/process.h"
 
 namespace panal {
@@ -12,46 +11,41 @@ namespace panal {
 // heartbeats.
 static constexpr int64_t kHeartbeatNanos = 2'000'000'000;
 
-static cli::Client client_for(const LabState& state, const LabNode& node) {
+static client::Client client_for(const LabState& state, const LabNode& node) {
   return {{.host = state.api_host(node)}, {}, ""};
 }
 
 // Returns the swarm nodes with this hostname. There are several if the node has joined more than once.
-static std::vector<Json> find_swarm_nodes(cli::Client& manager, const std::string& name) {
-  std::vector<Json> out;
-  const auto nodes = manager.get("/nodes");
-  if (!nodes || !nodes->is_array()) return out;
-  for (const auto& node : nodes->get_array())
-    if (cli::string_at(node, {"Description", "Hostname"}) == name) out.push_back(node);
-  return out;
+static std::vector<client::NodeInfo> find_swarm_nodes(const client::Client& manager,
+                                                      const std::string& name) {
+  std::vector<client::NodeInfo> nodes = manager.nodes().list().value_or(std::vector<client::NodeInfo>());
+  std::erase_if(nodes, [&](const client::NodeInfo& node) { return node.hostname != name; });
+  return nodes;
 }
 
-static bool is_node_ready(cli::Client& manager, const std::string& name) {
-  return std::ranges::any_of(find_swarm_nodes(manager, name), [](const Json& node) {
-    return cli::string_at(node, {"Status", "State"}) == "ready";
-  });
+static bool is_node_ready(const client::Client& manager, const std::string& name) {
+  return std::ranges::any_of(find_swarm_nodes(manager, name),
+                             [](const client::NodeInfo& node) { return node.state == "ready"; });
 }
 
 Result<> LabSwarm::join(const LabNode& node, const LabNode& manager) const {
-  cli::Client client = client_for(state_, manager);
-  TRY(const Json swarm, client.get("/swarm"));
-  const std::string token = cli::string_at(swarm, {"JoinTokens", node.is_manager ? "Manager" : "Worker"});
+  TRY(const client::SwarmInfo swarm, client_for(state_, manager).swarm().inspect());
+  const std::string& token = node.is_manager ? swarm.manager_token : swarm.worker_token;
   const JsonObject request{{"ListenAddr", "0.0.0.0:2377"},
                            {"AdvertiseAddr", ip_address(node)},
                            {"RemoteAddrs", JsonArray{Json(ip_address(manager) + ":2377")}},
                            {"JoinToken", token}};
-  const auto joined = client_for(state_, node).post("/swarm/join", request);
+  const auto joined = client_for(state_, node).swarm().join(request);
   if (!joined) return fail(wrap(node.name, joined.error()));
   return {};
 }
 
 Result<> LabSwarm::init() const {
   const LabNode& first = state_.nodes().at(0);
-  cli::Client leader = client_for(state_, first);
+  const client::Client leader = client_for(state_, first);
   const JsonObject spec{{"Dispatcher", JsonObject{{"HeartbeatPeriod", kHeartbeatNanos}}}};
-  TRYV(leader.post(
-      "/swarm/init",
-      JsonObject{{"ListenAddr", "0.0.0.0:2377"}, {"AdvertiseAddr", ip_address(first)}, {"Spec", spec}}));
+  TRYV(leader.swarm().init(
+      {{"ListenAddr", "0.0.0.0:2377"}, {"AdvertiseAddr", ip_address(first)}, {"Spec", spec}}));
   for (size_t i = 1; i < state_.nodes().size(); ++i) TRYV(join(state_.nodes()[i], first));
   const auto all_ready = [&] {
     return std::ranges::all_of(state_.nodes(),
@@ -64,7 +58,7 @@ Result<> LabSwarm::init() const {
 
 std::optional<LabNode> LabSwarm::find_other_manager(const LabNode& node) const {
   for (const LabNode& other : state_.nodes())
-    if (other.number != node.number && is_reachable(other) && client_for(state_, other).get("/nodes"))
+    if (other.number != node.number && is_reachable(other) && client_for(state_, other).nodes().list())
       return other;
   return std::nullopt;
 }
@@ -80,8 +74,9 @@ std::optional<LabNode> LabSwarm::find_reachable_node() const {
 bool LabSwarm::has_other_member(const LabNode& node) const {
   return std::ranges::any_of(state_.nodes(), [&](const LabNode& other) {
     if (other.number == node.number) return false;
-    const auto info = is_running(other) ? client_for(state_, other).get("/info") : Result<Json>(Json());
-    return !info || cli::string_at(*info, {"Swarm", "LocalNodeState"}) != "inactive";
+    if (!is_running(other)) return true;
+    const auto local = client_for(state_, other).swarm().local_node();
+    return !local || local->state != "inactive";
   });
 }
 
@@ -92,7 +87,7 @@ Result<bool> LabSwarm::join_if_exists(const LabNode& node) const {
                 "cannot add a node, because no manager is reachable; start or reconnect a manager first");
   if (!manager) return false;
   TRYV(join(node, *manager));
-  cli::Client client = client_for(state_, *manager);
+  const client::Client client = client_for(state_, *manager);
   if (poll_until([&] { return is_node_ready(client, node.name); })) return true;
   return fail(Code::kTimeout, node.name + " did not become ready in time; use `panal lab logs` to see why");
 }
@@ -104,17 +99,15 @@ Result<> LabSwarm::demote(const LabNode& node) const {
                 "cannot remove " + node.name +
                     ", because no other manager is reachable; start or promote another manager first");
   if (!manager) return {};
-  cli::Client client = client_for(state_, *manager);
-  for (const Json& member : find_swarm_nodes(client, node.name)) {
-    if (cli::string_at(member, {"Spec", "Role"}) != "manager") continue;
-    Json spec = member.as_object().at("Spec");
-    spec.as_object()["Role"] = "worker";
-    const std::string path = "/nodes/" + cli::string_at(member, {"ID"});
-    const std::string version = std::to_string(cli::int_at(member, {"Version", "Index"}));
-    TRYV(client.post(path + "/update?version=" + version, spec));
+  const client::Client client = client_for(state_, *manager);
+  for (const client::NodeInfo& member : find_swarm_nodes(client, node.name)) {
+    if (member.role != "manager") continue;
+    JsonObject spec = member.spec;
+    spec["Role"] = "worker";
+    TRYV(client.nodes().update(member, spec));
     const auto is_demoted = [&] {
-      const auto current = client.get(path);
-      return current && !cli::find_at(*current, {"ManagerStatus"});
+      const auto current = client.nodes().inspect_raw(member.id);
+      return current && !find_at(*current, {"ManagerStatus"});
     };
     if (!poll_until(is_demoted))
       return fail(Code::kTimeout, node.name + " is still a manager: timed out waiting for its demotion");
@@ -125,9 +118,9 @@ Result<> LabSwarm::demote(const LabNode& node) const {
 Result<> LabSwarm::remove(const LabNode& node) const {
   const auto manager = find_other_manager(node);
   if (!manager) return {};
-  cli::Client client = client_for(state_, *manager);
-  for (const Json& member : find_swarm_nodes(client, node.name))
-    TRYV(client.remove("/nodes/" + cli::string_at(member, {"ID"}) + "?force=1"));
+  const client::Client client = client_for(state_, *manager);
+  for (const client::NodeInfo& member : find_swarm_nodes(client, node.name))
+    TRYV(client.nodes().remove(member.id, true));
   return {};
 }
 

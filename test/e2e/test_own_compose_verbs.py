@@ -41,6 +41,16 @@ class Verbs(OwnComposeCase):
         self.assertEqual([line.split()[1] for line in self.panal("stats", "--no-stream").lines[1:]], ["v-a-1", "v-a-2"])
         self.docker("rmi", "-f", "made:1")
 
+    def test_inline_configs_keep_long_paths_modes_and_owners(self):
+        target = "/" + "a" * 60 + "/" + "b" * 60
+        self.write({"compose.yaml": f"""
+services:
+  a: {{image: alpine, configs: [{{source: c, target: {target}, mode: 0440, uid: "7", gid: "8"}}]}}
+configs: {{c: {{content: hi}}}}
+"""})
+        shown = self.panal("run", "--rm", "a", "sh", "-c", f"stat -c '%a %u %g' {target}; cat {target}")
+        self.assertEqual(shown.lines, ["440 7 8", "hi"], shown)
+
     def test_events_are_those_that_the_stock_client_tells(self):
         self.panal("up", "-d").check()
         self.panal("wait", "b")

@@ -4,6 +4,7 @@
 
 #include "cli/command/help.h"
 #include "cli/command/parse.h"
+#include "cli/compose/commands/commands.h"
 #include "cli/compose/compose.h"
 
 namespace panal::compose {

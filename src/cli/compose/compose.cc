@@ -8,8 +8,8 @@
 #include "cli/command/help.h"
 #include "cli/command/parse.h"
 #include "cli/command/unsupported.h"
-#include "cli/compose/containers.h"
-#include "cli/compose/dry_run.h"
+#include "cli/compose/commands/commands.h"
+#include "cli/compose/operations/dry_run.h"
 
 namespace panal::compose {
 namespace {
@@ -39,18 +39,13 @@ constexpr Flag kGlobalFlags[] = {
     {"version", 'v', FlagType::kBool, "Show the Compose version"},
 };
 
-// Every subcommand accepts these flags in addition to its own.
-constexpr Flag kCommonFlags[] = {
-    {"dry-run", 0, FlagType::kBool, "Show what the command would do without changing anything"},
-    {"help", 'h', FlagType::kBool, "Show this help"},
-};
 // These commands need running processes, so --dry-run does not apply.
 constexpr std::string_view kNoDryRunCommands[] = {"attach", "exec", "run", "wait", "watch"};
 
-std::string help(const std::string& program) {
+std::string help() {
   const cli::Command root{
       "compose", "", "COMMAND", "Run multi-container applications from Compose files", {kGlobalFlags}};
-  std::string out = cli::command_help(root, program + " compose");
+  std::string out = cli::command_help(root, "panal compose");
   std::string commands = "\nCommands:\n";
   for (const Subcommand& subcommand : subcommands()) {
     std::string name(subcommand.name);
@@ -58,7 +53,7 @@ std::string help(const std::string& program) {
     commands += "  " + name + std::string(subcommand.help) + "\n";
   }
   out.insert(out.find("\nOptions:"), commands);
-  return out + "\nRun '" + program + " compose COMMAND --help' for more information on a command.\n";
+  return out + "\nRun 'panal compose COMMAND --help' for more information on a command.\n";
 }
 
 int fail_with_message(const std::string& text) {
@@ -68,40 +63,29 @@ int fail_with_message(const std::string& text) {
 
 }  // namespace
 
-cli::Command to_cli_command(const Subcommand& subcommand) {
-  return {subcommand.name,  "",      subcommand.arguments,         subcommand.help,
-          subcommand.flags, nullptr, subcommand.stops_at_first_arg};
-}
-
-std::vector<cli::Flags> flags_of(const Subcommand& subcommand) {
-  std::vector<cli::Flags> out(subcommand.flags.begin(), subcommand.flags.end());
-  out.emplace_back(kCommonFlags);
-  return out;
-}
-
 cli::Flags global_flags() { return kGlobalFlags; }
 
 std::string reference_text() {
-  std::string out = help("panal") + "\n";
+  std::string out = help() + "\n";
   for (const Subcommand& subcommand : subcommands())
     out +=
         cli::command_help(to_cli_command(subcommand), "panal compose " + std::string(subcommand.name)) + "\n";
   return out;
 }
 
-static int run_dry(const Subcommand& subcommand, const CommandContext& ctx) {
+static int run_dry(const Subcommand& subcommand, CommandContext& ctx) {
   if (std::ranges::find(kNoDryRunCommands, subcommand.name) != std::end(kNoDryRunCommands))
     return fail_with_message("--dry-run is not supported with " + std::string(subcommand.name));
-  global_options().dry_run = true;
-  DryRunApi dry_run_api(ctx.api);
-  CommandContext dry_run_ctx{dry_run_api.api(), ctx.load_options, ctx.args, ctx.parent_cli, ctx.ansi};
-  const auto result = subcommand.run(dry_run_ctx);
+  DryRun dry_run(ctx.client);
+  ctx.client = dry_run.make_client();
+  ctx.dry_run = true;
+  const auto result = subcommand.run(ctx);
   return result ? *result : fail_with_message(result.error().message);
 }
 
 static int run_subcommand(const Subcommand& subcommand, const std::vector<std::string>& argv,
-                          CommandContext ctx, const std::string& program, bool dry_run) {
-  const std::string command_path = program + " compose " + std::string(subcommand.name);
+                          CommandContext ctx, bool dry_run) {
+  const std::string command_path = "panal compose " + std::string(subcommand.name);
   const cli::Command command = to_cli_command(subcommand);
   const std::vector<cli::Flags> tables = flags_of(subcommand);
   std::string notes;
@@ -141,44 +125,43 @@ static Result<> apply_global_flags(const Args& global, CommandContext& ctx) {
   if (std::ranges::find(kProgressModes, progress) == std::end(kProgressModes))
     return fail(Code::kInvalid, "invalid value for --progress: \"" + progress +
                                     "\": must be auto, tty, plain, json or quiet");
-  global_options().is_quiet = progress == "quiet";
-  global_options().json_progress = progress == "json";
+  if (progress == "quiet") ctx.progress = ProgressMode::kQuiet;
+  if (progress == "json") ctx.progress = ProgressMode::kJson;
   // Builds run as child processes and detect the terminal themselves.
   if (progress == "plain" || progress == "json" || progress == "quiet")
     ::setenv("BUILDKIT_PROGRESS", progress == "json" ? "rawjson" : progress.c_str(), 1);
   const auto limit = parse_int(flag_or_variable("parallel", "COMPOSE_PARALLEL_LIMIT")).value_or(-1);
-  global_options().max_parallel = limit > 0 ? static_cast<size_t>(limit) : 0;
+  ctx.all_resources = global.get_bool("all-resources");
+  ctx.max_parallel = limit > 0 ? static_cast<size_t>(limit) : 0;
   if (global.get_bool("compatibility")) ctx.load_options.environment["COMPOSE_COMPATIBILITY"] = "true";
   return {};
 }
 
-int run_compose(const Api& api, const std::vector<std::string>& argv, const ParentCli& parent_cli) {
-  const std::string program = parent_cli.program.substr(parent_cli.program.rfind('/') + 1);
+int run_compose(Context base, const std::vector<std::string>& argv) {
   std::string notes;
   const auto global = cli::parse_args(argv, std::array{cli::Flags(kGlobalFlags)}, true, notes);
   if (!global) return fail_with_message(global.error().message);
   const bool wants_version = global->get_bool("version");
   if (!wants_version && (global->positional.empty() || global->get_bool("help"))) {
-    std::fputs(help(program).c_str(), stdout);
+    std::fputs(help().c_str(), stdout);
     return 0;
   }
   const std::string name = wants_version ? "version" : global->positional[0];
   const auto subcommand = std::ranges::find(subcommands(), name, &Subcommand::name);
   if (subcommand == subcommands().end()) {
     if (const std::string_view reason = cli::explain_unsupported_command({"compose", name}); !reason.empty())
-      return fail_with_message(program + " compose " + name + " is not supported: " + std::string(reason));
+      return fail_with_message("panal compose " + name + " is not supported: " + std::string(reason));
     std::vector<std::string> known_names;
     for (const Subcommand& candidate : subcommands()) known_names.emplace_back(candidate.name);
-    return fail_with_message("unknown command: " + program + " compose " + name +
-                             did_you_mean(name, known_names));
+    return fail_with_message("unknown command: panal compose " + name + did_you_mean(name, known_names));
   }
-  CommandContext ctx{api, load_options_from(*global), {}, parent_cli, {}};
+  CommandContext ctx{std::move(base), load_options_from(*global)};
   if (const auto applied = apply_global_flags(*global, ctx); !applied)
     return fail_with_message(applied.error().message);
   const size_t skipped = wants_version ? 0 : 1;
   return run_subcommand(*subcommand,
                         {global->positional.begin() + static_cast<long>(skipped), global->positional.end()},
-                        std::move(ctx), program, global->get_bool("dry-run"));
+                        std::move(ctx), global->get_bool("dry-run"));
 }
 
 }  // namespace panal::compose

@@ -122,4 +122,31 @@ Result<int64_t> write_tar(const TarOptions& options, int output_fd) {
   return TarWriter(options, output_fd).run();
 }
 
+Result<std::string> make_tar(const std::vector<TarFile>& files) {
+  std::string out;
+  const auto append = [](archive*, void* text, const void* data, size_t size) {
+    static_cast<std::string*>(text)->append(static_cast<const char*>(data), size);
+    return static_cast<la_ssize_t>(size);
+  };
+  const ArchivePtr writer(archive_write_new(), archive_write_free);
+  archive_write_set_format_gnutar(writer.get());  // It stores names as bytes, whatever the locale.
+  archive_write_set_bytes_in_last_block(writer.get(), 1);
+  archive_write_open(writer.get(), &out, nullptr, append, nullptr);
+  for (const TarFile& file : files) {
+    const EntryPtr entry(archive_entry_new(), archive_entry_free);
+    archive_entry_set_pathname(entry.get(), file.name.c_str());
+    archive_entry_set_filetype(entry.get(), AE_IFREG);
+    archive_entry_set_perm(entry.get(), file.mode);
+    archive_entry_set_uid(entry.get(), file.uid);
+    archive_entry_set_gid(entry.get(), file.gid);
+    archive_entry_set_mtime(entry.get(), std::max<int64_t>(file.mtime, 0), 0);
+    archive_entry_set_size(entry.get(), static_cast<int64_t>(file.content.size()));
+    if (archive_write_header(writer.get(), entry.get()) < ARCHIVE_WARN ||
+        archive_write_data(writer.get(), file.content.data(), file.content.size()) < 0)
+      return archive_error(writer.get(), "archive " + file.name);
+  }
+  if (archive_write_close(writer.get()) != ARCHIVE_OK) return archive_error(writer.get(), "close archive");
+  return out;
+}
+
 }  // namespace panal::cli

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -25,6 +27,18 @@ struct TarOptions {
 };
 // Writes the archive to a descriptor and returns the total size of the files.
 Result<int64_t> write_tar(const TarOptions& options, int output_fd);
+
+// A regular file whose content is in memory.
+struct TarFile {
+  std::string name;
+  std::string_view content;
+  uint32_t mode = 0;
+  uint32_t uid = 0;
+  uint32_t gid = 0;
+  int64_t mtime = 0;  // seconds since the Unix epoch
+};
+// Returns an archive of the files. It has no entries for their parent directories.
+Result<std::string> make_tar(const std::vector<TarFile>& files);
 
 // Extracts an archive into `dir`, renaming the top-level entry `archive_root` to `name`. Returns the total
 // size of the files.

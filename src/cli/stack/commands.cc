@@ -6,19 +6,20 @@
 #include <cstdio>
 
 #include "cli/command/tables.h"
+#include "cli/compose/operations/containers.h"
+#include "cli/compose/swarm/removal.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
 #include "cli/options/filters.h"
 #include "cli/service/commands.h"
 #include "cli/service/tasks.h"
 #include "cli/stack/deploy.h"
-#include "cli/stack/removal.h"
+#include "client/swarm.h"
+#include "compose/stack/stack.h"
 
 namespace panal::cli {
 
 namespace {
-
-constexpr std::string_view kLabel = "com.docker.stack.namespace";
 
 constexpr Flag kFiles[] = {
     {"compose-file", 'c', FlagType::kCommaList, "Compose file, or - for stdin; repeat to merge several"},
@@ -53,20 +54,17 @@ constexpr Flag kTasks[] = {
 constexpr Flag kRemove[] = {
     {"detach", 'd', FlagType::kBool, "Return immediately instead of waiting for the tasks to stop", "true"}};
 
-std::string stack_label_filter(const std::string& stack) { return std::string(kLabel) + "=" + stack; }
-
-// Lists the stack's objects at `path`, and also applies the user's --filter flags.
-Result<Json> list_stack_objects(Session& session, const std::string& stack, const std::string& path) {
-  Args args = session.args;
-  args.add({"filter", 0, FlagType::kFilter, ""}, "label=" + stack_label_filter(stack));
-  return session.client.get(path + (path.contains('?') ? "&" : "?") +
-                            "filters=" + url_encode(parse_filter_flags(args).to_json()));
+// Selects the stack's objects that also match the user's --filter flags.
+client::Filters stack_object_filter(const Args& args) {
+  return parse_filter_flags(args).add("label", compose::kStackLabel + "=" + args.positional[0]);
 }
 
 Result<int> list_stacks(Session& session) {
-  TRY(const Json services, session.client.get("/services?filters=" + encode_filter("label", kLabel)));
+  TRY(const auto services,
+      session.client.services().list(client::Filters().add("label", compose::kStackLabel)));
   std::map<std::string, int> counts;
-  for (const auto& service : array_at(services, {})) ++counts[string_at(service, {"Spec", "Labels", kLabel})];
+  for (const client::ServiceInfo& service : services)
+    ++counts[compose::label_value(service.labels, compose::kStackLabel)];
   std::vector<JsonObject> rows;
   for (const auto& [name, count] : counts)
     rows.push_back(
@@ -79,40 +77,29 @@ Result<int> list_stacks(Session& session) {
 }
 
 Result<int> list_stack_services(Session& session) {
-  const std::string stack = session.args.positional[0];
-  TRY(const Json services, list_stack_objects(session, stack, "/services?status=true"));
-  if (array_at(services, {}).empty()) {
-    print_error("Nothing found in stack: " + stack);
-    return 0;
-  }
-  return print_services(session, client::decode_list<client::ServiceInfo>(services));
+  TRY(const auto services, session.client.services().list_with_status(stack_object_filter(session.args)));
+  if (!services.empty()) return print_services(session, services);
+  print_error("Nothing found in stack: " + session.args.positional[0]);
+  return 0;
 }
 
 Result<int> list_stack_tasks(Session& session) {
-  const std::string stack = session.args.positional[0];
-  TRY(const Json tasks, list_stack_objects(session, stack, "/tasks"));
-  if (array_at(tasks, {}).empty()) return fail(Code::kNotFound, "nothing found in stack: " + stack);
-  const JsonArray& task_list = array_at(tasks, {});
-  return print_tasks(session, client::decode_list<client::TaskInfo>(task_list), TaskIdFormat::kShort);
+  TRY(const auto tasks, session.client.tasks().list(stack_object_filter(session.args)));
+  if (tasks.empty()) return fail(Code::kNotFound, "nothing found in stack: " + session.args.positional[0]);
+  return print_tasks(session, tasks, TaskIdFormat::kShort);
 }
 
 Result<> wait_for_tasks_to_stop(Session& session, const std::string& stack) {
   for (;; ::usleep(100'000)) {
-    TRY(const Json tasks,
-        session.client.get("/tasks?filters=" + encode_filter("label", stack_label_filter(stack))));
-    const bool stopped = std::ranges::all_of(array_at(tasks, {}), [](const Json& task) {
-      const std::string state = string_at(task, {"Status", "State"});
-      return state == "complete" || state == "shutdown" || state == "failed" || state == "rejected" ||
-             state == "remove" || state == "orphaned";
-    });
-    if (stopped) return {};
+    TRY(const auto tasks, session.client.tasks().list(compose::stack_filter(stack)));
+    if (std::ranges::all_of(tasks, &client::TaskInfo::is_terminal)) return {};
   }
 }
 
 Result<int> remove_stacks(Session& session) {
   std::vector<std::string> errors;
   for (const auto& stack : session.args.positional) {
-    auto result = remove_stack(session.client, stack, compose::print_line, print_error);
+    auto result = compose::remove_stack(session.client, stack, compose::print_line, print_error);
     if (result && *result && !session.args.get_bool("detach"))
       if (auto stopped = wait_for_tasks_to_stop(session, stack); !stopped) result = fail(stopped.error());
     if (!result) errors.push_back(result.error().message);

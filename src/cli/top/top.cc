@@ -27,7 +27,7 @@ constexpr const char* kLeaveAlternateScreen = "\x1b[?25h\x1b[?1049l";
 // respond.
 class ViewPoller {
  public:
-  ViewPoller(Client engine, int wake_fd) : engine_(std::move(engine)), wake_fd_(wake_fd) {
+  ViewPoller(client::Client daemon, int wake_fd) : daemon_(std::move(daemon)), wake_fd_(wake_fd) {
     std::thread([this] { poll_forever(); }).detach();
   }
   TopView latest() {
@@ -37,9 +37,9 @@ class ViewPoller {
 
  private:
   void poll_forever() {
-    UsageSampler sampler(engine_);
+    UsageSampler sampler(daemon_);
     for (;; std::this_thread::sleep_for(kRefreshInterval)) {
-      auto view = collect_view(engine_, sampler);
+      auto view = collect_view(daemon_, sampler);
       const std::lock_guard lock(mutex_);
       if (view)
         view_ = std::move(*view);
@@ -49,7 +49,7 @@ class ViewPoller {
     }
   }
 
-  Client engine_;
+  client::Client daemon_;
   int wake_fd_;
   std::mutex mutex_;
   TopView view_{.summary = "..."};

@@ -6,6 +6,7 @@
 
 #include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "client/swarm.h"
 
 namespace panal::cli {
 
@@ -17,20 +18,24 @@ std::string format_count(size_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
-// Builds the view from the lists of nodes, services and tasks.
+using client::NodeInfo;
+using client::ServiceInfo;
+using client::TaskInfo;
+
+struct SwarmObjects {
+  std::vector<NodeInfo> nodes;
+  std::vector<ServiceInfo> services;
+  std::vector<TaskInfo> tasks;  // those that should be running
+};
+
 class SwarmViewBuilder {
  public:
-  SwarmViewBuilder(const Json& nodes, const Json& services, const Json& tasks, const UsageSampler& sampler)
-      : nodes_(nodes), services_(services), tasks_(tasks), sampler_(sampler) {}
+  SwarmViewBuilder(const SwarmObjects& swarm, const UsageSampler& sampler)
+      : swarm_(swarm), sampler_(sampler) {}
 
   TopView build() {
-    for (const auto& task : array_at(tasks_, {})) add_task(task);
-    TopSection nodes = node_section(), services = service_section();
-    TopView out;
-    out.summary =
-        fmt::format("{} of {} ready, {} of {} running, {}", ready_, format_count(nodes.rows.size(), "node"),
-                    running_, format_count(desired_, "task"), format_count(services.rows.size(), "service"));
-    out.sections = {std::move(nodes), std::move(services)};
+    for (const TaskInfo& task : swarm_.tasks) add_task(task);
+    TopView out{.summary = summary(), .sections = {node_section(), service_section()}};
     if (!problems_.rows.empty()) out.sections.push_back(std::move(problems_));
     return out;
   }
@@ -41,108 +46,93 @@ class SwarmViewBuilder {
     size_t tasks = 0;
   };
 
-  void add_task(const Json& task) {
-    const std::string state = string_at(task, {"Status", "State"}), node = string_at(task, {"NodeID"});
-    if (state != "running") {
-      if (problems_.rows.size() < kMaxProblemTasks) add_problem(task, state, node);
+  void add_task(const TaskInfo& task) {
+    if (task.state != TaskInfo::State::kRunning) {
+      if (problems_.rows.size() < kMaxProblemTasks) add_problem(task);
       return;
     }
-    const ResourceUsage usage =
-        sampler_.usage_of(string_at(task, {"Status", "ContainerStatus", "ContainerID"}));
-    for (Totals* totals : {&by_node_[node], &by_service_[string_at(task, {"ServiceID"})]}) {
-      totals->usage += usage;
+    for (Totals* totals : {&by_node_[task.node_id], &by_service_[task.service_id]}) {
+      totals->usage += sampler_.usage_of(task.container_id);
       ++totals->tasks;
     }
   }
 
-  void add_problem(const Json& task, const std::string& state, const std::string& node) {
-    const std::string reason = string_at(task, {"Status", "Err"});
-    const std::string slot = string_at(task, {"Slot"});
-    problems_.rows.push_back(
-        {name_of(services_, string_at(task, {"ServiceID"}), {"Spec", "Name"}) +
-             (slot.empty() ? "" : "." + slot),
-         {name_of(nodes_, node, {"Description", "Hostname"}), state, ellipsize(reason, 60)},
-         {}});
+  void add_problem(const TaskInfo& task) {
+    const auto service = std::ranges::find(swarm_.services, task.service_id, &ServiceInfo::id);
+    const auto node = std::ranges::find(swarm_.nodes, task.node_id, &NodeInfo::id);
+    std::string name = service == swarm_.services.end() ? short_id(task.service_id) : service->name;
+    if (task.slot != 0) name += "." + std::to_string(task.slot);
+    problems_.rows.push_back({name,
+                              {node == swarm_.nodes.end() ? short_id(task.node_id) : node->hostname,
+                               std::string(client::task_state_name(task.state)), ellipsize(task.error, 60)}});
   }
 
-  static std::string name_of(const Json& objects, const std::string& id,
-                             std::initializer_list<std::string_view> field) {
-    const auto& list = array_at(objects, {});
-    const auto found = std::ranges::find(list, id, [](const Json& item) { return string_at(item, {"ID"}); });
-    return found == list.end() ? short_id(id) : string_at(*found, field);
+  std::string summary() const {
+    int64_t running = 0;
+    int64_t desired = 0;
+    for (const ServiceInfo& service : swarm_.services) {
+      running += service.running_tasks;
+      desired += service.desired_tasks;
+    }
+    return fmt::format(
+        "{} of {} ready, {} of {} running, {}", std::ranges::count(swarm_.nodes, "ready", &NodeInfo::state),
+        format_count(swarm_.nodes.size(), "node"), running,
+        format_count(static_cast<size_t>(desired), "task"), format_count(swarm_.services.size(), "service"));
   }
 
   TopSection node_section() {
     TopSection out{"NODE", {"TASKS", "ROLE", "STATE"}, {}};
-    for (const auto& node : array_at(nodes_, {})) {
-      const std::string state = string_at(node, {"Status", "State"}),
-                        availability = string_at(node, {"Spec", "Availability"});
-      const bool is_leader = string_at(node, {"ManagerStatus", "Leader"}) == "true";
-      ready_ += state == "ready";
-      const Totals& totals = by_node_[string_at(node, {"ID"})];
-      out.rows.push_back(
-          {string_at(node, {"Description", "Hostname"}),
-           {std::to_string(totals.tasks), is_leader ? "leader" : string_at(node, {"Spec", "Role"}),
-            state + (availability == "active" ? "" : ", " + availability)},
-           totals.usage});
+    for (const NodeInfo& node : swarm_.nodes) {
+      const Totals& totals = by_node_[node.id];
+      const std::string state = node.state + (node.availability == "active" ? "" : ", " + node.availability);
+      out.rows.push_back({node.hostname,
+                          {std::to_string(totals.tasks), node.is_leader ? "leader" : node.role, state},
+                          totals.usage});
     }
     return out;
   }
 
   TopSection service_section() {
     TopSection out{"SERVICE", {"TASKS", "IMAGE", "UPDATE"}, {}};
-    for (const auto& service : array_at(services_, {})) {
-      const auto running = static_cast<size_t>(int_at(service, {"ServiceStatus", "RunningTasks"})),
-                 desired = static_cast<size_t>(int_at(service, {"ServiceStatus", "DesiredTasks"}));
-      running_ += running;
-      desired_ += desired;
-      const std::string image = string_at(service, {"Spec", "TaskTemplate", "ContainerSpec", "Image"});
-      out.rows.push_back({string_at(service, {"Spec", "Name"}),
-                          {fmt::format("{}/{}", running, desired), image.substr(0, image.find('@')),
-                           string_at(service, {"UpdateStatus", "State"})},
-                          by_service_[string_at(service, {"ID"})].usage});
-    }
+    for (const ServiceInfo& service : swarm_.services)
+      out.rows.push_back({service.name,
+                          {fmt::format("{}/{}", service.running_tasks, service.desired_tasks),
+                           service.image.substr(0, service.image.find('@')),
+                           std::string(client::update_state_name(service.update_state))},
+                          by_service_[service.id].usage});
     return out;
   }
 
-  const Json &nodes_, &services_, &tasks_;
+  const SwarmObjects& swarm_;
   const UsageSampler& sampler_;
-  std::map<std::string, Totals> by_node_, by_service_;
+  std::map<std::string, Totals> by_node_;
+  std::map<std::string, Totals> by_service_;
   TopSection problems_{"NOT RUNNING", {"NODE", "STATE", "REASON"}, {}, false};
-  size_t ready_ = 0, running_ = 0, desired_ = 0;
 };
 
-Result<TopView> collect_swarm_view(Client& engine, UsageSampler& sampler) {
-  TRY(const Json nodes, engine.get("/nodes"));
-  TRY(const Json services, engine.get("/services?status=true"));
-  TRY(const Json tasks, engine.get("/tasks?filters=" + encode_filter("desired-state", "running")));
+Result<TopView> collect_swarm_view(const client::Client& daemon, UsageSampler& sampler) {
+  SwarmObjects swarm;
+  TRY(swarm.nodes, daemon.nodes().list());
+  TRY(swarm.services, daemon.services().list_with_status());
+  TRY(swarm.tasks, daemon.tasks().list(client::Filters().add("desired-state", "running")));
   std::vector<std::string> containers;
-  for (const auto& task : array_at(tasks, {}))
-    if (string_at(task, {"Status", "State"}) == "running")
-      containers.push_back(string_at(task, {"Status", "ContainerStatus", "ContainerID"}));
+  for (const TaskInfo& task : swarm.tasks)
+    if (task.state == TaskInfo::State::kRunning) containers.push_back(task.container_id);
   sampler.sample(containers);
-  return SwarmViewBuilder(nodes, services, tasks, sampler).build();
+  return SwarmViewBuilder(swarm, sampler).build();
 }
 
-Result<TopView> collect_node_view(Client& engine, UsageSampler& sampler, const std::string& name) {
-  TRY(const Json objects, engine.get("/containers/json"));
+Result<TopSection> collect_containers(const client::Client& daemon, UsageSampler& sampler) {
+  TRY(const auto containers, daemon.containers().list({}));
   std::vector<std::string> ids;
-  for (const auto& container : array_at(objects, {})) ids.push_back(string_at(container, {"Id"}));
+  for (const client::ContainerSummary& container : containers) ids.push_back(container.id);
   sampler.sample(ids);
   TopSection out{"CONTAINER", {"IMAGE", "STATUS"}, {}};
-  for (const auto& container : array_at(objects, {})) {
-    const auto& names = array_at(container, {"Names"});
-    const std::string id = string_at(container, {"Id"}),
-                      container_name = names.empty() ? id : str(names.front());
-    out.rows.push_back({container_name.starts_with('/') ? container_name.substr(1) : container_name,
-                        {string_at(container, {"Image"}), string_at(container, {"Status"})},
-                        sampler.usage_of(id)});
-  }
-  TopView view;
-  view.summary =
-      name + ": " + format_count(out.rows.size(), "container") + " (this node is not part of a swarm)";
-  view.sections = {std::move(out)};
-  return view;
+  for (const client::ContainerSummary& container : containers)
+    out.rows.push_back({container.names.empty() ? container.id : container.names.front(),
+                        {container.image, container.status},
+                        sampler.usage_of(container.id)});
+  return out;
 }
 
 void sort_top_rows(std::vector<TopRow>& rows, SortOrder order) {
@@ -186,14 +176,15 @@ std::vector<size_t> allocate_rows(const std::vector<TopSection>& sections, size_
 
 }  // namespace
 
-Result<TopView> collect_view(Client& engine, UsageSampler& sampler) {
-  TRY(const Json info, engine.get("/info"));
-  if (string_at(info, {"Swarm", "ControlAvailable"}) == "true") return collect_swarm_view(engine, sampler);
-  TRY(TopView out, collect_node_view(engine, sampler, string_at(info, {"Name"})));
-  if (string_at(info, {"Swarm", "LocalNodeState"}) == "active")
-    out.summary =
-        string_at(info, {"Name"}) + " is a worker; run this command on a manager to see the whole swarm";
-  return out;
+Result<TopView> collect_view(const client::Client& daemon, UsageSampler& sampler) {
+  TRY(const client::LocalNodeInfo node, daemon.swarm().local_node());
+  if (node.is_manager) return collect_swarm_view(daemon, sampler);
+  TRY(const TopSection containers, collect_containers(daemon, sampler));
+  const std::string summary =
+      node.state == "active"
+          ? " is a worker; run this command on a manager to see the whole swarm"
+          : ": " + format_count(containers.rows.size(), "container") + " (this node is not part of a swarm)";
+  return TopView{.summary = node.hostname + summary, .sections = {containers}};
 }
 
 std::string render_view(const TopView& view, SortOrder order, size_t max_lines) {

@@ -19,7 +19,8 @@
 namespace panal::cli {
 
 bool BrowserLauncher::can_open() {
-  return !get_env("BROWSER").empty() || !get_env("DISPLAY").empty() || !get_env("WAYLAND_DISPLAY").empty();
+  return !client::get_env("BROWSER").empty() || !client::get_env("DISPLAY").empty() ||
+         !client::get_env("WAYLAND_DISPLAY").empty();
 }
 
 static std::string login_form_html(const std::string& address, const std::string& key) {
@@ -35,7 +36,7 @@ struct BrowserUser {
   std::string home;
 };
 static std::optional<BrowserUser> sudo_user() {
-  const auto uid = parse_int(get_env("SUDO_UID"));
+  const auto uid = parse_int(client::get_env("SUDO_UID"));
   const passwd* entry = ::geteuid() == 0 && uid && *uid > 0 ? ::getpwuid(static_cast<uid_t>(*uid)) : nullptr;
   if (!entry) return std::nullopt;
   return BrowserUser{entry->pw_uid, entry->pw_gid, entry->pw_dir};
@@ -51,7 +52,7 @@ static bool switch_to_user(const BrowserUser& user) {
 // terminal.
 static Result<> run_opener(const std::string& file, const std::optional<BrowserUser>& user) {
   std::vector<std::string> openers = {"xdg-open", "sensible-browser", "x-www-browser"};
-  const std::string preferred = get_env("BROWSER");
+  const std::string preferred = client::get_env("BROWSER");
   if (!preferred.empty()) openers.insert(openers.begin(), preferred.substr(0, preferred.find(':')));
   const pid_t child = ::fork();
   if (child < 0) return fail(sys_error(errno, "fork"));
@@ -73,7 +74,7 @@ static Result<> run_opener(const std::string& file, const std::optional<BrowserU
 
 Result<> BrowserLauncher::open(const std::string& address, const std::string& key) {
   const auto user = sudo_user();
-  const std::string runtime = user ? "" : get_env("XDG_RUNTIME_DIR");
+  const std::string runtime = user ? "" : client::get_env("XDG_RUNTIME_DIR");
   std::string path = (runtime.empty() ? "/tmp" : runtime) + "/panal-ui-XXXXXX.html";
   const Fd file(::mkostemps(path.data(), 5, O_CLOEXEC));  // mode 0600
   if (!file) return fail(sys_error(errno, "create", path));

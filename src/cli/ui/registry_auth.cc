@@ -18,8 +18,9 @@ std::optional<CredentialRequest> find_credential_request(const HttpRequest& requ
   return CredentialRequest{std::string(path), false};
 }
 
-Result<Headers> registry_auth_headers(const CredentialRequest& credentials, const std::string& config_dir) {
-  Headers found = auth_header_for_image(Config::load(config_dir), credentials.image);
+Result<client::Headers> registry_auth_headers(const CredentialRequest& credentials,
+                                              const std::string& config_dir) {
+  client::Headers found = client::auth_header_for_image(client::Config::load(config_dir), credentials.image);
   if (credentials.is_required && found.empty()) {
     const std::string registry = client::registry_for_image(credentials.image);
     const std::string registry_arg = registry == client::kDockerHub ? "" : " " + registry;

@@ -21,6 +21,7 @@ std::optional<CredentialRequest> find_credential_request(const HttpRequest& requ
 
 // Returns the X-Registry-Auth header from the current configuration in `config_dir`. It blocks, because it
 // may run a credential helper.
-Result<Headers> registry_auth_headers(const CredentialRequest& credentials, const std::string& config_dir);
+Result<client::Headers> registry_auth_headers(const CredentialRequest& credentials,
+                                              const std::string& config_dir);
 
 }  // namespace panal::cli

@@ -42,9 +42,9 @@ Task<void> UiServer::route_authenticated(HttpExchange& http) {
 }
 
 Task<void> UiServer::proxy_to_daemon(HttpExchange& http) {
-  Headers auth_headers;
+  client::Headers auth_headers;
   if (const auto credentials = find_credential_request(http.request())) {
-    const std::function<Result<Headers>()> lookup = [&] {
+    const std::function<Result<client::Headers>()> lookup = [&] {
       return registry_auth_headers(*credentials, deps_.config_dir);
     };
     auto found = co_await blocking(deps_.loop, lookup, Lane::kRemote);

@@ -17,7 +17,7 @@ class UiServer {
  public:
   struct Deps {
     AsioLoop& loop;
-    Address daemon;
+    client::Address daemon;
     uint16_t port = 0;                // the listening port
     std::unique_ptr<LabHandler> lab;  // null if labs are not available
     std::unique_ptr<StackHandler> stacks;

@@ -4,8 +4,8 @@
 #include <deque>
 
 #include "base/json.h"
-#include "cli/stack/deploy.h"
-#include "cli/stack/removal.h"
+#include "cli/compose/swarm/deployer.h"
+#include "cli/compose/swarm/removal.h"
 #include "cli/ui/http/proxy.h"
 #include "cli/ui/stack_preview.h"
 #include "compose/stack/upload.h"
@@ -36,24 +36,9 @@ Result<StackRequest> parse_stack_request(const std::string& body) {
   return out;
 }
 
-// Returns a session for `panal stack deploy`. It has its own client, because the deployment runs on another
-// thread.
-Session make_deploy_session(const Session& ui_session, const StackRequest& stack_request) {
-  std::vector<std::string> command_path = {"stack", "deploy"};
-  const Command& command = *find_command(command_path);
-  Args args;
-  args.set_defaults(command.flags);
-  args.positional = {stack_request.upload.stack};
-  if (stack_request.with_registry_auth) args.add({"with-registry-auth", 0, FlagType::kBool, ""}, "true");
-  const Config config = Config::load(ui_session.config.dir());  // Reloading picks up recent logins.
-  return {ui_session.program,
-          "panal stack deploy",
-          ui_session.bin_dir,
-          command,
-          args,
-          config,
-          ui_session.connection,
-          Client(ui_session.client.address(), ui_session.config.headers(), get_env("DOCKER_API_VERSION"))};
+// Reloads the configuration, so that a deployment uses credentials from recent logins.
+compose::Context make_deploy_context(const Session& session) {
+  return {session.client, client::Config::load(session.config.dir()), session.bin_dir, session.connection};
 }
 
 JsonObject diagnostic_json(const Error& error) {
@@ -75,15 +60,14 @@ JsonArray variables_json(const compose::UploadedFile& upload) {
   return out;
 }
 
-std::string preview_stack(Session session, const StackRequest& stack_request) {
+std::string preview_stack(const compose::Context& ctx, const StackRequest& stack_request) {
   JsonArray warnings;
   const auto warn = [&](const std::string& text) { warnings.push_back(Json(text)); };
   JsonObject out{{"variables", variables_json(stack_request.upload)}};
   const auto project = compose::load_upload(stack_request.upload);
   if (project)
     for (const std::string& warning : project->warnings) warn(warning);
-  auto plan =
-      project ? preview_deployment(session, *project, warn) : Result<JsonArray>(fail(project.error()));
+  auto plan = project ? preview_deployment(ctx, *project, warn) : Result<JsonArray>(fail(project.error()));
   if (plan)
     out["plan"] = std::move(*plan);
   else
@@ -149,23 +133,25 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
     co_return fail(Code::kNotFound, "page not found");
   CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
   CO_TRY(const StackRequest stack_request, parse_stack_request(body));
-  Session session = make_deploy_session(session_, stack_request);
+  const compose::Context ctx = make_deploy_context(session_);
   if (is_preview) {
-    const std::function<std::string()> preview = [&] { return preview_stack(session, stack_request); };
+    const std::function<std::string()> preview = [&] { return preview_stack(ctx, stack_request); };
     co_await http.reply(200, co_await blocking(loop_, preview, Lane::kRemote));
     co_return Result<>{};
   }
   co_return co_await stream_operation(
-      http, [session, stack_request, is_removal](Operation& operation) mutable -> Result<> {
+      http, [ctx, stack_request, is_removal](Operation& operation) -> Result<> {
         const auto report = operation.sink_for("told"), warn = operation.sink_for("warning");
         if (is_removal) {
-          TRYV(remove_stack(session.client, stack_request.upload.stack, report, warn));
+          TRYV(compose::remove_stack(ctx.client, stack_request.upload.stack, report, warn));
           return {};
         }
         TRY(const compose::Project project, compose::load_upload(stack_request.upload));
-        compose::DeployOptions options{.prune = stack_request.prune};
+        compose::DeployOptions options{.prune = stack_request.prune,
+                                       .send_credentials = stack_request.with_registry_auth};
         options.report = report;
         options.warn = warn;
+        options.warn_about_image = warn;
         options.read = [](const std::string& path) -> Result<std::string> {
           return fail(
               Code::kForbidden,
@@ -173,7 +159,7 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
                   ": a stack that is deployed from the web UI cannot refer to files; use panal stack deploy");
         };
         options.is_cancelled = [&operation] { return operation.is_cancelled.load(); };
-        TRY(const int code, deploy_project(session, project, options));
+        TRY(const int code, compose::deploy_stack(ctx, project, options));
         if (code != 0)
           return fail(Code::kInternal,
                       "the update of a service that other services depend on was rolled back");

@@ -1,8 +1,9 @@
 #include "cli/ui/stack_preview.h"
 
 #include "base/text.h"
-#include "cli/format/values.h"
-#include "cli/stack/deploy.h"
+#include "cli/compose/swarm/deployer.h"
+#include "client/networks.h"
+#include "compose/stack/canonical.h"
 #include "compose/stack/diff.h"
 
 namespace panal::cli {
@@ -12,15 +13,26 @@ namespace {
 // Records mutating requests and responds in place of the daemon.
 class ChangeRecorder {
  public:
-  explicit ChangeRecorder(Client& engine) : engine_(engine) {}
+  explicit ChangeRecorder(const client::Client& daemon) : daemon_(daemon) {}
 
+  std::optional<Result<std::string>> intercept(const std::string& method, const std::string& path,
+                                               const std::string& body) {
+    if (method == "GET" || method == "HEAD") return std::nullopt;
+    return record(method, path, body);
+  }
+
+  JsonArray take_changes() { return std::move(changes_); }
+
+ private:
+  // A path has the form /COLLECTION/create, /COLLECTION/ID or /COLLECTION/ID/update.
   Result<std::string> record(const std::string& method, const std::string& path, const std::string& body) {
     const std::vector<std::string> parts = split(path.substr(0, path.find('?')), '/');
     if (parts.size() < 3)
       return fail(Code::kUnsupported, method + " " + path + ": this request is not supported in a preview");
-    const std::string kind = parts[1].substr(0, parts[1].size() - 1), &id = parts[2];
+    const std::string kind = parts[1].substr(0, parts[1].size() - 1);
+    const std::string& id = parts[2];
     if (method == "DELETE") {
-      TRY(const Json current, engine_.get("/" + parts[1] + "/" + id));
+      TRY(const Json current, daemon_.get("/" + parts[1] + "/" + id));
       add_change("remove", kind, string_at(current, {"Spec", "Name"}));
       return "";
     }
@@ -31,9 +43,6 @@ class ChangeRecorder {
     return dump(JsonObject{{"ID", "planned"}});
   }
 
-  JsonArray take_changes() { return std::move(changes_); }
-
- private:
   JsonObject& add_change(const char* action, const std::string& kind, const std::string& name) {
     changes_.push_back(JsonObject{{"act", action}, {"kind", kind}, {"name", name}});
     return changes_.back().get_object();
@@ -41,7 +50,7 @@ class ChangeRecorder {
 
   Result<std::string> record_update(const std::string& collection, const std::string& kind,
                                     const std::string& id, const Json& request) {
-    TRY(const Json current, engine_.get("/" + collection + "/" + id));
+    TRY(const Json current, daemon_.get("/" + collection + "/" + id));
     const std::string name = string_at(request, {"Name"});
     if (kind != "service") {
       // The API never returns the data of a secret, so only the real deployment can detect a change.
@@ -50,8 +59,9 @@ class ChangeRecorder {
       add_change(is_same ? "keep" : "stuck", kind, name);
       return "{}";
     }
-    JsonObject spec = object_at(current, {"Spec"});
-    TRYV(resolve_network_names(spec["TaskTemplate"]));
+    for (const Json& network : array_at(current, {"Spec", "TaskTemplate", "Networks"}))
+      TRYV(look_up_network(string_at(network, {"Target"})));
+    const Json spec = compose::with_network_names(object_at(current, {"Spec"}), networks_);
     JsonArray changes;
     for (const compose::FieldChange& change : compose::diff_service_specs(spec, request))
       changes.push_back(
@@ -60,41 +70,29 @@ class ChangeRecorder {
     return "{}";
   }
 
-  // The swarm stores the ID of a network where the file has its name.
-  Result<> resolve_network_names(Json& task) {
-    Json* networks = task.is_object() ? task.get_object().if_contains("Networks") : nullptr;
-    if (!networks || !networks->is_array()) return {};
-    for (Json& network : networks->get_array()) {
-      const std::string id = string_at(network, {"Target"});
-      if (!networks_.contains(id)) {
-        const auto inspected = engine_.get("/networks/" + url_encode(id));
-        if (!inspected && inspected.error().code != Code::kNotFound) return fail(inspected.error());
-        networks_[id] = inspected ? string_at(*inspected, {"Name"}) : id;
-      }
-      if (network.is_object()) network.get_object()["Target"] = networks_[id];
-    }
+  Result<> look_up_network(const std::string& id) {
+    if (networks_.contains(id)) return {};
+    const auto network = daemon_.networks().inspect(id);
+    if (!network && network.error().code != Code::kNotFound) return fail(network.error());
+    networks_[id] = network ? network->name : id;
     return {};
   }
 
-  Client& engine_;
+  const client::Client& daemon_;
   std::map<std::string, std::string> networks_;  // names by ID
   JsonArray changes_;
 };
 
 }  // namespace
 
-Result<JsonArray> preview_deployment(Session& session, const compose::Project& project,
-                                     const std::function<void(const std::string&)>& warn) {
-  ChangeRecorder recorder(session.client);
-  compose::DeployOptions options{.prune = true};
-  options.report = [](const std::string&) {};
-  options.warn = warn;
-  const auto result =
-      dry_run_project(session, project, options,
-                      [&](const std::string& method, const std::string& path, const std::string& body) {
-                        return recorder.record(method, path, body);
-                      });
-  if (!result) return fail(result.error());
+Result<JsonArray> preview_deployment(const compose::Context& ctx, const compose::Project& project,
+                                     const compose::MessageSink& warn) {
+  ChangeRecorder recorder(ctx.client);
+  compose::Context dry_run = ctx;
+  dry_run.client = ctx.client.intercepted(std::bind_front(&ChangeRecorder::intercept, &recorder));
+  dry_run.dry_run = true;
+  TRYV(compose::deploy_stack(dry_run, project,
+                             {.prune = true, .report = [](const std::string&) {}, .warn = warn}));
   return recorder.take_changes();
 }
 

@@ -28,20 +28,20 @@ void print_status(const std::string& line) {
   std::fflush(stdout);
 }
 
-/// A daemon that has this route also has the other routes that the web UI needs.
-Result<> check_daemon(Client& engine) {
-  const auto index = engine.call("GET", "/panal/page/index.html");
+// A daemon that has this route also has the other routes that the web UI needs.
+Result<> check_daemon(const client::Client& daemon) {
+  const auto index = daemon.call("GET", "/panal/page/index.html");
   if (index) return {};
   if (index.error().code != Code::kNotFound) return std::unexpected(index.error());
-  return fail(Code::kUnsupported, "the daemon at " + engine.address().host +
+  return fail(Code::kUnsupported, "the daemon at " + daemon.address().host +
                                       " does not support the web UI, which requires Panal 0.5.0 or later");
 }
 
 // Falls back to the lab's cluster if the user selected no daemon and the default one is not running.
 Result<> select_daemon(Session& session) {
   auto found = check_daemon(session.client);
-  const bool is_explicit = !session.connection.host.empty() || !get_env("DOCKER_HOST").empty() ||
-                           current_context(session.config, session.connection) != "default";
+  const bool is_explicit = !session.connection.host.empty() || !client::get_env("DOCKER_HOST").empty() ||
+                           client::current_context(session.config, session.connection) != "default";
   if (found || found.error().code != Code::kUnavailable || is_explicit || !lab_host_finder) return found;
   const std::string host = lab_host_finder(session.args.get("lab"));
   if (host.empty())
@@ -50,7 +50,7 @@ Result<> select_daemon(Session& session) {
         found.error().message + " To try the web UI without a daemon, create a lab with `panal lab up`.");
   print_status("No daemon is running on this machine, so the web UI shows the lab.");
   session.connection.host = host;
-  session.client = Client({.host = host}, session.config.headers(), "");
+  session.client = client::Client({.host = host}, session.config.headers(), "");
   return check_daemon(session.client);
 }
 

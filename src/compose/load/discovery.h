@@ -16,8 +16,8 @@ struct ProjectFiles {
 
 Result<ProjectFiles> discover_project_files(const LoadOptions& options, const ReadFile& read);
 
-/// Adds the files' variables that `variables` does not have yet. A later file can use and override the
-/// variables of an earlier one.
+// Adds the files' variables that `variables` does not have yet. A later file can use and override the
+// variables of an earlier one.
 Result<> add_env_files(Variables& variables, const std::vector<std::string>& paths, const ReadFile& read);
 // Adds the variables of the `.env` file in `directory`. It is not an error if the file is absent or is a
 // directory.

@@ -17,8 +17,8 @@ struct EnvContext {
 // value takes it from `context.variables`.
 Result<> resolve_environment(YamlNode& model, const EnvContext& context, const ReadFile& read,
                              SourceFiles& sources);
-/// `docker stack deploy` resolves the environment of each file before it merges the files, so a later
-/// `env_file` overrides an earlier `environment`.
+// `docker stack deploy` resolves the environment of each file before it merges the files, so a later
+// `env_file` overrides an earlier `environment`.
 Result<> resolve_stack_environment(YamlNode& document, const EnvContext& context, const ReadFile& read,
                                    SourceFiles& sources);
 
@@ -35,14 +35,14 @@ Result<> fill_defaults(YamlNode& model, const std::string& project, const PathCo
 Result<YamlNode> extract_disabled_services(YamlNode& model, const std::vector<std::string>& profiles,
                                            const std::vector<std::string>& named_services);
 
-/// Removes the dependencies that cannot order a deployment, since `docker stack deploy` ignores `depends_on`.
+// Removes the dependencies that cannot order a deployment, since `docker stack deploy` ignores `depends_on`.
 void drop_unknown_dependencies(YamlNode& model, SourceFiles& sources);
 
 Result<> check_consistency(const YamlNode& model, const YamlNode& disabled, Dialect dialect,
                            const SourceFiles& sources);
 
-/// Removes the networks, volumes, secrets and configs that no service uses. A stack keeps the secrets and
-/// configs that have a readable file, because `docker stack deploy` creates them.
+// Removes the networks, volumes, secrets and configs that no service uses. A stack keeps the secrets and
+// configs that have a readable file, because `docker stack deploy` creates them.
 void drop_unused(YamlNode& model, Dialect dialect, const ReadFile& read);
 
 }  // namespace panal::compose

@@ -19,8 +19,8 @@ struct VariableLookup {
   // Called for each unset variable that has a default, with the text that replaces it.
   std::function<void(const std::string& name, const std::string& operand)> on_default =
       [](const std::string&, const std::string&) {};
-  /// `docker stack deploy` does not expand the default in ${NAME:-default}. A nested ${...} is still
-  /// expanded.
+  // `docker stack deploy` does not expand the default in ${NAME:-default}. A nested ${...} is still
+  // expanded.
   bool has_literal_defaults = false;
 };
 

@@ -27,10 +27,10 @@ struct LoadOptions {
   Dialect dialect = Dialect::kCompose;
 };
 
-/// Returns a file's content; "-" is standard input. Fails with `kNotFound` if the file does not exist, and
-/// with `kConflict` if the path is a directory.
+// Returns a file's content; "-" is standard input. Fails with `kNotFound` if the file does not exist, and
+// with `kConflict` if the path is a directory.
 using ReadFile = std::function<Result<std::string>(const std::string& path)>;
-/// Wraps `read` so that it reads each file once, which standard input and pipes need.
+// Wraps `read` so that it reads each file once, which standard input and pipes need.
 ReadFile with_cache(ReadFile read);
 
 Result<Project> load_project(const LoadOptions& options, const ReadFile& read);

@@ -14,11 +14,11 @@ namespace panal::compose {
 void merge_object(YamlNode& base, YamlNode overlay, Fields fields);
 // Merges two normalized files as `docker stack deploy` does with several --compose-file options.
 void merge_stack_files(YamlNode& base, YamlNode overlay);
-/// Of the objects with the same identity, keeps the last one at the position of the first.
+// Of the objects with the same identity, keeps the last one at the position of the first.
 void drop_replaced(std::vector<YamlNode>& items, const std::function<std::string(const YamlNode&)>& identity);
 // Like the above, with the identity that `Field::merge_key` describes.
 void drop_replaced(std::vector<YamlNode>& items, const Field& field);
-/// Compares two values, ignoring their tags and their positions in the files.
+// Compares two values, ignoring their tags and their positions in the files.
 bool has_same_content(const YamlNode& a, const YamlNode& b);
 // Removes the values that are tagged `!reset`, and clears all other tags.
 void drop_resets(YamlNode& node);

@@ -237,7 +237,7 @@ class Normalizer {
     const bool is_device_request = field.fields.data() == std::data(kDeviceRequest);
     if (is_device_request && !node.find("count") && !node.find("device_ids"))
       node.at("count") = YamlNode::number("-1", node.mark);
-    if (field.short_syntax != ShortSyntax::kVolumeSchema) return {};
+    if (field.short_syntax != ShortSyntax::kVolume) return {};
     if (YamlNode* target = node.find("target"); target && target->text.starts_with('/') && !is_stack())
       target->text = "/" + clean_path(target->text);
     if (YamlNode* source = node.find("source"); source && node.text_of("type") == "bind")

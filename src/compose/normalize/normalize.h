@@ -17,7 +17,7 @@ struct PathContext {
   bool skip_interpolation = false;    // strings that contain "$" are not validated
   bool skip_path_resolution = false;  // relative paths stay relative
   Dialect dialect = Dialect::kCompose;
-  /// The file is not merged yet. Nulls and invalid scalars pass, because another file may replace them.
+  // The file is not merged yet. Nulls and invalid scalars pass, because another file may replace them.
   bool is_partial = false;
 
   std::string resolve(std::string_view path) const;

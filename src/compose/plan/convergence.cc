@@ -3,15 +3,9 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "compose/plan/labels.h"
 
 namespace panal::compose {
 namespace {
-
-std::string string_member(const JsonObject& object, std::string_view name) {
-  const Json* found = object.if_contains(name);
-  return found ? str(*found) : "";
-}
 
 bool is_outdated(const ProjectContainer& container, const DesiredService& desired) {
   if (desired.recreate != RecreatePolicy::kIfChanged) return desired.recreate == RecreatePolicy::kAlways;
@@ -25,31 +19,6 @@ bool is_outdated(const ProjectContainer& container, const DesiredService& desire
 }
 
 }  // namespace
-
-ProjectContainer parse_project_container(const Json& summary) {
-  ProjectContainer out;
-  if (!summary.is_object()) return out;
-  const JsonObject& object = summary.get_object();
-  out.id = string_member(object, "Id");
-  out.state = string_member(object, "State");
-  const Json* names = object.if_contains("Names");
-  if (names && names->is_array()) {
-    // A name with a second slash, such as "/web/db", is a link alias.
-    for (const Json& name : names->get_array()) {
-      if (str(name).rfind('/') == 0) out.name = str(name).substr(1);
-    }
-  }
-  const Json* labels = object.if_contains("Labels");
-  if (!labels || !labels->is_object()) return out;
-  const JsonObject& label_map = labels->get_object();
-  out.service = string_member(label_map, label::kService);
-  out.hash = string_member(label_map, label::kConfigHash);
-  out.version = string_member(label_map, label::kVersion);
-  out.image_id = string_member(label_map, label::kImage);
-  out.is_one_off = string_member(label_map, label::kOneOff) == "True";
-  out.number = static_cast<int>(parse_int(string_member(label_map, label::kContainerNumber)).value_or(0));
-  return out;
-}
 
 ContainerChanges plan_container_changes(std::vector<ProjectContainer> existing,
                                         const DesiredService& desired) {

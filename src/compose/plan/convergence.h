@@ -4,8 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "base/json.h"
-
 namespace panal::compose {
 
 // A container of a project, as described by its Compose labels.
@@ -19,10 +17,11 @@ struct ProjectContainer {
   std::string state;  // such as "running", "exited", "created" or "paused"
   int number = 0;
   bool is_one_off = false;
-};
-// Parses one element of the response to GET /containers/json.
-ProjectContainer parse_project_container(const Json& summary);
 
+  bool is_running() const { return state == "running"; }
+  // Whether the container must be stopped before it can be removed.
+  bool is_active() const { return is_running() || state == "restarting" || state == "paused"; }
+};
 enum class RecreatePolicy { kIfChanged, kNever, kAlways };
 
 struct DesiredService {

@@ -1,7 +1,6 @@
-// Collects the secrets and configs that the client copies into a container, and writes them as a tar archive.
+// Collects the secrets and configs that the client copies into a container.
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <charconv>
 
 #include "compose/plan/requests.h"
@@ -9,41 +8,10 @@
 namespace panal::compose {
 namespace {
 
-constexpr size_t kTarBlockBytes = 512;
-constexpr size_t kTarNameBytes = 100;  // size of the name field in a header
-
 uint32_t parse_unsigned(const std::string& text, int base, uint32_t fallback) {
   uint32_t out = fallback;
   std::from_chars(text.data(), text.data() + text.size(), out, base);
   return out;
-}
-
-void put_field(std::string& header, size_t pos, const std::string& text) {
-  header.replace(pos, text.size(), text);
-}
-
-// Returns a ustar header. Its numeric fields are octal text at fixed offsets.
-std::string tar_header(const InjectedFile& file, const std::string& name, size_t size, char kind) {
-  std::string out(kTarBlockBytes, '\0');
-  put_field(out, 0, name);
-  put_field(out, 100, fmt::format("{:07o}", file.mode));
-  put_field(out, 108, fmt::format("{:07o}", file.uid & 07777777));
-  put_field(out, 116, fmt::format("{:07o}", file.gid & 07777777));
-  put_field(out, 124, fmt::format("{:011o}", size));
-  put_field(out, 136, fmt::format("{:011o}", std::max<int64_t>(0, file.mtime)));
-  put_field(out, 148, std::string(8, ' '));
-  out[156] = kind;
-  put_field(out, 257, std::string("ustar\00000", 8));
-  unsigned sum = 0;
-  for (const unsigned char c : out) sum += c;
-  put_field(out, 148, fmt::format("{:06o}", sum) + std::string("\0 ", 2));
-  return out;
-}
-
-void append_tar_entry(std::string& archive, const std::string& header, std::string_view content) {
-  archive += header;
-  archive += content;
-  archive.resize((archive.size() + kTarBlockBytes - 1) / kTarBlockBytes * kTarBlockBytes);
 }
 
 }  // namespace
@@ -80,19 +48,6 @@ Result<std::vector<InjectedFile>> injected_files(const Project& project, const Y
                 "cannot create " + out[0].path +
                     " in a read_only container: define the secret or config with \"file\" instead");
   return out;
-}
-
-std::string make_tar_archive(const std::vector<InjectedFile>& files) {
-  std::string out;
-  for (const InjectedFile& file : files) {
-    const std::string name = file.path.substr(1);
-    // As in GNU tar, a long name is stored in an extra entry before the file.
-    if (name.size() > kTarNameBytes)
-      append_tar_entry(out, tar_header(file, "././@LongLink", name.size() + 1, 'L'), name + '\0');
-    append_tar_entry(out, tar_header(file, name.substr(0, kTarNameBytes), file.content.size(), '0'),
-                     file.content);
-  }
-  return out + std::string(2 * kTarBlockBytes, '\0');
 }
 
 }  // namespace panal::compose

@@ -114,14 +114,6 @@ TEST_CASE("secrets from variables and inline configs are injected into the conta
   CHECK((*files)[0].path == "/run/secrets/e");
   CHECK((*files)[0].content == "secret");
   CHECK((*files)[1].mode == 0400);
-  const std::string archive = make_tar_archive(*files);
-  CHECK(archive.size() == 6 * 512);
-  CHECK(archive.starts_with("run/secrets/e"));
-  CHECK(archive.substr(512, 6) == "secret");
-  const std::string deep = "/" + std::string(60, 'a') + "/" + std::string(60, 'b');
-  const std::string long_named = make_tar_archive({{.path = deep, .content = "hi"}});
-  CHECK(long_named.size() == 6 * 512);
-  CHECK(long_named.substr(512, 122) == deep.substr(1) + '\0');
 }
 
 static ProjectContainer make_container(int number, const std::string& hash, const std::string& image = "i") {

@@ -49,7 +49,7 @@ Result<JsonObject> make_container_request(const Project& project, const YamlNode
 // file.
 JsonObject make_network_request(const Project& project, const std::string& key, const Digest& digest);
 JsonObject make_volume_request(const Project& project, const std::string& key, const Digest& digest);
-/// Whether a network with this config hash label matches the file, whichever version of Compose created it.
+// Whether a network with this config hash label matches the file, whichever version of Compose created it.
 bool is_current_network(const Project& project, const std::string& key, const std::string& hash,
                         const Digest& digest);
 // Returns the content of a seccomp profile that `security_opt` names, as compact JSON.
@@ -66,7 +66,5 @@ struct InjectedFile {
   int64_t mtime = 0;  // seconds since the Unix epoch
 };
 Result<std::vector<InjectedFile>> injected_files(const Project& project, const YamlNode& service);
-// Returns a tar archive of the files, to be extracted at the container's root.
-std::string make_tar_archive(const std::vector<InjectedFile>& files);
 
 }  // namespace panal::compose

@@ -56,7 +56,7 @@ enum class ShortSyntax : uint8_t {
   kName,  // {source: NAME}; for a map, a list of its keys
   kPort,
   kSecret,
-  kVolumeSchema,
+  kVolume,
 };
 
 struct Field {

@@ -8,13 +8,13 @@
 
 namespace panal::compose {
 
-/// A hash index of a map. While it exists, entries must be added only through it.
+// A hash index of a map. While it exists, entries must be added only through it.
 class MapIndex {
  public:
   explicit MapIndex(YamlNode& map);
 
   YamlNode* find(const std::string& key);
-  /// Appends a null value if the key is absent.
+  // Appends a null value if the key is absent.
   YamlNode& at(const std::string& key);
 
  private:

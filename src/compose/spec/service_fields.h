@@ -208,7 +208,7 @@ inline constexpr Field kServiceFields[] = {
     {.name = "volumes",
      .type = FieldType::kObjectList,
      .fields = kMount,
-     .short_syntax = ShortSyntax::kVolumeSchema,
+     .short_syntax = ShortSyntax::kVolume,
      .merge_key = "target"},
     {.name = "volumes_from", .type = FieldType::kStringSet},
     {.name = "working_dir"},

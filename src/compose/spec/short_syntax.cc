@@ -168,7 +168,7 @@ Result<Nodes> expand_short_syntax(ShortSyntax syntax, const YamlNode& text) {
       return Nodes{make_string_map(mark, {{"source", text.text}})};
     case ShortSyntax::kPort:
       return expand_ports(text);
-    case ShortSyntax::kVolumeSchema:
+    case ShortSyntax::kVolume:
       return expand_volume(text);
     case ShortSyntax::kNone:
       break;

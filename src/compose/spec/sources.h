@@ -23,8 +23,8 @@ class SourceFiles {
   void warn(std::string text);
   const std::vector<std::string>& warnings() const { return warnings_; }
 
-  /// Accounts for data that the files do not spell out: port ranges, variables, env files, `extends` and
-  /// `include`. Fails when the project's total passes a limit, so that a small file cannot exhaust memory.
+  // Accounts for data that the files do not spell out: port ranges, variables, env files, `extends` and
+  // `include`. Fails when the project's total passes a limit, so that a small file cannot exhaust memory.
   Result<> charge(const YamlMark& mark, size_t bytes);
   Result<> charge(const YamlMark& mark, const YamlNode& copy);
 

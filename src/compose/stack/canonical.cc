@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/json_path.h"
 #include "base/path.h"
 #include "compose/stack/privileges.h"
 
@@ -145,6 +146,16 @@ void preserve_notation(const Json& current, JsonObject& request) {
       ensure_object(requested_task, "Placement")["Platforms"];
   requested_task = std::move(kept_task);
   if (const Json* endpoint = kept.if_contains("EndpointSpec")) request["EndpointSpec"] = *endpoint;
+}
+
+Json with_network_names(JsonObject spec, const std::map<std::string, std::string>& names) {
+  Json* networks = ensure_object(spec, "TaskTemplate").if_contains("Networks");
+  if (!networks || !networks->is_array()) return spec;
+  for (Json& network : networks->get_array()) {
+    const auto name = names.find(string_at(network, {"Target"}));
+    if (name != names.end()) network.get_object()["Target"] = name->second;
+  }
+  return spec;
 }
 
 }  // namespace panal::compose

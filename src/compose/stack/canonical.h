@@ -5,11 +5,15 @@
 
 namespace panal::compose {
 
-/// Returns a form of a service spec that is the same for all notations. It is only for comparisons.
+// Returns a form of a service spec that is the same for all notations. It is only for comparisons.
 Json canonical_spec(Json spec);
 
-/// Copies the task template and the endpoint spec of `current` to `request` if they differ only in notation,
-/// because the swarm would replace the tasks. Both must refer to networks by name.
+// Copies the task template and the endpoint spec of `current` to `request` if they differ only in notation,
+// because the swarm would replace the tasks. Both must refer to networks by name.
 void preserve_notation(const Json& current, JsonObject& request);
+
+// The swarm stores the ID of a network where the file has its name. Returns the spec with each ID in `names`
+// replaced by its name.
+Json with_network_names(JsonObject spec, const std::map<std::string, std::string>& names);
 
 }  // namespace panal::compose

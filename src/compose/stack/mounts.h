@@ -5,8 +5,8 @@
 
 namespace panal::compose {
 
-/// Converts `volumes`, and in Compose's dialect also `tmpfs` and `shm_size`. An error names neither the
-/// service nor the field.
+// Converts `volumes`, and in Compose's dialect also `tmpfs` and `shm_size`. An error names neither the
+// service nor the field.
 Result<JsonArray> stack_mounts(const Project& project, const std::string& stack, const YamlNode& service);
 
 }  // namespace panal::compose

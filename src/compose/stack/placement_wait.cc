@@ -9,10 +9,6 @@ namespace panal::compose {
 constexpr Duration kTransientPlacementTimeout = 60s;  // other tasks may exit, or nodes may return
 constexpr Duration kPermanentPlacementTimeout = 5s;   // allows for a label that is about to be set
 
-std::string placement_failure(const std::string& state, const std::string& error) {
-  return state == "pending" && error.starts_with("no suitable node") ? error : "";
-}
-
 // Constraints and platforms do not change without an operator, unlike free resources. The daemon reports the
 // causes only as text, as in "no suitable node: ... (scheduling constraints not satisfied on 2 nodes;
 // insufficient resources on 1 node)".

@@ -7,14 +7,10 @@
 
 namespace panal::compose {
 
-// Returns the scheduler's explanation from a task's status, or "" if the task is not waiting for a suitable
-// node.
-std::string placement_failure(const std::string& state, const std::string& error);
-
 class PlacementWait {
  public:
-  // Call this on every poll with the result of placement_failure(). Returns true once the same reason has
-  // persisted for its timeout.
+  // Call this on every poll with the scheduler's explanation, or "" if no task is unschedulable. Returns true
+  // once the same reason has persisted for its timeout.
   bool has_timed_out(const std::string& reason, MonoTime now);
 
  private:

@@ -5,7 +5,7 @@
 
 namespace panal::compose {
 
-/// Converts `security_opt` to `Privileges`. Fails for an option that a service spec cannot express.
+// Converts `security_opt` to `Privileges`. Fails for an option that a service spec cannot express.
 Result<JsonObject> stack_privileges(const Project& project, const YamlNode& service);
 
 struct Capabilities {

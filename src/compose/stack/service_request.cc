@@ -44,7 +44,7 @@ class ServiceSpecBuilder {
                                      {"Options", to_string_map(logging->find("options"))}};
     JsonObject labels = to_string_map(find_path(service_, {"deploy", "labels"}));
     labels[kStackLabel] = stack_;
-    labels["com.docker.stack.image"] = image;
+    labels[kStackImageLabel] = image;
     JsonObject out{{"Name", scoped_name(stack_, name_)},
                    {"Labels", std::move(labels)},
                    {"TaskTemplate", std::move(task)}};

@@ -13,12 +13,14 @@ struct StackIds {
 };
 
 inline const std::string kStackLabel = "com.docker.stack.namespace";
+// The image as the file names it, before the client resolves its digest.
+inline const std::string kStackImageLabel = "com.docker.stack.image";
 
-/// Loads the files by the rules of `docker stack deploy`, and warns about every field for which Compose's
-/// rules give another value. Files that only Compose's rules accept are loaded by those.
+// Loads the files by the rules of `docker stack deploy`, and warns about every field for which Compose's
+// rules give another value. Files that only Compose's rules accept are loaded by those.
 Result<Project> load_stack(LoadOptions options, const ReadFile& read);
 
-/// Whether every node has this network, so that a stack neither creates it nor has aliases in it.
+// Whether every node has this network, so that a stack neither creates it nor has aliases in it.
 bool is_node_network(std::string_view name);
 
 // Returns the name of a resource in the swarm, such as "shop_web".

@@ -11,8 +11,8 @@ namespace {
 
 // The base directory for relative paths, which lets check_host_paths() recognize them. It is deep enough that
 // a path such as "../.." stays below the prefix.
-constexpr std::string_view kVirtualDir = "/no folder/0/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15";
-constexpr std::string_view kVirtualDirPrefix = "/no folder/";
+constexpr std::string_view kVirtualDir = "/virtual root/0/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15";
+constexpr std::string_view kVirtualDirPrefix = "/virtual root/";
 constexpr std::string_view kStdinName = "(standard input)";
 
 std::unexpected<Error> file_reference_error(const YamlMark& mark, const std::string& path) {

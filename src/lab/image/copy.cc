@@ -9,18 +9,18 @@
 
 #include "base/fd.h"
 #include "base/text.h"
-#include "cli/image/commands.h"
 #include "cli/image/reference.h"
+#include "client/images.h"
 
 namespace panal {
 
 // Pulls the image if necessary and returns the name to export. It adds the default tag, because Docker would
 // otherwise export every tag of the repository.
 static Result<std::string> ensure_image(ImageSource& source, const std::string& image) {
-  const cli::ImageReference name = cli::split_reference(image);
+  const client::ImageReference name = client::split_reference(image);
   const std::string tagged = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
   for (const std::string& candidate : {tagged, image}) {  // the second may be an image ID
-    const auto inspected = source.client.get(client::object_path("images", candidate, "json"));
+    const auto inspected = source.client.images().inspect_raw(candidate);
     if (inspected) return candidate;
     if (inspected.error().code != Code::kNotFound) return fail(inspected.error());
   }
@@ -38,20 +38,19 @@ static Result<Fd> make_unlinked_file(const std::string& scratch_dir) {
   return file;
 }
 
-static Result<> load_archive_into(int archive, cli::Client& target) {
+static Result<> load_archive_into(int archive, client::Client& target) {
   return cli::load_archive(target, archive, ::isatty(1) == 0);
 }
 
-Result<> copy_images(ImageSource& source, const std::vector<std::string>& images, cli::Client& target,
+Result<> copy_images(ImageSource& source, const std::vector<std::string>& images, client::Client& target,
                      const std::string& scratch_dir) {
-  std::string query;
+  std::vector<std::string> names;
   for (const auto& image : images) {
-    TRY(const std::string name, ensure_image(source, image));
-    query += (query.empty() ? "?names=" : "&names=") + url_encode(name);
+    TRY(names.emplace_back(), ensure_image(source, image));
   }
   TRY(const Fd archive, make_unlinked_file(scratch_dir));
   Result<> written;
-  TRYV(source.client.stream("GET", "/images/get" + query, [&](std::string_view data) {
+  TRYV(source.client.images().save(names, {}, [&](std::string_view data) {
     written = write_all(archive.get(), data);
     return written.has_value();
   }));
@@ -60,7 +59,7 @@ Result<> copy_images(ImageSource& source, const std::vector<std::string>& images
   return load_archive_into(archive.get(), target);
 }
 
-Result<> load_image_file(const std::string& file, cli::Client& target) {
+Result<> load_image_file(const std::string& file, client::Client& target) {
   const Fd archive(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!archive) return fail(sys_error(errno, "open", file));
   return load_archive_into(archive.get(), target);

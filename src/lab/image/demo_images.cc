@@ -6,15 +6,15 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
-#include <memory>
 #include <set>
 
 #include "base/fd.h"
 #include "base/text.h"
 #include "cli/files/tar.h"
-#include "client/client.h"
+#include "client/images.h"
+#include "client/json_lines.h"
+#include "client/process.h"
 
 // The statically linked build of greeter.c, embedded by cmake/generated.cmake.
 extern "C" {
@@ -32,10 +32,9 @@ static constexpr const char* kPrograms[] = {"sh", "ls", "cat", "env", "hostname"
 // Returns the shared libraries that a program needs.
 static std::set<std::string> libraries_of(const std::string& program) {
   std::set<std::string> out;
-  const std::unique_ptr<FILE, int (*)(FILE*)> list(::popen(("ldd " + program + " 2>/dev/null").c_str(), "r"),
-                                                   ::pclose);
-  char line[4096];
-  while (list && std::fgets(line, sizeof line, list.get()))
+  const auto ldd = client::capture_output({.argv = {"ldd", program}, .stderr_fd = client::kNullStream});
+  if (!ldd) return out;
+  for (const std::string& line : split(ldd->output, '\n'))
     for (const auto& token : split(trim(line), ' '))
       if (const auto path = trim(token); path.starts_with('/')) out.emplace(path);
   return out;
@@ -59,29 +58,39 @@ static Result<> populate_rootfs(const std::string& scratch_dir) {
   return {};
 }
 
-static Result<std::string> archive_rootfs(const std::string& scratch_dir) {
-  const Fd file(::memfd_create("image", MFD_CLOEXEC));
+static Result<Fd> archive_rootfs(const std::string& scratch_dir) {
+  Fd file(::memfd_create("image", MFD_CLOEXEC));
   if (!file) return fail(sys_error(errno, "memfd_create"));
   TRYV(cli::write_tar({.path = scratch_dir, .preserve_owner = false}, file.get()));
-  ::lseek(file.get(), 0, SEEK_SET);
-  return read_all(file.get(), 256 << 20);
+  return file;
+}
+
+static Result<> import_version(const client::Client& daemon, const Fd& archive, const std::string& version) {
+  ::lseek(archive.get(), 0, SEEK_SET);
+  const client::ImportOptions options{
+      .archive_fd = archive.get(),
+      .repository = "saludos",
+      .tag = version,
+      .changes = {"ENV VERSION=" + version, "ENV PATH=/bin", "EXPOSE 3000", "CMD [\"saludos\"]"}};
+  std::string error;
+  client::JsonLineReader progress([&](const Json& message) {
+    error = string_at(message, {"error"});
+    return error.empty();
+  });
+  TRYV(daemon.images().import_filesystem(options, progress.sink()));
+  progress.finish();
+  return error.empty() ? Result<>() : fail(Code::kInternal, error);
 }
 
 Result<> load_demo_images(const std::string& host, const std::string& scratch_dir) {
   TRYV(remove_tree(scratch_dir));
   TRYV(populate_rootfs(scratch_dir));
-  TRY(const std::string archive, archive_rootfs(scratch_dir));
+  TRY(const Fd archive, archive_rootfs(scratch_dir));
   TRYV(remove_tree(scratch_dir));
-  cli::Client client({.host = host}, {}, "");
-  for (const std::string version : {"1", "2", "3"}) {
-    std::string path = "/images/create?fromSrc=-&repo=saludos&tag=" + version;
-    for (const std::string& line : {"ENV VERSION=" + version, std::string("ENV PATH=/bin"),
-                                    std::string("EXPOSE 3000"), std::string("CMD [\"saludos\"]")})
-      path += "&changes=" + url_encode(line);
-    const auto loaded = client.call("POST", path, archive, {{"Content-Type", "application/x-tar"}});
-    if (!loaded) return fail(wrap("saludos:" + version, loaded.error()));
-    if (loaded->contains("\"error\"")) return fail(Code::kInternal, "saludos:" + version + ": " + *loaded);
-  }
+  const client::Client daemon({.host = host}, {}, "");
+  for (const std::string version : {"1", "2", "3"})
+    if (const auto imported = import_version(daemon, archive, version); !imported)
+      return fail(wrap("saludos:" + version, imported.error()));
   return {};
 }
 

@@ -155,7 +155,7 @@ Task<void> LabUiHandler::load_image(std::string image) {
 }
 
 Task<Result<>> LabUiHandler::accept_image(HttpExchange& http, const Json& json) {
-  const std::string image = cli::string_at(json, {"image"});
+  const std::string image = string_at(json, {"image"});
   if (image.empty()) co_return fail(Code::kInvalid, "\"image\" must be an image name");
   if (!activity_.image.empty() && !activity_.is_image_loaded)
     co_return fail(Code::kConflict,
@@ -231,7 +231,7 @@ Result<uint16_t> parse_lab_port(const std::string& text) {
 
 // Returns false if the member is absent, and fails if it is not a boolean.
 Result<bool> parse_bool_member(const Json& json, std::string_view name) {
-  const Json* found = cli::find_at(json, {name});
+  const Json* found = find_at(json, {name});
   if (!found || (found->is_bool() && !found->get_bool())) return false;
   if (found->is_bool()) return true;
   return fail(Code::kInvalid, "\"" + std::string(name) + "\" must be true or false");
@@ -240,7 +240,7 @@ Result<bool> parse_bool_member(const Json& json, std::string_view name) {
 Task<Result<>> LabUiHandler::open_port(HttpExchange& http) {
   CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
   CO_TRY(const Json json, parse_json(body));
-  CO_TRY(const uint16_t port, parse_lab_port(cli::string_at(json, {"port"})));
+  CO_TRY(const uint16_t port, parse_lab_port(string_at(json, {"port"})));
   CO_TRY(const bool for_ui_cluster, parse_bool_member(json, "shown"));
   if (for_ui_cluster && !is_ui_cluster_)
     co_return fail(Code::kNotFound, "the web UI is connected to a different cluster than this lab");
@@ -251,7 +251,7 @@ Task<Result<>> LabUiHandler::open_port(HttpExchange& http) {
 Result<std::vector<std::string>> up_args(const Json& json) {
   std::vector<std::string> out = {"up"};
   for (const std::string name : {"managers", "workers"}) {
-    const Json* found = cli::find_at(json, {name});
+    const Json* found = find_at(json, {name});
     if (!found) continue;
     if (!found->is_int64()) return fail(Code::kInvalid, "\"" + name + "\" must be an integer");
     out.push_back("--" + name);

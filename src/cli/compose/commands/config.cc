@@ -5,11 +5,13 @@
 #include <set>
 
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/compose/compose.h"
-#include "cli/compose/containers.h"
-#include "cli/image/reference.h"
-#include "client/client.h"
+#include "cli/compose/commands/commands.h"
+#include "cli/format/table.h"
+#include "client/credentials.h"
+#include "client/image_reference.h"
+#include "client/images.h"
+#include "client/sha256.h"
+#include "compose/dependencies.h"
 #include "compose/load/interpolation.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
@@ -53,7 +55,7 @@ Result<std::string> hash_lines(const Project& project, const std::string& select
   std::string out;
   for (const YamlEntry& service : services.entries) {
     if (names[0] == "*" || std::ranges::find(names, service.key) != names.end())
-      out += service.key + " " + sha256(service_hash_input(service.value)) + "\n";
+      out += service.key + " " + client::sha256(service_hash_input(service.value)) + "\n";
   }
   return out;
 }
@@ -73,7 +75,7 @@ Result<std::string> variable_report(const Project& project, const std::string& f
     return fail(Code::kInvalid, "unsupported format \"" + format + "\": must be yaml or json");
   std::map<std::string, VariableReference> references;
   collect_variable_references(project.model, references);
-  std::vector<std::vector<std::string>> rows = {{"NAME", "REQUIRED", "DEFAULT VALUE", "ALTERNATE VALUE"}};
+  cli::TableRows rows = {{"NAME", "REQUIRED", "DEFAULT VALUE", "ALTERNATE VALUE"}};
   YamlNode out = YamlNode::map();
   for (const auto& [name, reference] : references) {
     rows.push_back(
@@ -88,7 +90,7 @@ Result<std::string> variable_report(const Project& project, const std::string& f
     member("Required") = YamlNode::boolean(reference.is_required);
   }
   if (is_json) return to_indented_json(out) + "\n";
-  return format.empty() ? format_table(rows) : to_yaml(out);
+  return format.empty() ? cli::format_table(rows) : to_yaml(out);
 }
 
 std::string model_lines(const Project& project) {
@@ -98,26 +100,27 @@ std::string model_lines(const Project& project) {
 }
 
 // Returns a reference such as "docker.io/library/alpine:latest@sha256:...".
-Result<std::string> pin_image(const Api& api, const std::string& image) {
-  cli::ImageReference name = cli::split_reference(image);
-  name.repository = cli::qualify_repository(name.repository);
+Result<std::string> pin_image(const Context& ctx, const std::string& image) {
+  client::ImageReference name = client::split_reference(image);
+  name.repository = client::qualify_repository(name.repository);
   if (!name.digest.empty()) {
     name.tag.clear();
     return name.to_string();
   }
   if (name.tag.empty()) name.tag = "latest";
-  const auto distribution = get(api, "/distribution/" + name.to_string() + "/json");
+  const auto distribution = ctx.client.images().inspect_in_registry(
+      name.to_string(), client::auth_header_for_image(ctx.config, name.to_string()));
   if (!distribution)
     return fail(distribution.error().code,
                 "failed to resolve digest for " + name.to_string() + ": " + distribution.error().message);
-  return name.to_string() + "@" + cli::string_at(*distribution, {"Descriptor", "digest"});
+  return name.to_string() + "@" + distribution->digest;
 }
 
-Result<> pin_images(const Api& api, YamlNode& services) {
+Result<> pin_images(const Context& ctx, YamlNode& services) {
   for (YamlEntry& service : services.entries) {
     YamlNode* image = service.value.find("image");
     if (!image) continue;
-    TRY(image->text, pin_image(api, image->text));
+    TRY(image->text, pin_image(ctx, image->text));
   }
   return {};
 }
@@ -167,8 +170,7 @@ Result<std::string> render_config(const CommandContext& ctx, Project& project) {
     });
   }
   const bool locks = args.get_bool("lock-image-digests");
-  if (locks || args.get_bool("resolve-image-digests"))
-    TRYV(pin_images(ctx.api, project.model.at("services")));
+  if (locks || args.get_bool("resolve-image-digests")) TRYV(pin_images(ctx, project.model.at("services")));
   if (locks) project.model = image_overrides(project.section("services"));
   const Interpolation interpolation =
       args.get_bool("no-interpolate") ? Interpolation::kSkipped : Interpolation::kApplied;

@@ -1,20 +1,14 @@
-// Implements attach, commit, export, stats, events and wait.
+// Implements attach, commit, export, stats, exec, cp and top. Each selects containers and then delegates to
+// the `panal` command of the same name.
 #include <algorithm>
-#include <atomic>
 #include <cstdio>
-#include <ctime>
-#include <mutex>
-#include <thread>
 
-#include "base/text.h"
-#include "base/time.h"
-#include "cli/compose/operations/subprocess.h"
-#include "cli/compose/selection.h"
-#include "cli/terminal/stdio.h"
-#include "client/client.h"
-#include "compose/plan/labels.h"
+#include "cli/compose/commands/commands.h"
+#include "cli/compose/commands/selection.h"
+#include "cli/compose/operations/delegate.h"
 
 namespace panal::compose {
+
 namespace {
 
 // Runs `panal COMMAND FLAGS... CONTAINER ARGS...` for one container of a service, and passes on the listed
@@ -26,8 +20,8 @@ Result<int> delegate_to_container_command(CommandContext& ctx, const std::string
   ctx.args.positional = {service};
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(const ProjectContainer container, select_one_container(ctx, state, service));
-  if (global_options().dry_run) {
-    report_progress("Container", container.name, command_name == "commit" ? "Committed" : "Exported");
+  if (ctx.dry_run) {
+    ctx.report("Container", container.name, command_name == "commit" ? "Committed" : "Exported");
     return 0;
   }
   std::vector<std::string> argv = {command_name};
@@ -37,7 +31,7 @@ Result<int> delegate_to_container_command(CommandContext& ctx, const std::string
   }
   argv.push_back(container.id);
   argv.insert(argv.end(), extra_args.begin(), extra_args.end());
-  return run_cli(ctx, argv);
+  return spawn_cli(ctx, argv);
 }
 
 }  // namespace
@@ -64,118 +58,100 @@ Result<int> stats_command(CommandContext& ctx) {
   }
   const size_t flags = argv.size();
   for (const ProjectContainer& container : containers) {
-    if (container.state == "running" || ctx.args.get_bool("all")) argv.push_back(container.name);
+    if (container.is_running() || ctx.args.get_bool("all")) argv.push_back(container.name);
   }
   if (argv.size() == flags)
     return fail(Code::kNotFound, "the project has no running containers; start them with `panal compose up`");
-  return run_cli(ctx, argv);
+  return spawn_cli(ctx, argv);
 }
 
-namespace {
-
-// Formats a time in the local zone, as in "2026-05-01 10:20:30.123456".
-std::string format_local_time(WallTime time) {
-  const auto micros = std::chrono::floor<std::chrono::microseconds>(time).time_since_epoch().count();
-  const time_t seconds = micros / 1'000'000;
-  tm local{};
-  ::localtime_r(&seconds, &local);
-  char text[32];
-  std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &local);
-  std::string fraction = std::to_string(1'000'000 + micros % 1'000'000);
-  fraction[0] = '.';
-  return text + fraction;
+Result<int> exec_command(CommandContext& ctx) {
+  const std::vector<std::string> command = take_container_command(ctx.args);
+  TRY(const ProjectState state, load_project_state(ctx));
+  TRY(const ProjectContainer container, select_one_container(ctx, state, ctx.args.positional[0]));
+  const Args& args = ctx.args;
+  std::vector<std::string> argv = {"exec"};
+  if (args.get_bool("detach"))
+    argv.emplace_back("--detach");
+  else if (args.get_bool("interactive"))
+    argv.emplace_back("--interactive");
+  if (has_terminal() && args.get_bool("tty") && !args.get_bool("no-tty") && !args.get_bool("detach"))
+    argv.emplace_back("--tty");
+  if (args.get_bool("privileged")) argv.emplace_back("--privileged");
+  for (const char* flag : {"user", "workdir"}) {
+    if (args.has(flag)) argv.insert(argv.end(), {std::string("--") + flag, args.get(flag)});
+  }
+  for (const std::string& variable : args.get_list("env")) argv.insert(argv.end(), {"--env", variable});
+  argv.push_back(container.id);
+  argv.insert(argv.end(), command.begin(), command.end());
+  return spawn_cli(ctx, argv);
 }
 
-// Formats a time as Go's RFC3339Nano, without trailing zeros.
-std::string format_go_time(WallTime time) {
-  std::string out = rfc3339_nano(time);
-  const size_t end = out.find_last_not_of("0Z");
-  if (out.contains('.')) out = out.substr(0, out[end] == '.' ? end : end + 1) + "Z";
+// Whether the argument has the form SERVICE:PATH instead of being a local path.
+static bool is_container_path(const std::string& path) {
+  return path.contains(':') && !path.starts_with('/') && !path.starts_with('.');
+}
+
+// An upload goes to all containers of the service, and a download comes from one.
+static Result<std::vector<ProjectContainer>> select_copy_targets(const CommandContext& ctx,
+                                                                 const ProjectState& state,
+                                                                 const std::string& service, bool is_upload) {
+  const auto index = ctx.args.get_int("index");
+  std::vector<ProjectContainer> out = state.containers;
+  std::erase_if(out, [&](const ProjectContainer& container) {
+    return container.service != service || (index && container.number != index) ||
+           (container.is_one_off && (index || !ctx.args.get_bool("all")));
+  });
+  if (out.empty()) return fail(Code::kNotFound, "no container found for service \"" + service + "\"");
+  std::ranges::stable_partition(out,
+                                [](const ProjectContainer& container) { return container.is_running(); });
+  if (!is_upload) out.resize(1);
   return out;
 }
 
-// Formats a container event as one line.
-std::string format_event(const Json& event, bool as_json) {
-  using cli::string_at;
-  JsonObject attributes;
-  std::string attribute_text;
-  for (const auto& [name, value] : cli::object_at(event, {"Actor", "Attributes"})) {
-    if (name.starts_with(label::kPrefix)) continue;
-    attributes[name] = value;
-    attribute_text += (attribute_text.empty() ? "" : ", ") + std::string(name) + "=" + str(value);
-  }
-  const WallTime time{Duration(cli::int_at(event, {"timeNano"}))};
-  const std::string service = string_at(event, {"Actor", "Attributes", label::kService});
-  const std::string id = string_at(event, {"Actor", "ID"});
-  const std::string action = string_at(event, {"Action"});
-  if (as_json)
-    return dump(JsonObject{{"action", action},
-                           {"attributes", std::move(attributes)},
-                           {"id", id},
-                           {"service", service},
-                           {"time", format_go_time(time)},
-                           {"type", "container"}});
-  return format_local_time(time) + " container " + action + " " + id + " (" + attribute_text + ")";
-}
-
-}  // namespace
-
-Result<int> events_command(CommandContext& ctx) {
+Result<int> cp_command(CommandContext& ctx) {
+  const std::vector<std::string> paths = ctx.args.positional;
+  const bool is_upload = is_container_path(paths[1]);
+  if (is_upload == is_container_path(paths[0]))
+    return fail(Code::kInvalid,
+                "cp requires a source and a destination, exactly one of which has the form SERVICE:PATH");
+  ctx.args.positional.clear();
   TRY(const ProjectState state, load_project_state(ctx));
-  const std::vector<std::string>& names = ctx.args.positional;
-  if (!names.empty()) TRYV(select_containers(ctx, state));
-  const JsonObject filters{{"type", JsonArray{"container"}},
-                           {"label", JsonArray{Json(label::kProject + "=" + state.project.name)}}};
-  std::string path = "/events?filters=" + url_encode(dump(filters));
-  for (const char* flag : {"since", "until"}) {
-    if (ctx.args.has(flag)) path += std::string("&") + flag + "=" + url_encode(ctx.args.get(flag));
-  }
-  std::string pending;  // an incomplete line
-  TRYV(ctx.api.stream("GET", path, "", [&](std::string_view data) {
-    pending += data;
-    for (size_t end = pending.find('\n'); end != std::string::npos; end = pending.find('\n')) {
-      const auto event = parse_json(pending.substr(0, end));
-      pending.erase(0, end + 1);
-      if (!event) continue;
-      const std::string service = cli::string_at(*event, {"Actor", "Attributes", label::kService});
-      if (!names.empty() && std::ranges::find(names, service) == names.end()) continue;
-      if (cli::string_at(*event, {"Actor", "Attributes", label::kOneOff}) == "True") continue;
-      cli::write_or_exit(1, format_event(*event, ctx.args.get_bool("json")) + "\n");
+  const std::string& container_path = paths[is_upload];
+  const size_t colon = container_path.find(':');
+  TRY(const std::vector<ProjectContainer> containers,
+      select_copy_targets(ctx, state, container_path.substr(0, colon), is_upload));
+  if (containers.size() > 1 && paths[0] == "-")
+    return fail(Code::kInvalid, "cannot copy stdin to several containers; select one with --index");
+  for (const ProjectContainer& container : containers) {
+    if (ctx.dry_run) {
+      ctx.report("Container", container.name, "Copied");
+      continue;
     }
-    return true;
-  }));
+    std::vector<std::string> argv = {"cp"};
+    for (const char* flag : {"archive", "follow-link"}) {
+      if (ctx.args.get_bool(flag)) argv.push_back(std::string("--") + flag);
+    }
+    const std::string container_arg = container.id + container_path.substr(colon);
+    argv.insert(argv.end(), {is_upload ? paths[0] : container_arg, is_upload ? container_arg : paths[1]});
+    TRY(const int code, spawn_cli(ctx, argv));
+    if (code) return code;
+  }
   return 0;
 }
 
-Result<int> wait_command(CommandContext& ctx) {
+Result<int> top_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, state));
-  if (containers.empty())
-    return fail(Code::kNotFound, "no containers for project \"" + state.project.name + "\"");
-  std::mutex mutex;
-  int code = 0;
-  bool has_exited = false;
-  Result<> down_result;
-  TRYV(for_each_parallel(containers, [&](const ProjectContainer& container) -> Result<> {
-    const auto response = post(ctx.api, "/containers/" + container.id + "/wait");
-    const std::lock_guard lock(mutex);
-    // With --down-project, the other containers may be removed before their requests arrive.
-    if (!response) return has_exited ? Result<>() : Result<>(fail(response.error()));
-    const int exit_code = static_cast<int>(cli::int_at(*response, {"StatusCode"}));
-    if (has_exited && ctx.args.get_bool("down-project")) return {};
-    code = exit_code;
-    std::printf("container \"%s\" exited with status code %d\n", container.id.c_str(), exit_code);
+  for (const ProjectContainer& container : containers) {
+    if (!container.is_running()) continue;
+    std::printf("%s\n", container.name.c_str());
     std::fflush(stdout);
-    if (!has_exited && ctx.args.get_bool("down-project")) {
-      CommandContext down_ctx{ctx.api, ctx.load_options, {}, ctx.parent_cli, ctx.ansi};
-      const auto result = down_command(down_ctx);
-      if (!result) down_result = fail(result.error());
-    }
-    has_exited = true;
-    return {};
-  }));
-  TRYV(std::move(down_result));
-  return code;
+    TRY(const int code, run_cli(ctx, {"top", container.id}));
+    if (code) return code;
+    std::puts("");
+  }
+  return 0;
 }
 
 }  // namespace panal::compose

@@ -4,71 +4,89 @@
 #include <cstdio>
 #include <set>
 
-#include "cli/compose/operations/stack_deploy.h"
+#include "base/text.h"
+#include "cli/command/session.h"
+#include "cli/compose/commands/commands.h"
+#include "cli/compose/commands/selection.h"
+#include "cli/compose/operations/lifecycle.h"
 #include "cli/compose/operations/startup.h"
-#include "cli/compose/selection.h"
-#include "compose/plan/convert.h"
-#include "compose/plan/labels.h"
+#include "cli/compose/swarm/removal.h"
+#include "client/images.h"
+#include "client/networks.h"
+#include "client/volumes.h"
+#include "compose/dependencies.h"
 
 namespace panal::compose {
 namespace {
 
 // Sends the same request for each selected container that is in one of `states`.
-Result<int> apply_to_containers(CommandContext& ctx, const std::string& action,
-                                std::initializer_list<std::string_view> states, const std::string& status) {
+Result<int> apply_to_containers(const CommandContext& ctx, std::initializer_list<std::string_view> states,
+                                const std::string& status,
+                                const std::function<Result<>(const std::string& id)>& request) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
   std::erase_if(containers, [&](const ProjectContainer& container) {
     return std::ranges::find(states, container.state) == states.end();
   });
-  TRYV(for_each_parallel(containers, [&](const ProjectContainer& container) -> Result<> {
-    TRYV(post(ctx.api, "/containers/" + container.id + "/" + action));
-    report_progress("Container", container.name, status);
+  TRYV(for_each_parallel(ctx, containers, [&](const ProjectContainer& container) -> Result<> {
+    TRYV(request(container.id));
+    ctx.report("Container", container.name, status);
     return {};
   }));
   return 0;
 }
 
-Result<> remove_images(CommandContext& ctx, const Project& project, const std::string& scope) {
+Result<> remove_images(const Context& ctx, const Project& project, const std::string& scope) {
   for (const YamlEntry& service : project.section("services").entries) {
     if (scope == "local" && service.value.find("image")) continue;
     const std::string image = service_image(project, service.key);
-    const auto result = ctx.api.call("DELETE", "/images/" + url_encode(image));
+    const auto result = ctx.client.images().remove(image);
     if (!result && result.error().code != Code::kNotFound && result.error().code != Code::kConflict)
       return fail(result.error());
     if (!result && result.error().code == Code::kConflict) warn("image " + image + " is in use");
-    if (result) report_progress("Image", image, "Removed");
+    if (result) ctx.report("Image", image, "Removed");
   }
   return {};
 }
 
-// Finds the project's resources by label, which also works without a Compose file. `kind` is "networks" or
-// "volumes".
-Result<std::vector<std::string>> list_resource_names(CommandContext& ctx, const std::string& kind,
-                                                     const std::string& project) {
-  TRY(const Json response, get(ctx.api, "/" + kind + "?" + label_filter({label::kProject + "=" + project})));
-  const Json& list = kind == "volumes" ? response.at("Volumes") : response;
-  std::vector<std::string> out;
-  if (!list.is_array()) return out;
-  for (const Json& item : list.get_array()) out.push_back(str(item.at("Name")));
-  return out;
+// Removes the networks or volumes that have the project's label. This works without a Compose file, and it
+// keeps external resources. A failed removal is only a warning.
+template <class Api>
+Result<> remove_labeled(const Context& ctx, const Api& api, const std::string& kind,
+                        const std::string& project) {
+  TRY(const auto resources, api.list(project_filter(project)));
+  for (const auto& resource : resources) {
+    if (const auto removed = ignore_not_found(api.remove(resource.name)))
+      ctx.report(kind, resource.name, "Removed");
+    else
+      warn("failed to remove " + lower(kind) + " " + resource.name + ": " + removed.error().message);
+  }
+  return {};
 }
 
-}  // namespace
-
-static Result<> remove_orphans(CommandContext& ctx) {
+Result<> remove_orphans(const CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   std::vector<ProjectContainer> orphans = state.containers;
   std::erase_if(orphans, [&](const ProjectContainer& container) {
-    return container.is_one_off || state.project.section("services").find(container.service) ||
-           state.project.disabled_services.find(container.service);
+    return container.is_one_off || state.project.defines_service(container.service);
   });
-  return for_each_parallel(orphans, [&](const ProjectContainer& container) {
-    return remove_container(ctx.api, container, false);
-  });
+  return remove_containers(ctx, orphans);
 }
 
-static Result<int> remove_from_swarm(CommandContext& ctx, const std::string& stack) {
+AnonymousVolumes anonymous_volumes_flag(const Args& args) {
+  return args.get_bool("volumes") ? AnonymousVolumes::kRemove : AnonymousVolumes::kKeep;
+}
+
+// Whether the container's service depends on one of `services` with `restart: true`.
+bool restarts_with(const Project& project, const ProjectContainer& container,
+                   const std::vector<std::string>& services) {
+  const YamlNode* service = project.find_service(container.service);
+  return service && std::ranges::any_of(dependencies_of(*service), [&](const Dependency& dependency) {
+           return dependency.restart && std::ranges::find(services, dependency.service) != services.end();
+         });
+}
+
+Result<> remove_from_swarm(const CommandContext& ctx, const std::string& stack) {
   const auto unsupported = [&](const std::string& what, const std::string& reason) {
     return fail(Code::kUnsupported, what + " is not supported with --swarm: " + reason);
   };
@@ -79,55 +97,43 @@ static Result<int> remove_from_swarm(CommandContext& ctx, const std::string& sta
     return unsupported("--timeout", "set stop_grace_period in the Compose file instead");
   if (!ctx.args.positional.empty())
     return unsupported("a service name", "use `panal service rm` to remove a single service");
-  return remove_stack(ctx, stack);
+  if (ctx.dry_run) return report_stack_removal(ctx, stack);
+  TRYV(remove_stack(ctx.client, stack, print_line, cli::print_error));
+  return {};
 }
+
+}  // namespace
 
 Result<int> down_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
-  if (ctx.args.get_bool("swarm")) return remove_from_swarm(ctx, state.project.name);
+  if (ctx.args.get_bool("swarm")) {
+    TRYV(remove_from_swarm(ctx, state.project.name));
+    return 0;
+  }
   const Args& args = ctx.args;
   const std::string rmi = args.get("rmi");
   if (!rmi.empty() && rmi != "all" && rmi != "local")
     return fail(Code::kInvalid, "invalid value for --rmi: \"" + rmi + "\"");
-  const YamlNode& services = state.project.section("services");
   TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
   if (args.positional.empty()) {
     containers = state.containers;
     std::erase_if(containers, [&](const ProjectContainer& container) {
-      const bool is_orphan =
-          container.is_one_off || (state.has_files && !services.find(container.service) &&
-                                   !state.project.disabled_services.find(container.service));
-      return is_orphan && !args.get_bool("remove-orphans");
+      return (container.is_one_off || state.is_orphan(container)) && !args.get_bool("remove-orphans");
     });
   }
-  TRYV(stop_in_dependency_order(ctx.api, containers, services, args.get("timeout")));
-  TRYV(for_each_parallel(containers, [&](const ProjectContainer& container) {
-    return remove_container(ctx.api, container, args.get_bool("volumes"));
-  }));
+  TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(args)));
+  TRYV(remove_containers(ctx, containers, anonymous_volumes_flag(args)));
   if (!rmi.empty()) TRYV(remove_images(ctx, state.project, rmi));
   if (!args.positional.empty()) return 0;
-  TRY(const std::vector<std::string> networks, list_resource_names(ctx, "networks", state.project.name));
-  for (const std::string& name : networks) {
-    const auto result = remove(ctx.api, "/networks/" + url_encode(name));
-    if (result) report_progress("Network", name, "Removed");
-    if (!result) warn("failed to remove network " + name + ": " + result.error().message);
-  }
-  if (!args.get_bool("volumes")) return 0;
-  // Only volumes with the project's label are removed, so external volumes are kept.
-  TRY(const std::vector<std::string> volumes, list_resource_names(ctx, "volumes", state.project.name));
-  for (const std::string& name : volumes) {
-    const auto result = remove(ctx.api, "/volumes/" + url_encode(name));
-    if (result) report_progress("Volume", name, "Removed");
-    if (!result) warn("failed to remove volume " + name + ": " + result.error().message);
-  }
+  TRYV(remove_labeled(ctx, ctx.client.networks(), "Network", state.project.name));
+  if (args.get_bool("volumes")) TRYV(remove_labeled(ctx, ctx.client.volumes(), "Volume", state.project.name));
   return 0;
 }
 
 Result<int> stop_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, state));
-  TRYV(stop_in_dependency_order(ctx.api, containers, state.project.section("services"),
-                                ctx.args.get("timeout")));
+  TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(ctx.args)));
   return 0;
 }
 
@@ -147,9 +153,9 @@ Result<int> start_command(CommandContext& ctx) {
   const StartOptions options{.services = {names.begin(), names.end()},
                              .requires_containers = true,
                              .timeout_seconds = static_cast<int>(ctx.args.get_int("wait-timeout"))};
-  TRYV(start_services(ctx.api, state.project, options));
+  TRYV(start_services(ctx, state.project, options));
   if (ctx.args.get_bool("wait"))
-    TRYV(wait_until_ready(ctx.api, state.project, options.services, options.timeout_seconds));
+    TRYV(wait_until_ready(ctx, state.project, options.services, options.timeout_seconds));
   return 0;
 }
 
@@ -159,27 +165,21 @@ Result<int> restart_command(CommandContext& ctx) {
   const YamlNode& services = state.project.section("services");
   if (!ctx.args.positional.empty() && !ctx.args.get_bool("no-deps")) {
     for (const ProjectContainer& container : state.containers) {
-      const YamlNode* service = services.find(container.service);
-      const YamlNode* depends_on = service ? service->find("depends_on") : nullptr;
-      const bool restarts_with_dependency =
-          depends_on && std::ranges::any_of(depends_on->entries, [&](const YamlEntry& dependency) {
-            return is_enabled(dependency.value, "restart") &&
-                   std::ranges::find(ctx.args.positional, dependency.key) != ctx.args.positional.end();
-          });
       const bool is_selected =
           std::ranges::find(containers, container.id, &ProjectContainer::id) != containers.end();
-      if (restarts_with_dependency && !is_selected && !container.is_one_off && container.state == "running")
+      if (!is_selected && !container.is_one_off && container.is_running() &&
+          restarts_with(state.project, container, ctx.args.positional))
         containers.push_back(container);
     }
   }
-  TRYV(stop_in_dependency_order(ctx.api, containers, services, ctx.args.get("timeout")));
+  TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(ctx.args)));
   for (const std::string& name : dependency_order(services)) {
     for (const ProjectContainer& container : containers) {
-      if (container.service == name) TRYV(start_container(ctx.api, container, state.project));
+      if (container.service == name) TRYV(start_container(ctx, state.project, container));
     }
   }
   for (const ProjectContainer& container : containers) {
-    if (!services.find(container.service)) TRYV(start_container(ctx.api, container, state.project));
+    if (!services.find(container.service)) TRYV(start_container(ctx, state.project, container));
   }
   return 0;
 }
@@ -187,24 +187,28 @@ Result<int> restart_command(CommandContext& ctx) {
 Result<int> kill_command(CommandContext& ctx) {
   if (ctx.args.get_bool("remove-orphans")) TRYV(remove_orphans(ctx));
   const std::string signal = ctx.args.get("signal");
-  return apply_to_containers(ctx, "kill?signal=" + url_encode(signal), {"running", "paused", "restarting"},
-                             "Killed");
+  return apply_to_containers(ctx, {"running", "paused", "restarting"}, "Killed",
+                             [&](const std::string& id) { return ctx.client.containers().kill(id, signal); });
 }
+
 Result<int> pause_command(CommandContext& ctx) {
-  return apply_to_containers(ctx, "pause", {"running"}, "Paused");
+  return apply_to_containers(ctx, {"running"}, "Paused",
+                             [&](const std::string& id) { return ctx.client.containers().pause(id); });
 }
+
 Result<int> unpause_command(CommandContext& ctx) {
-  return apply_to_containers(ctx, "unpause", {"paused"}, "Unpaused");
+  return apply_to_containers(ctx, {"paused"}, "Unpaused",
+                             [&](const std::string& id) { return ctx.client.containers().unpause(id); });
 }
 
 Result<int> rm_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
   if (ctx.args.get_bool("stop")) {
-    TRYV(stop_in_dependency_order(ctx.api, containers, state.project.section("services"), ""));
+    TRYV(stop_in_dependency_order(ctx, state.project, containers, {}));
   } else {
     std::erase_if(containers, [](const ProjectContainer& container) {
-      return container.state == "running" || container.state == "paused";
+      return container.is_running() || container.state == "paused";
     });
   }
   if (containers.empty()) {
@@ -219,9 +223,7 @@ Result<int> rm_command(CommandContext& ctx) {
     const int confirmation = std::getchar();
     if (confirmation != 'y' && confirmation != 'Y') return 0;
   }
-  TRYV(for_each_parallel(containers, [&](const ProjectContainer& container) {
-    return remove_container(ctx.api, container, ctx.args.get_bool("volumes"));
-  }));
+  TRYV(remove_containers(ctx, containers, anonymous_volumes_flag(ctx.args)));
   return 0;
 }
 

@@ -2,91 +2,85 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <set>
 
 #include "base/text.h"
 #include "base/time.h"
 #include "base/version.h"
-#include "cli/commands.h"
-#include "cli/compose/operations/subprocess.h"
-#include "cli/compose/selection.h"
+#include "cli/compose/commands/commands.h"
+#include "cli/compose/commands/selection.h"
 #include "cli/format/list.h"
+#include "cli/format/table.h"
 #include "cli/system/client_version.h"
-#include "client/client.h"
+#include "client/images.h"
+#include "client/volumes.h"
 #include "compose/plan/labels.h"
 
 namespace panal::compose {
 namespace {
 
-using Rows = std::vector<std::vector<std::string>>;
-
-using cli::string_at;
-
 // Formats ports as `docker ps` does, such as "0.0.0.0:8080->80/tcp".
-std::string format_ports(const Json& container) {
+std::string format_ports(const std::vector<client::ContainerPort>& ports) {
   std::vector<std::string> out;
-  const Json* ports = container.get_object().if_contains("Ports");
-  if (!ports || !ports->is_array()) return "";
-  for (const Json& port : ports->get_array()) {
-    const JsonObject& fields = port.get_object();
-    const std::string container_port =
-        std::to_string(fields.at("PrivatePort").to_number<int>()) + "/" + str(fields.at("Type"));
-    const Json* host_port = fields.if_contains("PublicPort");
-    if (!host_port || host_port->to_number<int>() == 0) {
-      out.push_back(container_port);
-      continue;
-    }
-    std::string ip = string_at(port, {"IP"});
-    if (ip.contains(':')) ip = "[" + ip + "]";
-    out.push_back(ip + ":" + std::to_string(host_port->to_number<int>()) + "->" + container_port);
+  for (const client::ContainerPort& port : ports) {
+    const std::string target = std::to_string(port.container_port) + "/" + port.protocol;
+    const std::string ip = port.ip.contains(':') ? "[" + port.ip + "]" : port.ip;
+    out.push_back(port.host_port == 0 ? target : ip + ":" + std::to_string(port.host_port) + "->" + target);
   }
   std::ranges::sort(out);
   return join(out, ", ");
 }
 
-JsonArray port_publishers(const Json& container) {
+JsonArray port_publishers(const std::vector<client::ContainerPort>& ports) {
   JsonArray out;
-  const Json* ports = container.get_object().if_contains("Ports");
-  if (!ports || !ports->is_array()) return out;
-  for (const Json& port : ports->get_array()) {
-    const Json* host_port = port.get_object().if_contains("PublicPort");
-    out.push_back(JsonObject{{"URL", string_at(port, {"IP"})},
-                             {"TargetPort", port.at("PrivatePort")},
-                             {"PublishedPort", host_port ? *host_port : Json(0)},
-                             {"Protocol", port.at("Type")}});
-  }
+  for (const client::ContainerPort& port : ports)
+    out.push_back(JsonObject{{"URL", port.ip},
+                             {"TargetPort", port.container_port},
+                             {"PublishedPort", port.host_port},
+                             {"Protocol", port.protocol}});
   return out;
+}
+
+std::string format_labels(const client::StringMap& labels) {
+  std::vector<std::string> out;
+  for (const auto& [name, value] : labels) out.push_back(name + "=" + value);
+  return join(out, ",");
 }
 
 std::string format_command(const std::string& command, bool no_trunc = false) {
   return "\"" + (command.size() > 20 && !no_trunc ? command.substr(0, 19) + "\u2026" : command) + "\"";
 }
 
-std::string format_age(const Json& container) {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  const Duration age = now - std::chrono::seconds(container.at("Created").to_number<int64_t>());
-  return human_duration(age) + " ago";
+std::string format_age(WallTime created) {
+  return human_duration(std::chrono::system_clock::now() - created) + " ago";
 }
 
-JsonObject container_row(const Json& listed, const ProjectContainer& container, const ContainerStatus& state,
-                         const std::string& project) {
-  std::vector<std::string> labels;
-  for (const auto& [name, value] : cli::object_at(listed, {"Labels"}))
-    labels.push_back(std::string(name) + "=" + str(value));
-  return {{"Command", format_command(string_at(listed, {"Command"}))},
-          {"ExitCode", state.exit_code},
-          {"Health", state.health},
-          {"ID", container.id.substr(0, 12)},
-          {"Image", string_at(listed, {"Image"})},
-          {"Labels", join(labels, ",")},
-          {"Name", container.name},
-          {"Names", container.name},
-          {"Ports", format_ports(listed)},
-          {"Project", project},
-          {"Publishers", port_publishers(listed)},
-          {"RunningFor", format_age(listed)},
-          {"Service", container.service},
-          {"State", container.state},
-          {"Status", string_at(listed, {"Status"})}};
+// A container that `ps` shows.
+struct ListedContainer {
+  ProjectContainer container;
+  client::ContainerSummary summary;
+};
+
+// Returns the fields for --format json and for templates.
+Result<JsonObject> container_row(const Context& ctx, const ListedContainer& listed,
+                                 const std::string& project) {
+  const auto& [container, summary] = listed;
+  TRY(const client::ContainerDetails details, ctx.client.containers().inspect(container.id));
+  return JsonObject{{"Command", format_command(summary.command)},
+                    {"ExitCode", details.exit_code},
+                    {"Health", details.health},
+                    {"ID", container.id.substr(0, 12)},
+                    {"Image", summary.image},
+                    {"Labels", format_labels(summary.labels)},
+                    {"Name", container.name},
+                    {"Names", container.name},
+                    {"Ports", format_ports(summary.ports)},
+                    {"Project", project},
+                    {"Publishers", port_publishers(summary.ports)},
+                    {"RunningFor", format_age(summary.created)},
+                    {"Service", container.service},
+                    {"State", container.state},
+                    {"Status", summary.status}};
 }
 
 const cli::ListSpec& ps_format() {
@@ -115,52 +109,57 @@ bool matches_ps_filters(const ProjectContainer& container, const Args& args) {
          (container.state != "exited" && container.state != "created" && container.state != "dead");
 }
 
+Result<std::vector<ListedContainer>> list_ps_containers(const CommandContext& ctx,
+                                                        const ProjectState& state) {
+  TRY(const auto summaries,
+      ctx.client.containers().list({.all = true, .filters = project_filter(state.project.name)}));
+  std::vector<ListedContainer> out;
+  for (const ProjectContainer& container : state.containers) {
+    if (container.is_one_off || !matches_ps_filters(container, ctx.args)) continue;
+    if (state.is_orphan(container) && !ctx.args.get_bool("orphans")) continue;
+    const auto summary = std::ranges::find(summaries, container.id, &client::ContainerSummary::id);
+    if (summary != summaries.end()) out.push_back({container, *summary});
+  }
+  return out;
+}
+
+void print_ps_table(const std::vector<ListedContainer>& containers, bool no_trunc) {
+  cli::TableRows rows = {{"NAME", "IMAGE", "COMMAND", "SERVICE", "CREATED", "STATUS", "PORTS"}};
+  for (const auto& [container, summary] : containers)
+    rows.push_back({container.name, summary.image, format_command(summary.command, no_trunc),
+                    container.service, format_age(summary.created), summary.status,
+                    format_ports(summary.ports)});
+  std::fputs(cli::format_table(rows).c_str(), stdout);
+}
+
 }  // namespace
 
 Result<int> ps_command(CommandContext& ctx) {
-  TRY(const ProjectState project_state, load_project_state(ctx));
-  TRYV(select_containers(ctx, project_state));
+  TRY(const ProjectState state, load_project_state(ctx));
+  TRYV(select_containers(ctx, state));  // It rejects unknown services.
+  TRY(const std::vector<ListedContainer> containers, list_ps_containers(ctx, state));
   const std::string format = ctx.args.get("format");
-  const bool is_template = format != "table" && format != "json";
-  std::vector<JsonObject> template_rows;
-  TRY(const Json listed,
-      get(ctx.api,
-          "/containers/json?all=1&" + label_filter({label::kProject + "=" + project_state.project.name})));
-  Rows rows = {{"NAME", "IMAGE", "COMMAND", "SERVICE", "CREATED", "STATUS", "PORTS"}};
-  std::vector<std::string> services;
-  for (const ProjectContainer& container : project_state.containers) {
-    if (container.is_one_off || !matches_ps_filters(container, ctx.args)) continue;
-    const bool is_orphan = project_state.has_files &&
-                           !project_state.project.section("services").find(container.service) &&
-                           !project_state.project.disabled_services.find(container.service);
-    if (is_orphan && !ctx.args.get_bool("orphans")) continue;
-    const auto& summaries = listed.get_array();
-    const auto summary = std::ranges::find_if(
-        summaries, [&](const Json& item) { return string_at(item, {"Id"}) == container.id; });
-    if (summary == summaries.end()) continue;
-    services.push_back(container.service);
-    if (ctx.args.get_bool("quiet")) {
-      std::puts(container.id.c_str());
-    } else if (format == "json" || is_template) {
-      TRY(const ContainerStatus state, inspect_status(ctx.api, container.id));
-      template_rows.push_back(container_row(*summary, container, state, project_state.project.name));
-      if (!is_template) std::puts(dump(template_rows.back()).c_str());
-    } else {
-      rows.push_back({container.name, string_at(*summary, {"Image"}),
-                      format_command(string_at(*summary, {"Command"}), ctx.args.get_bool("no-trunc")),
-                      container.service, format_age(*summary), string_at(*summary, {"Status"}),
-                      format_ports(*summary)});
-    }
+  const bool is_quiet = ctx.args.get_bool("quiet");
+  const bool lists_services = ctx.args.get_bool("services");
+
+  std::vector<JsonObject> rows;
+  std::set<std::string> services;
+  for (const ListedContainer& listed : containers) {
+    services.insert(listed.container.service);
+    if (is_quiet) std::puts(listed.container.id.c_str());
+    if (is_quiet || format == "table") continue;
+    TRY(rows.emplace_back(), container_row(ctx, listed, state.project.name));
+    if (format == "json") std::puts(dump(rows.back()).c_str());
   }
-  if (ctx.args.get_bool("services")) {
-    services.erase(std::ranges::unique(services).begin(), services.end());
+  if (lists_services)
     for (const std::string& service : services) std::puts(service.c_str());
-  } else if (!ctx.args.get_bool("quiet") && is_template) {
-    TRY(const std::string text, cli::format_list(ps_format(), format, template_rows));
-    std::fputs(text.c_str(), stdout);
-  } else if (!ctx.args.get_bool("quiet") && format == "table") {
-    print_table(rows);
+  if (lists_services || is_quiet || format == "json") return 0;
+  if (format == "table") {
+    print_ps_table(containers, ctx.args.get_bool("no-trunc"));
+    return 0;
   }
+  TRY(const std::string text, cli::format_list(ps_format(), format, rows));
+  std::fputs(text.c_str(), stdout);
   return 0;
 }
 
@@ -169,25 +168,26 @@ Result<int> ls_command(CommandContext& ctx) {
     if (!filter.starts_with("name="))
       return fail(Code::kInvalid, "invalid filter \"" + filter + "\": expected name=TEXT");
   }
-  TRY(const Json listed, get(ctx.api, "/containers/json?all=1&" + label_filter({label::kProject})));
+  TRY(const auto summaries, ctx.client.containers().list(
+                                {.all = true, .filters = client::Filters().add("label", label::kProject)}));
   struct ProjectSummary {
     std::map<std::string, int> states;
     std::string files;
   };
   std::map<std::string, ProjectSummary> projects;
-  for (const Json& item : listed.get_array()) {
-    const ProjectContainer container = parse_project_container(item);
+  for (const client::ContainerSummary& summary : summaries) {
+    const ProjectContainer container = to_project_container(summary);
     if (container.hash.empty() || container.is_one_off) continue;
-    ProjectSummary& found = projects[string_at(item.at("Labels"), {label::kProject})];
+    ProjectSummary& found = projects[label_value(summary.labels, label::kProject)];
     ++found.states[container.state];
-    found.files = string_at(item.at("Labels"), {label::kConfigFiles});
+    found.files = label_value(summary.labels, label::kConfigFiles);
   }
-  Rows rows = {{"NAME", "STATUS", "CONFIG FILES"}};
+  cli::TableRows rows = {{"NAME", "STATUS", "CONFIG FILES"}};
   JsonArray objects;
   for (const auto& [name, found] : projects) {
     if (!found.states.contains("running") && !ctx.args.get_bool("all")) continue;
     const bool matches = std::ranges::all_of(ctx.args.get_list("filter"), [&](const std::string& filter) {
-      return filter.starts_with("name=") && name.contains(filter.substr(5));
+      return name.contains(filter.substr(5));
     });
     if (!matches) continue;
     std::vector<std::string> states;
@@ -202,7 +202,7 @@ Result<int> ls_command(CommandContext& ctx) {
   } else if (ctx.args.get("format") == "json") {
     std::puts(dump(objects).c_str());
   } else {
-    print_table(rows);
+    std::fputs(cli::format_table(rows).c_str(), stdout);
   }
   return 0;
 }
@@ -210,19 +210,19 @@ Result<int> ls_command(CommandContext& ctx) {
 Result<int> images_command(CommandContext& ctx) {
   TRY(const ProjectState project_state, load_project_state(ctx));
   TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, project_state));
-  Rows rows = {{"CONTAINER", "IMAGE", "IMAGE ID", "SIZE"}};
+  cli::TableRows rows = {{"CONTAINER", "IMAGE", "IMAGE ID", "SIZE"}};
   JsonArray objects;
   std::vector<std::string> ids;
   for (const ProjectContainer& container : containers) {
-    TRY(const Json found, get(ctx.api, "/containers/" + container.id + "/json"));
-    TRY(const Json image, get(ctx.api, "/images/" + str(found.at("Image")) + "/json"));
-    const std::string id = str(found.at("Image"));
+    TRY(const client::ContainerDetails details, ctx.client.containers().inspect(container.id));
+    const std::string& id = details.image_id;
+    TRY(const Json image, ctx.client.images().inspect_raw(id));
+    const int64_t size = int_at(image, {"Size"});
     const std::string bare_id = id.starts_with("sha256:") ? id.substr(7) : id;
-    const std::string name = str(found.at("Config").at("Image"));
-    rows.push_back({container.name, name, bare_id.substr(0, 12),
-                    human_size(static_cast<double>(image.at("Size").to_number<int64_t>()))});
-    objects.push_back(JsonObject{
-        {"ID", id}, {"ContainerName", container.name}, {"Image", name}, {"Size", image.at("Size")}});
+    rows.push_back(
+        {container.name, details.image, bare_id.substr(0, 12), human_size(static_cast<double>(size))});
+    objects.push_back(
+        JsonObject{{"ID", id}, {"ContainerName", container.name}, {"Image", details.image}, {"Size", size}});
     if (std::ranges::find(ids, bare_id) == ids.end()) ids.push_back(bare_id);
   }
   if (ctx.args.get_bool("quiet")) {
@@ -230,41 +230,32 @@ Result<int> images_command(CommandContext& ctx) {
   } else if (ctx.args.get("format") == "json") {
     std::puts(dump(objects).c_str());
   } else {
-    print_table(rows);
+    std::fputs(cli::format_table(rows).c_str(), stdout);
   }
   return 0;
 }
 
 Result<int> port_command(CommandContext& ctx) {
-  if (ctx.args.positional.size() != 2)
-    return fail(Code::kInvalid, "port requires a service name and a container port");
   const std::string service = ctx.args.positional[0];
   const std::string port = ctx.args.positional[1];
   ctx.args.positional = {service};
   TRY(const ProjectState project_state, load_project_state(ctx));
   TRY(const ProjectContainer container, select_one_container(ctx, project_state, service));
-  const std::string protocol = ctx.args.get("protocol");
-  TRY(const Json found, get(ctx.api, "/containers/" + container.id + "/json"));
-  const Json* bindings =
-      cli::object_at(found, {"NetworkSettings", "Ports"}).if_contains(port + "/" + protocol);
-  if (!bindings || !bindings->is_array() || bindings->get_array().empty())
-    return fail(Code::kNotFound, "no port " + port + "/" + protocol + " for container " + container.name);
-  const Json& first = bindings->get_array()[0];
-  std::printf("%s:%s\n", string_at(first, {"HostIp"}).c_str(), string_at(first, {"HostPort"}).c_str());
+  const std::string key = port + "/" + ctx.args.get("protocol");
+  TRY(client::ContainerDetails details, ctx.client.containers().inspect(container.id));
+  const std::vector<client::PortBinding>& bindings = details.ports[key];
+  if (bindings.empty()) return fail(Code::kNotFound, "no port " + key + " for container " + container.name);
+  std::printf("%s:%s\n", bindings[0].host_ip.c_str(), bindings[0].host_port.c_str());
   return 0;
 }
 
 // Returns the same fields as `volume ls`.
-static JsonObject volume_row(const Json& volume) {
-  std::vector<std::string> labels;
-  for (const auto& [name, value] : cli::object_at(volume, {"Labels"}))
-    labels.push_back(std::string(name) + "=" + str(value));
-  std::ranges::sort(labels);
-  JsonObject out{{"Driver", volume.at("Driver")},
-                 {"Labels", join(labels, ",")},
-                 {"Mountpoint", volume.at("Mountpoint")},
-                 {"Name", volume.at("Name")},
-                 {"Scope", volume.at("Scope")}};
+static JsonObject volume_row(const client::VolumeSummary& volume) {
+  JsonObject out{{"Driver", volume.driver},
+                 {"Labels", format_labels(volume.labels)},
+                 {"Mountpoint", volume.mountpoint},
+                 {"Name", volume.name},
+                 {"Scope", volume.scope}};
   for (const char* unknown : {"Availability", "Group", "Links", "Size", "Status"}) out[unknown] = "N/A";
   return out;
 }
@@ -282,17 +273,15 @@ Result<int> volumes_command(CommandContext& ctx) {
   TRYV(select_containers(ctx, project_state));
   std::vector<std::string> selected_volumes;
   for (const std::string& name : ctx.args.positional) {
-    const YamlNode* service = project_state.project.section("services").find(name);
+    const YamlNode* service = project_state.project.find_service(name);
     const YamlNode* mounts = service ? service->find("volumes") : nullptr;
     if (!mounts) continue;
     for (const YamlNode& mount : mounts->items) selected_volumes.push_back(mount.text_of("source"));
   }
-  TRY(const Json response,
-      get(ctx.api, "/volumes?" + label_filter({label::kProject + "=" + project_state.project.name})));
+  TRY(const auto volumes, ctx.client.volumes().list(project_filter(project_state.project.name)));
   std::vector<JsonObject> rows;
-  const Json& volumes = response.at("Volumes");
-  for (const Json& volume : volumes.is_array() ? volumes.get_array() : JsonArray()) {
-    const std::string key = string_at(volume, {"Labels", label::kVolume});
+  for (const client::VolumeSummary& volume : volumes) {
+    const std::string key = label_value(volume.labels, label::kVolume);
     if (!ctx.args.positional.empty() && std::ranges::find(selected_volumes, key) == selected_volumes.end())
       continue;
     rows.push_back(volume_row(volume));

@@ -1,11 +1,17 @@
 // The subcommands of `panal compose`, with their flags and help texts.
-#include "cli/compose/compose.h"
+#include "cli/compose/commands/commands.h"
 
 namespace panal::compose {
 namespace {
 
 using cli::Flag;
 using cli::FlagType;
+
+// Every subcommand accepts these flags in addition to its own.
+constexpr Flag kCommonFlags[] = {
+    {"dry-run", 0, FlagType::kBool, "Show what the command would do without changing anything"},
+    {"help", 'h', FlagType::kBool, "Show this help"},
+};
 
 constexpr Flag kCreate[] = {
     {"build", 0, FlagType::kBool, "Build images before creating containers"},
@@ -360,6 +366,17 @@ const std::vector<Subcommand>& subcommands() {
        watch_command},
   };
   return kSubcommands;
+}
+
+cli::Command to_cli_command(const Subcommand& subcommand) {
+  return {subcommand.name,  "",      subcommand.arguments,         subcommand.help,
+          subcommand.flags, nullptr, subcommand.stops_at_first_arg};
+}
+
+std::vector<cli::Flags> flags_of(const Subcommand& subcommand) {
+  std::vector<cli::Flags> out(subcommand.flags.begin(), subcommand.flags.end());
+  out.emplace_back(kCommonFlags);
+  return out;
 }
 
 }  // namespace panal::compose

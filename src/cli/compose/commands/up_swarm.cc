@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "cli/compose/commands/commands.h"
+#include "cli/compose/commands/selection.h"
 #include "cli/compose/commands/up_swarm.h"
-#include "cli/compose/selection.h"
+#include "cli/compose/swarm/deployer.h"
 
 namespace panal::compose {
 namespace {
@@ -84,21 +86,18 @@ Result<> set_replicas(Project& project, const std::map<std::string, int>& counts
 
 }  // namespace
 
-Result<int> deploy_to_swarm(CommandContext& ctx, Project project, const UpOptions& up_options) {
+Result<int> deploy_to_swarm(const CommandContext& ctx, Project project, const UpOptions& up_options) {
   TRYV(check_swarm_flags(ctx.args));
   TRYV(set_replicas(project, up_options.scale));
-  DeployOptions options{
-      .prune = up_options.remove_orphans,
-      .wait = !global_options().dry_run && (!ctx.args.get_bool("detach") || ctx.args.get_bool("wait")),
-      .wait_timeout_seconds = static_cast<int>(ctx.args.get_int("wait-timeout")),
-      .force_build = up_options.force_build || up_options.pull == "build",
-      .dry_run = global_options().dry_run,
-      .allow_build = up_options.allow_build,
-      .quiet_build = up_options.quiet_build,
-      .pull = up_options.pull,
-      .include_dependencies = up_options.include_dependencies};
-  if (global_options().is_quiet) options.report = [](const std::string&) {};
-  if (global_options().json_progress)
+  // Compose pulls with the user's credentials, so the nodes get them too.
+  DeployOptions options{.prune = up_options.remove_orphans,
+                        .wait = !ctx.args.get_bool("detach") || ctx.args.get_bool("wait"),
+                        .wait_for_dependencies = up_options.include_dependencies,
+                        .wait_timeout_seconds = up_options.wait_timeout_seconds,
+                        .images = up_options.images,
+                        .send_credentials = true};
+  if (ctx.progress == ProgressMode::kQuiet) options.report = [](const std::string&) {};
+  if (ctx.progress == ProgressMode::kJson)
     options.report = [](const std::string& text) {
       std::fprintf(stderr, "%s\n", dump(JsonObject{{"text", text}}).c_str());
     };
@@ -110,7 +109,7 @@ Result<int> deploy_to_swarm(CommandContext& ctx, Project project, const UpOption
                           std::ranges::find(up_options.services, name) != up_options.services.end();
     options.recreate[name] = is_named ? up_options.recreate : up_options.recreate_dependencies;
   }
-  return deploy_stack(ctx, project, project.name, options);
+  return deploy_stack(ctx, project, options);
 }
 
 }  // namespace panal::compose

@@ -4,8 +4,9 @@
 #include <atomic>
 #include <set>
 
+#include "cli/compose/operations/images.h"
 #include "cli/compose/operations/lifecycle.h"
-#include "compose/spec/map_index.h"
+#include "cli/compose/operations/resources.h"
 
 namespace panal::compose {
 
@@ -16,32 +17,25 @@ struct UpOptions {
   RecreatePolicy recreate_dependencies = RecreatePolicy::kIfChanged;
   bool renew_anonymous_volumes = false;
   bool remove_orphans = false;
-  bool recreate_volumes = false;  // if their configuration changed; this deletes their data
+  OutdatedVolume outdated_volumes = OutdatedVolume::kKeep;
   std::map<std::string, int> scale;
-  std::string stop_timeout;
-  bool quiet_pull = false;
-  bool quiet_build = false;
-  std::string pull;  // "always", "missing" or "never"; empty uses pull_policy
-  bool force_build = false;
-  bool allow_build = true;
+  client::StopOptions stop;
+  ImageOptions images;
   bool create_containers = true;  // if false, only images, networks and volumes
   bool start_containers = true;   // the caller will call start()
   int wait_timeout_seconds = 0;   // 0 is unlimited
 };
 
-// Validates and returns the value of --pull.
-Result<std::string> parse_pull_policy(const Args& args);
-
 class Converger {
  public:
-  Converger(CommandContext& ctx, const Project& project, UpOptions options)
-      : ctx_(ctx), api_(ctx.api), project_(project), options_(std::move(options)) {}
+  Converger(const Context& ctx, const Project& project, UpOptions options)
+      : ctx_(ctx), project_(project), options_(std::move(options)) {}
 
   // Creates or updates images, networks, volumes and containers. It starts nothing.
   Result<> create_resources();
   // Creates a container for `compose run` and returns its ID. `params` must have the service and the slug.
   Result<std::string> create_one_off(ContainerParams params);
-  /// Starts the containers in dependency order. Setting `cancelled` ends all waits.
+  // Starts the containers in dependency order. Setting `cancelled` ends all waits.
   Result<> start(const std::atomic<bool>* cancelled = nullptr) const;
   // Waits until all containers are healthy, or running if they have no health check.
   Result<> wait() const;
@@ -51,22 +45,19 @@ class Converger {
  private:
   Result<> select_services();
   Result<> ensure_networks();
-  Result<> ensure_network(const std::string& key);
-  Result<> ensure_volumes();
+
   Result<> handle_orphans();
+  Result<> list_containers();
   Result<> converge_all();
   Result<> converge_service(const std::string& service);
   bool has_lost_namespace(const std::string& service);
-  Result<ProjectContainer> create_container(const std::string& service, int number,
-                                            const ProjectContainer* replaced);
+  Result<ContainerRef> create_container(const std::string& service, int number,
+                                        const ProjectContainer* replaced);
   Result<> stop_dependents(const std::string& service);
   int replica_count(const std::string& service) const;
-  const YamlNode& service_node(const std::string& name) const {
-    return *find_sorted(project_.section("services"), name);
-  }
+  const YamlNode& service_node(const std::string& name) const { return *project_.find_service(name); }
 
-  CommandContext& ctx_;
-  const Api& api_;
+  const Context& ctx_;
   const Project& project_;
   UpOptions options_;
   std::vector<std::string> selected_;
@@ -75,8 +66,8 @@ class Converger {
   std::map<std::string, std::string> images_;
   ContainerRefsByService running_;
   ContainersByService containers_;  // as listed at the start, with later state changes
-  std::multimap<std::string, std::string>
-      restarts_with_;                 // from a service to the selected services that restart with it
+  // From a service to the selected services that restart with it.
+  std::multimap<std::string, std::string> restarts_with_;
   std::vector<std::string> adopted_;  // not selected, but recreated because they share a namespace
 };
 

@@ -1,9 +1,10 @@
 #include "cli/compose/operations/image_builder.h"
 
-#include "cli/compose/containers.h"
-#include "cli/compose/operations/subprocess.h"
+#include "cli/compose/operations/containers.h"
+#include "cli/compose/operations/delegate.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
+#include "compose/plan/requests.h"
 
 namespace panal::compose {
 namespace {
@@ -79,7 +80,7 @@ Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& 
     std::string location = entry.value.text;
     if (location.starts_with(kServiceContextPrefix)) {
       const std::string other = location.substr(kServiceContextPrefix.size());
-      const YamlNode* dependency = project_.section("services").find(other);
+      const YamlNode* dependency = project_.find_service(other);
       if (!dependency)
         return fail(Code::kNotFound,
                     "services." + service + ".build.additional_contexts: no such service: " + other);
@@ -93,7 +94,7 @@ Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& 
 
 Result<> ImageBuilder::build(const std::string& service) {
   if (!started_.insert(service).second) return {};
-  const YamlNode& build = *project_.section("services").find(service)->find("build");
+  const YamlNode& build = *project_.find_service(service)->find("build");
   const std::string image = service_image(project_, service);
   if (const std::string isolation = build.text_of("isolation"); !isolation.empty() && isolation != "default")
     return fail(Code::kUnsupported,
@@ -114,11 +115,11 @@ Result<> ImageBuilder::build(const std::string& service) {
   if (!text && context.starts_with('/') && !file.starts_with('/')) file = context + "/" + file;
   add_flag(argv, "--file", file);
   argv.push_back(context);
-  if (global_options().dry_run) {
-    report_progress("Image", image, "Built");
+  if (ctx_.dry_run) {
+    ctx_.report("Image", image, "Built");
     return {};
   }
-  TRY(const int code, run_cli(ctx_, argv, text ? &text->text : nullptr));
+  TRY(const int code, spawn_cli(ctx_, argv, text ? &text->text : nullptr));
   if (code) return fail(Code::kInternal, "failed to build the image of service \"" + service + "\"");
   return {};
 }

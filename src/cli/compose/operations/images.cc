@@ -2,22 +2,21 @@
 
 #include <algorithm>
 
+#include "cli/compose/operations/delegate.h"
 #include "cli/compose/operations/image_builder.h"
-#include "cli/compose/operations/subprocess.h"
-#include "client/client.h"
-#include "compose/spec/map_index.h"
+#include "client/images.h"
+#include "compose/plan/requests.h"
 
 namespace panal::compose {
 namespace {
 
 class ImageProvider {
  public:
-  ImageProvider(const CommandContext& ctx, const Project& project, const UpOptions& options)
+  ImageProvider(const Context& ctx, const Project& project, const ImageOptions& options)
       : ctx_(ctx),
         project_(project),
         options_(options),
-        builder_(ctx, project,
-                 options.quiet_build ? std::vector<std::string>{"--quiet"} : std::vector<std::string>{}) {}
+        builder_(ctx, project, quiet_build_flags(options.quiet_build)) {}
 
   bool can_build(const std::string& name) const {
     return options_.allow_build && service(name).find("build");
@@ -25,13 +24,14 @@ class ImageProvider {
 
   Result<> ensure(const std::string& name) {
     const std::string image = tagged_service_image(project_, name);
-    const std::string policy = options_.pull.empty() ? service(name).text_of("pull_policy") : options_.pull;
-    if (can_build(name) && (options_.force_build || policy == "build")) return build(name);
+    const auto declared = parse_pull_policy(service(name).text_of("pull_policy"));
+    const PullPolicy policy = options_.pull.value_or(declared.value_or(PullPolicy::kMissing));
+    if (can_build(name) && (options_.force_build || policy == PullPolicy::kBuild)) return build(name);
     if (updated_.contains(image)) return {};
     TRY(const std::string id, id_of(name));
-    if (!id.empty() && policy != "always") return {};
-    if (policy == "never" && can_build(name)) return build(name);
-    if (policy == "never")
+    if (!id.empty() && policy != PullPolicy::kAlways) return {};
+    if (policy == PullPolicy::kNever && can_build(name)) return build(name);
+    if (policy == PullPolicy::kNever)
       return fail(Code::kNotFound, "no such image: " + service_image(project_, name) +
                                        "; the pull policy is \"never\", so pull or load the image first");
     if (!service(name).find("image")) {
@@ -50,15 +50,13 @@ class ImageProvider {
   Result<std::string> id_of(const std::string& name) {
     const std::string image = service_image(project_, name);
     if (const auto cached = ids_.find(image); cached != ids_.end()) return cached->second;
-    const auto found = get(ctx_.api, "/images/" + url_encode(image) + "/json");
+    const auto found = ctx_.client.images().inspect_raw(image);
     if (!found && found.error().code != Code::kNotFound) return fail(found.error());
-    return ids_[image] = found ? cli::string_at(*found, {"Id"}) : "";
+    return ids_[image] = found ? string_at(*found, {"Id"}) : "";
   }
 
  private:
-  const YamlNode& service(const std::string& name) const {
-    return *find_sorted(project_.section("services"), name);
-  }
+  const YamlNode& service(const std::string& name) const { return *project_.find_service(name); }
 
   Result<> build(const std::string& name) {
     TRYV(builder_.build(name));
@@ -71,9 +69,9 @@ class ImageProvider {
     ids_.clear();  // A build can move other tags too.
   }
 
-  const CommandContext& ctx_;
+  const Context& ctx_;
   const Project& project_;
-  const UpOptions& options_;
+  const ImageOptions& options_;
   ImageBuilder builder_;
   std::set<std::string> updated_;           // images that this command has built or pulled
   std::map<std::string, std::string> ids_;  // by image name
@@ -81,15 +79,39 @@ class ImageProvider {
 
 }  // namespace
 
+std::optional<PullPolicy> parse_pull_policy(std::string_view text) {
+  if (text == "missing" || text == "if_not_present") return PullPolicy::kMissing;
+  if (text == "always") return PullPolicy::kAlways;
+  if (text == "never") return PullPolicy::kNever;
+  if (text == "build") return PullPolicy::kBuild;
+  return std::nullopt;
+}
+
+Result<> pull_image(const Context& ctx, const Project& project, const std::string& service, bool is_quiet) {
+  const std::string image = service_image(project, service);
+  if (ctx.dry_run) {
+    ctx.report("Image", image, "Pulled");
+    return {};
+  }
+  std::vector<std::string> args = {"pull"};
+  if (is_quiet || ctx.progress == ProgressMode::kJson) args.emplace_back("--quiet");
+  const std::string platform = project.find_service(service)->text_of("platform");
+  if (!platform.empty()) args.push_back("--platform=" + platform);
+  args.insert(args.end(), {"--", image});
+  TRY(const int code, run_cli(ctx, std::move(args)));
+  if (code) return fail(Code::kNotFound, "failed to pull image " + image + " of service \"" + service + "\"");
+  return {};
+}
+
 std::string tagged_service_image(const Project& project, const std::string& service) {
   const std::string image = service_image(project, service);
   const bool has_tag = image.find(':', image.rfind('/') + 1) != image.npos;
   return has_tag ? image : image + ":latest";
 }
 
-Result<std::map<std::string, std::string>> ensure_images(const CommandContext& ctx, const Project& project,
+Result<std::map<std::string, std::string>> ensure_images(const Context& ctx, const Project& project,
                                                          const std::vector<std::string>& services,
-                                                         const UpOptions& options) {
+                                                         const ImageOptions& options) {
   ImageProvider images(ctx, project, options);
   std::vector<std::string> ordered = services;
   std::ranges::stable_partition(ordered, [&](const std::string& name) { return images.can_build(name); });

@@ -1,26 +1,34 @@
 // Starts, stops and removes the containers of a project. These functions run the service's lifecycle hooks
 // and report progress.
 #pragma once
-#include "cli/compose/containers.h"
+#include "cli/compose/operations/containers.h"
+#include "compose/plan/requests.h"
 
 namespace panal::compose {
 
-// Runs the `pre_stop` hooks and stops the container. `timeout` is in seconds; if it is empty, the container's
-// own timeout applies.
-Result<> stop_container(const Api& api, const ProjectContainer& container, const YamlNode* service,
-                        const std::string& timeout);
-Result<> remove_container(const Api& api, const ProjectContainer& container, bool with_volumes);
 // Injects secrets and configs, starts the container, and runs the `post_start` hooks.
-Result<> start_container(const Api& api, const ProjectContainer& container, const Project& project);
-
-// Copies the secrets and configs that come from a variable or from inline content into a container.
-Result<> inject_files(const Api& api, const std::string& id, const Project& project, const YamlNode& service);
-
+Result<> start_container(const Context& ctx, const Project& project, const ProjectContainer& container);
+// Runs the `pre_stop` hooks and stops the container. It does nothing if the container is not active.
+Result<> stop_container(const Context& ctx, const Project& project, const ProjectContainer& container,
+                        const client::StopOptions& options);
 // Stops containers in reverse dependency order. Containers at the same depth stop concurrently.
-Result<> stop_in_dependency_order(const Api& api, const std::vector<ProjectContainer>& containers,
-                                  const YamlNode& services, const std::string& timeout);
+Result<> stop_in_dependency_order(const Context& ctx, const Project& project,
+                                  const std::vector<ProjectContainer>& containers,
+                                  const client::StopOptions& options);
 
-// Runs the commands of a `post_start` or `pre_stop` list in the container. `hooks` may be null.
-Result<> run_hooks(const Api& api, const ProjectContainer& container, const YamlNode* hooks);
+enum class AnonymousVolumes { kKeep, kRemove };
+// Removes a container, and kills it first if it is running.
+Result<> remove_container(const Context& ctx, const ProjectContainer& container,
+                          AnonymousVolumes volumes = AnonymousVolumes::kKeep);
+Result<> remove_containers(const Context& ctx, const std::vector<ProjectContainer>& containers,
+                           AnonymousVolumes volumes = AnonymousVolumes::kKeep);
+
+Result<> copy_into_container(const Context& ctx, const std::string& id,
+                             const std::vector<InjectedFile>& files);
+// Copies the secrets and configs that come from a variable or from inline content into a container.
+Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
+                      const std::string& id);
+// Runs one command of `post_start`, `pre_stop` or a watch rule in the container, and prints its output.
+Result<> run_hook(const Context& ctx, const ProjectContainer& container, const YamlNode& hook);
 
 }  // namespace panal::compose

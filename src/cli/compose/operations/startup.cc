@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "cli/compose/operations/lifecycle.h"
-#include "compose/plan/convert.h"
+#include "compose/dependencies.h"
 
 namespace panal::compose {
 namespace {
@@ -15,41 +15,36 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto kPollInterval = std::chrono::milliseconds(100);
 constexpr size_t kMaxParallelStarts = 16;
-constexpr std::string_view kStarted = "service_started";
-constexpr std::string_view kCompleted = "service_completed_successfully";
 
-const std::vector<YamlEntry>& dependencies_of(const YamlNode* service) {
-  static const std::vector<YamlEntry> kNone;
-  const YamlNode* depends_on = service ? service->find("depends_on") : nullptr;
-  return depends_on ? depends_on->entries : kNone;
+bool has_exited(const client::ContainerDetails& container) {
+  return container.status == "exited" || container.status == "dead";
 }
 
 // Returns false while the condition may still become true, and an error once it cannot.
-Result<bool> is_condition_met(const Api& api, const std::string& condition,
-                              const ProjectContainer& container) {
-  TRY(const ContainerStatus state, inspect_status(api, container.id));
-  const bool has_exited = state.status == "exited" || state.status == "dead";
-  if (condition == kCompleted) {
-    if (!has_exited) return false;
+Result<bool> is_condition_met(const Context& ctx, Condition condition, const ProjectContainer& container) {
+  TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
+  if (condition == Condition::kCompleted) {
+    if (!has_exited(state)) return false;
     if (state.exit_code == 0) return true;
     return fail(Code::kInternal, "service \"" + container.service + "\" didn't complete successfully: exit " +
                                      std::to_string(state.exit_code));
   }
   const std::string failed = "dependency failed to start: container " + container.name + " ";
-  if (has_exited) return fail(Code::kInternal, failed + "exited (" + std::to_string(state.exit_code) + ")");
+  if (has_exited(state))
+    return fail(Code::kInternal, failed + "exited (" + std::to_string(state.exit_code) + ")");
   if (state.health.empty()) return fail(Code::kInternal, failed + "has no healthcheck configured");
   if (state.health == "unhealthy") return fail(Code::kInternal, failed + "is unhealthy");
   return state.health == "healthy";
 }
 
-/// One condition on one service, shared by all services that wait for it.
+// One condition on one service, shared by all services that wait for it.
 struct Gate {
   struct Waiter {
     std::string service;
     bool is_required;
   };
   std::string service;
-  std::string condition;
+  Condition condition = Condition::kStarted;
   std::vector<Waiter> waiters;
   size_t met = 0;  // how many of the service's containers have met the condition
   bool is_announced = false;
@@ -57,12 +52,12 @@ struct Gate {
   Clock::time_point next_poll;
 };
 
-/// The calling thread owns the graph. Worker threads only start containers and report to `finished_`.
+// The calling thread owns the graph. Worker threads only start containers and report to `finished_`.
 class StartupScheduler {
  public:
-  StartupScheduler(const Api& api, const Project& project, const StartOptions& options,
+  StartupScheduler(const Context& ctx, const Project& project, const StartOptions& options,
                    ContainersByService containers)
-      : api_(api), project_(project), options_(options), containers_(std::move(containers)) {}
+      : ctx_(ctx), project_(project), options_(options), containers_(std::move(containers)) {}
 
   Result<> run() {
     build_graph();
@@ -81,15 +76,13 @@ class StartupScheduler {
 
  private:
   void build_graph() {
-    std::map<std::string_view, const YamlNode*> nodes;
-    for (const YamlEntry& entry : project_.section("services").entries) nodes[entry.key] = &entry.value;
     for (const std::string& name : options_.services) pending_[name] = 0;
     for (const std::string& name : options_.services) {
-      const auto node = nodes.find(name);
-      const bool is_active = node != nodes.end();
-      for (const YamlEntry& dependency : dependencies_of(is_active ? node->second : nullptr)) {
-        const bool is_outside = !pending_.contains(dependency.key);
-        if (is_outside && (options_.ignores_other_services || !nodes.contains(dependency.key))) continue;
+      const YamlNode* service = project_.find_service(name);  // null for an orphan
+      for (const Dependency& dependency : service ? dependencies_of(*service) : std::vector<Dependency>()) {
+        const bool is_outside = !pending_.contains(dependency.service);
+        if (is_outside && (options_.ignores_other_services || !project_.find_service(dependency.service)))
+          continue;
         add_waiter(name, dependency);
       }
       if (pending_[name] == 0) ready_.push_back(name);
@@ -98,12 +91,11 @@ class StartupScheduler {
       if (!pending_.contains(name)) open_gates(name);
   }
 
-  void add_waiter(const std::string& service, const YamlEntry& dependency) {
-    const std::string condition = dependency.value.text_of("condition");
-    Gate& gate = gates_[dependency.key][condition];
-    gate.service = dependency.key;
-    gate.condition = condition;
-    gate.waiters.push_back({service, dependency.value.text_of("required") != "false"});
+  void add_waiter(const std::string& service, const Dependency& dependency) {
+    Gate& gate = gates_[dependency.service][dependency.condition];
+    gate.service = dependency.service;
+    gate.condition = dependency.condition;
+    gate.waiters.push_back({service, dependency.is_required});
     ++pending_[service];
   }
 
@@ -117,18 +109,18 @@ class StartupScheduler {
   }
 
   Result<bool> check(Gate& gate) {
-    if (gate.condition == kStarted || global_options().dry_run) return true;
+    if (gate.condition == Condition::kStarted || ctx_.dry_run) return true;
     const std::vector<ProjectContainer>& containers = containers_[gate.service];
     if (containers.empty() && options_.requires_containers)
       return fail(Code::kNotFound, "service \"" + gate.service + "\" has no container");
     if (!std::exchange(gate.is_announced, true))
       for (const ProjectContainer& container : containers)
-        report_progress("Container", container.name, "Waiting");
+        ctx_.report("Container", container.name, "Waiting");
     for (; gate.met < containers.size(); ++gate.met) {
-      TRY(const bool met, is_condition_met(api_, gate.condition, containers[gate.met]));
+      TRY(const bool met, is_condition_met(ctx_, gate.condition, containers[gate.met]));
       if (!met) break;
-      report_progress("Container", containers[gate.met].name,
-                      gate.condition == kCompleted ? "Exited" : "Healthy");
+      ctx_.report("Container", containers[gate.met].name,
+                  gate.condition == Condition::kCompleted ? "Exited" : "Healthy");
     }
     if (gate.met == containers.size()) return true;
     const std::chrono::seconds timeout(options_.timeout_seconds);
@@ -138,7 +130,7 @@ class StartupScheduler {
     return false;
   }
 
-  /// Returns true when the gate needs no further polls. After an error nothing is awaited any more.
+  // Returns true when the gate needs no further polls. After an error nothing is awaited any more.
   bool poll(Gate& gate) {
     if (Clock::now() < gate.next_poll) return false;
     const Result<bool> met = check(gate);
@@ -157,12 +149,12 @@ class StartupScheduler {
 
   Result<> start(const std::vector<ProjectContainer>& containers) const {
     for (const ProjectContainer& container : containers)
-      if (container.state != "running") TRYV(start_container(api_, container, project_));
+      if (!container.is_running()) TRYV(start_container(ctx_, project_, container));
     return {};
   }
 
   void launch() {
-    const size_t limit = global_options().max_parallel ? global_options().max_parallel : kMaxParallelStarts;
+    const size_t limit = ctx_.max_parallel ? ctx_.max_parallel : kMaxParallelStarts;
     for (; !ready_.empty() && workers_.size() < limit; ready_.pop_front()) {
       const std::string& name = ready_.front();
       workers_[name] = std::thread([this, name, containers = containers_[name]] {
@@ -192,13 +184,13 @@ class StartupScheduler {
     if (result_) result_ = fail(error);
   }
 
-  const Api& api_;
+  const Context& ctx_;
   const Project& project_;
   const StartOptions& options_;
   ContainersByService containers_;
-  std::map<std::string, size_t> pending_;                     // unmet dependencies of each service to start
-  std::map<std::string, std::map<std::string, Gate>> gates_;  // by service and condition
-  std::vector<Gate*> open_;                                   // gates whose service has started
+  std::map<std::string, size_t> pending_;                   // unmet dependencies of each service to start
+  std::map<std::string, std::map<Condition, Gate>> gates_;  // by service and condition
+  std::vector<Gate*> open_;                                 // gates whose service has started
   std::deque<std::string> ready_;
   std::map<std::string, std::thread> workers_;
   Result<> result_;
@@ -208,13 +200,12 @@ class StartupScheduler {
   std::vector<std::pair<std::string, Result<>>> finished_;  // guarded by mutex_
 };
 
-/// `is_job`: another service waits for this one to complete, so running is not enough.
-Result<bool> is_ready(const Api& api, const ProjectContainer& container, bool is_job) {
-  TRY(const ContainerStatus state, inspect_status(api, container.id));
-  const bool has_exited = state.status == "exited" || state.status == "dead";
+// `is_job`: another service waits for this one to complete, so running is not enough.
+Result<bool> is_ready(const Context& ctx, const ProjectContainer& container, bool is_job) {
+  TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
   // A job may exit successfully at any moment, whether or not others wait for it.
-  if (has_exited && state.exit_code == 0) return true;
-  if (has_exited)
+  if (has_exited(state) && state.exit_code == 0) return true;
+  if (has_exited(state))
     return fail(Code::kInternal,
                 "container " + container.name + " exited (" + std::to_string(state.exit_code) + ")");
   if (state.health == "unhealthy")
@@ -224,38 +215,38 @@ Result<bool> is_ready(const Api& api, const ProjectContainer& container, bool is
 
 }  // namespace
 
-Result<> start_services(const Api& api, const Project& project, const StartOptions& options) {
-  TRY(ContainersByService containers, list_containers_by_service(api, project.name));
-  return StartupScheduler(api, project, options, std::move(containers)).run();
+Result<> start_services(const Context& ctx, const Project& project, const StartOptions& options) {
+  TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
+  return StartupScheduler(ctx, project, options, std::move(containers)).run();
 }
 
-Result<> wait_for_dependencies(const Api& api, const Project& project, const std::string& service) {
-  TRY(ContainersByService containers, list_containers_by_service(api, project.name));
+Result<> wait_for_dependencies(const Context& ctx, const Project& project, const std::string& service) {
+  TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
   containers.erase(service);
   const StartOptions options{.services = {service}};
-  return StartupScheduler(api, project, options, std::move(containers)).run();
+  return StartupScheduler(ctx, project, options, std::move(containers)).run();
 }
 
-Result<> wait_until_ready(const Api& api, const Project& project, const std::vector<std::string>& names,
+Result<> wait_until_ready(const Context& ctx, const Project& project, const std::vector<std::string>& names,
                           int timeout_seconds) {
-  if (global_options().dry_run) return {};
+  if (ctx.dry_run) return {};
   const auto deadline = Clock::now() + std::chrono::seconds(timeout_seconds);
   std::set<std::string> jobs;
   for (const YamlEntry& service : project.section("services").entries)
-    for (const YamlEntry& dependency : dependencies_of(&service.value))
-      if (dependency.value.text_of("condition") == kCompleted) jobs.insert(dependency.key);
-  TRY(ContainersByService containers, list_containers_by_service(api, project.name));
+    for (const Dependency& dependency : dependencies_of(service.value))
+      if (dependency.condition == Condition::kCompleted) jobs.insert(dependency.service);
+  TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
   std::vector<ProjectContainer> waiting;
   for (const std::string& name : names)
     waiting.insert(waiting.end(), containers[name].begin(), containers[name].end());
-  for (const ProjectContainer& container : waiting) report_progress("Container", container.name, "Waiting");
+  for (const ProjectContainer& container : waiting) ctx.report("Container", container.name, "Waiting");
   for (;;) {
     std::vector<ProjectContainer> remaining;
     for (const ProjectContainer& container : waiting) {
       const bool is_job = jobs.contains(container.service);
-      TRY(const bool ready, is_ready(api, container, is_job));
+      TRY(const bool ready, is_ready(ctx, container, is_job));
       if (ready)
-        report_progress("Container", container.name, is_job ? "Exited" : "Healthy");
+        ctx.report("Container", container.name, is_job ? "Exited" : "Healthy");
       else
         remaining.push_back(container);
     }

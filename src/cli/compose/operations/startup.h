@@ -3,7 +3,8 @@
 #pragma once
 #include <atomic>
 
-#include "cli/compose/containers.h"
+#include "cli/compose/operations/containers.h"
+#include "compose/project.h"
 
 namespace panal::compose {
 
@@ -15,13 +16,13 @@ struct StartOptions {
   const std::atomic<bool>* cancelled = nullptr;
 };
 
-/// Starts every container of these services that is not running. Returns the first error.
-Result<> start_services(const Api& api, const Project& project, const StartOptions& options);
-/// Waits until the `depends_on` conditions of one service are met. Starts nothing.
-Result<> wait_for_dependencies(const Api& api, const Project& project, const std::string& service);
+// Starts every container of these services that is not running. Returns the first error.
+Result<> start_services(const Context& ctx, const Project& project, const StartOptions& options);
+// Waits until the `depends_on` conditions of one service are met. Starts nothing.
+Result<> wait_for_dependencies(const Context& ctx, const Project& project, const std::string& service);
 // Waits until the containers of these services are healthy, or running if they have no health check. A
 // timeout of 0 is unlimited.
-Result<> wait_until_ready(const Api& api, const Project& project, const std::vector<std::string>& names,
+Result<> wait_until_ready(const Context& ctx, const Project& project, const std::vector<std::string>& names,
                           int timeout_seconds);
 
 }  // namespace panal::compose

@@ -9,13 +9,13 @@
 
 #include "base/fd.h"
 #include "base/text.h"
-#include "cli/compose/log_printer.h"
 #include "cli/compose/operations/converger.h"
 #include "cli/compose/operations/image_builder.h"
 #include "cli/compose/operations/lifecycle.h"
-#include "cli/compose/operations/subprocess.h"
+#include "cli/compose/operations/local_files.h"
+#include "cli/compose/output/log_printer.h"
+#include "client/images.h"
 #include "compose/plan/convert.h"
-#include "compose/plan/labels.h"
 #include "dockerfile/ignore.h"
 
 namespace panal::compose {
@@ -138,24 +138,21 @@ class WatchRule {
 
 class WatchActions {
  public:
-  WatchActions(CommandContext& ctx, const Project& project) : ctx_(ctx), project_(project) {}
+  WatchActions(const Context& ctx, const Project& project, const WatchOptions& options)
+      : ctx_(ctx), project_(project), options_(options) {}
 
   Result<> handle(const WatchRule& rule, const std::set<std::string>& changes) {
     const std::string action = rule.action();
     if (action == "rebuild") return rebuild(rule.service());
     TRY(std::vector<ProjectContainer> containers,
-        list_service_containers(ctx_.api, project_.name, rule.service()));
-    std::erase_if(containers, [](const ProjectContainer& container) { return container.state != "running"; });
+        list_service_containers(ctx_, project_.name, rule.service()));
+    std::erase_if(containers, [](const ProjectContainer& container) { return !container.is_running(); });
     for (const ProjectContainer& container : containers) {
       if (action.starts_with("sync")) TRYV(sync(rule, changes, container));
-      if (action == "sync+exec" && rule.hook()) {
-        YamlNode hooks = YamlNode::list();
-        hooks.items.push_back(*rule.hook());
-        TRYV(run_hooks(ctx_.api, container, &hooks));
-      }
+      if (action == "sync+exec" && rule.hook()) TRYV(run_hook(ctx_, container, *rule.hook()));
       if (action.ends_with("restart")) {
-        TRYV(post(ctx_.api, "/containers/" + container.id + "/restart"));
-        report_progress("Container", container.name, "Restarted");
+        TRYV(ctx_.client.containers().restart(container.id));
+        ctx_.report("Container", container.name, "Restarted");
       }
     }
     return {};
@@ -163,20 +160,16 @@ class WatchActions {
 
  private:
   Result<> rebuild(const std::string& service) {
-    std::vector<std::string> flags;
-    if (ctx_.args.get_bool("quiet")) flags.emplace_back("--quiet");
-    TRYV(ImageBuilder(ctx_, project_, flags).build(service));
+    TRYV(ImageBuilder(ctx_, project_, quiet_build_flags(options_.quiet_build)).build(service));
     UpOptions options;
     options.services = {service};
     options.include_dependencies = false;
     Converger converger(ctx_, project_, std::move(options));
     TRYV(converger.create_resources());
     TRYV(converger.start());
-    if (ctx_.args.has("prune") && !ctx_.args.get_bool("prune")) return {};
+    if (!options_.prune) return {};
     // The rebuild has left the previous image dangling.
-    const JsonObject replaced{{"dangling", JsonArray{"true"}},
-                              {"label", JsonArray{Json(label::kProject + "=" + project_.name)}}};
-    TRYV(post(ctx_.api, "/images/prune?filters=" + url_encode(dump(replaced))));
+    TRYV(ctx_.client.images().prune(project_filter(project_.name).add("dangling", "true")));
     return {};
   }
 
@@ -196,21 +189,21 @@ class WatchActions {
                        .mode = info.st_mode & 0777,
                        .mtime = info.st_mtim.tv_sec});
     }
-    if (!files.empty())
-      TRYV(ctx_.api.call("PUT", "/containers/" + container.id + "/archive?path=/", make_tar_archive(files)));
+    TRYV(copy_into_container(ctx_, container.id, files));
     if (removal.size() > 3) {
-      TRY(const Json created, post(ctx_.api, "/containers/" + container.id + "/exec",
-                                   JsonObject{{"User", "0"}, {"Cmd", std::move(removal)}}));
-      TRYV(post(ctx_.api, "/exec/" + str(created.at("Id")) + "/start", JsonObject{{"Detach", true}}));
+      TRY(const std::string exec,
+          ctx_.client.execs().create(container.id, {{"User", "0"}, {"Cmd", std::move(removal)}}));
+      TRYV(ctx_.client.execs().start_detached(exec));
     }
-    const OutputLock turn;
+    const OutputLock output_lock;
     std::fprintf(stderr, "Syncing service \"%s\" after %zu changes were detected\n", rule.service().c_str(),
                  changes.size());
     return {};
   }
 
-  CommandContext& ctx_;
+  const Context& ctx_;
   const Project& project_;
+  const WatchOptions& options_;
 };
 
 }  // namespace
@@ -221,13 +214,9 @@ bool has_watched_files(const Project& project) {
   });
 }
 
-static void report_watch_state(const char* state) {
-  const OutputLock turn;
-  std::fprintf(stderr, "Watch %s\n", state);
-}
-
-Result<> watch_files(CommandContext& ctx, const Project& project, const std::vector<std::string>& services,
+Result<> watch_files(const Context& ctx, const Project& project, const WatchOptions& options,
                      const std::atomic<bool>& stop_requested) {
+  const std::vector<std::string>& services = options.services;
   std::vector<WatchRule> rules;
   for (const YamlEntry& service : project.section("services").entries) {
     const bool is_included = services.empty() || std::ranges::find(services, service.key) != services.end();
@@ -242,11 +231,14 @@ Result<> watch_files(CommandContext& ctx, const Project& project, const std::vec
     return fail(
         Code::kInvalid,
         "none of the selected services is configured for watch, consider setting a 'develop' section");
-  WatchActions actions(ctx, project);
+  WatchActions actions(ctx, project, options);
   for (const WatchRule& rule : rules) {
     if (rule.has_initial_sync()) TRYV(actions.handle(rule, rule.all_files()));
   }
-  report_watch_state("enabled");
+  {
+    const OutputLock output_lock;
+    std::fputs("Watch enabled\n", stderr);
+  }
   while (!stop_requested) {
     std::this_thread::sleep_for(kScanInterval);
     for (WatchRule& rule : rules) {
@@ -263,7 +255,7 @@ Result<> watch_files(CommandContext& ctx, const Project& project, const std::vec
 void BackgroundWatch::start() {
   stop_requested_ = false;
   thread_ = std::thread([this] {
-    if (const auto result = watch_files(ctx_, project_, ctx_.args.positional, stop_requested_); !result)
+    if (const auto result = watch_files(ctx_, project_, options_, stop_requested_); !result)
       warn(result.error().message);
   });
 }

@@ -4,19 +4,27 @@
 #include <atomic>
 #include <thread>
 
-#include "cli/compose/containers.h"
+#include "cli/compose/operations/containers.h"
+#include "compose/project.h"
 
 namespace panal::compose {
 
+struct WatchOptions {
+  std::vector<std::string> services;  // empty selects all
+  bool quiet_build = false;
+  bool prune = true;  // removes the images that a rebuild replaces
+};
+
 // Runs until `stop_requested` is set. It scans twice a second and handles the changes of each scan together.
-Result<> watch_files(CommandContext& ctx, const Project& project, const std::vector<std::string>& services,
+Result<> watch_files(const Context& ctx, const Project& project, const WatchOptions& options,
                      const std::atomic<bool>& stop_requested);
 bool has_watched_files(const Project& project);
 
 // Runs watch_files() on a background thread that can be started and stopped repeatedly.
 class BackgroundWatch {
  public:
-  BackgroundWatch(CommandContext& ctx, const Project& project) : ctx_(ctx), project_(project) {}
+  BackgroundWatch(const Context& ctx, const Project& project, WatchOptions options)
+      : ctx_(ctx), project_(project), options_(std::move(options)) {}
   ~BackgroundWatch() { stop(); }
   BackgroundWatch(const BackgroundWatch&) = delete;
   BackgroundWatch& operator=(const BackgroundWatch&) = delete;
@@ -27,8 +35,9 @@ class BackgroundWatch {
   void stop();
 
  private:
-  CommandContext& ctx_;
+  const Context& ctx_;
   const Project& project_;
+  const WatchOptions options_;
   std::atomic<bool> stop_requested_ = false;
   std::thread thread_;
 };

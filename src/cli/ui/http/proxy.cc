@@ -8,12 +8,14 @@
 #include "cli/ui/http/request_guard.h"
 #include "cli/ui/http/response_head.h"
 #include "cli/ui/http/websocket_exchange.h"
+#include "io/request_head.h"
 #include "sys/http/parser.h"
 #include "sys/loop/async_fd.h"
 
 namespace panal::cli {
 
-static constexpr size_t kProxyChunkBytes = 32 << 10, kMaxResponseHeadBytes = 128 << 10;
+static constexpr size_t kProxyChunkBytes = 32 << 10;
+static constexpr size_t kMaxResponseHeadBytes = 128 << 10;
 static constexpr Duration kCloseTimeout = 2s;  // for the client to read the end of a response
 
 std::string daemon_target(const HttpRequest& request, std::string_view prefix) {
@@ -38,14 +40,15 @@ static bool is_dropped_header(const std::string& header) {
 }
 
 static std::string daemon_request_head(const HttpRequest& request, const std::string& target,
-                                       const Headers& extra_headers, bool upgrades) {
-  std::string out = request.method + " " + target + " HTTP/1.1\r\nHost: panal\r\n";
+                                       const client::Headers& extra_headers, bool upgrades) {
+  RequestHead head(request.method, target);
+  head.add("Host", "panal");
   for (const auto& [name, value] : request.headers) {
     const bool is_upgrade_header = name == "upgrade" || name.starts_with("sec-websocket-");
-    if (!is_dropped_header(name) && (upgrades || !is_upgrade_header)) out += name + ": " + value + "\r\n";
+    if (!is_dropped_header(name) && (upgrades || !is_upgrade_header)) head.add(name, value);
   }
-  for (const auto& [name, value] : extra_headers) out += name + ": " + value + "\r\n";
-  return out + "Connection: " + (upgrades ? "Upgrade" : "close") + "\r\n\r\n";
+  for (const auto& [name, value] : extra_headers) head.add(name, value);
+  return head.add("Connection", upgrades ? "Upgrade" : "close").text();
 }
 
 static std::string extra_response_headers(const HttpRequest& request) {
@@ -103,7 +106,7 @@ class Tunnel {
     daemon_.close();
   }
 
-  /// Fails if the client has received nothing, because the daemon sent no acceptable response.
+  // Fails if the client has received nothing, because the daemon sent no acceptable response.
   Task<Result<>> copy_to_client(std::string response_headers) {
     CO_TRY(const std::string head, co_await read_response_head(response_headers));
     bool is_open = (co_await client_.write(head)).has_value();
@@ -185,9 +188,10 @@ Task<void> reply_error(HttpExchange& http, Error error) {
 }
 
 // Returns null if the daemon is unreachable, after sending the error to the client.
-static Task<std::unique_ptr<FdStream>> connect_to_daemon(AsioLoop& loop, HttpExchange& http, Address daemon) {
+static Task<std::unique_ptr<FdStream>> connect_to_daemon(AsioLoop& loop, HttpExchange& http,
+                                                         client::Address daemon) {
   const std::string host = daemon.host;
-  const std::function<Result<Fd>()> connect = [daemon = std::move(daemon)] { return dial(daemon); };
+  const std::function<Result<Fd>()> connect = [daemon = std::move(daemon)] { return client::dial(daemon); };
   auto connected = co_await blocking(loop, connect, Lane::kRemote);
   if (connected) co_return std::make_unique<FdStream>(loop, std::move(*connected));
   const std::string message = "cannot connect to the daemon at " + host + ": " + connected.error().message;
@@ -195,15 +199,15 @@ static Task<std::unique_ptr<FdStream>> connect_to_daemon(AsioLoop& loop, HttpExc
   co_return nullptr;
 }
 
-Task<void> relay_stream(AsioLoop& loop, HttpExchange& http, Address daemon, std::string target,
+Task<void> relay_stream(AsioLoop& loop, HttpExchange& http, client::Address daemon, std::string target,
                         ChunkFilter filter) {
   const auto stream = co_await connect_to_daemon(loop, http, std::move(daemon));
-  const std::string head = "GET " + target + " HTTP/1.1\r\nHost: panal\r\nConnection: close\r\n\r\n";
+  const std::string head = RequestHead("GET", target).add("Host", "panal").add("Connection", "close").text();
   if (stream) co_await copy_response(http, *stream, head, std::move(filter));
 }
 
-Task<void> proxy_request(AsioLoop& loop, HttpExchange& http, Address daemon, std::string target,
-                         Headers extra_headers) {
+Task<void> proxy_request(AsioLoop& loop, HttpExchange& http, client::Address daemon, std::string target,
+                         client::Headers extra_headers) {
   const std::string host = daemon.host;
   const auto connection = co_await connect_to_daemon(loop, http, std::move(daemon));
   if (!connection) co_return;

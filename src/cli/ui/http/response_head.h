@@ -8,10 +8,10 @@
 
 namespace panal::cli {
 
-/// Returns the status code of a head that ends with its empty line.
-///
-/// Rejects a head that the browser might parse differently, and any redirect: the browser would follow it
-/// with the session token, to the lab or to a route that adds registry credentials.
+// Returns the status code of a head that ends with its empty line.
+//
+// Rejects a head that the browser might parse differently, and any redirect: the browser would follow it
+// with the session token, to the lab or to a route that adds registry credentials.
 Result<int> check_response_head(std::string_view head);
 
 }  // namespace panal::cli

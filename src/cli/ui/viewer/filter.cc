@@ -54,7 +54,7 @@ std::string_view public_error(std::string_view error) {
   return found == kPublicErrors.end() ? "" : *found;
 }
 
-/// "what" quotes the service's spec, such as a constraint on node labels. Only a port number is public.
+// "what" quotes the service's spec, such as a constraint on node labels. Only a port number is public.
 void hide_requirement(JsonObject& obstacle) {
   const Json* reason = obstacle.if_contains("reason");
   if ((reason && str(*reason) == "port") || obstacle.erase("what") == 0) return;

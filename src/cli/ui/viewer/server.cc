@@ -76,7 +76,7 @@ static Result<std::string> read_only_index() {
   return html.insert(pos + kViewerMarker.size(), "yes");
 }
 
-Result<std::unique_ptr<ViewerServer>> ViewerServer::open(AsioLoop& loop, Client& engine,
+Result<std::unique_ptr<ViewerServer>> ViewerServer::open(AsioLoop& loop, const client::Client& daemon,
                                                          const Options& options) {
   TRY(const HostPort endpoint, parse_viewer_address(options.address));
   TRY(std::string index, read_only_index());
@@ -87,14 +87,14 @@ Result<std::unique_ptr<ViewerServer>> ViewerServer::open(AsioLoop& loop, Client&
   const std::string host = endpoint.host.contains(':') ? "[" + endpoint.host + "]" : endpoint.host;
   ViewerAccess access{host_header_values(host, listening->port), std::move(key)};
   std::unique_ptr<ViewerServer> out(
-      new ViewerServer(loop, engine.address(), std::move(access), std::move(index)));
+      new ViewerServer(loop, daemon.address(), std::move(access), std::move(index)));
   out->http_.listen(std::move(listening->socket), HttpServer::Origin::kRemote);
   return out;
 }
 
-ViewerServer::ViewerServer(AsioLoop& loop, Address engine, ViewerAccess access, std::string index)
+ViewerServer::ViewerServer(AsioLoop& loop, client::Address daemon, ViewerAccess access, std::string index)
     : loop_(loop),
-      daemon_(std::move(engine)),
+      daemon_(std::move(daemon)),
       access_(std::move(access)),
       index_(std::move(index)),
       http_(loop, [this](HttpExchange& http) { return handle(http); }) {}

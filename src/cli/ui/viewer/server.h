@@ -20,19 +20,20 @@ class ViewerServer {
     std::string address;   // such as "192.168.1.5" or "192.168.1.5:8090"
     std::string key_file;  // persists the key; if empty, each run has a new key
   };
-  static Result<std::unique_ptr<ViewerServer>> open(AsioLoop& loop, Client& engine, const Options& options);
+  static Result<std::unique_ptr<ViewerServer>> open(AsioLoop& loop, const client::Client& daemon,
+                                                    const Options& options);
 
   // The URL includes the key, so anyone who has it can see the view.
   std::string url() const { return "http://" + access_.hosts.front() + "/#" + access_.key; }
 
  private:
-  ViewerServer(AsioLoop& loop, Address engine, ViewerAccess access, std::string index);
+  ViewerServer(AsioLoop& loop, client::Address daemon, ViewerAccess access, std::string index);
   Task<void> handle(HttpExchange& http);
   Task<void> send_file(HttpExchange& http, const std::string& name);
   Task<void> stream(HttpExchange& http, const ViewerRequest& allowed);
 
   AsioLoop& loop_;
-  const Address daemon_;
+  const client::Address daemon_;
   const ViewerAccess access_;
   const std::string index_;  // index.html, marked as read-only
   int streams_ = 0;

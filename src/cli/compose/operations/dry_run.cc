@@ -1,15 +1,12 @@
-#include "cli/compose/dry_run.h"
+#include "cli/compose/operations/dry_run.h"
 
 #include <algorithm>
 
 #include "base/text.h"
-#include "client/client.h"
 #include "client/sha256.h"
 
 namespace panal::compose {
 namespace {
-
-constexpr std::string_view kCreate = "/containers/create";
 
 // Returns the value of the `name` query parameter.
 std::string name_parameter(const std::string& path) {
@@ -26,37 +23,35 @@ std::string state_after(const std::string& action) {
 
 }  // namespace
 
-DryRunApi::DryRunApi(const Api& daemon)
-    : daemon_(daemon),
-      api_([this](const std::string& method, const std::string& path,
-                  const std::string& body) { return handle(method, path, body); },
-           [this](const std::string& method, const std::string& path, const std::string& body,
-                  const Api::Sink& sink) { return daemon_.stream(method, path, body, sink); }) {}
+client::Client DryRun::make_client() {
+  return daemon_.intercepted(std::bind_front(&DryRun::intercept, this));
+}
 
-Result<std::string> DryRunApi::handle(const std::string& method, const std::string& path,
-                                      const std::string& body) {
+std::optional<Result<std::string>> DryRun::intercept(const std::string& method, const std::string& path,
+                                                     const std::string& body) {
   const std::string route = path.substr(0, path.find('?'));
-  if (method == "GET")
-    return route == "/containers/json" ? list_containers(path) : daemon_.call(method, path);
+  if (method == "GET" && route == "/containers/json") return list_containers(path);
+  if (method == "GET" || method == "HEAD") return std::nullopt;
   const std::lock_guard lock(mutex_);
-  if (route == kCreate) return record_create(path, body);
+  if (route == "/containers/create") return record_create(path, body);
   const std::vector<std::string> parts = split(route, '/');
   if (parts.size() > 2 && parts[1] == "containers")
     record_change(parts[2], method == "DELETE" ? "" : parts.back(), path);
   return "{}";
 }
 
-std::string DryRunApi::record_create(const std::string& path, const std::string& body) {
-  const std::string name = name_parameter(path), id = cli::sha256(name);
+std::string DryRun::record_create(const std::string& path, const std::string& body) {
+  const std::string name = name_parameter(path);
+  const std::string id = client::sha256(name);
   const auto request = parse_json(body);
   created_.push_back({{"Id", id},
                       {"Names", JsonArray{Json("/" + name)}},
-                      {"Labels", request ? cli::object_at(*request, {"Labels"}) : JsonObject()},
+                      {"Labels", request ? object_at(*request, {"Labels"}) : JsonObject()},
                       {"State", "created"}});
   return dump(JsonObject{{"Id", id}});
 }
 
-void DryRunApi::record_change(const std::string& id, const std::string& action, const std::string& path) {
+void DryRun::record_change(const std::string& id, const std::string& action, const std::string& path) {
   if (action == "rename")
     names_[id] = name_parameter(path);
   else if (action.empty())
@@ -65,15 +60,14 @@ void DryRunApi::record_change(const std::string& id, const std::string& action, 
     states_[id] = state_after(action);
 }
 
-Result<std::string> DryRunApi::list_containers(const std::string& path) {
-  TRY(const std::string text, daemon_.call("GET", path));
-  TRY(const Json actual, parse_json(text));
+Result<std::string> DryRun::list_containers(const std::string& path) {
+  TRY(const Json actual, daemon_.get(path));
   const std::lock_guard lock(mutex_);
-  JsonArray all = actual.is_array() ? actual.get_array() : JsonArray();
+  JsonArray all = array_at(actual, {});
   for (const JsonObject& created : created_) all.emplace_back(created);
   JsonArray out;
   for (Json& container : all) {
-    const std::string id = cli::string_at(container, {"Id"});
+    const std::string id = string_at(container, {"Id"});
     if (const auto state = states_.find(id); state != states_.end()) {
       if (state->second.empty()) continue;
       container.as_object()["State"] = state->second;

@@ -5,17 +5,20 @@
 #include <set>
 
 #include "base/time.h"
-#include "cli/compose/log_printer.h"
-#include "cli/compose/operations/lifecycle.h"
+#include "cli/compose/operations/containers.h"
+#include "cli/compose/output/log_printer.h"
 
 namespace panal::compose {
-
-// Removes the project prefix, so that "shop-web-1" becomes "web-1". A custom `container_name` is unchanged.
-std::string short_name(const std::string& container, const std::string& project);
 
 struct ContainerExit {
   std::string service;
   int code = 0;
+};
+
+// Selects the first line to read from a log.
+struct LogStart {
+  std::optional<WallTime> since = {};
+  std::string tail = "all";
 };
 
 struct FollowOptions {
@@ -24,21 +27,21 @@ struct FollowOptions {
   int64_t index = 0;                              // one replica; 0 selects all
   bool follow = false;
   bool show_timestamps = false;
-  std::string until;  // "&until=..." or empty
+  std::optional<WallTime> until = {};
 };
 
-/// One thread reads the events and one reads each container's log. Their reads cannot be cancelled, so a
-/// command that has called one of the start functions must end with exit_process().
+// One thread reads the events and one reads each container's log. Their reads cannot be cancelled, so a
+// command that has called one of the start functions must end with exit_process().
 class LogFollower {
  public:
-  LogFollower(const Api& api, LogPrinter& printer, FollowOptions options)
-      : api_(api), printer_(printer), options_(std::move(options)) {}
+  LogFollower(const Context& ctx, LogPrinter& printer, FollowOptions options)
+      : ctx_(ctx), printer_(printer), options_(std::move(options)) {}
   LogFollower(const LogFollower&) = delete;
   LogFollower& operator=(const LogFollower&) = delete;
 
-  /// For `logs`. `query` selects the existing lines, such as "&tail=5".
-  Result<> start_logs(const std::string& query);
-  /// For `up`: prints each running container's current run, and expects all others to start.
+  // For `logs`: prints the existing lines that `start` selects.
+  Result<> start_logs(const LogStart& start);
+  // For `up`: prints each running container's current run, and expects all others to start.
   Result<> start_attached();
 
   // Whether no container is running and every log has been printed.
@@ -72,14 +75,14 @@ class LogFollower {
   void read_events();
   void on_event(const Json& event);
   bool restarts_by_policy(const std::string& id, WallTime exited) const;
-  Result<> print_log(const std::string& id, const std::string& query);
-  void read_log(const std::string& id, std::string query);
+  Result<> print_log(const std::string& id, const LogStart& start);
+  void read_log(const std::string& id, LogStart start);
   // The caller must hold mutex_ for these functions.
   TrackedContainer& track(const std::string& id, const std::string& name, const std::string& service);
-  void start_reader(const std::string& id, TrackedContainer& container, const std::string& query);
+  void start_reader(const std::string& id, TrackedContainer& container, const LogStart& start);
   void report_exit(TrackedContainer& container);
 
-  const Api& api_;
+  const Context& ctx_;
   LogPrinter& printer_;
   const FollowOptions options_;
   WallTime since_;  // by the daemon's clock
@@ -90,7 +93,7 @@ class LogFollower {
   Result<> status_;
 };
 
-/// Prints the error, if there is one, and exits without waiting for other threads.
+// Prints the error, if there is one, and exits without waiting for other threads.
 [[noreturn]] void exit_process(const Result<int>& code);
 
 }  // namespace panal::compose

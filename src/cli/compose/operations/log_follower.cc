@@ -1,36 +1,29 @@
-#include "cli/compose/log_follower.h"
-
-#include <fmt/format.h>
+#include "cli/compose/operations/log_follower.h"
 
 #include <algorithm>
 #include <thread>
 
+#include "base/terminal_text.h"
 #include "base/text.h"
 #include "cli/format/values.h"
-#include "client/client.h"
+#include "client/system.h"
 #include "compose/plan/labels.h"
 
 namespace panal::compose {
-
-using cli::string_at;
 
 // A restart is a stop followed by a start, and no event announces the start. After a requested stop, the
 // command therefore waits this long before it concludes that the project is down.
 static constexpr auto kRestartGrace = 3s;
 
-static std::string since_query(WallTime time) {
-  const int64_t nanoseconds = time.time_since_epoch().count();
-  return fmt::format("&since={}.{:09}", nanoseconds / 1'000'000'000, nanoseconds % 1'000'000'000);
-}
-
-std::string short_name(const std::string& container, const std::string& project) {
+// Removes the project prefix, so that "shop-web-1" becomes "web-1". A custom `container_name` is unchanged.
+static std::string short_name(const std::string& container, const std::string& project) {
   return container.starts_with(project + "-") ? container.substr(project.size() + 1) : container;
 }
 
 void exit_process(const Result<int>& code) {
   set_status_line("");
-  const OutputLock turn;
-  if (!code) std::fprintf(stderr, "%s\n", cli::escape_control_characters(code.error().message).c_str());
+  const OutputLock output_lock;
+  if (!code) std::fprintf(stderr, "%s\n", escape_control_characters(code.error().message).c_str());
   std::fflush(nullptr);
   std::_Exit(code.value_or(1));
 }
@@ -45,27 +38,25 @@ Result<std::vector<ProjectContainer>> LogFollower::list_containers() {
   since_ = cli::wall_time_now();
   if (options_.follow) {
     // A socket proxy may deny this request; the local clock is the fallback.
-    if (const auto info = get(api_, "/info"))
+    if (const auto info = ctx_.client.system().info())
       since_ = parse_rfc3339(string_at(*info, {"SystemTime"})).value_or(since_);
   }
-  TRY(std::vector<ProjectContainer> containers, list_project_containers(api_, options_.project));
+  TRY(std::vector<ProjectContainer> containers, list_project_containers(ctx_, options_.project));
   std::erase_if(containers, [&](const ProjectContainer& container) {
     return container.is_one_off || !is_selected(container.service, container.number);
   });
   const std::lock_guard lock(mutex_);
-  for (const ProjectContainer& container : containers) {
-    const bool is_running =
-        container.state == "running" || container.state == "restarting" || container.state == "paused";
-    track(container.id, container.name, container.service).is_running = options_.follow && is_running;
-  }
+  for (const ProjectContainer& container : containers)
+    track(container.id, container.name, container.service).is_running =
+        options_.follow && container.is_active();
   return containers;
 }
 
-Result<> LogFollower::start_logs(const std::string& query) {
+Result<> LogFollower::start_logs(const LogStart& start) {
   TRY(const std::vector<ProjectContainer> containers, list_containers());
   const std::lock_guard lock(mutex_);
   for (const ProjectContainer& container : containers)
-    start_reader(container.id, containers_[container.id], query);
+    start_reader(container.id, containers_[container.id], start);
   if (options_.follow) std::thread([this] { read_events(); }).detach();
   return {};
 }
@@ -77,9 +68,9 @@ Result<> LogFollower::start_attached() {
     TrackedContainer& tracked = containers_[container.id];
     tracked.is_expected = !tracked.is_running;
     if (tracked.is_expected) continue;
-    TRY(const Json found, get(api_, "/containers/" + container.id + "/json"));
-    tracked.cursor = parse_rfc3339(string_at(found, {"State", "StartedAt"})).value_or(since_);
-    start_reader(container.id, tracked, since_query(tracked.cursor));
+    TRY(const client::ContainerDetails details, ctx_.client.containers().inspect(container.id));
+    tracked.cursor = details.started.value_or(since_);
+    start_reader(container.id, tracked, {.since = tracked.cursor});
   }
   std::thread([this] { read_events(); }).detach();
   return {};
@@ -96,23 +87,24 @@ LogFollower::TrackedContainer& LogFollower::track(const std::string& id, const s
   return container;
 }
 
-void LogFollower::start_reader(const std::string& id, TrackedContainer& container, const std::string& query) {
+void LogFollower::start_reader(const std::string& id, TrackedContainer& container, const LogStart& start) {
   container.has_reader = true;
-  std::thread([this, id, query] { read_log(id, query); }).detach();
+  std::thread([this, id, start] { read_log(id, start); }).detach();
 }
 
 // In follow mode, the request always includes timestamps. They determine where the next request continues,
 // whether or not the daemon ends a log stream when the container restarts.
-Result<> LogFollower::print_log(const std::string& id, const std::string& query) {
-  TRY(const Json found, get(api_, "/containers/" + id + "/json"));
+Result<> LogFollower::print_log(const std::string& id, const LogStart& start) {
+  TRY(const client::ContainerDetails details, ctx_.client.containers().inspect(id));
   std::unique_lock lock(mutex_);
-  LogDecoder decoder(containers_[id].name, printer_, string_at(found, {"Config", "Tty"}) == "true");
+  LogDecoder decoder(containers_[id].name, printer_, details.has_tty);
   lock.unlock();
   if (options_.follow) decoder.track_timestamps(options_.show_timestamps);
-  const std::string path = "/containers/" + id + "/logs?stdout=1&stderr=1" + query + options_.until +
-                           (options_.follow ? "&follow=1" : "") +
-                           (options_.follow || options_.show_timestamps ? "&timestamps=1" : "");
-  TRYV(api_.stream("GET", path, "", [&](std::string_view data) {
+  const client::LogOptions request{.follow = options_.follow,
+                                   .timestamps = options_.follow || options_.show_timestamps,
+                                   .tail = start.tail,
+                                   .range = {start.since, options_.until}};
+  TRYV(ctx_.client.containers().logs(id, request, [&](std::string_view data) {
     decoder.feed(data);
     return true;
   }));
@@ -121,9 +113,9 @@ Result<> LogFollower::print_log(const std::string& id, const std::string& query)
   return {};
 }
 
-void LogFollower::read_log(const std::string& id, std::string query) {
+void LogFollower::read_log(const std::string& id, LogStart start) {
   for (;;) {
-    const Result<> printed = print_log(id, query);
+    const Result<> printed = print_log(id, start);
     const std::lock_guard lock(mutex_);
     TrackedContainer& container = containers_[id];
     const Code code = printed ? Code::kNotFound : printed.error().code;
@@ -135,7 +127,7 @@ void LogFollower::read_log(const std::string& id, std::string query) {
       container.has_reader = false;
       return report_exit(container);
     }
-    query = since_query(container.cursor);
+    start = {.since = container.cursor};
   }
 }
 
@@ -147,29 +139,22 @@ void LogFollower::report_exit(TrackedContainer& container) {
 }
 
 void LogFollower::read_events() {
-  const JsonObject filters{{"type", JsonArray{"container"}},
-                           {"event", JsonArray{"create", "start", "kill", "die", "stop", "destroy"}},
-                           {"label", JsonArray{Json(label::kProject + "=" + options_.project)}}};
-  const std::string path = "/events?filters=" + url_encode(dump(filters)) + since_query(since_);
-  std::string buffer;
-  const Result<> streamed = api_.stream("GET", path, "", [&](std::string_view data) {
-    buffer += data;
-    size_t pos = 0;
-    for (size_t end; (end = buffer.find('\n', pos)) != buffer.npos; pos = end + 1)
-      if (const auto event = parse_json(buffer.substr(pos, end - pos))) on_event(*event);
-    buffer.erase(0, pos);
-    return true;
-  });
+  client::Filters filters = project_filter(options_.project).add("type", "container");
+  for (const char* action : {"create", "start", "kill", "die", "stop", "destroy"})
+    filters.add("event", action);
+  const Result<> streamed =
+      ctx_.client.system().events({.since = since_}, filters, [this](const Json& event) {
+        on_event(event);
+        return true;
+      });
   const std::lock_guard lock(mutex_);
   status_ = streamed ? Result<>(fail(Code::kUnavailable, "the daemon closed the event stream")) : streamed;
 }
 
 bool LogFollower::restarts_by_policy(const std::string& id, WallTime exited) const {
-  const auto found = get(api_, "/containers/" + id + "/json");
-  if (!found) return false;
-  const auto started = parse_rfc3339(string_at(*found, {"State", "StartedAt"}));
-  return string_at(*found, {"State", "Status"}) == "restarting" ||
-         (started > exited && cli::int_at(*found, {"RestartCount"}) > 0);
+  const auto container = ctx_.client.containers().inspect(id);
+  return container &&
+         (container->status == "restarting" || (container->started > exited && container->restart_count > 0));
 }
 
 void LogFollower::on_event(const Json& event) {
@@ -181,7 +166,7 @@ void LogFollower::on_event(const Json& event) {
   if (!is_selected(service, parse_int(attribute(label::kContainerNumber)).value_or(0))) return;
   const std::string action = string_at(event, {"Action"});
   const std::string id = string_at(event, {"Actor", "ID"});
-  const WallTime time{Duration(cli::int_at(event, {"timeNano"}))};
+  const WallTime time{Duration(int_at(event, {"timeNano"}))};
   const bool restarts = action == "die" && restarts_by_policy(id, time);
   const MonoTime grace = std::chrono::steady_clock::now() + kRestartGrace;
 
@@ -194,7 +179,7 @@ void LogFollower::on_event(const Json& event) {
     container.is_expected = false;
     container.was_signalled = false;
     container.has_restarted = container.has_reader;
-    if (!container.has_reader) start_reader(id, container, since_query(container.cursor));
+    if (!container.has_reader) start_reader(id, container, {.since = container.cursor});
     return;
   }
   if (action == "create" && containers_.try_emplace(id, TrackedContainer{.cursor = since_}).second)
@@ -254,7 +239,7 @@ std::optional<ContainerExit> LogFollower::first_failure() const {
 }
 
 bool LogFollower::has_printed_exited_logs() const {
-  const auto current = list_project_containers(api_, options_.project);
+  const auto current = list_project_containers(ctx_, options_.project);
   if (!current) return true;
   const std::lock_guard lock(mutex_);
   return std::ranges::none_of(*current, [&](const ProjectContainer& container) {

@@ -14,6 +14,11 @@ namespace panal::compose {
 // removes it.
 std::string set_status_line(std::string text);
 
+// Prints a warning to standard error, in the format of Docker Compose.
+void warn(const std::string& text);
+// Prints a line to standard output and flushes it.
+void print_line(const std::string& line);
+
 // Gives the thread exclusive access to the output and hides the status line for the object's lifetime.
 class OutputLock {
  public:

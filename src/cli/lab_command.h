@@ -1,4 +1,4 @@
-// Entry points of `panal lab`, and the output functions that its commands share.
+// The entry points of `panal lab`. src/lab/ is a higher layer that defines them, and only main() calls them.
 #pragma once
 #include <string>
 #include <vector>
@@ -10,16 +10,12 @@ namespace panal {
 // The global flags that select the configuration directory and the daemon.
 struct GlobalOptions {
   std::string config_dir;  // --config
-  cli::ConnectionOptions connection;
+  client::ConnectionOptions connection;
 };
 
 int run_lab_command(const std::vector<std::string>& argv, const std::string& bin_dir,
                     const GlobalOptions& globals);
 // Prints the completions of the last argument, one per line.
 int complete_lab(std::vector<std::string> argv);
-
-// Pads each column to its widest cell plus three spaces.
-std::string format_table(const std::vector<std::vector<std::string>>& rows);
-void print_table(const std::vector<std::vector<std::string>>& rows);
 
 }  // namespace panal

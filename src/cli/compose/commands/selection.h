@@ -1,6 +1,7 @@
 // Selects the services and containers that a Compose command applies to, from its arguments and flags.
 #pragma once
-#include "cli/compose/operations/lifecycle.h"
+#include "cli/compose/commands/command_context.h"
+#include "cli/compose/operations/containers.h"
 
 namespace panal::compose {
 
@@ -10,8 +11,13 @@ struct ProjectState {
   Project project;
   bool has_files = true;
   std::vector<ProjectContainer> containers;
+
+  // Whether the container's service is no longer in the Compose files.
+  bool is_orphan(const ProjectContainer& container) const {
+    return has_files && !project.defines_service(container.service);
+  }
 };
-Result<ProjectState> load_project_state(CommandContext& ctx);
+Result<ProjectState> load_project_state(const CommandContext& ctx);
 
 enum class Dependencies { kExcluded, kIncluded };
 // Returns the named services, or all services if `names` is empty, in dependency order.
@@ -21,9 +27,9 @@ Result<std::vector<std::string>> select_services(const Project& project,
 
 // Returns the containers of the services on the command line, or of all services. One-off containers are
 // excluded.
-Result<std::vector<ProjectContainer>> select_containers(CommandContext& ctx, const ProjectState& state);
+Result<std::vector<ProjectContainer>> select_containers(const CommandContext& ctx, const ProjectState& state);
 // Returns the container that --index selects, or else the running one with the lowest number.
-Result<ProjectContainer> select_one_container(CommandContext& ctx, const ProjectState& state,
+Result<ProjectContainer> select_one_container(const CommandContext& ctx, const ProjectState& state,
                                               const std::string& service);
 
 }  // namespace panal::compose

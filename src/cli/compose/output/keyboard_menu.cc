@@ -1,9 +1,9 @@
-#include "cli/compose/keyboard_menu.h"
+#include "cli/compose/output/keyboard_menu.h"
 
 #include <poll.h>
 #include <unistd.h>
 
-#include "cli/compose/log_printer.h"
+#include "cli/compose/output/log_printer.h"
 #include "cli/terminal/terminal.h"
 #include "client/config.h"
 #include "compose/spec/scalars.h"
@@ -13,11 +13,11 @@ namespace panal::compose {
 bool wants_menu(const cli::Args& args) {
   if (args.has("menu")) return args.get_bool("menu");
   bool is_legacy = false;
-  return parse_yaml_bool(cli::get_env("COMPOSE_MENU"), is_legacy).value_or(true);
+  return parse_yaml_bool(client::get_env("COMPOSE_MENU"), is_legacy).value_or(true);
 }
 
 KeyboardMenu::KeyboardMenu(bool enabled) {
-  const std::string term = cli::get_env("TERM");
+  const std::string term = client::get_env("TERM");
   if (!enabled || term.empty() || term == "dumb" || !::isatty(1)) return;
   if (::tcgetpgrp(0) != ::getpgrp() || ::tcgetattr(0, &saved_termios_) != 0) return;
   termios raw = saved_termios_;

@@ -1,4 +1,4 @@
-#include "cli/compose/log_printer.h"
+#include "cli/compose/output/log_printer.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -47,6 +47,20 @@ std::string set_status_line(std::string text) {
   std::swap(status_line, text);
   if (needs_redraw) draw_status_line("\r\x1b[K");
   return text;
+}
+
+void warn(const std::string& text) {
+  std::string quoted;
+  for (const char c : text) quoted += c == '"' || c == '\\' ? std::string{'\\', c} : std::string{c};
+  const WallTime now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
+  const std::string time = rfc3339(std::chrono::floor<std::chrono::seconds>(now));
+  const OutputLock output_lock;
+  std::fprintf(stderr, "time=\"%s\" level=warning msg=\"%s\"\n", time.c_str(), quoted.c_str());
+}
+
+void print_line(const std::string& line) {
+  std::puts(line.c_str());
+  std::fflush(stdout);
 }
 
 void LogPrinter::add(const std::string& name) {
@@ -110,7 +124,7 @@ void LogDecoder::track_timestamps(bool keep) {
   keeps_timestamps_ = keep;
 }
 
-/// Records the timestamp at the start of `text`, and returns the number of bytes to remove.
+// Records the timestamp at the start of `text`, and returns the number of bytes to remove.
 size_t LogDecoder::timestamp_length(std::string_view text) {
   if (!tracks_timestamps_ || text.size() <= kTimestampLength || text[kTimestampLength] != ' ') return 0;
   const auto time = parse_rfc3339(text.substr(0, kTimestampLength));

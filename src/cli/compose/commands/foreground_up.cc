@@ -1,0 +1,213 @@
+#include "cli/compose/commands/foreground_up.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <future>
+#include <thread>
+
+#include "cli/compose/operations/log_follower.h"
+#include "cli/compose/operations/watch.h"
+#include "cli/compose/output/keyboard_menu.h"
+#include "cli/terminal/stdio.h"
+
+namespace panal::compose {
+
+namespace {
+
+std::atomic<int> interrupts = 0;
+
+std::set<std::string> attached_services(const Args& args, const Project& project,
+                                        const Converger& converger) {
+  std::set<std::string> out;
+  for (const std::string& name : converger.services()) {
+    const bool is_named = args.positional.empty() || args.get_bool("attach-dependencies") ||
+                          std::ranges::find(args.positional, name) != args.positional.end();
+    const bool is_attached =
+        args.has("attach") ? std::ranges::find(args.get_list("attach"), name) != args.get_list("attach").end()
+                           : is_named;
+    const bool is_muted =
+        std::ranges::find(args.get_list("no-attach"), name) != args.get_list("no-attach").end() ||
+        project.find_service(name)->text_of("attach") == "false";
+    if (is_attached && !is_muted) out.insert(name);
+  }
+  return out;
+}
+
+// Services start on a second thread, so that logs, keys and signals work while
+// they wait for their dependencies.
+class ForegroundUp {
+ public:
+  ForegroundUp(const CommandContext& ctx, const Project& project, const Converger& converger)
+      : ctx_(ctx),
+        project_(project),
+        converger_(converger),
+        printer_(!ctx.args.get_bool("no-log-prefix"), should_use_colors(ctx)),
+        follower_(ctx, printer_,
+                  {.project = project.name,
+                   .services = attached_services(ctx.args, project, converger),
+                   .follow = true,
+                   .show_timestamps = ctx.args.get_bool("timestamps")}),
+        watch_(ctx, project, {.services = ctx.args.positional}) {}
+
+  [[noreturn]] void run() {
+    count_interrupts();
+    if (const auto following = follower_.start_attached(); !following) exit_process(fail(following.error()));
+    menu_.emplace(wants_menu(ctx_.args) && ctx_.ansi != "never");
+    startup_ = std::async(std::launch::async, [this] { return converger_.start(&is_cancelled_); });
+    finish(run_until_exit());
+  }
+
+ private:
+  void show_menu() {
+    const std::string watch = watch_.is_running() ? "   w  stop watching files" : "   w  watch files";
+    menu_->show("d  detach" + (has_watched_files(project_) ? watch : ""));
+  }
+
+  void handle_key() {
+    const char key = menu_->read_key();
+    if (key == 'd') is_detaching_ = true;
+    if (key == '\n') printer_.print_blank_line();
+    if (key != 'w' || !has_watched_files(project_)) return;
+    if (watch_.is_running())
+      watch_.stop();
+    else
+      watch_.start();
+    show_menu();
+  }
+
+  [[noreturn]] void finish(const Result<int>& code) {
+    watch_.stop();
+    menu_->restore_terminal();
+    exit_process(code);
+  }
+
+  // Returns the result of the startup once, when it is complete.
+  Result<> poll_startup() {
+    if (has_started_ || startup_.wait_for(0s) != std::future_status::ready) return {};
+    has_started_ = true;
+    if (const Result<> started = startup_.get(); !started) {
+      // The last lines of a failed dependency explain the failure. The wait is bounded, because a container
+      // that was never restarted sends no events.
+      for (int i = 0; i < 10 && !follower_.has_printed_exited_logs(); ++i) std::this_thread::sleep_for(100ms);
+      return started;
+    }
+    if (ctx_.args.get_bool("watch")) watch_.start();
+    show_menu();
+    return {};
+  }
+
+  // During startup only a failure aborts: a successful exit may be what another service is waiting for.
+  std::optional<ContainerExit> aborting_exit() const {
+    const Args& args = ctx_.args;
+    const bool on_any_exit = args.get_bool("abort-on-container-exit") || !args.get("exit-code-from").empty();
+    if (on_any_exit && has_started_) return follower_.first_exit();
+    return on_any_exit || args.get_bool("abort-on-container-failure") ? follower_.first_failure()
+                                                                      : std::nullopt;
+  }
+
+  Result<int> run_until_exit() {
+    const std::string code_from = ctx_.args.get("exit-code-from");
+    for (;; std::this_thread::sleep_for(20ms)) {
+      if (interrupt_count() > 0) {
+        TRYV(shut_down("Gracefully Stopping... press Ctrl+C again to force"));
+        return 130;
+      }
+      TRYV(poll_startup());
+      TRYV(follower_.status());
+      if (cli::stdout_is_closed()) cli::exit_by_sigpipe();
+      handle_key();
+      if (is_detaching_ && has_started_) return 0;
+      const bool is_done = has_started_ && follower_.has_finished();
+      if (const auto exit = aborting_exit()) {
+        TRYV(shut_down("Aborting on container exit..."));
+        return code_from.empty() ? exit->code : exit_code_of(code_from, exit->code);
+      }
+      if (is_done) return code_from.empty() ? 0 : exit_code_of(code_from, 0);
+    }
+  }
+
+  // Stops the containers gracefully. A second interrupt kills them, and a third exits immediately.
+  Result<> shut_down(const char* message) {
+    menu_->restore_terminal();
+    std::fprintf(stderr, "%s\n", message);
+    is_cancelled_ = true;
+    const int interrupts_before = interrupt_count();
+    auto stopping = std::async(std::launch::async, [this]() -> Result<> {
+      TRYV(stop());
+      if (has_started_) return {};
+      // Stopping ends any post_start hook that the startup waits for. Starts in flight need a second pass.
+      startup_.wait();
+      return stop();
+    });
+    std::future<Result<>> killing;
+    while (stopping.wait_for(20ms) != std::future_status::ready) {
+      if (interrupt_count() > interrupts_before + 1) finish(130);
+      // A container that cannot be killed has stopped meanwhile, or stop() reports the error.
+      if (interrupt_count() > interrupts_before && !killing.valid())
+        killing = std::async(std::launch::async, [this] { return kill(); });
+    }
+    TRYV(stopping.get());
+    const int signals = interrupt_count();
+    while (!follower_.is_drained() && follower_.status() && interrupt_count() == signals)
+      std::this_thread::sleep_for(20ms);
+    return {};
+  }
+
+  Result<std::vector<ProjectContainer>> selected_containers() const {
+    TRY(ContainersByService by_service, list_containers_by_service(ctx_, project_.name));
+    std::vector<ProjectContainer> out;
+    for (const std::string& name : converger_.services())
+      out.insert(out.end(), by_service[name].begin(), by_service[name].end());
+    return out;
+  }
+
+  Result<> stop() const {
+    TRY(const std::vector<ProjectContainer> containers, selected_containers());
+    return stop_in_dependency_order(ctx_, project_, containers, stop_options(ctx_.args));
+  }
+
+  Result<> kill() const {
+    TRY(std::vector<ProjectContainer> containers, selected_containers());
+    std::erase_if(containers, [](const ProjectContainer& container) { return !container.is_running(); });
+    return for_each_parallel(ctx_, containers, [&](const ProjectContainer& container) {
+      return ctx_.client.containers().kill(container.id);
+    });
+  }
+
+  // `fallback` applies if the service never started.
+  Result<int> exit_code_of(const std::string& service, int fallback) const {
+    TRY(const std::vector<ProjectContainer> containers,
+        list_service_containers(ctx_, project_.name, service));
+    if (containers.empty()) return fail(Code::kNotFound, "no such service: " + service);
+    TRY(const client::ContainerDetails state, ctx_.client.containers().inspect(containers[0].id));
+    return state.status == "created" || (!has_started_ && state.exit_code == 0) ? fallback : state.exit_code;
+  }
+
+  const CommandContext& ctx_;
+  const Project& project_;
+  const Converger& converger_;
+  LogPrinter printer_;
+  LogFollower follower_;
+  BackgroundWatch watch_;
+  std::optional<KeyboardMenu> menu_;
+  std::atomic<bool> is_cancelled_ = false;
+  std::future<Result<>> startup_;
+  bool has_started_ = false;   // the result of startup_ has been taken
+  bool is_detaching_ = false;  // the user pressed d; it takes effect when all services have started
+};
+
+}  // namespace
+
+void count_interrupts() {
+  for (const int number : {SIGINT, SIGTERM}) ::signal(number, [](int) { ++interrupts; });
+}
+
+int interrupt_count() { return interrupts; }
+
+void run_in_foreground(const CommandContext& ctx, const Project& project, const Converger& converger) {
+  ForegroundUp(ctx, project, converger).run();
+}
+
+}  // namespace panal::compose

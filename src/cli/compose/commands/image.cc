@@ -1,0 +1,108 @@
+// Implements pull, push and build.
+#include <set>
+
+#include "cli/compose/commands/commands.h"
+#include "cli/compose/commands/selection.h"
+#include "cli/compose/operations/delegate.h"
+#include "cli/compose/operations/image_builder.h"
+#include "client/images.h"
+
+namespace panal::compose {
+
+static Dependencies dependency_mode(const Args& args, const char* flag) {
+  return args.get_bool(flag) ? Dependencies::kIncluded : Dependencies::kExcluded;
+}
+
+Result<int> pull_command(CommandContext& ctx) {
+  const Args& args = ctx.args;
+  const std::string policy = args.get("policy");
+  if (policy != "always" && policy != "missing")
+    return fail(Code::kInvalid, "invalid value for --policy: \"" + policy + "\": must be always or missing");
+  TRY(const Project project, load_command_project(ctx, args.positional));
+  TRY(const std::vector<std::string> names,
+      select_services(project, args.positional, dependency_mode(args, "include-deps")));
+  std::set<std::string> pulled_images;
+  std::set<std::string> buildable;
+  for (const YamlEntry& service : project.section("services").entries)
+    if (service.value.find("build")) buildable.insert(tagged_service_image(project, service.key));
+  for (const std::string& name : names) {
+    const YamlNode& service = *project.find_service(name);
+    const std::string image = service.text_of("image");
+    const bool can_build = buildable.contains(tagged_service_image(project, name));
+    if (image.empty() || (can_build && args.get_bool("ignore-buildable")) ||
+        !pulled_images.insert(image).second)
+      continue;
+    if (policy == "missing" && ctx.client.images().inspect_raw(image)) continue;
+    const auto pulled = pull_image(ctx, project, name, args.get_bool("quiet"));
+    if (pulled || can_build) continue;
+    if (!args.get_bool("ignore-pull-failures")) return fail(pulled.error());
+    warn(pulled.error().message);
+  }
+  return 0;
+}
+
+namespace {
+
+// Pushes the images of the services that have both `build` and `image`.
+Result<> push_images(const CommandContext& ctx, const Project& project,
+                     const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    const YamlNode& service = *project.find_service(name);
+    const YamlNode* build = service.find("build");
+    if (!build || !service.find("image")) continue;
+    std::vector<std::string> images = {service.text_of("image")};
+    const YamlNode* tags = build->find("tags");
+    for (const YamlNode& tag : tags ? tags->items : std::vector<YamlNode>()) images.push_back(tag.text);
+    for (const std::string& image : images) {
+      if (ctx.dry_run) {
+        ctx.report("Image", image, "Pushed");
+        continue;
+      }
+      std::vector<std::string> argv = {"push", image};
+      if (ctx.args.get_bool("quiet")) argv.emplace_back("--quiet");
+      TRY(const int code, run_cli(ctx, argv));
+      if (code == 0) continue;
+      const std::string message = "failed to push image " + image + " of service \"" + name + "\"";
+      if (!ctx.args.get_bool("ignore-push-failures")) return fail(Code::kInternal, message);
+      warn(message);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<int> push_command(CommandContext& ctx) {
+  TRY(const Project project, load_command_project(ctx, ctx.args.positional));
+  TRY(const std::vector<std::string> names,
+      select_services(project, ctx.args.positional, dependency_mode(ctx.args, "include-deps")));
+  TRYV(push_images(ctx, project, names));
+  return 0;
+}
+
+Result<int> build_command(CommandContext& ctx) {
+  const Args& args = ctx.args;
+  TRY(const Project project, load_command_project(ctx, args.positional));
+  TRY(const std::vector<std::string> names,
+      select_services(project, args.positional, dependency_mode(args, "with-dependencies")));
+  std::vector<std::string> flags;
+  for (const char* flag : {"check", "no-cache", "pull", "quiet"}) {
+    if (args.get_bool(flag)) flags.push_back(std::string("--") + flag);
+  }
+  for (const char* flag : {"build-arg", "builder", "memory", "progress", "provenance", "sbom", "ssh"}) {
+    for (const std::string& value : args.get_list(flag))
+      flags.insert(flags.end(), {std::string("--") + flag, value});
+  }
+  ImageBuilder builder(ctx, project, flags);
+  bool has_built = false;
+  for (const std::string& name : names) {
+    if (!project.find_service(name)->find("build")) continue;
+    TRYV(builder.build(name));
+    has_built = true;
+  }
+  if (!has_built) warn("No services to build");
+  if (args.get_bool("push")) TRYV(push_images(ctx, project, names));
+  return 0;
+}
+
+}  // namespace panal::compose

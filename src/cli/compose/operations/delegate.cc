@@ -1,0 +1,114 @@
+#include "cli/compose/operations/delegate.h"
+
+#include <signal.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cstdio>
+
+#include "base/check.h"
+#include "base/fd.h"
+#include "cli/command/parse.h"
+#include "cli/command/session.h"
+#include "client/process.h"
+
+namespace panal::compose {
+
+namespace {
+
+// Returns an in-memory file with the text, positioned at its start.
+Result<Fd> make_input_file(const std::string& text) {
+  Fd file(::memfd_create("input", MFD_CLOEXEC));
+  if (!file) return fail(sys_error(errno, "memfd_create"));
+  TRYV(write_all(file.get(), text));
+  if (::lseek(file.get(), 0, SEEK_SET) < 0) return fail(sys_error(errno, "lseek"));
+  return file;
+}
+
+std::atomic<pid_t> child_pid = 0;
+
+// The terminal sends SIGINT and SIGQUIT to the child too, so only SIGTERM needs forwarding.
+void forward_signal(int number) {
+  if (const pid_t pid = child_pid; pid != 0 && number == SIGTERM) ::kill(pid, number);
+}
+
+// While a child runs, termination signals stop only the child, so that this process can clean up afterwards.
+// A signal that is ignored or already has a handler is left alone.
+class ChildSignalGuard {
+ public:
+  ChildSignalGuard() {
+    for (const int number : {SIGINT, SIGQUIT, SIGTERM}) {
+      struct sigaction current = {};
+      ::sigaction(number, nullptr, &current);
+      if (current.sa_handler != SIG_DFL) continue;
+      ::signal(number, forward_signal);
+      changed_.push_back(number);
+    }
+  }
+  ~ChildSignalGuard() {
+    child_pid = 0;
+    for (const int number : changed_) ::signal(number, SIG_DFL);
+  }
+  ChildSignalGuard(const ChildSignalGuard&) = delete;
+  ChildSignalGuard& operator=(const ChildSignalGuard&) = delete;
+
+ private:
+  std::vector<int> changed_;
+};
+
+// Removes the status line while another command draws on the terminal.
+class StatusLineGuard {
+ public:
+  StatusLineGuard() : line_(set_status_line("")) {}
+  ~StatusLineGuard() {
+    if (!line_.empty()) set_status_line(line_);
+  }
+  StatusLineGuard(const StatusLineGuard&) = delete;
+  StatusLineGuard& operator=(const StatusLineGuard&) = delete;
+
+ private:
+  std::string line_;
+};
+
+}  // namespace
+
+Result<int> run_cli(const Context& ctx, std::vector<std::string> args) {
+  const cli::Command* command = cli::find_command(args);
+  CHECK(command != nullptr);
+  std::string deprecation_notices;
+  TRY(cli::Args parsed,
+      cli::parse_args(args, command->flags, command->stops_at_positional, deprecation_notices));
+  cli::Session session{.program = "panal",
+                       .command_path = "panal " + std::string(command->name),
+                       .bin_dir = ctx.bin_dir,
+                       .command = *command,
+                       .args = std::move(parsed),
+                       .config = ctx.config,
+                       .connection = ctx.connection,
+                       .client = ctx.client};
+  const StatusLineGuard status_line;
+  const Result<int> code = command->run(session);
+  std::fflush(stdout);
+  if (!code) cli::print_error(code.error().message);
+  return code.value_or(1);
+}
+
+Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args, const std::string* input) {
+  client::ProcessOptions options{.argv = client::to_command_line_flags(ctx.config, ctx.connection)};
+  options.argv.insert(options.argv.begin(), ctx.bin_dir + "/panal");
+  options.argv.insert(options.argv.end(), args.begin(), args.end());
+  Fd input_file;
+  if (input) {
+    TRY(input_file, make_input_file(*input));
+    options.stdin_fd = input_file.get();
+  }
+  const ChildSignalGuard signals;
+  const StatusLineGuard status_line;
+  TRY(const pid_t pid, client::start_process(options));
+  child_pid = pid;
+  TRY(const client::ProcessExit exit, client::wait_for_process(pid));
+  return exit.code;
+}
+
+}  // namespace panal::compose

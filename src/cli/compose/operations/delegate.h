@@ -1,0 +1,16 @@
+// Delegates work to other `panal` commands, which then use the same daemon and terminal.
+#pragma once
+#include "cli/compose/operations/context.h"
+
+namespace panal::compose {
+
+// Runs `panal ARGS...` in this process, prints its error and returns its exit code. The command must not
+// handle signals, change the terminal's mode or exit the process.
+Result<int> run_cli(const Context& ctx, std::vector<std::string> args);
+
+// Runs `panal ARGS...` as a child process and returns its exit code. This is for builds and interactive
+// commands, which install process-wide signal handlers. If `input` is set, it replaces standard input.
+Result<int> spawn_cli(const Context& ctx, const std::vector<std::string>& args,
+                      const std::string* input = nullptr);
+
+}  // namespace panal::compose

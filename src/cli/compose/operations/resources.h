@@ -1,0 +1,24 @@
+// Creates the networks and volumes of a project on a single daemon. An existing resource is replaced only if
+// its config hash shows that its definition has changed.
+#pragma once
+#include <set>
+
+#include "cli/compose/operations/context.h"
+#include "compose/project.h"
+
+namespace panal::compose {
+
+// Returns the services whose containers were disconnected because the network was replaced. The caller must
+// recreate them, since their addresses or aliases may have changed.
+Result<std::set<std::string>> ensure_network(const Context& ctx, const Project& project,
+                                             const YamlEntry& network, const client::StopOptions& stop);
+
+// What happens to a volume whose definition has changed.
+enum class OutdatedVolume {
+  kKeep,      // with a warning
+  kRecreate,  // deletes its data and removes the project's containers
+};
+Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEntry& volume,
+                       OutdatedVolume outdated, const client::StopOptions& stop);
+
+}  // namespace panal::compose

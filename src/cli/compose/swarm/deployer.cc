@@ -1,0 +1,192 @@
+#include "cli/compose/swarm/deployer.h"
+
+#include "base/text.h"
+#include "cli/compose/swarm/removal.h"
+#include "cli/compose/swarm/secrets.h"
+#include "cli/compose/swarm/service_images.h"
+#include "cli/compose/swarm/service_wait.h"
+#include "client/networks.h"
+#include "client/swarm.h"
+#include "compose/plan/convert.h"
+#include "compose/plan/requests.h"
+#include "compose/stack/canonical.h"
+#include "compose/stack/stack.h"
+
+namespace panal::compose {
+
+namespace {
+
+constexpr int kMaxUpdateAttempts = 5;
+constexpr int kRolledBackExitCode = 2;
+
+using ServicesByName = std::map<std::string, client::ServiceInfo>;
+
+class StackDeployer {
+ public:
+  StackDeployer(const Context& ctx, const Project& project, const DeployOptions& options)
+      : ctx_(ctx), project_(project), options_(options), images_(ctx, project, options) {}
+
+  Result<> run() {
+    TRYV(check_deployable());
+    if (options_.prune) TRYV(prune());
+    for (const YamlEntry& network : project_.section("networks").entries) TRYV(ensure_network(network));
+    TRY(ids_, ensure_secrets_and_configs(ctx_, project_, options_));
+
+    const std::vector<std::string> services =
+        options_.services.empty() ? dependency_order(project_.section("services")) : options_.services;
+    TRY(const ServicesByName existing, list_services());
+    for (const std::string& service : services) {
+      TRYV(wait_for_dependencies(service));
+      const auto current = existing.find(scoped_name(project_.name, service));
+      TRYV(ensure_service(service, current == existing.end() ? nullptr : &current->second));
+    }
+    if (!options_.wait || ctx_.dry_run) return {};
+    for (const std::string& service : services) TRYV(wait_for(service, Condition::kHealthy));
+    return {};
+  }
+
+ private:
+  Result<> check_deployable() const {
+    TRY(const client::LocalNodeInfo node, ctx_.client.swarm().local_node());
+    if (!node.is_manager)
+      return fail(Code::kUnavailable,
+                  "this node is not a swarm manager. Use \"swarm init\" or \"swarm join\" to connect this "
+                  "node to swarm and try again");
+    const std::vector<std::string> rejected = rejected_stack_fields(project_);
+    if (!rejected.empty())
+      return fail(
+          Code::kUnsupported,
+          "the Compose file uses options that swarm services do not support:\n  " + join(rejected, "\n  "));
+    const std::vector<std::string> ignored = ignored_stack_fields(project_);
+    if (!ignored.empty())
+      options_.warn("Ignoring options that do not apply to swarm services: " + join(ignored, ", "));
+    for (const std::string& warning : unsupported_stack_field_warnings(project_)) options_.warn(warning);
+    return {};
+  }
+
+  Result<ServicesByName> list_services() const {
+    TRY(const auto services, ctx_.client.services().list(stack_filter(project_.name)));
+    ServicesByName out;
+    for (const client::ServiceInfo& service : services) out[service.name] = service;
+    return out;
+  }
+
+  // Pruning comes first, so that a renamed service can take over the ports of the old one.
+  Result<> prune() const {
+    TRY(ServicesByName obsolete, list_services());
+    for (const YamlEntry& service : project_.section("services").entries)
+      obsolete.erase(scoped_name(project_.name, service.key));
+    for (const auto& [name, service] : obsolete) {
+      TRYV(ignore_not_found(ctx_.client.services().remove(service.id)));
+      options_.report("Removing service " + name);
+    }
+    return {};
+  }
+
+  Result<> ensure_network(const YamlEntry& network) {
+    const std::string name = network.value.text_of("name");
+    if (is_node_network(name)) return {};
+    const auto existing = ctx_.client.networks().inspect(name, {.swarm_scope_only = true});
+    if (existing) {
+      network_names_[existing->id] = name;
+      return {};
+    }
+    if (existing.error().code != Code::kNotFound) return fail(existing.error());
+    if (is_enabled(network.value, "external"))
+      return fail(Code::kNotFound,
+                  "network \"" + name + "\" is declared as external, but could not be found");
+    TRY(const JsonObject request, make_stack_network_request(project_, project_.name, network.key));
+    TRYV(ctx_.client.networks().create(request));
+    options_.report("Creating network " + name);
+    return {};
+  }
+
+  RecreatePolicy recreate_policy(const std::string& service) const {
+    const auto policy = options_.recreate.find(service);
+    return policy == options_.recreate.end() ? RecreatePolicy::kIfChanged : policy->second;
+  }
+
+  // `current` is null if the service does not exist yet.
+  Result<> ensure_service(const std::string& service, const client::ServiceInfo* current) {
+    if (current && recreate_policy(service) == RecreatePolicy::kNever) return {};
+    TRYV(images_.prepare(service));
+    TRY(JsonObject spec,
+        make_stack_service_request(project_, project_.name, service, service_image(project_, service), ids_));
+    TRY(const client::WriteResult response,
+        current ? update_service(service, *current, spec) : create_service(std::move(spec)));
+    const std::string name = scoped_name(project_.name, service);
+    options_.report(current ? "Updating service " + name + " (id: " + current->id + ")"
+                            : "Creating service " + name);
+    for (const std::string& warning : response.warnings) options_.warn(warning);
+    return {};
+  }
+
+  Result<client::WriteResult> create_service(JsonObject spec) const {
+    TRYV(images_.resolve(spec, nullptr));
+    return ctx_.client.services().create(spec, images_.credentials_for(spec));
+  }
+
+  // Retries on a version conflict. The swarm changes a service during a rollout, such as the one that a new
+  // secret has just started.
+  Result<client::WriteResult> update_service(const std::string& service, client::ServiceInfo current,
+                                             const JsonObject& desired) const {
+    for (int attempt = 1;; ++attempt) {
+      JsonObject spec = desired;
+      preserve_current_settings(service, current, spec);
+      TRYV(images_.resolve(spec, &current));
+      auto updated = ctx_.client.services().update(current, spec, {.auth = images_.credentials_for(spec)});
+      if (updated || attempt == kMaxUpdateAttempts) return updated;
+      auto latest = ctx_.client.services().inspect(current.id);
+      if (!latest || latest->version == current.version) return updated;
+      current = std::move(*latest);
+    }
+  }
+
+  // Keeps the parts of the current spec that the file does not determine.
+  void preserve_current_settings(const std::string& service, const client::ServiceInfo& current,
+                                 JsonObject& spec) const {
+    const Json current_spec = with_network_names(current.spec, network_names_);
+    // Otherwise every deployment would replace the tasks that `service update --force` has created.
+    const bool is_forced = recreate_policy(service) == RecreatePolicy::kAlways;
+    spec["TaskTemplate"].as_object()["ForceUpdate"] =
+        int_at(current_spec, {"TaskTemplate", "ForceUpdate"}) + (is_forced ? 1 : 0);
+    preserve_notation(current_spec, spec);
+    images_.preserve_digest(service, current, spec);
+  }
+
+  Result<> wait_for(const std::string& service, Condition condition) const {
+    return ServiceWait(ctx_.client, project_.name, service, options_).until(condition);
+  }
+
+  Result<> wait_for_dependencies(const std::string& service) const {
+    if (ctx_.dry_run || !options_.wait_for_dependencies) return {};
+    for (const Dependency& dependency : dependencies_of(*project_.find_service(service))) {
+      if (dependency.condition == Condition::kStarted || !project_.find_service(dependency.service)) continue;
+      const auto met = wait_for(dependency.service, dependency.condition);
+      if (met) continue;
+      if (dependency.is_required) return met;
+      options_.warn("optional dependency \"" + dependency.service +
+                    "\" failed to start: " + met.error().message);
+    }
+    return {};
+  }
+
+  const Context& ctx_;
+  const Project& project_;
+  const DeployOptions& options_;
+  ServiceImages images_;
+  StackIds ids_;
+  std::map<std::string, std::string> network_names_;  // by ID
+};
+
+}  // namespace
+
+Result<int> deploy_stack(const Context& ctx, const Project& project, const DeployOptions& options) {
+  const auto deployed = StackDeployer(ctx, project, options).run();
+  if (deployed) return 0;
+  if (!deployed.error().is(kUpdateRolledBack)) return fail(deployed.error());
+  options.warn(deployed.error().message);
+  return kRolledBackExitCode;
+}
+
+}  // namespace panal::compose

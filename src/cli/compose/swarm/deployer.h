@@ -1,0 +1,11 @@
+// Deploys a project to a swarm as a stack with the project's name. It creates or updates the networks,
+// secrets and configs, and then the services in dependency order.
+#pragma once
+#include "cli/compose/swarm/options.h"
+
+namespace panal::compose {
+
+// Returns the exit code: 0, or 2 if an awaited service was rolled back. A warning then gives the reason.
+Result<int> deploy_stack(const Context& ctx, const Project& project, const DeployOptions& options);
+
+}  // namespace panal::compose

@@ -1,0 +1,92 @@
+#include "cli/compose/swarm/service_images.h"
+
+#include "cli/compose/operations/containers.h"
+#include "cli/service/spec.h"
+#include "client/credentials.h"
+#include "client/images.h"
+#include "compose/plan/requests.h"
+#include "compose/stack/stack.h"
+
+namespace panal::compose {
+
+static bool is_image_id(std::string_view image) {
+  if (image.starts_with("sha256:")) image.remove_prefix(7);
+  return image.size() == 64 && image.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+static std::string spec_image(const JsonObject& spec) {
+  return string_at(spec.at("TaskTemplate"), {"ContainerSpec", "Image"});
+}
+
+// Keeps the current digest if the service was deployed with the same image name. Returns whether it did.
+static bool keep_current_image(const client::ServiceInfo& current, const std::string& image,
+                               JsonObject& spec) {
+  if (label_value(current.labels, kStackImageLabel) != image) return false;
+  spec.at("TaskTemplate").at("ContainerSpec").as_object()["Image"] = current.image;
+  return true;
+}
+
+Result<> ServiceImages::prepare(const std::string& service) {
+  const YamlNode& node = *project_.find_service(service);
+  const ImageOptions& options = options_.images;
+  if (!node.find("build")) return {};
+  if (options.force_build || options.pull == PullPolicy::kBuild) return builder_.build(service);
+
+  const std::string image = service_image(project_, service);
+  const bool is_local = ctx_.client.images().inspect_raw(image).has_value();
+  const bool must_pull = options.pull == PullPolicy::kAlways;
+  if (is_local && !must_pull) return {};
+  if (project_.dialect == Dialect::kStack && node.find("image")) {
+    build_if_unavailable(service, image);
+    return {};
+  }
+  const bool is_pulled =
+      node.find("image") && (must_pull || !options.allow_build) && pull_image(ctx_, project_, service, true);
+  if (is_pulled || (is_local && !options.allow_build)) return {};
+  if (options.allow_build) return builder_.build(service);
+  return fail(Code::kNotFound,
+              "no such image: " + image + "; build it first, or run the command without --no-build");
+}
+
+// `docker stack deploy` ignores `build`. Building is a fallback for an image that the registry does not have.
+// If the build fails, the deployment continues, because the nodes may be able to pull the image.
+void ServiceImages::build_if_unavailable(const std::string& service, const std::string& image) {
+  if (options_.resolve_image != ResolveImage::kNever &&
+      ctx_.client.images().inspect_in_registry(image, client::auth_header_for_image(ctx_.config, image)))
+    return;
+  if (const auto built = builder_.build(service); !built)
+    options_.warn(built.error().message + "; the nodes will try to pull " + image);
+}
+
+void ServiceImages::preserve_digest(const std::string& service, const client::ServiceInfo& current,
+                                    JsonObject& spec) const {
+  if (options_.images.pull == PullPolicy::kMissing && !project_.find_service(service)->find("build"))
+    keep_current_image(current, service_image(project_, service), spec);
+}
+
+// Whether the image was built or loaded locally and has never been pushed or pulled.
+bool ServiceImages::is_local_only(const std::string& image) const {
+  const auto inspected = ctx_.client.images().inspect_raw(image);
+  return inspected && array_at(*inspected, {"RepoDigests"}).empty();
+}
+
+Result<> ServiceImages::resolve(JsonObject& spec, const client::ServiceInfo* current) const {
+  if (ctx_.dry_run) return {};
+  const std::string image = spec_image(spec);
+  if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, spec))
+    return {};
+  if (image.contains('@') || is_image_id(image)) return {};
+  const cli::ImageResolveOptions lookup{
+      .client = ctx_.client,
+      .config = ctx_.config,
+      .query_registry = options_.resolve_image != ResolveImage::kNever && !is_local_only(image),
+      .send_credentials = options_.send_credentials};
+  return cli::set_image(lookup, image, spec, options_.warn_about_image);
+}
+
+client::Headers ServiceImages::credentials_for(const JsonObject& spec) const {
+  if (!options_.send_credentials || ctx_.dry_run) return {};
+  return client::auth_header_for_image(ctx_.config, spec_image(spec));
+}
+
+}  // namespace panal::compose
