@@ -3,6 +3,7 @@
 #pragma once
 #include "build/base_images.h"
 #include "build/context_fetcher.h"
+#include "io/async_mutex.h"
 
 namespace panal {
 

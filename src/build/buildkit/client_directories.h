@@ -7,6 +7,7 @@
 #include "build/buildkit/progress.h"
 #include "build/buildkit/session/receive_files.h"
 #include "build/cache/context_cache.h"
+#include "io/async_mutex.h"
 #include "io/layer_store.h"
 
 namespace panal {

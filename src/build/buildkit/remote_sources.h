@@ -3,6 +3,7 @@
 // LLB definitions that the builder evaluates.
 #pragma once
 #include "build/builder.h"
+#include "io/async_mutex.h"
 #include "kit.pb.h"
 
 namespace panal {

@@ -5,6 +5,7 @@
 #include "build/buildkit/remote_sources.h"
 #include "build/buildkit/solve_spec.h"
 #include "build/buildkit/step_reporter.h"
+#include "io/async_mutex.h"
 
 namespace panal {
 
