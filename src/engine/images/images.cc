@@ -5,6 +5,7 @@
 #include "base/fd.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "engine/images/for_each_layer.h"
 #include "engine/images/removal_plan.h"
 #include "image/reference.h"
 
@@ -131,7 +132,8 @@ Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<s
     co_return fail(Code::kInvalid,
                    "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
                        " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
-  for (size_t i = 0; i < image.chain_ids.size(); ++i) CO_TRYV(co_await layers_.unpack(image, i));
+  const LayerWork unpack = [this, &image](size_t index) { return layers_.unpack(image, index); };
+  CO_TRYV(co_await for_each_layer(image.chain_ids.size(), unpack));
   for (const auto& chain_id : image.chain_ids) image.size_bytes += layers_.all().at(chain_id).size_bytes;
 
   for (auto& tag : tags) {

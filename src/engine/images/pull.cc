@@ -6,6 +6,7 @@
 #include "base/fd.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "engine/images/for_each_layer.h"
 #include "engine/images/registry/request.h"
 #include "image/config.h"
 #include "image/reference.h"
@@ -30,6 +31,13 @@ struct ImagePuller::Job {
   std::string id;
   bool newer = true;
 
+  bool is_active() const { return result && !cancel->is_cancelled(); }
+  // Records the first error and stops the other layers.
+  void abort(Error error) {
+    if (!result) return;
+    result = fail(std::move(error));
+    cancel->cancel();
+  }
   void report_status(const std::string& line_id, const std::string& status, int64_t current = 0,
                      int64_t total = 0) const {
     if (report) report({.id = line_id, .status = status, .current = current, .total = total});
@@ -199,35 +207,36 @@ Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
     else
       job.report_status(job.layer_id(i), "Pulling fs layer");
   }
-  Scope scope;
+  Scope downloads;
   for (size_t i = 0; i < count; ++i)
-    if (!job.ready[i]) scope.spawn(fetch_layer(session, job, i));
-  scope.spawn(unpack_layers(job));
-  co_await scope.join();
+    if (!job.ready[i]) downloads.spawn(fetch_layer(session, job, i));
+  const LayerWork unpack = [this, &job](size_t index) { return unpack_layer(job, index); };
+  (void)co_await for_each_layer(count, unpack);  // The job records the first error.
+  co_await downloads.join();
   caller_cancel->remove_callback(job.cancel.get());
   session.cancel = caller_cancel;
   co_return job.result;
 }
 
-Task<void> ImagePuller::unpack_layers(Job& job) {
-  for (size_t i = 0; i < job.ready.size(); ++i) {
-    while (!job.ready[i] && job.result && !job.cancel->is_cancelled()) (void)co_await job.changed.wait(loop_);
-    if (!job.result || job.cancel->is_cancelled()) co_return;
-    if (job.existed[i]) continue;
-    const int64_t size = job.manifest_info.layer_sizes[i];
-    job.report_status(job.layer_id(i), "Extracting", 1, size);
-    const auto progress = [&job, i, size](int64_t bytes) {
-      job.report_status(job.layer_id(i), "Extracting", std::max<int64_t>(1, bytes), size);
-    };
-    auto result = co_await images_.layers().unpack(job.image, i, progress);
-    if (!result) {
-      if (job.result) job.result = fail(wrap("failed to register layer", result.error()));
-      job.cancel->cancel();
-      co_return;
-    }
-    job.report_status(job.layer_id(i), "Extracting", size, size);
-    job.report_layer_done(i, "Pull complete");
+// Waits for the layer's download first. It does nothing if the pull has failed or was cancelled meanwhile.
+Task<Result<>> ImagePuller::unpack_layer(Job& job, size_t layer_index) {
+  while (!job.ready[layer_index] && job.is_active()) (void)co_await job.changed.wait(loop_);
+  if (!job.is_active() || job.existed[layer_index]) co_return Result<>{};
+
+  const std::string id = job.layer_id(layer_index);
+  const int64_t size = job.manifest_info.layer_sizes[layer_index];
+  const auto progress = [&job, id, size](int64_t bytes) {
+    job.report_status(id, "Extracting", std::max<int64_t>(1, bytes), size);
+  };
+  progress(0);
+  const Result<> unpacked = co_await images_.layers().unpack(job.image, layer_index, progress);
+  if (!unpacked) {
+    job.abort(wrap("failed to register layer", unpacked.error()));
+    co_return job.result;
   }
+  job.report_status(id, "Extracting", size, size);
+  job.report_layer_done(layer_index, "Pull complete");
+  co_return Result<>{};
 }
 
 // Concurrent pulls share one download of a blob. When it ends, the waiters check the store and retry if it
@@ -235,7 +244,7 @@ Task<void> ImagePuller::unpack_layers(Job& job) {
 Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t layer_index) {
   const std::string digest = job.image.layer_digests[layer_index];
   Result<> result;
-  while (!layers_.has_blob(digest) && job.result && !job.cancel->is_cancelled()) {
+  while (!layers_.has_blob(digest) && job.is_active()) {
     if (auto other = fetching_.find(digest); other != fetching_.end()) {
       const auto event = other->second;
       (void)co_await event->wait(loop_, 1s);
@@ -247,10 +256,7 @@ Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t l
     event->notify(loop_);
     if (!result) break;
   }
-  if (!result && job.result) {
-    job.result = result;
-    job.cancel->cancel();  // stops the other layers
-  }
+  if (!result) job.abort(result.error());
   if (result && layers_.has_blob(digest)) {
     job.ready[layer_index] = true;
     job.report_status(job.layer_id(layer_index), "Download complete");

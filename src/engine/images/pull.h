@@ -1,5 +1,5 @@
 // Pulls images from registries. Layers are downloaded concurrently up to a daemon-wide limit, verified, and
-// unpacked in order while others are still downloading. An image appears only when it is complete, and a
+// unpacked while others are still downloading. An image appears only when it is complete, and a
 // failed pull removes the data that nothing else uses.
 #pragma once
 #include "engine/images/images.h"
@@ -76,7 +76,7 @@ class ImagePuller {
   Task<Result<>> download(RegistrySession& session, Job& job, size_t layer_index);
   Task<Result<>> download_with_resume(RegistrySession& session, Job& job, size_t layer_index,
                                       std::string file);
-  Task<void> unpack_layers(Job& job);
+  Task<Result<>> unpack_layer(Job& job, size_t layer_index);
   Task<Result<>> resolve_manifest(RegistrySession& session, Job& job);
   Task<Result<FetchedManifest>> fetch_manifest(RegistrySession& session, std::string reference);
   Task<Result<std::string>> fetch_config(RegistrySession& session, const ManifestInfo& manifest_info);
