@@ -307,9 +307,9 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
   co_return out;
 }
 
-Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
-                                                       std::optional<std::vector<kit::Stat>> existing_entries,
-                                                       ReceiveProgress on_progress) {
+Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
+                                                  std::optional<std::vector<kit::Stat>> existing_entries,
+                                                  ReceiveProgress on_progress) {
   const bool shared = !existing_entries;
   const std::vector<kit::Stat> known =
       existing_entries ? std::move(*existing_entries) : std::vector<kit::Stat>{};
@@ -344,10 +344,9 @@ Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, RpcStream& st
   auto written = co_await writer.finish();
   CO_TRYV(received);
   CO_TRYV(written);
-  if (unchanged) co_return entries;
   const auto finish_dir = [&] { return apply_links_and_times(root, entries); };
-  CO_TRYV(co_await blocking(loop, finish_dir, Lane::kLong));
-  co_return entries;
+  if (!unchanged) CO_TRYV(co_await blocking(loop, finish_dir, Lane::kLong));
+  co_return ReceivedDirectory{std::move(entries), !unchanged};
 }
 
 }  // namespace panal

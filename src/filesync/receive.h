@@ -17,11 +17,17 @@ using ReceiveProgress = std::function<void(int64_t total)>;
 // Receives small files into memory and returns them by path.
 Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& stream,
                                                                      ReceiveProgress on_progress);
-// Synchronizes `root` with the sender's directory and returns its file list. `existing_entries` is the
+
+struct ReceivedDirectory {
+  std::vector<kit::Stat> entries;
+  bool changed = false;  // whether `entries` differ from the previous content
+};
+
+// Synchronizes `root` with the sender's directory. `existing_entries` is the
 // current content of `root`. Pass nullopt for a directory that others also write to: their files are kept
 // unless they conflict.
-Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
-                                                       std::optional<std::vector<kit::Stat>> existing_entries,
-                                                       ReceiveProgress on_progress);
+Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
+                                                  std::optional<std::vector<kit::Stat>> existing_entries,
+                                                  ReceiveProgress on_progress);
 
 }  // namespace panal

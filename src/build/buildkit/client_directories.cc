@@ -79,16 +79,6 @@ Task<Result<std::optional<std::string>>> ClientDirectories::receive_dockerfile(s
   co_return text->second;
 }
 
-// The digest detects changes to one cached copy. It does not identify content across directories.
-static std::string listing_digest(LayerStore& layers, const std::vector<kit::Stat>& entries) {
-  const auto hasher = layers.hasher();
-  for (const auto& entry : entries)
-    hasher->update(entry.path() + '\0' + std::to_string(entry.mode()) + " " + std::to_string(entry.size()) +
-                   " " + std::to_string(entry.modified()) + " " + std::to_string(entry.device_major()) + " " +
-                   std::to_string(entry.device_minor()) + " " + entry.link() + '\0');
-  return hasher->finish();
-}
-
 // Acquires the copy that the previous build of this directory left. The key contains everything that the
 // client reveals about the directory: its name and its location in a Git repository.
 Task<Result<>> ClientDirectories::acquire_copy(std::string name) {
@@ -126,15 +116,14 @@ Task<Result<BuildContext>> ClientDirectories::sync(std::string name,
   const DirectoryRequest request{name, std::move(paths), directory.ignore};
   auto known_entries = directory.entries ? *std::exchange(directory.entries, std::nullopt)
                                          : std::exchange(directory.copy.entries, {});
-  const std::string old_digest = known_entries.empty() ? "" : listing_digest(deps_.layers, known_entries);
-  auto entries = co_await receive_directory(deps_.loop, *session, request, directory.copy.path,
-                                            std::move(known_entries), on_progress);
+  const bool is_first_transfer = known_entries.empty();
+  auto received = co_await receive_directory(deps_.loop, *session, request, directory.copy.path,
+                                             std::move(known_entries), on_progress);
   deps_.progress.report_status(vertex, "transferring context:", bytes, 0, true);
-  deps_.progress.finish_vertex(vertex, entries ? "" : entries.error().message);
-  if (!entries) co_return std::unexpected(entries.error());
-  directory.entries = std::move(*entries);
-  if (old_digest.empty() || old_digest != listing_digest(deps_.layers, *directory.entries))
-    deps_.contexts.mark_changed(directory.copy);
+  deps_.progress.finish_vertex(vertex, received ? "" : received.error().message);
+  if (!received) co_return std::unexpected(received.error());
+  directory.entries = std::move(received->entries);
+  if (is_first_transfer || received->changed) deps_.contexts.mark_changed(directory.copy);
   co_return BuildContext{directory.copy.path, {}, deps_.contexts.identity(directory.copy)};
 }
 

@@ -18,11 +18,11 @@ struct DirectoryRequest {
 Task<Result<std::map<std::string, std::string>>> receive_small_files(BuildKitSession& session,
                                                                      DirectoryRequest request,
                                                                      ReceiveProgress on_progress);
-// Synchronizes `root` with the client's directory and returns its file list. `known_entries` is the current
+// Synchronizes `root` with the client's directory. `known_entries` is the current
 // content of `root`.
-Task<Result<std::vector<kit::Stat>>> receive_directory(Loop& loop, BuildKitSession& session,
-                                                       DirectoryRequest request, std::string root,
-                                                       std::vector<kit::Stat> known_entries,
-                                                       ReceiveProgress on_progress);
+Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, BuildKitSession& session,
+                                                  DirectoryRequest request, std::string root,
+                                                  std::vector<kit::Stat> known_entries,
+                                                  ReceiveProgress on_progress);
 
 }  // namespace panal
