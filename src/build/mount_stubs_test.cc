@@ -19,14 +19,14 @@ TEST_CASE("file mount points are removed from a layer") {
   create_file("etc/kept", "text");
   create_file("etc/hosts", "");
   create_file("work/full", "written");
-  std::filesystem::create_directories(root / "cache/deep/folder");
+  std::filesystem::create_directories(root / "cache/deep/dir");
   std::filesystem::create_directories(root / "outside");
   create_file("outside/file", "");
   std::filesystem::create_symlink("outside", root / "link");
-  remove_mount_stubs(root, {"/run/secrets/tok", "/etc/hosts", "/cache/deep/folder/", "/work/full",
-                            "/link/file", "/not/there", "/", "/run/../outside"});
+  remove_mount_stubs(root, {"/run/secrets/tok", "/etc/hosts", "/cache/deep/dir/", "/work/full", "/link/file",
+                            "/not/there", "/", "/run/../outside"});
   CHECK(!std::filesystem::exists(root / "run"));
-  CHECK(std::filesystem::exists(root / "cache/deep/folder"));
+  CHECK(std::filesystem::exists(root / "cache/deep/dir"));
   CHECK(!std::filesystem::exists(root / "etc/hosts"));
   CHECK(std::filesystem::exists(root / "etc/kept"));
   CHECK(std::filesystem::exists(root / "work/full"));

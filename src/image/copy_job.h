@@ -43,7 +43,7 @@ void fields(A& a, CopyJobHeredoc& t) {
   a("content", t.content);
 }
 
-// The serialized form of the copy options in io/files.h, which documents the fields.
+// The serialized form of the copy options in io/rootfs_files.h, which documents the fields.
 struct CopyJob {
   std::vector<CopyJobTree> trees;
   std::vector<CopyJobSource> sources;

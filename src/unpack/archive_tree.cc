@@ -9,10 +9,12 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "image/overlay.h"
+#include "unpack/commands.h"
 #include "unpack/paths.h"
+#include "unpack/sandbox.h"
+#include "unpack/size_limits.h"
 #include "unpack/tar_writer.h"
 #include "unpack/tree_walk.h"
-#include "unpack/unpack.h"
 
 namespace panal {
 namespace {

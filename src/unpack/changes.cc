@@ -20,8 +20,10 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "image/overlay.h"
+#include "unpack/commands.h"
+#include "unpack/sandbox.h"
+#include "unpack/size_limits.h"
 #include "unpack/tree_walk.h"
-#include "unpack/unpack.h"
 
 namespace panal {
 namespace {

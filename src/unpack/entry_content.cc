@@ -8,7 +8,7 @@
 #include <cerrno>
 
 #include "unpack/archive_reader.h"
-#include "unpack/unpack.h"
+#include "unpack/size_limits.h"
 
 namespace panal {
 

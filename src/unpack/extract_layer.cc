@@ -26,12 +26,14 @@
 #include "base/text.h"
 #include "image/overlay.h"
 #include "unpack/archive_reader.h"
+#include "unpack/commands.h"
 #include "unpack/digest.h"
 #include "unpack/entry_content.h"
 #include "unpack/paths.h"
+#include "unpack/sandbox.h"
+#include "unpack/size_limits.h"
 #include "unpack/tar_headers.h"
 #include "unpack/tree_walk.h"
-#include "unpack/unpack.h"
 
 namespace panal {
 namespace {

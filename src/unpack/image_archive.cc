@@ -15,10 +15,12 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "unpack/archive_reader.h"
+#include "unpack/commands.h"
 #include "unpack/digest.h"
 #include "unpack/entry_content.h"
+#include "unpack/sandbox.h"
+#include "unpack/size_limits.h"
 #include "unpack/tar_headers.h"
-#include "unpack/unpack.h"
 
 namespace panal {
 

@@ -33,7 +33,7 @@
 #include <vector>
 
 #include "base/json.h"
-#include "unpack/unpack.h"
+#include "unpack/commands.h"
 
 namespace panal {
 namespace {

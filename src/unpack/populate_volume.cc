@@ -10,9 +10,11 @@
 #include "base/in_root.h"
 #include "base/text.h"
 #include "image/overlay.h"
+#include "unpack/commands.h"
 #include "unpack/paths.h"
+#include "unpack/sandbox.h"
+#include "unpack/size_limits.h"
 #include "unpack/tree_walk.h"
-#include "unpack/unpack.h"
 
 namespace panal {
 namespace {

@@ -1,5 +1,7 @@
 // The sandbox of panal-unpack: a mount namespace with a new root, reduced capabilities, resource limits and a
 // seccomp filter.
+#include "unpack/sandbox.h"
+
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/capability.h>
@@ -23,7 +25,7 @@
 #include "base/in_root.h"
 #include "base/scoped_fs_user.h"
 #include "image/overlay.h"
-#include "unpack/unpack.h"
+#include "unpack/size_limits.h"
 
 namespace panal {
 namespace {

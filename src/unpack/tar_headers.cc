@@ -5,7 +5,7 @@
 #include <locale.h>
 
 #include "base/check.h"
-#include "unpack/unpack.h"
+#include "unpack/size_limits.h"
 
 namespace panal {
 

@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "image/overlay.h"
-#include "unpack/unpack.h"
+#include "unpack/size_limits.h"
 
 namespace panal {
 

@@ -13,7 +13,8 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "fuzz.h"
-#include "unpack/unpack.h"
+#include "unpack/commands.h"
+#include "unpack/sandbox.h"
 
 namespace panal {
 

@@ -4,8 +4,9 @@
 #include <cerrno>
 
 #include "base/json.h"
+#include "unpack/commands.h"
 #include "unpack/copy/copy.h"
-#include "unpack/unpack.h"
+#include "unpack/sandbox.h"
 
 namespace panal {
 namespace {

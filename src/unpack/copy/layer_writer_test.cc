@@ -2,8 +2,8 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 
+#include "unpack/commands.h"
 #include "unpack/copy/copy_test.h"
-#include "unpack/unpack.h"
 
 namespace panal {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "unpack/unpack.h"
+#include "unpack/size_limits.h"
 
 namespace panal {
 

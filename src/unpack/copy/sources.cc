@@ -13,8 +13,8 @@
 #include "dockerfile/ignore.h"
 #include "unpack/copy/local_archive.h"
 #include "unpack/paths.h"
+#include "unpack/size_limits.h"
 #include "unpack/tree_walk.h"
-#include "unpack/unpack.h"
 
 namespace panal {
 namespace {

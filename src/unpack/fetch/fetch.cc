@@ -17,11 +17,12 @@
 #include "base/version.h"
 #include "image/fetch_job.h"
 #include "image/url.h"
+#include "unpack/commands.h"
 #include "unpack/digest.h"
 #include "unpack/fetch/certificates.h"
 #include "unpack/fetch/gzip.h"
 #include "unpack/fetch/resolve.h"
-#include "unpack/unpack.h"
+#include "unpack/sandbox.h"
 
 namespace panal {
 namespace {

@@ -1,0 +1,33 @@
+// The commands of panal-unpack. main.cc describes their arguments and output.
+#pragma once
+#include <string>
+
+#include "base/result.h"
+#include "image/tree_job.h"
+
+namespace panal {
+
+// Images and layers.
+Result<> extract_image_archive(const std::string& dir);
+Result<> save_blob(const std::string& file);
+Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir);
+Result<> store_layer(const std::string& blob, const std::string& dir);
+Result<> write_image_archive(const std::string& dir);
+Result<> populate_volume(const std::string& root, const std::string& path, const std::string& volume);
+
+// Container files.
+Result<> stat_path(const TreeJob& job, const std::string& path);
+Result<> get_path(const TreeJob& job, const std::string& path);
+Result<> put_path(const TreeJob& job, const std::string& path);
+Result<> export_root(const TreeJob& job);
+Result<> archive_upper_dir(const TreeJob& job);
+Result<> print_changes(const TreeJob& job);
+
+// COPY, ADD and WORKDIR.
+Result<> digest_sources(const TreeJob& job);
+Result<> copy_sources(const TreeJob& job);
+
+// HTTP.
+Result<> fetch();
+
+}  // namespace panal

@@ -1,0 +1,20 @@
+// The sandbox that every command of panal-unpack enters before it reads untrusted data.
+#pragma once
+#include <string>
+
+#include "base/result.h"
+#include "image/tree_job.h"
+
+namespace panal {
+
+// Selects which extended attributes the sandboxed process may access.
+enum class XattrAccess { kUser, kTrusted };  // kTrusted includes those of overlayfs
+// Confines the process to `tree.root` with its binds, or to an empty tmpfs if there is no root. Afterwards it
+// has its own mount namespace without devices and set-ID programs, no network, few capabilities and no system
+// call that could escape.
+Result<> enter_sandbox(const TreeJob& tree, XattrAccess xattr_access = XattrAccess::kUser);
+// Like enter_sandbox(), but keeps the host's network. The root is the empty directory `dir` plus the files
+// for name resolution.
+Result<> enter_network_sandbox(const std::string& dir);
+
+}  // namespace panal
