@@ -12,7 +12,7 @@ struct SquashJob {
   WallTime created;
 };
 
-/// Returns the ID of the new image. Its history keeps every step.
+// Returns the ID of the new image. Its history keeps every step.
 Task<Result<std::string>> squash_image(BuildDeps& deps, SquashJob job);
 
 }  // namespace panal

@@ -23,8 +23,8 @@ struct RunMount {
 };
 
 using ExpandValue = std::function<Result<std::string>(const std::string& value)>;
-/// Parses the value of one --mount flag, a line of CSV. `expand` replaces the variables in each value. An
-/// empty target stands for the working directory.
+// Parses the value of one --mount flag, a line of CSV. `expand` replaces the variables in each value. An
+// empty target stands for the working directory.
 Result<RunMount> parse_run_mount(const std::string& text, const ExpandValue& expand = {});
 // Returns the ID by which the client knows a secret, or "" if the mount names none.
 std::string secret_id(const RunMount& mount);

@@ -11,7 +11,7 @@
 
 namespace panal {
 
-/// One here-document of a RUN, COPY or ADD line.
+// One here-document of a RUN, COPY or ADD line.
 struct Heredoc {
   std::string name;     // the delimiter; COPY uses it as the file name
   std::string token;    // as written, such as "<<EOT"

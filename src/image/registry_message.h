@@ -6,9 +6,9 @@
 
 namespace panal {
 
-/// Understands JSON, the XML of object stores, HTML and plain text. Returns "" if there is no message.
+// Understands JSON, the XML of object stores, HTML and plain text. Returns "" if there is no message.
 std::string foreign_error_text(std::string_view body);
-/// Makes a server's text safe to print: one line of valid UTF-8 and of limited length.
+// Makes a server's text safe to print: one line of valid UTF-8 and of limited length.
 std::string printable_message(std::string_view text);
 
 }  // namespace panal

@@ -9,21 +9,21 @@
 
 namespace panal {
 
-/// HOST[:PORT] as the URL spells it, without credentials.
+// HOST[:PORT] as the URL spells it, without credentials.
 std::string authority_of(std::string_view url);
-/// The lowercase host and the port, which defaults to that of the scheme.
+// The lowercase host and the port, which defaults to that of the scheme.
 std::optional<HostPort> endpoint_of(std::string_view url);
-/// The URL without credentials and query, for messages. The query of a signed URL grants access.
+// The URL without credentials and query, for messages. The query of a signed URL grants access.
 std::string redacted_url(std::string_view url);
 
-/// The URL that a Location header names. Fails unless it is an HTTP or HTTPS URL.
+// The URL that a Location header names. Fails unless it is an HTTP or HTTPS URL.
 Result<std::string> redirect_target(const std::string& url, std::string_view location);
-/// Whether credentials for `from` may be sent to `to`: the same origin, or the same host after an upgrade
-/// from HTTP to HTTPS.
+// Whether credentials for `from` may be sent to `to`: the same origin, or the same host after an upgrade
+// from HTTP to HTTPS.
 bool may_share_credentials(std::string_view from, std::string_view to);
 
-/// The repository in a URL of the registry API: "a/b" for /v2/a/b/manifests/1, and "" for /v2/ itself.
-/// Returns nullopt for any other URL.
+// The repository in a URL of the registry API: "a/b" for /v2/a/b/manifests/1, and "" for /v2/ itself.
+// Returns nullopt for any other URL.
 std::optional<std::string> repository_of(std::string_view url);
 
 }  // namespace panal

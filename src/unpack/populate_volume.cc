@@ -59,7 +59,7 @@ Result<> copy_metadata(int from, int to, const struct stat& info, const std::str
 class VolumeCopier {
  public:
   explicit VolumeCopier(int volume) : volume_(volume) {}
-  /// `path` is relative to the volume.
+  // `path` is relative to the volume.
   Result<> copy_directory(int from, int to, const std::string& path, int depth);
 
  private:

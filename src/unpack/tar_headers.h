@@ -8,11 +8,11 @@ struct archive_entry;
 
 namespace panal {
 
-/// Use one object for each stream.
+// Use one object for each stream.
 class TarHeaders {
  public:
-  /// Replaces archive_read_next_header() and returns the same codes. The caller must not read beyond the last
-  /// byte of an entry's data, because libarchive then requires the padding.
+  // Replaces archive_read_next_header() and returns the same codes. The caller must not read beyond the last
+  // byte of an entry's data, because libarchive then requires the padding.
   int next(archive* reader, archive_entry** entry);
 
  private:

@@ -18,7 +18,7 @@ struct FrontendBuilds {
   std::vector<std::string> ignored;  // names of unknown options, which BuildKit ignores too
 };
 
-/// Applies the options to `base`. A known option that this builder cannot honor is rejected by name.
+// Applies the options to `base`. A known option that this builder cannot honor is rejected by name.
 Result<FrontendBuilds> parse_frontend_options(const FrontendOptions& options, BuildRequest base = {});
 // Replaces Git sources that buildx sends as LLB inputs with their URLs, which it also sends.
 FrontendOptions with_git_inputs_as_addresses(FrontendOptions options);

@@ -21,7 +21,7 @@ struct RemoteCacheOptions {
   bool ignore_error = false;
   std::string unknown_type;  // set if this builder cannot read the type
 };
-/// An export of an unknown type is rejected. "inline" needs no entry: every image records its steps.
+// An export of an unknown type is rejected. "inline" needs no entry: every image records its steps.
 Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const kit::SolveRequest& request);
 // `cache_from` is the frontend option of that name: image names separated by commas.
 Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const kit::SolveRequest& request,

@@ -13,11 +13,11 @@ class RemoteSources {
   RemoteSources(Loop& loop, Builder& builder, LayerStore& layers)
       : loop_(loop), builder_(builder), layers_(layers) {}
 
-  /// Downloads the source and returns the reference by which its files are read.
+  // Downloads the source and returns the reference by which its files are read.
   Task<Result<std::string>> fetch(kit::Definition definition, BuildClient& client);
   Result<std::string> read(const std::string& ref, const std::string& path) const;
   void cancel();
-  /// Waits for a download in progress and removes the files.
+  // Waits for a download in progress and removes the files.
   Task<void> close();
 
  private:

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-/// All members are PEM.
+// All members are PEM.
 struct Certificates {
   std::string server_cas;
   std::string proxy_cas;

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-/// Returns an entry for CURLOPT_RESOLVE, or "" if libcurl handles the name itself.
+// Returns an entry for CURLOPT_RESOLVE, or "" if libcurl handles the name itself.
 Result<std::string> resolve_for_curl(const HostPort& peer);
 
 }  // namespace panal

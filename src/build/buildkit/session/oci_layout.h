@@ -17,11 +17,11 @@ class ClientOciLayout {
   Task<Result<std::optional<std::vector<IndexEntry>>>> read_index(std::string digest) const;
   // Reads the manifest and the config. The layers are transferred on demand.
   Task<Result<CacheImage>> read_image(std::string digest) const;
-  /// Adds the image to the build cache and returns its ID. `digest` names a manifest or an index.
+  // Adds the image to the build cache and returns its ID. `digest` names a manifest or an index.
   Task<Result<std::string>> import_image(std::string digest, ImagePlatform platform) const;
 
   Task<Result<IndexEntry>> write_image(std::string id);
-  /// Writes the images and an index of them, and returns the descriptor of the index.
+  // Writes the images and an index of them, and returns the descriptor of the index.
   Task<Result<IndexEntry>> write_index(std::vector<std::string> ids,
                                        std::map<std::string, std::string> annotations);
 

@@ -11,7 +11,7 @@ namespace panal {
 
 class BuildKitSession {
  public:
-  /// For a build whose client has opened no session: every call fails with kNotFound.
+  // For a build whose client has opened no session: every call fails with kNotFound.
   BuildKitSession() = default;
   BuildKitSession(std::shared_ptr<GrpcClient> caller, std::string shared_key)
       : caller_(std::move(caller)), shared_key_(std::move(shared_key)) {}

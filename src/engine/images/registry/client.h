@@ -19,9 +19,9 @@ struct RegistrySession {
   std::string authorization;                          // the header, once the registry has required one
   bool responded = false;                             // the endpoint has sent an HTTP response
   std::function<void(const std::string&)> on_status;  // reports retry delays to the user
-  /// Authorization headers of the hosts that the registry redirects to, by origin.
+  // Authorization headers of the hosts that the registry redirects to, by origin.
   std::map<std::string, std::string> redirect_authorizations;
-  /// The origin that serves the registry's /v2/ after redirects. It is looked up on first use.
+  // The origin that serves the registry's /v2/ after redirects. It is looked up on first use.
   std::optional<std::string> api_origin;
   std::string url(const std::string& suffix) const { return endpoint.url + "/v2/" + path + suffix; }
 };

@@ -5,7 +5,7 @@
 
 namespace panal {
 
-/// Adjusts each request before it is sent, including the first.
+// Adjusts each request before it is sent, including the first.
 using PrepareRequest = std::function<void(HttpClientRequest& request)>;
 
 // Sends a request like HttpClient::exchange(), and sets the response's `url`. A redirected request keeps its

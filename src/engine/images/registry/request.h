@@ -13,8 +13,8 @@ class RegistryRequest {
   RegistryRequest(HttpClient& http, const RegistryOptions& options, RegistrySession& session)
       : http_(http), options_(options), session_(session) {}
 
-  /// Any status is a response. kUnavailable means that a host was unreachable or not trusted, and kTimeout
-  /// that a connection broke.
+  // Any status is a response. kUnavailable means that a host was unreachable or not trusted, and kTimeout
+  // that a connection broke.
   Task<Result<HttpResponse>> send(HttpClientRequest call);
 
   // For login: also requests a refresh token from the token service.
