@@ -300,7 +300,8 @@ Task<void> TaskExecutor::disconnect_standalone() {
     for (const auto& [name, e] : live->record.networks)
       if (!e.attachment.empty()) attached.emplace_back(live, name);
   for (const auto& [live, name] : attached)
-    if (auto disconnected = co_await deps_.containers.disconnect(live, name, true); !disconnected)
+    if (auto disconnected = co_await deps_.containers.networking().disconnect(live, name, true);
+        !disconnected)
       log::warn(
           "msg=\"failed to disconnect a container from a swarm network\" container={} network={} "
           "error=\"{}\"",

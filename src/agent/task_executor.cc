@@ -127,13 +127,13 @@ Task<Result<std::string>> TaskExecutor::make_container(ClusterTask t) {
   CO_TRY(auto endpoints, co_await make_endpoints(t, container.host));
   CO_TRY(const auto created, co_await deps_.containers.create(container.name, std::move(container.config),
                                                               std::move(container.host), std::move(endpoints),
-                                                              Containers::Creator::kSwarm));
+                                                              ContainerOrigin::kSwarm));
   co_return created.id;
 }
 
 Task<Result<>> TaskExecutor::start(std::string id) {
   CO_TRY(const LivePtr live, deps_.containers.find(id));
-  co_return co_await deps_.containers.start(live);
+  co_return co_await deps_.containers.lifecycle().start(live);
 }
 
 void TaskExecutor::cancel_prepare(const std::string& task_id) {
@@ -148,7 +148,7 @@ void TaskExecutor::interrupt() {
 }
 
 Task<void> TaskExecutor::stop_container(LivePtr live, std::shared_ptr<std::optional<Result<>>> done) {
-  *done = co_await deps_.containers.stop(live, std::nullopt, "");
+  *done = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
   live->changed.notify(deps_.loop);
 }
 
@@ -164,7 +164,7 @@ Task<Result<>> TaskExecutor::stop(std::string id) {
 
 Task<Result<>> TaskExecutor::remove(std::string id) {
   CO_TRY(const LivePtr live, deps_.containers.find(id));
-  co_return co_await deps_.containers.remove(live, true, true);
+  co_return co_await deps_.containers.lifecycle().remove(live, true, true);
 }
 
 std::map<std::string, std::string> TaskExecutor::task_containers() {

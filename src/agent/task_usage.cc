@@ -29,7 +29,7 @@ std::optional<TaskUsage> TaskExecutor::usage(const std::string& container_id) {
   const auto live = deps_.containers.find(container_id);
   if (!live) return std::nullopt;
   const Container& c = (*live)->record;
-  const auto stats = deps_.containers.runtime().usage(deps_.containers.cgroup(c));
+  const auto stats = deps_.containers.runtime().usage(cgroup_of(c));
   if (!stats) return std::nullopt;
   return TaskUsage{stats->cpu_total_ns, stats->memory_bytes, accepted_connections(c.state.pid)};
 }

@@ -98,7 +98,7 @@ static Result<TaskLocation> locate_exec(const Store& store, const std::string& n
 
 static bool is_local(Api& api, const Call& call, const std::vector<std::string>& pattern) {
   const Containers& containers = api.deps().containers;
-  if (is_exec(pattern)) return containers.find_exec(call.arg()).has_value();
+  if (is_exec(pattern)) return containers.execs().find(call.arg()).has_value();
   const auto found = containers.find(call.arg());
   return found || found.error().code != Code::kNotFound;
 }
@@ -240,7 +240,7 @@ static Result<> check_task_container(const Containers& containers, const std::st
 Result<> check_forwarded_request(Api& api, const Call& call, const std::vector<std::string>& pattern) {
   const Containers& containers = api.deps().containers;
   if (!is_exec(pattern)) return check_task_container(containers, call.arg());
-  TRY(const auto exec, containers.find_exec(call.arg()));
+  TRY(const auto exec, containers.execs().find(call.arg()));
   return check_task_container(containers, exec->container_id);
 }
 

@@ -35,10 +35,10 @@ static Task<Result<>> list_volumes(Api& api, Call& call) {
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
   JsonArray out;
   for (const auto& [name, volume] : deps.volumes.all()) {
-    const bool matches = filters.matches_exactly("driver", volume.driver) &&
-                         filters.matches_labels("label", volume.labels) &&
-                         filters.matches_regex("name", name) &&
-                         (!dangling || *dangling == deps.containers.containers_using_volume(name).empty());
+    const bool matches =
+        filters.matches_exactly("driver", volume.driver) && filters.matches_labels("label", volume.labels) &&
+        filters.matches_regex("name", name) &&
+        (!dangling || *dangling == deps.containers.records().containers_using_volume(name).empty());
     if (matches) out.push_back(volume_json(volume));
   }
   co_await call.http.reply(200, dump(JsonObject{{"Volumes", out}, {"Warnings", nullptr}}));
@@ -77,7 +77,7 @@ static Task<Result<>> update_volume(Api& api, Call& call) {
 
 static Task<Result<>> remove_volume(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
-  const auto users = deps.containers.containers_using_volume(call.arg());
+  const auto users = deps.containers.records().containers_using_volume(call.arg());
   if (!users.empty()) {
     std::string user_list;
     for (const auto& id : users) user_list += (user_list.empty() ? "" : ", ") + id;
@@ -96,13 +96,14 @@ static Task<Result<>> prune_volumes(Api& api, Call& call) {
   std::vector<Volume> candidates;
   for (const auto& [name, volume] : deps.volumes.all())
     if ((all || volume.anonymous) && volume.options.empty() &&
-        deps.containers.containers_using_volume(name).empty() && filters.matches_prune_labels(volume.labels))
+        deps.containers.records().containers_using_volume(name).empty() &&
+        filters.matches_prune_labels(volume.labels))
       candidates.push_back(volume);
   JsonArray deleted;
   int64_t reclaimed = 0;
   for (const auto& volume : candidates) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
-    if (!deps.containers.containers_using_volume(volume.name).empty())
+    if (!deps.containers.records().containers_using_volume(volume.name).empty())
       continue;  // A container has started to use it.
     auto removed = co_await deps.volumes.remove(volume.name, true);
     if (removed) {

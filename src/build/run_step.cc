@@ -107,8 +107,8 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
 }
 
 Task<void> RunStep::forward_output(LivePtr container) {
-  auto attached = co_await deps_.engine.containers.attach(container, false,
-                                                          [this] { return deps_.cancel->is_cancelled(); });
+  auto attached = co_await deps_.engine.containers.streams().attach(
+      container, false, [this] { return deps_.cancel->is_cancelled(); });
   if (!attached || !*attached) co_return;
   for (;;) {
     auto chunk = co_await (*attached)->read();
@@ -121,12 +121,12 @@ Task<void> RunStep::forward_output(LivePtr container) {
 Task<Result<int>> RunStep::start_and_wait(LivePtr container) {
   Containers& containers = deps_.engine.containers;
   // The container may have exited already.
-  const auto kill = [&]() -> Task<void> { (void)co_await containers.kill(container, "KILL"); };
+  const auto kill = [&]() -> Task<void> { (void)co_await containers.lifecycle().kill(container, "KILL"); };
   Scope scope;
   const auto run = [&]() -> Task<Result<int>> {
-    CO_TRYV(co_await containers.start(container));
+    CO_TRYV(co_await containers.lifecycle().start(container));
     deps_.cancel->on_cancel(this, [&] { scope.spawn(kill()); });
-    auto exit_code = co_await containers.wait(container, "not-running", nullptr);
+    auto exit_code = co_await containers.lifecycle().wait(container, WaitUntil::kNotRunning, nullptr);
     deps_.cancel->remove_callback(this);
     if (deps_.cancel->is_cancelled()) co_return fail(build_cancelled());
     co_return exit_code;
@@ -141,7 +141,7 @@ Task<Result<int>> RunStep::start_and_wait(LivePtr container) {
 Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig config, HostConfig host) {
   Containers& containers = deps_.engine.containers;
   CO_TRY(const CreateResult created,
-         co_await containers.create("", std::move(config), std::move(host), {}, Containers::Creator::kBuild));
+         co_await containers.create("", std::move(config), std::move(host), {}, ContainerOrigin::kBuild));
   CO_TRY(const LivePtr container, containers.find(created.id));
   container->secret_env = mounts_.secret_environment();
   container->init_layer = !deps_.is_buildkit();
@@ -155,8 +155,8 @@ Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig 
   remove_mount_stubs(containers.rootfs(container->record) + "/diff", mount_targets);
 
   const LayerProducer write_layer = [&](Sink sink) {
-    return containers.export_layer(container, Containers::PauseMode::kNo, std::move(sink),
-                                   deps_.arguments.source_date_epoch());
+    return containers.files().export_layer(container, ContainerFiles::Pause::kNo, std::move(sink),
+                                           deps_.arguments.source_date_epoch());
   };
   Result<> committed;
   if (succeeded) committed = co_await stage_.image().commit(std::move(step), write_layer);
@@ -164,9 +164,9 @@ Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig 
   const BuildRequest& request = deps_.request;
   if (exit_code && (request.keep_containers || (request.keep_failed_containers && !succeeded))) {
     // If this fails, the next startup removes the container as a leftover of a build.
-    (void)co_await containers.release_from_build(container);
+    (void)co_await containers.updates().release_from_build(container);
   } else {
-    if (auto removed = co_await containers.remove(container, true, true); !removed)
+    if (auto removed = co_await containers.lifecycle().remove(container, true, true); !removed)
       log::warn("failed to remove a build container",
                 {{"container", created.id}, {"error", removed.error().message}});
     if (succeeded) co_await deps_.reporter.on_container_removed(stage_.index(), created.id);

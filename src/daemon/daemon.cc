@@ -103,9 +103,9 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
   monitoring_.stop();
-  co_await deps_.containers.kill_build_containers();
+  co_await deps_.containers.lifecycle().kill_build_containers();
   if (!deps_.options.live_restore || signal == SIGPWR)
-    co_await deps_.containers.stop_all(deps_.options.shutdown_timeout_seconds);
+    co_await deps_.containers.lifecycle().stop_for_shutdown(deps_.options.shutdown_timeout_seconds);
   deps_.containers.shutdown();
   deps_.swarm.shutdown();
   deps_.loop.call_after(300ms, [this] { deps_.loop.stop(); });

@@ -34,6 +34,7 @@
 #include "sys/disk/directory_quota.h"
 #include "sys/disk/file_vault.h"
 #include "sys/disk/inotify_watch.h"
+#include "sys/disk/linux_host_files.h"
 #include "sys/disk/posix_files.h"
 #include "sys/disk/raft_files.h"
 #include "sys/disk/sqlite_database.h"
@@ -290,12 +291,13 @@ Result<> run(DaemonOptions options) {
                        .ip_forward_no_drop = options.ip_forward_no_drop});
   CrunRuntime runtime(loop, {options.exec_root + "/crun", options.exec_root + "/exits",
                              options.exec_root + "/runtimes", program_dir + "/panal-slim.so"});
+  LinuxHostFiles host_files;
   Events events(loop);
   Images images(loop, layers, *db, events, boot_id());
   TRYV(images.load());
   Networks networks(loop, entropy, kernel, *db, events, network_settings(options));
   TRYV(networks.load());
-  Volumes volumes(loop, entropy, *db, events, layers, options.data_root + "/volumes", ids,
+  Volumes volumes(loop, entropy, *db, events, layers, host_files, options.data_root + "/volumes", ids,
                   set_directory_quota);
   TRYV(volumes.load());
   SystemInfo info = collect_system_info(options, entropy);
@@ -309,7 +311,7 @@ Result<> run(DaemonOptions options) {
     return open_log_sink(loop, std::move(address));
   };
   Containers containers(
-      loop, entropy, runtime, layers, files, *db, events, images, networks, volumes,
+      {loop, entropy, runtime, host_files, layers, files, *db, events, images, networks, volumes},
       {.containers_dir = options.data_root + "/containers",
        .init_layers_dir = options.data_root + "/init-layers",
        .boot_id = boot_id(),

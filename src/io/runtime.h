@@ -16,6 +16,10 @@
 
 namespace panal {
 
+// The reasons with which create() and exec() report that the container's command cannot run.
+inline constexpr ErrorReason kCommandNotFound{"command not found"};
+inline constexpr ErrorReason kCommandNotExecutable{"command not executable"};
+
 struct ConmonOptions {
   std::string id;
   std::string bundle;  // The directory for config.json, the log and sockets.

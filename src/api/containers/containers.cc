@@ -221,7 +221,7 @@ static Task<Result<>> list(Api& api, Call& call) {
                     [](const LivePtr& a, const LivePtr& b) { return a->record.created > b->record.created; });
   if (limit > 0 && found.size() > static_cast<size_t>(limit)) found.resize(static_cast<size_t>(limit));
   JsonArray out;
-  const Containers::LinkNames links = deps.containers.link_names();
+  const LinkNames links = deps.containers.links().names();
   for (const auto& live : found) {
     Json summary = container_summary(deps, live->record, links);
     if (api_minor_version(call.request()) < 46)
@@ -280,37 +280,34 @@ static Task<Result<>> start(Api& api, Call& call) {
   if (!call.request().param("checkpoint").empty())
     co_return fail(Code::kInvalid, "starting a container from a checkpoint is not supported");
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.start(live);
+  co_return co_await api.deps().containers.lifecycle().start(live);
 }
 static Task<Result<>> stop(Api& api, Call& call) {
   CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.stop(live, timeout, stop_signal_param(call.request()));
+  co_return co_await api.deps().containers.lifecycle().stop(live, timeout, stop_signal_param(call.request()));
 }
 static Task<Result<>> restart(Api& api, Call& call) {
   CO_TRY(const auto timeout, parse_stop_timeout(call.request()));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  ++live->pending_restarts;
-  auto result = co_await api.deps().containers.restart(live, timeout, stop_signal_param(call.request()));
-  --live->pending_restarts;
-  live->changed.notify(api.deps().loop);
-  co_return result;
+  co_return co_await api.deps().containers.lifecycle().restart(live, timeout,
+                                                               stop_signal_param(call.request()));
 }
 static Task<Result<>> kill(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.kill(live, call.request().param("signal"));
+  co_return co_await api.deps().containers.lifecycle().kill(live, call.request().param("signal"));
 }
 static Task<Result<>> pause(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.pause(live);
+  co_return co_await api.deps().containers.lifecycle().pause(live);
 }
 static Task<Result<>> unpause(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.unpause(live);
+  co_return co_await api.deps().containers.lifecycle().unpause(live);
 }
 static Task<Result<>> rename(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  co_return co_await api.deps().containers.rename(live, call.request().param("name"));
+  co_return co_await api.deps().containers.updates().rename(live, call.request().param("name"));
 }
 static constexpr const char* kImmutableFields[] = {
     "CgroupParent",      "Devices",          "DeviceCgroupRules", "DeviceRequests",
@@ -361,7 +358,7 @@ static Task<Result<>> update(Api& api, Call& call) {
   drop_unchanged_fields(body, live->record.host);
   CO_TRY(auto request, from_json<UpdateRequest>(body));
   if (api_minor_version(call.request()) < 40) request.limits.pids_limit.reset();  // added in API 1.40
-  CO_TRY(auto warnings, co_await api.deps().containers.update(live, std::move(request)));
+  CO_TRY(auto warnings, co_await api.deps().containers.updates().update(live, std::move(request)));
   co_await call.http.reply(
       200, dump(JsonObject{{"Warnings", warnings.empty() ? Json(nullptr) : to_json(warnings)}}));
   co_return Result<>{};
@@ -369,9 +366,9 @@ static Task<Result<>> update(Api& api, Call& call) {
 
 static Task<Result<>> remove(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  if (call.request().flag("link")) co_return co_await api.deps().containers.remove_link(call.arg());
-  co_return co_await api.deps().containers.remove(live, call.request().flag("force"),
-                                                  call.request().flag("v"));
+  if (call.request().flag("link")) co_return co_await api.deps().containers.updates().remove_link(call.arg());
+  co_return co_await api.deps().containers.lifecycle().remove(live, call.request().flag("force"),
+                                                              call.request().flag("v"));
 }
 
 static Result<int> parse_dimension(const HttpRequest& request, const char* key, const char* name) {
@@ -393,7 +390,7 @@ Result<TerminalSize> terminal_size(const HttpRequest& request) {
 static Task<Result<>> resize(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   CO_TRY(const auto size, terminal_size(call.request()));
-  CO_TRYV(api.deps().containers.resize(live, size.rows, size.columns));
+  CO_TRYV(api.deps().containers.streams().resize(live, size.rows, size.columns));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
@@ -414,7 +411,7 @@ static Task<Result<>> prune(Api& api, Call& call) {
   for (const auto& live : candidates) {
     const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
     const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
-    auto result = co_await deps.containers.remove(live, false, false);
+    auto result = co_await deps.containers.lifecycle().remove(live, false, false);
     if (!result) continue;
     deleted.push_back(Json(live->record.id));
     reclaimed += size + logs;

@@ -50,17 +50,14 @@ static Task<Result<>> create(Api& api, Call& call) {
   (void)parse_detach_keys(body.keys, key_error);
   if (!key_error.empty())
     co_return fail(Code::kInvalid, "Invalid detach keys (" + body.keys + ") provided: " + key_error);
-  CO_TRY(const std::string id,
-         co_await deps.containers.exec_create(live, std::move(body.config), body.attach_stdin,
-                                              body.attach_stdout, body.attach_stderr));
-  if (auto exec = deps.containers.find_exec(id)) {
-    if (body.console.size() == 2) {
-      (*exec)->rows = body.console[0];
-      (*exec)->columns = body.console[1];
-    }
-    (*exec)->detach_keys = body.keys;
+  const Execs::Attach attach{body.attach_stdin, body.attach_stdout, body.attach_stderr};
+  CO_TRY(const ExecPtr exec, deps.containers.execs().create(live, std::move(body.config), attach));
+  if (body.console.size() == 2) {
+    exec->rows = body.console[0];
+    exec->columns = body.console[1];
   }
-  co_await call.http.reply(201, dump(JsonObject{{"Id", qualified_exec_id(call, id)}}));
+  exec->detach_keys = body.keys;
+  co_await call.http.reply(201, dump(JsonObject{{"Id", qualified_exec_id(call, exec->id)}}));
   co_return Result<>{};
 }
 
@@ -83,7 +80,7 @@ static Task<void> stream_exec(ApiDeps& deps, LivePtr live, std::shared_ptr<ExecS
     process.close();
   };
   const std::function<void()> on_detach_keys = [&] {
-    deps.containers.emit_event(live->record, "exec_detach", {{"execID", exec->id}});
+    deps.containers.events().emit(live->record, "exec_detach", {{"execID", exec->id}});
     detach();
   };
   scope.spawn(pump_input(client, process, options.detach_keys, on_detach_keys));
@@ -107,14 +104,14 @@ static Task<void> stream_exec(ApiDeps& deps, LivePtr live, std::shared_ptr<ExecS
 static Task<Result<>> start(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Json json, co_await read_json_body(call));
-  CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
+  CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
   CO_TRY(const auto body, from_json<ExecStartBody>(json));
   if (body.console.size() == 2) {
     exec->rows = body.console[0];
     exec->columns = body.console[1];
   }
   if (body.detach) {
-    CO_TRYV(co_await deps.containers.exec_start(exec, true));
+    CO_TRYV(co_await deps.containers.execs().start(exec, true));
     co_await call.http.reply(200, "");
     co_return Result<>{};
   }
@@ -124,7 +121,7 @@ static Task<Result<>> start(Api& api, Call& call) {
   const bool raw = body.tty;
   // The connection is hijacked before the process starts, because clients begin to read at that point.
   CO_TRY(Stream * client, co_await call.http.hijack(stream_type(call.request(), raw)));
-  auto started = co_await deps.containers.exec_start(exec, false);
+  auto started = co_await deps.containers.execs().start(exec, false);
   if (!started) {
     const std::string text = started.error().message + "\r\n";
     (void)co_await client->write(raw ? text : stream_frame(1, text));
@@ -164,11 +161,11 @@ static void apply_resize_message(ExecSession& exec, std::string_view text) {
 // {"rows": 24, "cols": 80}. Closing the socket hangs up the terminal.
 static Task<Result<>> start_over_websocket(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
-  CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
+  CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
   CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
   CO_TRY(Stream * connection, co_await accept_websocket(call.http));
   WebSocketStream client(*connection, [exec](std::string_view text) { apply_resize_message(*exec, text); });
-  const auto started = co_await deps.containers.exec_start(exec, false);
+  const auto started = co_await deps.containers.execs().start(exec, false);
   AttachStream* process = started && *started ? (*started)->attachment() : nullptr;
   if (!started) (void)co_await client.write(started.error().message + "\r\n");
   if (process)
@@ -180,7 +177,7 @@ static Task<Result<>> start_over_websocket(Api& api, Call& call) {
 
 static Task<Result<>> inspect(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
-  CO_TRY(auto exec, deps.containers.find_exec(call.arg()));
+  CO_TRY(auto exec, deps.containers.execs().find(call.arg()));
   JsonArray args;
   for (size_t i = 1; i < exec->config.cmd.size(); ++i) args.push_back(Json(exec->config.cmd[i]));
   JsonObject process{{"tty", exec->config.tty},
@@ -207,7 +204,7 @@ static Task<Result<>> inspect(Api& api, Call& call) {
 
 static Task<Result<>> resize(Api& api, Call& call) {
   CO_TRY(const auto size, terminal_size(call.request()));
-  CO_TRY(auto exec, api.deps().containers.find_exec(call.arg()));
+  CO_TRY(auto exec, api.deps().containers.execs().find(call.arg()));
   if (!exec->running && exec->exit_code) co_return fail(Code::kConflict, "exec process is not running");
   exec->rows = size.rows;  // applied at the start if it is not running yet
   exec->columns = size.columns;

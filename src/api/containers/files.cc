@@ -32,7 +32,7 @@ static Sink response_sink(HttpExchange& http, const char* type) {
 static Task<Result<>> stat(Api& api, Call& call) {
   CO_TRY(const std::string path, path_param(call));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  auto found = co_await api.deps().containers.stat_path(live, path);
+  auto found = co_await api.deps().containers.files().stat(live, path);
   if (!found) co_return fail(describe_missing_file(found.error(), call));
   call.http.add_header(kStatHeader, base64_encode(*found));
   co_await call.http.reply(200, "");
@@ -47,7 +47,7 @@ static Task<Result<>> get(Api& api, Call& call) {
     return call.http.begin_chunked(200, "application/x-tar");
   };
   const Sink sink = [&call](std::string_view data) { return call.http.write(data); };
-  auto sent = co_await api.deps().containers.read_path(live, path, begin, sink);
+  auto sent = co_await api.deps().containers.files().read_archive(live, path, begin, sink);
   if (!sent) co_return fail(describe_missing_file(sent.error(), call));
   co_return co_await call.http.end_chunked();
 }
@@ -55,10 +55,10 @@ static Task<Result<>> get(Api& api, Call& call) {
 static Task<Result<>> put(Api& api, Call& call) {
   CO_TRY(const std::string path, path_param(call));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
-  const auto owner = call.request().flag("copyUIDGID") ? Containers::FileOwner::kContainerUser
-                                                       : Containers::FileOwner::kFromArchive;
+  const auto owner = call.request().flag("copyUIDGID") ? ContainerFiles::Owner::kContainerUser
+                                                       : ContainerFiles::Owner::kFromArchive;
   const Source source = [&call] { return call.http.read_body(); };
-  auto result = co_await api.deps().containers.write_path(
+  auto result = co_await api.deps().containers.files().extract_archive(
       live, path, call.request().flag("noOverwriteDirNonDir"), owner, source);
   if (!result) co_return fail(describe_missing_file(result.error(), call));
   co_await call.http.reply(200, "");
@@ -68,7 +68,7 @@ static Task<Result<>> put(Api& api, Call& call) {
 static Task<Result<>> export_root(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   const Sink sink = response_sink(call.http, "application/octet-stream");
-  if (auto sent = co_await api.deps().containers.export_root(live, sink); !sent)
+  if (auto sent = co_await api.deps().containers.files().export_rootfs(live, sink); !sent)
     co_return sent.error().code == Code::kConflict
         ? sent
         : fail(wrap("Error exporting container " + call.arg(), sent.error()));
@@ -78,7 +78,7 @@ static Task<Result<>> export_root(Api& api, Call& call) {
 static Task<Result<>> changes(Api& api, Call& call) {
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   const Sink sink = response_sink(call.http, "application/json");
-  CO_TRYV(co_await api.deps().containers.changes(live, sink));
+  CO_TRYV(co_await api.deps().containers.files().list_changes(live, sink));
   co_return co_await call.http.end_chunked();
 }
 

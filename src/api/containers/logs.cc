@@ -92,7 +92,7 @@ class LogStreamer {
  private:
   // Following ends with the run. Compose and log viewers open a new stream at each start event.
   bool may_write_more() const {
-    return live_->exit_count == run_ && (is_up(live_->record.state.phase) || live_->mutex.locked());
+    return live_->exit_count == run_ && lifecycle::holds_resources(live_->state());
   }
   bool matches(const LogLine& entry) const {
     return (entry.stream == 1 ? query_.out : query_.err) && (!query_.since || entry.time >= *query_.since) &&

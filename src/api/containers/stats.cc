@@ -4,7 +4,6 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "container/top.h"
-#include "engine/containers/network_owner.h"
 
 namespace panal {
 
@@ -52,7 +51,7 @@ static Json counts_json(const std::vector<BlkioCounter>& counts) {
 // Parses /proc/PID/net/dev, whose lines are "eth0: bytes packets errs drop fifo frame compressed multicast"
 // for received data, followed by the same for sent data.
 static std::optional<JsonObject> networks_json(ApiDeps& deps, const Container& c) {
-  const Container* owner = &network_owner(deps.containers, c);
+  const Container* owner = &deps.containers.records().network_owner(c);
   if (network_mode(*owner) == "host" || is_on_none_network(*owner) || owner->state.pid <= 0)
     return std::nullopt;
   static constexpr const char* kNames[] = {"rx_bytes", "rx_packets", "rx_errors", "rx_dropped",
@@ -85,7 +84,7 @@ struct Sample {
 }  // namespace
 
 static Sample take_sample(ApiDeps& deps, const Container& c) {
-  auto usage = deps.containers.runtime().usage(deps.containers.cgroup(c));
+  auto usage = deps.containers.runtime().usage(cgroup_of(c));
   if (!usage || !is_up(c.state.phase)) return {};
   return {std::move(*usage), deps.loop.wall_now()};
 }
@@ -159,7 +158,7 @@ static Task<Result<>> top(Api& api, Call& call) {
   const Phase phase = live->record.state.phase;
   if (phase == Phase::kRestarting) co_return fail(restarting_error(live->record));
   if (!is_up(phase)) co_return fail(Code::kConflict, "container " + live->record.id + " is not running");
-  const std::set<int> pids = deps.containers.runtime().processes(deps.containers.cgroup(live->record));
+  const std::set<int> pids = deps.containers.runtime().processes(cgroup_of(live->record));
   std::string list;
   for (const int pid : pids) list += (list.empty() ? "-q" : ",") + std::to_string(pid);
   auto args_with_pids = args;
@@ -176,7 +175,7 @@ static Task<Result<>> top(Api& api, Call& call) {
     for (const auto& column : row) columns.push_back(Json(to_utf8(column)));
     processes.push_back(std::move(columns));
   }
-  deps.containers.emit_event(live->record, "top");
+  deps.containers.events().emit(live->record, "top");
   co_await call.http.reply(200, dump(JsonObject{{"Titles", titles}, {"Processes", processes}}));
   co_return Result<>{};
 }

@@ -117,8 +117,7 @@ static Result<std::string> detach_keys_param(const HttpRequest& request) {
 }
 
 static Result<> check_can_attach(const Container& c) {
-  if (c.state.phase == Phase::kPaused)
-    return fail(Code::kConflict, "container " + c.id + " is paused, unpause the container before attach");
+  TRYV(check_not_paused_for_attach(c));
   if (c.state.phase == Phase::kRestarting) return fail(restarting_error(c));
   return {};
 }
@@ -151,7 +150,7 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
     co_await wait_for_slow_client(deps.loop, request);
     CO_TRYV(co_await replay_log(deps, live, {.out = out, .err = err}, *client, raw));
   }
-  deps.containers.emit_event(live->record, "attach");
+  deps.containers.events().emit(live->record, "attach");
   if (!stream) {
     if (socket) co_await socket->send_close();
     co_return Result<>{};
@@ -168,12 +167,13 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
     live->changed.notify(deps.loop);
   };
   watch.spawn(watcher());
-  auto attachment = co_await deps.containers.attach(live, in, [&client_gone] { return client_gone; });
+  auto attachment =
+      co_await deps.containers.streams().attach(live, in, [&client_gone] { return client_gone; });
   if (attachment && *attachment && !client_gone) {
     process = attachment->get();
     Scope scope;
     const std::function<void()> detach = [&] {
-      deps.containers.emit_event(live->record, "detach");
+      deps.containers.events().emit(live->record, "detach");
       process->close();
     };
     auto input = [&]() -> Task<void> {
@@ -196,17 +196,23 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
   co_return Result<>{};
 }
 
+static Result<WaitUntil> wait_condition_param(const HttpRequest& request) {
+  const std::string text = api_minor_version(request) < 30 ? "" : request.param("condition");
+  if (text.empty() || text == "not-running") return WaitUntil::kNotRunning;
+  if (text == "next-exit") return WaitUntil::kNextExit;
+  if (text == "removed") return WaitUntil::kRemoved;
+  return fail(Code::kInvalid, "invalid condition: \"" + text + "\"");
+}
+
 static Task<Result<>> wait(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
-  std::string condition = call.request().param("condition");
-  if (condition.empty() || api_minor_version(call.request()) < 30) condition = "not-running";
-  if (condition != "not-running" && condition != "next-exit" && condition != "removed")
-    co_return fail(Code::kInvalid, "invalid condition: \"" + condition + "\"");
+  CO_TRY(const WaitUntil condition, wait_condition_param(call.request()));
   // The headers are sent immediately, because the CLI starts the container only after it has received them.
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
-  auto code = co_await deps.containers.wait(live, condition, [&call] { return call.http.is_closed(); });
+  auto code =
+      co_await deps.containers.lifecycle().wait(live, condition, [&call] { return call.http.is_closed(); });
   if (!code) co_return std::unexpected(code.error());
   JsonObject out{{"StatusCode", *code}};
   if (!live->record.state.error.empty() && live->record.state.phase == Phase::kCreated)

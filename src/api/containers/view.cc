@@ -1,7 +1,6 @@
 #include "api/containers/view.h"
 
 #include "base/text.h"
-#include "engine/containers/network_owner.h"
 #include "engine/logs/json_log.h"
 #include "model/container_json.h"
 
@@ -172,7 +171,9 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   out["Image"] = c.image_id;
   for (const auto& [key, file] :
        {std::pair{"ResolvConfPath", "/resolv.conf"}, {"HostnamePath", "/hostname"}, {"HostsPath", "/hosts"}})
-    out[key] = c.config.network_disabled ? "" : deps.containers.dir(network_owner(deps.containers, c)) + file;
+    out[key] = c.config.network_disabled
+                   ? ""
+                   : deps.containers.dir(deps.containers.records().network_owner(c)) + file;
   out["LogPath"] = c.host.log_config.type == "json-file" ? json_log_path(dir, c.id) : "";
   out["Name"] = "/" + c.name;
   out["RestartCount"] = c.restart_count;
@@ -217,7 +218,7 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   return out;
 }
 
-Json container_summary(ApiDeps& deps, const Container& c, const Containers::LinkNames& links) {
+Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links) {
   JsonArray ports, mounts;
   const bool up = is_up(c.state.phase);
   std::set<std::string> published;

@@ -7,7 +7,7 @@ namespace panal {
 
 Json container_inspect(ApiDeps& deps, const LiveContainer& live);
 // `links` holds the link names of all containers, so that a list computes them only once.
-Json container_summary(ApiDeps& deps, const Container& c, const Containers::LinkNames& links);
+Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links);
 // Adds SizeRw and SizeRootFs, which requires measuring the writable layer.
 Task<void> add_sizes(ApiDeps& deps, LivePtr live, Json& view);
 // Returns a text such as "Up 3 minutes (healthy)" or "Exited (0) 2 hours ago".

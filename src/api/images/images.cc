@@ -269,7 +269,7 @@ static Task<Result<>> remove_image(Api& api, Call& call) {
     CO_TRYV(check_platform(call.arg(), *image, platform));
   }
   const auto in_use = [&deps](const std::string& id, bool& running) {
-    return deps.containers.container_using_image(id, running);
+    return deps.containers.records().container_using_image(id, running);
   };
   CO_TRY(const auto removed,
          co_await deps.images.remove(
@@ -311,7 +311,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
         (filters.has("label!") && filters.matches_any_label("label!", image.config.labels)) ||
         (until && image.created_at > *until))
       continue;
-    if (deps.containers.container_using_image(id, running).empty())
+    if (deps.containers.records().container_using_image(id, running).empty())
       candidates.emplace_back(id, image.size_bytes - deps.images.shared_size(image));
     else
       for (const auto& tag : prunable_tags(deps, image)) candidates.emplace_back(tag, 0);
@@ -320,7 +320,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
   int64_t reclaimed = 0;
   for (const auto& [name, size] : candidates) {
     const auto in_use = [&deps](const std::string& image, bool& running) {
-      std::string user = deps.containers.container_using_image(image, running);
+      std::string user = deps.containers.records().container_using_image(image, running);
       running |= !user.empty();  // a stopped container also prevents pruning
       return user;
     };

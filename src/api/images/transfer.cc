@@ -9,6 +9,7 @@
 #include "api/images/platform_param.h"
 #include "base/fd.h"
 #include "base/text.h"
+#include "engine/containers/image_defaults.h"
 #include "engine/images/commit.h"
 #include "engine/images/registry/redirects.h"
 #include "image/config.h"
@@ -199,9 +200,9 @@ Task<Result<>> commit_container(Api& api, Call& call) {
   container_image.config = container->record.config;
   CO_TRYV(merge_image_config(options.config, container_image));
   options.created_by = join(container->record.config.cmd.value_or(std::vector<std::string>{}), " ");
-  const auto pause = request.flag("pause", true) ? Containers::PauseMode::kYes : Containers::PauseMode::kNo;
+  const auto pause = request.flag("pause", true) ? ContainerFiles::Pause::kYes : ContainerFiles::Pause::kNo;
   const auto write_layer = [&deps, container, pause](Sink sink) {
-    return deps.containers.export_layer(container, pause, std::move(sink));
+    return deps.containers.files().export_layer(container, pause, std::move(sink));
   };
   const std::string reference = options.reference, comment = options.comment;
   ImageCommitter committer(deps.loop, deps.images, deps.layers);

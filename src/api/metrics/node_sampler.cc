@@ -70,7 +70,7 @@ Task<Result<NodeSample>> NodeSampler::sample_this_node() {
     const auto task_id = live->record.config.labels.find(kTaskLabel);
     if (live->record.managed_by_swarm && live->record.state.pid > 0 &&
         task_id != live->record.config.labels.end())
-      cgroups[task_id->second] = deps_.containers.cgroup(live->record);
+      cgroups[task_id->second] = cgroup_of(live->record);
   }
   const std::string data_root = deps_.system_info.data_root;
   Runtime& runtime = deps_.containers.runtime();

@@ -271,7 +271,7 @@ static Task<Result<>> connect_container(Api& api, Call& call) {
   const auto found = find_network(deps, name, "");
   if (!found && !cluster_networks(deps).empty()) co_return std::unexpected(found.error());
   if (found && found->scope == "swarm") name = found->name;
-  CO_TRYV(co_await deps.containers.connect(container, name, body.endpoint.value_or(Endpoint{})));
+  CO_TRYV(co_await deps.containers.networking().connect(container, name, body.endpoint.value_or(Endpoint{})));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }
@@ -280,7 +280,7 @@ static Task<Result<>> disconnect_container(Api& api, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto body, from_json<NetworkConnectRequest>(json));
   CO_TRY(const LivePtr container, api.deps().containers.find(body.container));
-  CO_TRYV(co_await api.deps().containers.disconnect(container, call.arg(), body.force));
+  CO_TRYV(co_await api.deps().containers.networking().disconnect(container, call.arg(), body.force));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }

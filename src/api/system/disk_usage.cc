@@ -76,7 +76,7 @@ static Task<Json> container_usages(ApiDeps& deps) {
   std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
   for (const auto& [id, container] : deps.containers.all()) snapshot.push_back(container);
   JsonArray out;
-  const Containers::LinkNames links = deps.containers.link_names();
+  const LinkNames links = deps.containers.links().names();
   for (const auto& container : snapshot) {
     Json summary = container_summary(deps, container->record, links);
     co_await add_sizes(deps, container, summary);
@@ -95,17 +95,17 @@ static Task<Json> volume_usages(ApiDeps& deps) {
   for (const auto& volume : snapshot) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
     if (!deps.volumes.all().contains(volume.name)) continue;
-    out.push_back(
-        JsonObject{{"Name", volume.name},
-                   {"Driver", volume.driver},
-                   {"Mountpoint", volume.mountpoint},
-                   {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
-                   {"Scope", "local"},
-                   {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
-                   {"CreatedAt", rfc3339(volume.created)},
-                   {"UsageData",
-                    JsonObject{{"Size", size},
-                               {"RefCount", deps.containers.containers_using_volume(volume.name).size()}}}});
+    out.push_back(JsonObject{
+        {"Name", volume.name},
+        {"Driver", volume.driver},
+        {"Mountpoint", volume.mountpoint},
+        {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
+        {"Scope", "local"},
+        {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
+        {"CreatedAt", rfc3339(volume.created)},
+        {"UsageData",
+         JsonObject{{"Size", size},
+                    {"RefCount", deps.containers.records().containers_using_volume(volume.name).size()}}}});
   }
   co_return out;
 }

@@ -248,7 +248,9 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["Isolation"] = "";
   out["SecurityOptions"] = to_json(system.security_options);
   out["Warnings"] = warnings_json(system, forwarding, warnings);
-  auto read = [dirs = system.cdi_spec_dirs] { return read_cdi_devices(dirs); };
+  auto read = [&files = api.deps().containers.host_files(), dirs = system.cdi_spec_dirs] {
+    return read_cdi_devices(files, dirs);
+  };
   const CdiDevices cdi = co_await blocking(deps.loop, read);
   add_cdi_devices(cdi, api_minor_version(call.request()), out);
   out["NEventsListener"] = deps.events.listeners();

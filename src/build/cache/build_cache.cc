@@ -11,7 +11,7 @@ static std::string cache_record_id(const std::string& image_id) { return image_i
 
 bool BuildCache::has_container(const std::string& image_id) const {
   bool running = false;
-  return !containers_.container_using_image(image_id, running).empty();
+  return !containers_.records().container_using_image(image_id, running).empty();
 }
 
 Task<std::vector<CacheUsage>> BuildCache::list_usage() {

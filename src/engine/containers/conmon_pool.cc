@@ -1,6 +1,5 @@
 #include "engine/containers/conmon_pool.h"
 
-#include "base/fd.h"
 #include "container/runtimes.h"
 
 namespace panal {
@@ -56,18 +55,21 @@ Result<std::unique_ptr<Conmon>> ConmonPool::acquire(const std::string& id, const
   const auto it = idle_.find(id);
   if (it == idle_.end()) return launch(id, kind);
   auto conmon = std::move(it->second.conmon);
-  (void)release(id);
+  release(id);
   if (conmon->is_waiting()) return conmon;
   conmon.reset();  // it was killed
   return launch(id, kind);
 }
 
-bool ConmonPool::release(const std::string& id) {
+void ConmonPool::release(const std::string& id) {
   const auto it = idle_.find(id);
-  if (it == idle_.end()) return false;
+  if (it == idle_.end()) return;
   loop_.cancel(it->second.expiry);
   idle_.erase(it);
-  return true;
+}
+
+void ConmonPool::remove_dir(const std::string& path) {
+  (void)files_.remove_tree(path);  // the next daemon removes what remains
 }
 
 void ConmonPool::on_container_started(const ConmonKind& kind) {
@@ -83,10 +85,10 @@ void ConmonPool::launch_spare(const ConmonKind& kind) {
   drop_spare();
   if (idle_.size() >= kMaxIdle) return;
   const std::string id = entropy_.hex_id();
-  if (!make_dirs(dir(id), 0710)) return;
+  if (!files_.make_dirs(dir(id), 0710)) return;
   auto conmon = launch(id, kind);
   if (!conmon) {
-    (void)remove_tree(dir(id));
+    remove_dir(dir(id));
     return;
   }
   idle_[id] = {std::move(*conmon), loop_.call_after(kSpareIdleTimeout, [this] { drop_spare(); })};
@@ -96,13 +98,13 @@ void ConmonPool::launch_spare(const ConmonKind& kind) {
 void ConmonPool::drop_spare() {
   if (!spare_) return;
   const std::string id = std::exchange(spare_, std::nullopt)->id;
-  (void)release(id);
+  release(id);
   scope_.spawn(clean_up_spare(id));
 }
 
 Task<void> ConmonPool::clean_up_spare(std::string id) {
   co_await runtime_.wait_for_conmon_exit(id);
-  (void)remove_tree(dir(id));
+  remove_dir(dir(id));
 }
 
 std::string ConmonPool::new_exec_id(const std::string& container, bool tty, bool open_stdin, bool attach) {
@@ -149,7 +151,7 @@ void ConmonPool::launch_spare_exec(RuntimeExecOptions model) {
   model.dir = exec_dir(model.exec_id);
   auto conmon = runtime_.start_exec_conmon(model);
   if (!conmon) {
-    (void)remove_tree(model.dir);
+    remove_dir(model.dir);
     return;
   }
   const TimerId expiry = loop_.call_after(kSpareIdleTimeout, [this] { drop_spare_exec(); });
@@ -166,7 +168,7 @@ void ConmonPool::drop_spare_exec() {
 
 Task<void> ConmonPool::clean_up_exec(std::string id) {
   co_await runtime_.wait_for_conmon_exit(id);
-  (void)remove_tree(exec_dir(id));
+  remove_dir(exec_dir(id));
   cleaning_up_.erase(id);
   cleaned_up_.notify(loop_);
 }
@@ -183,7 +185,7 @@ void ConmonPool::shutdown() {
     if (*timer) loop_.cancel(*std::exchange(*timer, std::nullopt));
   drop_spare();
   drop_spare_exec();
-  while (!idle_.empty()) (void)release(idle_.begin()->first);
+  while (!idle_.empty()) release(idle_.begin()->first);
 }
 
 }  // namespace panal

@@ -13,6 +13,7 @@
 
 #include "engine/logs/log_files.h"
 #include "io/entropy.h"
+#include "io/host_files.h"
 #include "io/loop.h"
 #include "io/runtime.h"
 
@@ -34,11 +35,12 @@ class ConmonPool {
   static constexpr size_t kMaxIdle = 16;
   static constexpr Duration kCreatedIdleTimeout = 2s, kSpareIdleTimeout = 60s, kSpareDelay = 20ms;
 
-  ConmonPool(Loop& loop, Entropy& entropy, Runtime& runtime, std::string containers_dir,
+  ConmonPool(Loop& loop, Entropy& entropy, Runtime& runtime, HostFiles& files, std::string containers_dir,
              std::string execs_dir)
       : loop_(loop),
         entropy_(entropy),
         runtime_(runtime),
+        files_(files),
         containers_dir_(std::move(containers_dir)),
         execs_dir_(std::move(execs_dir)) {}
 
@@ -48,8 +50,8 @@ class ConmonPool {
   void on_container_created(const std::string& id, const ConmonKind& kind);
   // Returns the container's idle conmon, or launches one.
   Result<std::unique_ptr<Conmon>> acquire(const std::string& id, const ConmonKind& kind);
-  // Ends the container's idle conmon. Returns false if it had none.
-  bool release(const std::string& id);
+  // Ends the container's idle conmon, if it has one.
+  void release(const std::string& id);
   bool has_idle_conmon(const std::string& id) const { return idle_.contains(id); }
   // Schedules a spare of this kind, because similar containers often follow.
   void on_container_started(const ConmonKind& kind);
@@ -68,6 +70,7 @@ class ConmonPool {
   void on_container_exited(const std::string& container);
   std::string exec_dir(const std::string& id) const { return execs_dir_ + "/" + id.substr(0, 24); }
   void shutdown();
+  bool is_idle() const { return scope_.size() == 0; }
 
  private:
   struct IdleConmon {
@@ -86,6 +89,7 @@ class ConmonPool {
     TimerId expiry;
     bool claimed = false;
   };
+  void remove_dir(const std::string& path);
   void launch_spare(const ConmonKind& kind);
   void launch_spare_exec(RuntimeExecOptions model);
   void drop_spare_exec();
@@ -96,6 +100,7 @@ class ConmonPool {
   Loop& loop_;
   Entropy& entropy_;
   Runtime& runtime_;
+  HostFiles& files_;
   std::string containers_dir_, execs_dir_;
   std::map<std::string, IdleConmon> idle_;  // by container ID
   std::optional<Spare> spare_;              // its conmon is in `idle_`

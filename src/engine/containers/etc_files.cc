@@ -1,24 +1,28 @@
-// Generates a container's /etc/hosts, /etc/hostname and /etc/resolv.conf. Each start writes them from
-// scratch. Updates to a running container preserve its own edits, which are found by comparing with a copy of
-// the last generated text.
-#include <unistd.h>
+#include "engine/containers/etc_files.h"
 
 #include <algorithm>
 
-#include "base/fd.h"
+#include "base/log.h"
 #include "base/text.h"
-#include "engine/containers/containers.h"
 #include "network/endpoint_options.h"
 #include "network/hosts_file.h"
 
 namespace panal {
 
+ResolverMode resolver_of(const Container& c, const Networks& networks) {
+  if (network_mode(c) == "host") return ResolverMode::kHostNetwork;
+  // Every network except the default bridge has DNS names.
+  const bool has_names =
+      std::ranges::any_of(c.networks, [](const auto& entry) { return entry.first != "bridge"; });
+  return has_names ? ResolverMode::kEmbedded : networks.resolver().default_bridge_mode(c);
+}
+
 static constexpr const char* kGeneratedSuffix = ".generated";
 static constexpr size_t kMaxHostsBytes = 64 << 20;  // blocklists have tens of megabytes
 
-static std::string builtin_hosts(const Container& c) {
+static std::string builtin_hosts(HostFiles& files, const Container& c) {
   if (c.host.network_mode == "host")
-    if (auto text = read_file("/etc/hosts", 1 << 20); text && !text->empty())
+    if (auto text = files.read_file("/etc/hosts", 1 << 20); text && !text->empty())
       return text->ends_with('\n') ? *text : *text + "\n";
   if (disables_ipv6(c.host.sysctls)) return "127.0.0.1\tlocalhost\n";
   return "127.0.0.1\tlocalhost\n"
@@ -34,30 +38,31 @@ static std::string builtin_hosts(const Container& c) {
 static std::vector<std::string> own_addresses(const Container& c, const Networks& networks) {
   std::multimap<int, const Endpoint*> reachable;  // by interface number
   std::multimap<int, const Endpoint*> infrastructure;
-  for (const auto& [name, e] : c.networks) {
-    const auto network = networks.all().find(e.network_id);
+  for (const auto& [name, endpoint] : c.networks) {
+    const auto network = networks.all().find(endpoint.network_id);
     const bool is_ingress = network != networks.all().end() && network->second.ingress;
-    (is_ingress || is_egress_endpoint(c, name) ? infrastructure : reachable).emplace(e.index, &e);
+    (is_ingress || is_egress_endpoint(c, name) ? infrastructure : reachable)
+        .emplace(endpoint.index, &endpoint);
   }
   if (reachable.empty() && !infrastructure.empty()) reachable.insert(*infrastructure.begin());
   std::vector<std::string> out;
-  for (const auto& [index, e] : reachable)
-    for (const auto& address : {e->ip_address, e->ip6_address})
+  for (const auto& [index, endpoint] : reachable)
+    for (const auto& address : {endpoint->ip_address, endpoint->ip6_address})
       if (!address.empty()) out.push_back(address);
   return out;
 }
 
-std::string Containers::hosts_text(const Container& c) const {
-  std::string out = builtin_hosts(c);
+std::string EtcFiles::hosts_text(const Container& c) const {
+  std::string out = builtin_hosts(deps_.files, c);
   for (const auto& extra : c.host.extra_hosts) {
     const size_t separator = extra.find_first_of("=:");
     if (separator == std::string::npos) continue;
     std::string ip = extra.substr(separator + 1);
     if (ip.starts_with('[') && ip.ends_with(']')) ip = ip.substr(1, ip.size() - 2);
-    for (const auto& address : ip == "host-gateway" ? networks_.host_gateways() : std::vector{ip})
+    for (const auto& address : ip == "host-gateway" ? deps_.networks.host_gateways() : std::vector{ip})
       out += address + "\t" + extra.substr(0, separator) + "\n";
   }
-  for (const auto& link : linked_containers(c)) {
+  for (const auto& link : deps_.links.targets(c)) {
     std::string names = link.alias;
     for (const auto& name : {link.live->record.hostname, link.live->record.name})
       if (!name.empty() && name != link.alias) names += " " + name;
@@ -67,62 +72,93 @@ std::string Containers::hosts_text(const Container& c) const {
       c.hostname + (c.config.domainname.empty() ? "" : "." + c.config.domainname + " " + c.hostname);
   if (const size_t dot = c.hostname.find('.'); dot != std::string::npos && c.config.domainname.empty())
     own_names += " " + c.hostname.substr(0, dot);
-  for (const auto& address : own_addresses(c, networks_)) out += address + "\t" + own_names + "\n";
+  for (const auto& address : own_addresses(c, deps_.networks)) out += address + "\t" + own_names + "\n";
   return out;
 }
 
-// The file is bind-mounted into the container, so it is written in place.
-static Result<> write_etc_file(const Container& c, const std::string& path, const std::string& text) {
-  TRYV(write_file(path, text, 0644));
-  if (c.state.root_uid && ::chown(path.c_str(), c.state.root_uid, c.state.root_gid) != 0)
-    return fail(sys_error(errno, "chown", path));
-  return {};
+std::string EtcFiles::resolv_conf_text(const Container& c) const {
+  return deps_.networks.resolver().resolv_conf(c, resolver_of(c, deps_.networks));
 }
 
-static Result<> update_hosts(const Container& c, const std::string& path, const std::string& before,
-                             const std::string& after) {
-  if (before == after) return {};
-  const auto current = exists(path) ? read_file(path, kMaxHostsBytes) : before;
-  if (!current) return std::unexpected(current.error());
-  TRYV(write_etc_file(c, path, merge_hosts(*current, before, after)));
-  return write_file(path + kGeneratedSuffix, after);
-}
-
-static Result<> update_resolv_conf(const Container& c, const std::string& path, const std::string& before,
-                                   const std::string& after) {
-  if (before == after || read_file(path).value_or("") != before) return {};
-  TRYV(write_etc_file(c, path, after));
-  return write_file(path + kGeneratedSuffix, after);
-}
-
-Result<> Containers::write_etc_files(const Container& c) {
+Result<> EtcFiles::write(const Container& c) {
   if (c.config.network_disabled) return {};
   const auto uses_host_gateway = [](const std::string& extra) { return extra.ends_with("host-gateway"); };
-  if (std::ranges::any_of(c.host.extra_hosts, uses_host_gateway) && networks_.host_gateways().empty())
+  if (std::ranges::any_of(c.host.extra_hosts, uses_host_gateway) && deps_.networks.host_gateways().empty())
     return fail(Code::kInvalid, "unable to derive the IP value for host-gateway");
-  const auto resolv_text = [this](const Container& container) {
-    return networks_.resolver().resolv_conf(container, resolver_of(container, networks_));
-  };
-  const std::string hosts = dir(c) + "/hosts";
-  const std::string resolv = dir(c) + "/resolv.conf";
+  if (!is_up(c.state.phase)) return create(c);
 
-  if (is_up(c.state.phase)) {
-    // Release 0.5.0 and earlier kept no copies. Their text follows from the record, which `c` is to replace.
-    const auto stored = containers_.find(c.id);
-    const Container& record = stored == containers_.end() ? c : stored->second->record;
-    auto before = read_file(hosts + kGeneratedSuffix);
-    if (!before) before = generated_lines(read_file(hosts, kMaxHostsBytes).value_or(""), hosts_text(record));
-    TRYV(update_hosts(c, hosts, *before, hosts_text(c)));
-    return update_resolv_conf(c, resolv, read_file(resolv + kGeneratedSuffix).value_or(resolv_text(record)),
-                              resolv_text(c));
+  // Release 0.5.0 and earlier kept no copies of the generated text, so it is derived from the stored record.
+  const LivePtr live = deps_.records.get(c.id);
+  const Container& stored = live ? live->record : c;
+  TRYV(update_hosts(c, stored));
+  return update_resolv_conf(c, stored);
+}
+
+Result<> EtcFiles::create(const Container& c) {
+  const std::string dir = deps_.paths.dir(c);
+  for (const auto& [path, text] :
+       {std::pair{dir + "/hosts", hosts_text(c)}, std::pair{dir + "/resolv.conf", resolv_conf_text(c)}}) {
+    TRYV(write_in_place(c, path, text));
+    TRYV(deps_.files.write_file(path + kGeneratedSuffix, text));
   }
-  for (const auto& [path, text] : {std::pair{hosts, hosts_text(c)}, std::pair{resolv, resolv_text(c)}}) {
-    TRYV(write_etc_file(c, path, text));
-    TRYV(write_file(path + kGeneratedSuffix, text));
+  const std::string hostname = c.hostname.empty()
+                                   ? deps_.files.read_file("/proc/sys/kernel/hostname", 256).value_or("")
+                                   : c.hostname + "\n";
+  return write_in_place(c, dir + "/hostname", hostname);
+}
+
+Result<> EtcFiles::update_hosts(const Container& c, const Container& stored) {
+  HostFiles& files = deps_.files;
+  const std::string path = deps_.paths.dir(c) + "/hosts";
+  auto before = files.read_file(path + kGeneratedSuffix);
+  if (!before)
+    before = generated_lines(files.read_file(path, kMaxHostsBytes).value_or(""), hosts_text(stored));
+  const std::string after = hosts_text(c);
+  if (*before == after) return {};
+  TRY(const std::string current, files.exists(path) ? files.read_file(path, kMaxHostsBytes) : before);
+  TRYV(write_in_place(c, path, merge_hosts(current, *before, after)));
+  return files.write_file(path + kGeneratedSuffix, after);
+}
+
+// A resolv.conf that the container has edited is left alone.
+Result<> EtcFiles::update_resolv_conf(const Container& c, const Container& stored) {
+  HostFiles& files = deps_.files;
+  const std::string path = deps_.paths.dir(c) + "/resolv.conf";
+  const std::string before = files.read_file(path + kGeneratedSuffix).value_or(resolv_conf_text(stored));
+  const std::string after = resolv_conf_text(c);
+  if (before == after || files.read_file(path).value_or("") != before) return {};
+  TRYV(write_in_place(c, path, after));
+  return files.write_file(path + kGeneratedSuffix, after);
+}
+
+// The file is bind-mounted into the container, which would not see a replacement.
+Result<> EtcFiles::write_in_place(const Container& c, const std::string& path, const std::string& text) {
+  TRYV(deps_.files.write_file(path, text, 0644));
+  return c.state.root_uid ? deps_.files.chown(path, c.state.root_uid, c.state.root_gid) : Result<>{};
+}
+
+void EtcFiles::update_linking_containers(const Container& target) {
+  const auto is_target = [&](const ContainerLinks::Target& link) {
+    return link.live->record.id == target.id;
+  };
+  for (const auto& [id, live] : deps_.records.all()) {
+    if (!is_up(live->record.state.phase) || id == target.id) continue;
+    if (std::ranges::none_of(deps_.links.targets(live->record), is_target)) continue;
+    if (auto written = write(live->record); !written)
+      log::warn("failed to update the hosts file with a linked container's address",
+                {{"container", id}, {"error", written.error().message}});
   }
-  return write_etc_file(
-      c, dir(c) + "/hostname",
-      c.hostname.empty() ? read_file("/proc/sys/kernel/hostname", 256).value_or("") : c.hostname + "\n");
+}
+
+void EtcFiles::remove(const Container& c) {
+  for (const char* name : {"/hosts", "/hostname", "/resolv.conf"})
+    (void)deps_.files.remove_file(deps_.paths.dir(c) + name);  // it need not exist
+}
+
+bool EtcFiles::lists_embedded_resolver(const Container& c) {
+  return deps_.files.read_file(deps_.paths.dir(c) + "/resolv.conf")
+      .value_or("")
+      .contains("nameserver 127.0.0.11");
 }
 
 }  // namespace panal

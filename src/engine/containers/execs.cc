@@ -1,241 +1,218 @@
-// Runs processes in a running container, for exec and for health checks.
-#include <signal.h>
+#include "engine/containers/execs.h"
 
-#include "base/fd.h"
-#include "base/log.h"
+#include <algorithm>
+#include <csignal>
+
 #include "base/text.h"
-#include "engine/containers/containers.h"
+#include "engine/containers/container_user.h"
 #include "engine/containers/process_tree.h"
 
 namespace panal {
+
+static constexpr size_t kMaxExecsPerContainer = 4096;
+static constexpr size_t kMaxProbeOutputBytes = 4096;
+static constexpr int kUnknownExitCode = 137;
 
 // Docker's events have a space after the program even if it has no arguments.
 static std::string command_line(const ExecConfig& config) {
   return join(config.cmd, " ") + (config.cmd.size() == 1 ? " " : "");
 }
 
-static Result<ResolvedUser> resolve_user_in_container(LayerStore& layers, const Container& c,
-                                                      const std::string& user) {
-  const std::string root =
-      "/proc/" + std::to_string(c.state.pid) + "/root";  // the host's mount may belong to another run
-  const auto passwd = layers.read_in_root(root, "/etc/passwd");
-  const auto group = layers.read_in_root(root, "/etc/group");
-  return resolve_user(user, c.host.group_add, passwd.value_or(""), group.value_or(""));
+// The files are read through /proc, because the host's mount may belong to another run.
+Result<ResolvedUser> Execs::resolve_user_in(const Container& c, const std::string& user) {
+  return resolve_user_in_root(deps_.layers, "/proc/" + std::to_string(c.state.pid) + "/root", user,
+                              c.host.group_add);
 }
 
-Task<Result<std::string>> Containers::exec_create(LivePtr live, ExecConfig config, bool in, bool out,
-                                                  bool err) {
-  if (config.cmd.empty()) co_return fail(Code::kInvalid, "No exec command specified");
-  CO_TRYV(check_can_exec(live->record));
+Result<ExecPtr> Execs::create(const LivePtr& live, ExecConfig config, Attach attach) {
+  const Container& c = live->record;
+  if (config.cmd.empty()) return fail(Code::kInvalid, "No exec command specified");
+  TRYV(check_can_exec(c));
   if (config.user.empty())
-    config.user = live->record.config.user;
-  else if (const auto user = resolve_user_in_container(layers_, live->record, config.user); !user)
-    co_return fail(Code::kInvalid, user.error().message);
-  // Old execs are evicted, but recent ones stay because clients request the exit code after the exit.
-  for (const auto& [max_count, max_age] : {std::pair<size_t, Duration>{256, 60s}, {4096, 5s}})
-    if (live->execs.size() >= max_count)
-      std::erase_if(live->execs, [&](const auto& e) {
-        const bool expired = !e.second->running && loop_.now() - e.second->idle_since > max_age;
-        if (expired) execs_.erase(e.first);
-        return expired;
-      });
-  if (live->execs.size() >= 4096)
-    co_return fail(Code::kConflict,
-                   "too many exec instances in this container (4096); wait until some have exited");
-  runtime_.prepare_for_start();
+    config.user = c.config.user;
+  else if (const auto user = resolve_user_in(c, config.user); !user)
+    return fail(Code::kInvalid, user.error().message);
+  TRYV(make_room(*live));
+
+  deps_.runtime.prepare_for_start();
   auto exec = std::make_shared<ExecSession>();
-  exec->id = conmon_pool_.new_exec_id(live->record.id, config.tty, in, in || out || err);
-  exec->container_id = live->record.id;
-  exec->idle_since = loop_.now();
+  exec->id =
+      deps_.conmon_pool.new_exec_id(c.id, config.tty, attach.in, attach.in || attach.out || attach.err);
+  exec->container_id = c.id;
+  exec->idle_since = deps_.loop.now();
   exec->config = std::move(config);
-  exec->attach_stdin = in;
-  exec->attach_stdout = out;
-  exec->attach_stderr = err;
+  exec->attach_stdin = attach.in;
+  exec->attach_stdout = attach.out;
+  exec->attach_stderr = attach.err;
   live->execs[exec->id] = exec;
-  execs_[exec->id] = live;
-  emit_event(live->record, "exec_create: " + command_line(exec->config), {{"execID", exec->id}});
-  co_return exec->id;
+  by_id_[exec->id] = exec;
+  deps_.events.emit(c, "exec_create: " + command_line(exec->config), {{"execID", exec->id}});
+  return exec;
 }
 
-Result<std::shared_ptr<ExecSession>> Containers::find_exec(const std::string& id) const {
-  auto it = execs_.find(id);
-  if (it != execs_.end())
-    if (auto live = it->second.lock())
-      if (auto exec = live->execs.find(id); exec != live->execs.end()) return exec->second;
+// Evicts idle execs, and does so sooner the more there are.
+Result<> Execs::make_room(LiveContainer& live) {
+  for (const auto& [count, max_age] : {std::pair<size_t, Duration>{256, 60s}, {kMaxExecsPerContainer, 5s}}) {
+    if (live.execs.size() < count) return {};
+    std::erase_if(live.execs, [&](const auto& entry) {
+      const bool expired = !entry.second->running && deps_.loop.now() - entry.second->idle_since > max_age;
+      if (expired) by_id_.erase(entry.first);
+      return expired;
+    });
+  }
+  if (live.execs.size() < kMaxExecsPerContainer) return {};
+  return fail(Code::kConflict, "too many exec instances in this container (" +
+                                   std::to_string(kMaxExecsPerContainer) + "); wait until some have exited");
+}
+
+Result<ExecPtr> Execs::find(const std::string& id) const {
+  if (const auto it = by_id_.find(id); it != by_id_.end())
+    if (ExecPtr exec = it->second.lock()) return exec;
   return fail(Code::kNotFound, "No such exec instance: " + id);
 }
 
-Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_start(std::shared_ptr<ExecSession> exec,
-                                                                  bool detach) {
+Task<Result<std::shared_ptr<RunningExec>>> Execs::start(ExecPtr exec, bool detach) {
   if (exec->started)
-    co_return fail(Code::kConflict, exec->running ? "exec command " + exec->id + " is already running"
-                                                  : "exec command " + exec->id + " has already run");
-  CO_TRY(const LivePtr live, find(exec->container_id));
+    co_return fail(Code::kConflict,
+                   "exec command " + exec->id + (exec->running ? " is already running" : " has already run"));
+  CO_TRY(const LivePtr live, deps_.records.find(exec->container_id));
   CO_TRYV(check_can_exec(live->record));
   exec->started = true;
-  exec->idle_since = loop_.now();
-  auto process = co_await exec_process(live, exec, detach);
-  if (!process && !exec->exit_code) exec->exit_code = 126;  // a shell's code for "cannot execute"
+  exec->idle_since = deps_.loop.now();
+  deps_.events.emit(live->record, "exec_start: " + command_line(exec->config), {{"execID", exec->id}});
+  auto process = co_await launch(live, exec, detach);
+  if (!process) {
+    exec->exit_code = process.error().is(kCommandNotFound) ? 127 : 126;  // as a shell reports them
+    remove_dir(exec->id);
+  }
   co_return process;
 }
 
-Task<Result<std::shared_ptr<RunningExec>>> Containers::exec_process(LivePtr live,
-                                                                    std::shared_ptr<ExecSession> exec,
-                                                                    bool detach) {
-  emit_event(live->record, "exec_start: " + command_line(exec->config), {{"execID", exec->id}});
-  CO_TRY(const ResolvedUser user, resolve_user_in_container(layers_, live->record, exec->config.user));
-  RuntimeExecOptions start;
-  start.container_id = live->record.id;
-  start.exec_id = exec->id;
-  start.container_bundle = dir(live->record);
-  start.dir = conmon_pool_.exec_dir(exec->id);
-  start.program = exec->config.cmd[0];
-  start.tty = exec->config.tty;
-  start.open_stdin = exec->attach_stdin && !detach;
-  start.attach = !detach;
-  start.uid = user.uid;
-  start.root_uid = live->record.state.root_uid;
-  start.root_gid = live->record.state.root_gid;
-  start.oom_score_adj = live->record.host.oom_score_adj;
-  const RuntimeExecOptions model = start;
-  CO_TRY(const std::string apparmor, co_await load_apparmor_profile(live->record));
-  auto conmon = co_await conmon_pool_.acquire_for_exec(model);
-  if (!conmon) {
-    (void)remove_tree(model.dir);
-    co_return std::unexpected(conmon.error());
-  }
+Task<Result<std::shared_ptr<RunningExec>>> Execs::launch(LivePtr live, ExecPtr exec, bool detach) {
+  const Container& c = live->record;
+  CO_TRY(const ResolvedUser user, resolve_user_in(c, exec->config.user));
+  const RuntimeExecOptions conmon_options{.container_id = c.id,
+                                          .exec_id = exec->id,
+                                          .container_bundle = deps_.paths.dir(c),
+                                          .dir = deps_.conmon_pool.exec_dir(exec->id),
+                                          .program = exec->config.cmd[0],
+                                          .tty = exec->config.tty,
+                                          .open_stdin = exec->attach_stdin && !detach,
+                                          .attach = !detach,
+                                          .oom_score_adj = c.host.oom_score_adj,
+                                          .uid = user.uid,
+                                          .root_uid = c.state.root_uid,
+                                          .root_gid = c.state.root_gid};
+  CO_TRY(const std::string apparmor, co_await prepare_apparmor_profile(deps_.settings, c));
+  CO_TRY(auto conmon, co_await deps_.conmon_pool.acquire_for_exec(conmon_options));
+
   const uint64_t run = live->exit_count;
-  start.process_json = oci_process(live->record, exec->config, user, runtime_.capabilities(), exec->rows,
-                                   exec->columns, link_env(live->record), apparmor);
-  auto running = co_await runtime_.exec(std::move(*conmon), std::move(start));
+  RuntimeExecOptions options = conmon_options;
+  options.process_json = oci_process(c, exec->config, user, deps_.runtime.capabilities(), exec->rows,
+                                     exec->columns, deps_.links.environment(c), apparmor);
+  auto running = co_await deps_.runtime.exec(std::move(conmon), std::move(options));
   if (!running) {
-    const std::string& text = running.error().message;
-    exec->exit_code =
-        text.find("not found") != std::string::npos || text.find("no such file") != std::string::npos ? 127
-                                                                                                      : 126;
-    co_await runtime_.wait_for_conmon_exit(exec->id);
-    (void)remove_tree(model.dir);
-    // Replaces the prefix of a failed container creation with that of a failed exec.
-    std::string reason = text;
-    const std::string create_prefix =
-        "failed to create task for container: failed to create shim task: OCI runtime create failed: ";
-    if (reason.starts_with(create_prefix))
-      reason = "OCI runtime exec failed: exec failed: " + reason.substr(create_prefix.size());
-    co_return fail(Code::kInvalid, reason);
+    co_await deps_.runtime.wait_for_conmon_exit(exec->id);
+    running.error().code = Code::kInvalid;
+    co_return fail(std::move(running.error()));
   }
-  exec->process = std::move(*running);
-  exec->pid = exec->process->pid();
+
+  const std::shared_ptr<RunningExec> process = std::move(*running);
+  exec->process = process;
+  exec->pid = process->pid();
   exec->running = true;
   if (exec->rows > 0)
-    exec->process->resize(exec->rows, exec->columns);  // the size may have changed during the start
-  if (!exec->is_health_check && live->exit_count == run && live->record.state.phase == Phase::kRunning)
-    conmon_pool_.on_exec_started(model);
-  const auto process = exec->process;  // watch_exec() may reset it immediately
-  scope_.spawn(watch_exec(live, exec));
+    process->resize(exec->rows, exec->columns);  // the size may have changed during the start
+  if (!exec->is_health_check && live->exit_count == run && c.state.phase == Phase::kRunning)
+    deps_.conmon_pool.on_exec_started(conmon_options);
+  scope_.spawn(wait_for_exit(live, exec));
   co_return process;
 }
 
-Task<void> Containers::watch_exec(LivePtr live, std::shared_ptr<ExecSession> exec) {
+Task<void> Execs::wait_for_exit(LivePtr live, ExecPtr exec) {
   const auto process = exec->process;
-  auto code = co_await process->wait();
-  exec->exit_code = code.value_or(137);
+  exec->exit_code = (co_await process->wait()).value_or(kUnknownExitCode);
   exec->running = false;
-  exec->idle_since = loop_.now();
+  exec->idle_since = deps_.loop.now();
   exec->process.reset();  // readers of the output keep their own reference
-  exec->exited.notify(loop_);
-  (void)remove_tree(conmon_pool_.exec_dir(exec->id));
+  exec->exited.notify(deps_.loop);
+  remove_dir(exec->id);
   if (!live->removed)
-    emit_event(live->record, "exec_die",
-               {{"execID", exec->id}, {"exitCode", std::to_string(*exec->exit_code)}});
+    deps_.events.emit(live->record, "exec_die",
+                      {{"execID", exec->id}, {"exitCode", std::to_string(*exec->exit_code)}});
 }
 
-// Stops the processes first, so that none of them forks or reacts to the death of another one.
-static void kill_process_tree(Runtime& runtime, int root_pid, const std::string& cgroup) {
+// Stops the processes first, so that none of them forks or reacts to the death of another one. Sending a
+// signal fails only if the process has exited.
+void Execs::kill_process_tree(int root_pid, const std::string& cgroup) {
   constexpr int kMaxRounds = 16;
   std::set<int> stopped;
   for (int round = 0; round < kMaxRounds; ++round) {
     const size_t before = stopped.size();
-    for (const int pid : process_tree(root_pid, runtime.processes(cgroup)))
-      if (stopped.insert(pid).second) (void)runtime.signal(pid, SIGSTOP);  // fails only if it has exited
+    for (const int pid : process_tree(deps_.files, root_pid, deps_.runtime.processes(cgroup)))
+      if (stopped.insert(pid).second) (void)deps_.runtime.signal(pid, SIGSTOP);
     if (stopped.size() == before) break;
   }
-  for (const int pid : stopped) (void)runtime.signal(pid, SIGKILL);
+  for (const int pid : stopped) (void)deps_.runtime.signal(pid, SIGKILL);
 }
 
-Task<Result<std::pair<int, std::string>>> Containers::exec_run(LivePtr live, ExecConfig config,
-                                                               Duration timeout) {
-  CO_TRY(const std::string id, co_await exec_create(live, std::move(config), false, true, true));
-  CO_TRY(auto exec, find_exec(id));
-  exec->is_health_check = true;
-  auto started = co_await exec_start(exec, false);
-  if (!started) {
-    live->execs.erase(id);
-    execs_.erase(id);
-    co_return std::unexpected(started.error());
-  }
-  bool timed_out = false;
-  const TimerId deadline = loop_.call_after(timeout, [this, live, exec, &timed_out] {
-    timed_out = true;
-    if (exec->running) kill_process_tree(runtime_, exec->pid, cgroup(live->record));
-  });
+static Task<std::string> read_probe_output(std::shared_ptr<RunningExec> process) {
   std::string output;
-  const auto process = *started;
-  while (process && process->attachment()) {
-    auto chunk = co_await process->attachment()->read();
+  while (AttachStream* stream = process->attachment()) {
+    const auto chunk = co_await stream->read();
     if (!chunk || chunk->data.empty()) break;
-    if (output.size() < 4096) output += chunk->data.substr(0, 4096 - output.size());
+    output += chunk->data.substr(0, kMaxProbeOutputBytes - output.size());
   }
-  output = to_utf8(output);
-  while (exec->running) (void)co_await exec->exited.wait(loop_);
-  loop_.cancel(deadline);
-  const int code = exec->exit_code.value_or(137);
-  live->execs.erase(id);
-  execs_.erase(id);
+  co_return to_utf8(output);
+}
+
+Task<Result<Execs::ProbeResult>> Execs::run_probe(LivePtr live, ExecConfig config, Duration timeout) {
+  CO_TRY(const ExecPtr exec, create(live, std::move(config), {.out = true, .err = true}));
+  exec->is_health_check = true;
+  const auto process = co_await start(exec, false);
+  if (!process) {
+    forget(*live, exec->id);
+    co_return fail(process.error());
+  }
+
+  bool timed_out = false;
+  const TimerId deadline = deps_.loop.call_after(timeout, [&] {
+    timed_out = true;
+    if (exec->running) kill_process_tree(exec->pid, cgroup_of(live->record));
+  });
+  std::string output = co_await read_probe_output(*process);
+  while (exec->running) co_await exec->exited.wait(deps_.loop);
+  deps_.loop.cancel(deadline);
+  forget(*live, exec->id);
   if (timed_out)
     co_return fail(Code::kTimeout, "Health check exceeded timeout (" + format_go_duration(timeout) + ")" +
                                        (output.empty() ? "" : ": " + output));
-  co_return std::pair{code, output};
+  co_return ProbeResult{exec->exit_code.value_or(kUnknownExitCode), std::move(output)};
 }
 
-static std::vector<std::string> health_command(const ContainerConfig& config) {
-  const std::vector<std::string>& test = config.healthcheck->test;
-  if (test[0] != "CMD-SHELL") return {test.begin() + 1, test.end()};
-  std::vector<std::string> out = config.shell;
-  if (out.empty()) out = {"/bin/sh", "-c"};
-  out.push_back(test.size() > 1 ? test[1] : "");
-  return out;
+void Execs::forget(LiveContainer& live, const std::string& id) {
+  by_id_.erase(id);
+  live.execs.erase(id);
 }
 
-Task<void> Containers::health_loop(LivePtr live, uint64_t run_number) {
-  const Container& c = live->record;
-  const int64_t configured_timeout = c.config.healthcheck->timeout;
-  const Duration timeout = configured_timeout > 0 ? Duration(configured_timeout) : 30s;
-  const auto is_current = [&] { return live->exit_count == run_number && !live->removed && !stopping_; };
-  while (is_current()) {
-    const MonoTime due = loop_.now() + next_health_check_delay(c, loop_.wall_now());
-    while (is_current() && loop_.now() < due) (void)co_await live->changed.wait(loop_, due - loop_.now());
-    if (!is_current()) co_return;
-    if (c.state.phase != Phase::kRunning) continue;
-    ExecConfig config;
-    config.cmd = health_command(c.config);
-    HealthResult result;
-    result.start = loop_.wall_now();
-    auto probe = co_await exec_run(live, config, timeout);
-    if (!is_current()) co_return;
-    result.end = loop_.wall_now();
-    result.exit_code = probe ? probe->first : -1;
-    result.output = probe ? probe->second : probe.error().message;
-    Container after = c;
-    record_health_result(after, result);
-    const bool status_changed = after.state.health != c.state.health;
-    // Only a change of status is written, because a write per probe would wear out flash storage.
-    const auto row = status_changed ? Records::Write::kImmediate : Records::Write::kLazy;
-    records_.update_best_effort(
-        live, [&result](Container& record) { record_health_result(record, result); }, row);
-    if (!status_changed) continue;
-    emit_event(c, "health_status: " + c.state.health);
-    notify_changed(live);
+void Execs::forget_all(const LiveContainer& live) {
+  for (const auto& [id, exec] : live.execs) {
+    by_id_.erase(id);
+    remove_dir(id);
   }
+}
+
+void Execs::remove_orphans() {
+  // A directory is named by a prefix of the exec's ID.
+  for (const auto& prefix : deps_.files.list_dir(deps_.settings.execs_dir)) {
+    const auto it = by_id_.lower_bound(prefix);
+    const bool in_use = it != by_id_.end() && it->first.starts_with(prefix);
+    if (!in_use && !deps_.conmon_pool.has_spare_exec(prefix)) remove_dir(prefix);
+  }
+}
+
+void Execs::remove_dir(const std::string& id) {
+  (void)deps_.files.remove_tree(deps_.conmon_pool.exec_dir(id));  // the next daemon removes what remains
 }
 
 }  // namespace panal

@@ -1,82 +1,71 @@
 #include "engine/containers/host_devices.h"
 
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
-
-#include <algorithm>
-#include <cstring>
 #include <set>
-
-#include "base/fd.h"
-#include "base/log.h"
-#include "engine/containers/containers.h"
 
 namespace panal {
 
 static constexpr size_t kMaxDevices = 4096;
+static constexpr int kMaxDeviceDepth = 8;
+static constexpr size_t kMaxCdiFiles = 256, kMaxCdiFileBytes = 1 << 20;
 
-static std::optional<DeviceNode> stat_device(const std::string& path) {
-  struct stat info{};
-  if (::stat(path.c_str(), &info) != 0 || (!S_ISCHR(info.st_mode) && !S_ISBLK(info.st_mode)))
-    return std::nullopt;
-  DeviceNode node;
-  node.path = path;
-  node.type = S_ISBLK(info.st_mode) ? 'b' : 'c';
-  node.major = major(info.st_rdev);
-  node.minor = minor(info.st_rdev);
-  node.mode = info.st_mode & 07777;
-  node.uid = info.st_uid;
-  node.gid = info.st_gid;
-  return node;
+// Returns 'b', 'c' or 'p' as in mknod(1), or 0 for any other kind of file.
+static char node_type(const FileInfo& info) {
+  if (S_ISBLK(info.mode)) return 'b';
+  if (S_ISCHR(info.mode)) return 'c';
+  return S_ISFIFO(info.mode) ? 'p' : '\0';
+}
+
+static void add_if_device(const std::string& path, const FileInfo& info, std::vector<DeviceNode>& out) {
+  const char type = node_type(info);
+  if (type != 'b' && type != 'c') return;
+  out.push_back({path, type, info.device_major, info.device_minor, info.permissions(), info.uid, info.gid});
 }
 
 // Walks `dir` depth-first. Symlinks are skipped, because their targets are found under their own paths.
-static void collect_devices(const std::string& dir, int depth, const std::set<std::string>& excluded,
-                            std::vector<DeviceNode>& out) {
-  for (const auto& name : list_dir(dir)) {
+static void collect_devices(HostFiles& files, const std::string& dir, int depth,
+                            const std::set<std::string>& excluded, std::vector<DeviceNode>& out) {
+  for (const auto& name : files.list_dir(dir)) {
     if (excluded.contains(name) || out.size() >= kMaxDevices) continue;
     const std::string path = dir + "/" + name;
-    struct stat info{};
-    if (::lstat(path.c_str(), &info) != 0) continue;
-    if (S_ISDIR(info.st_mode) && depth < 8)
-      collect_devices(path, depth + 1, excluded, out);
-    else if (auto node = S_ISLNK(info.st_mode) ? std::nullopt : stat_device(path))
-      out.push_back(std::move(*node));
+    const auto info = files.stat(path, HostFiles::Symlink::kNoFollow);
+    if (!info) continue;
+    if (info->is_directory() && depth < kMaxDeviceDepth)
+      collect_devices(files, path, depth + 1, excluded, out);
+    add_if_device(path, *info, out);
   }
 }
 
-Result<std::vector<DeviceNode>> gather_devices(const HostConfig& host) {
+static Result<std::vector<DeviceNode>> devices_at(HostFiles& files, const std::string& path) {
+  const auto device_error = [&](const std::string& reason) {
+    return fail(Code::kInvalid,
+                "error gathering device information while adding custom device \"" + path + "\": " + reason);
+  };
+  const auto info = files.stat(path);
+  if (!info && info.error().code == Code::kNotFound) return device_error("no such file or directory");
+  if (!info) return device_error(info.error().message);
+  std::vector<DeviceNode> nodes;
+  if (info->is_directory()) collect_devices(files, path, 0, {}, nodes);
+  add_if_device(path, *info, nodes);
+  if (nodes.empty()) return device_error("not a device node");
+  return nodes;
+}
+
+Result<std::vector<DeviceNode>> gather_devices(HostFiles& files, const HostConfig& host) {
   std::vector<DeviceNode> out;
   if (host.privileged) {
     // The container has its own /dev/pts, /dev/shm and so on, and the runtime creates the default nodes.
-    collect_devices("/dev", 0,
+    collect_devices(files, "/dev", 0,
                     {"pts", "shm", "fd", "mqueue", "console", ".udev", "null", "zero", "full", "random",
                      "urandom", "tty", "ptmx"},
                     out);
   }
   for (const auto& requested : host.devices) {
-    if (host.privileged &&
-        (requested.path_in_container.empty() || requested.path_in_container == requested.path_on_host))
-      continue;  // already added above
-    const auto device_error = [&](const std::string& reason) {
-      return fail(Code::kInvalid, "error gathering device information while adding custom device \"" +
-                                      requested.path_on_host + "\": " + reason);
-    };
-    struct stat info{};
-    if (::stat(requested.path_on_host.c_str(), &info) != 0)
-      return device_error(std::strerror(errno) == std::string("No such file or directory")
-                              ? "no such file or directory"
-                              : std::strerror(errno));
-    std::vector<DeviceNode> found;
-    if (S_ISDIR(info.st_mode))
-      collect_devices(requested.path_on_host, 0, {}, found);
-    else if (auto node = stat_device(requested.path_on_host))
-      found.push_back(std::move(*node));
-    if (found.empty()) return device_error("not a device node");
-    const std::string& target =
-        requested.path_in_container.empty() ? requested.path_on_host : requested.path_in_container;
-    for (auto& node : found) {
-      node.path = target + node.path.substr(requested.path_on_host.size());
+    const std::string& source = requested.path_on_host;
+    const std::string& target = requested.path_in_container.empty() ? source : requested.path_in_container;
+    if (host.privileged && target == source) continue;  // already added above
+    TRY(auto nodes, devices_at(files, source));
+    for (auto& node : nodes) {
+      node.path = target + node.path.substr(source.size());
       node.access = requested.cgroup_permissions.empty() ? "rwm" : requested.cgroup_permissions;
       out.push_back(std::move(node));
     }
@@ -84,102 +73,71 @@ Result<std::vector<DeviceNode>> gather_devices(const HostConfig& host) {
   return out;
 }
 
-Result<DeviceNode> resolve_cdi_node(const CdiNode& requested, uint32_t uid, uint32_t gid) {
-  const std::string& path = requested.host_path.empty() ? requested.path : requested.host_path;
-  const bool complete = !requested.type.empty() && (requested.major != 0 || requested.type == "p");
-  DeviceNode node;
-  node.path = requested.path;
-  node.major = requested.major;
-  node.minor = requested.minor;
-  node.uid = requested.uid.value_or(uid);
-  node.gid = requested.gid.value_or(gid);
-  node.access = requested.permissions.empty()     ? "rwm"
-                : requested.permissions == "none" ? ""
-                                                  : requested.permissions;
-  struct stat info{};
-  const bool found = ::lstat(path.c_str(), &info) == 0;
-  const char kind = !found                   ? 0
-                    : S_ISBLK(info.st_mode)  ? 'b'
-                    : S_ISCHR(info.st_mode)  ? 'c'
-                    : S_ISFIFO(info.st_mode) ? 'p'
-                                             : 0;
+Result<DeviceNode> resolve_cdi_node(HostFiles& files, const CdiNode& requested, uint32_t uid, uint32_t gid) {
   const auto device_error = [](const std::string& reason) {
     return fail(Code::kInternal, "CDI device injection failed: failed to inject devices: " + reason);
   };
-  if (!complete && !found)
+  const std::string& path = requested.host_path.empty() ? requested.path : requested.host_path;
+  const auto info = files.stat(path, HostFiles::Symlink::kNoFollow);
+  const char host_type = info ? node_type(*info) : '\0';
+
+  DeviceNode node{.path = requested.path,
+                  .type = requested.type.empty() ? host_type : requested.type[0],
+                  .major = requested.major,
+                  .minor = requested.minor,
+                  .mode = requested.mode.value_or(host_type ? info->permissions() : 0666),
+                  .uid = requested.uid.value_or(uid),
+                  .gid = requested.gid.value_or(gid)};
+  if (!requested.permissions.empty())
+    node.access = requested.permissions == "none" ? "" : requested.permissions;
+  // A complete description needs no node on the host.
+  if (!requested.type.empty() && (requested.major != 0 || requested.type == "p")) return node;
+
+  if (!host_type)
     return device_error("failed to stat CDI host device \"" + path +
-                        "\": " + sys_error(errno, "lstat", path).message);
-  if (!complete && !kind)
-    return device_error("failed to stat CDI host device \"" + path + "\": not a device node");
-  node.mode = requested.mode.value_or(kind ? info.st_mode & 07777 : 0666);
-  node.type = requested.type.empty() ? kind : requested.type[0];
-  if (complete) return node;
-  if (node.type != kind)
+                        "\": " + (info ? "not a device node" : info.error().message));
+  if (node.type != host_type)
     return device_error("CDI device (\"" + requested.path + "\", \"" + path + "\"), host type mismatch (" +
-                        requested.type + ", " + std::string(1, kind) + ")");
-  if (kind != 'p' && requested.major == 0) {
-    node.major = major(info.st_rdev);
-    node.minor = minor(info.st_rdev);
+                        requested.type + ", " + std::string(1, host_type) + ")");
+  if (host_type != 'p' && requested.major == 0) {
+    node.major = info->device_major;
+    node.minor = info->device_minor;
   }
   return node;
 }
 
-Result<DeviceNumbers> block_device_numbers(const BlkioLimits& limits) {
-  DeviceNumbers out;
-  const auto add = [&out](const auto& list) -> Result<> {
+Result<DeviceNumbers> block_device_numbers(HostFiles& files, const BlkioLimits& limits) {
+  DeviceNumbers numbers;
+  const auto add = [&](const auto& list) -> Result<> {
     for (const auto& limit : list) {
-      struct stat info{};
-      if (::stat(limit.path.c_str(), &info) != 0) return fail(sys_error(errno, "stat", limit.path));
-      out[limit.path] = {major(info.st_rdev), minor(info.st_rdev)};
+      TRY(const FileInfo info, files.stat(limit.path));
+      numbers[limit.path] = {info.device_major, info.device_minor};
     }
     return {};
   };
   TRYV(add(limits.weights));
   for (const auto* list : {&limits.read_bps, &limits.write_bps, &limits.read_iops, &limits.write_iops})
     TRYV(add(*list));
-  return out;
+  return numbers;
 }
 
-// CDI specs are read at every start, because vendors' tools add and remove them at any time.
-static constexpr size_t kMaxCdiFiles = 256, kMaxCdiFileBytes = 1 << 20;
-
-CdiDevices read_cdi_devices(const std::vector<std::string>& dirs) {
-  CdiDevices out;
+CdiDevices read_cdi_devices(HostFiles& files, const std::vector<std::string>& dirs) {
+  CdiDevices devices;
   for (size_t i = 0; i < dirs.size(); ++i) {
-    size_t files = 0;
-    for (const auto& name : list_dir(dirs[i])) {
+    size_t count = 0;
+    for (const auto& name : files.list_dir(dirs[i])) {
       const std::string path = dirs[i] + "/" + name;
-      if ((!name.ends_with(".json") && !name.ends_with(".yaml")) || exists(path + "/.")) continue;
-      if (++files > kMaxCdiFiles) {
-        out.errors[dirs[i]].push_back("found more than " + std::to_string(kMaxCdiFiles) +
-                                      " CDI spec files: the rest are ignored");
+      if ((!name.ends_with(".json") && !name.ends_with(".yaml")) || files.is_directory(path)) continue;
+      if (++count > kMaxCdiFiles) {
+        devices.errors[dirs[i]].push_back("found more than " + std::to_string(kMaxCdiFiles) +
+                                          " CDI spec files: the rest are ignored");
         break;
       }
-      out.add(path, static_cast<int>(i), read_file(path, kMaxCdiFileBytes));
+      devices.add(path, static_cast<int>(i), files.read_file(path, kMaxCdiFileBytes));
     }
   }
-  (void)out.by_name(&out.errors);
-  return out;
-}
-
-Task<Result<>> Containers::add_requested_devices(const Container& c, OciInputs& inputs) {
-  if (c.host.device_requests.empty()) co_return Result<>{};
-  auto read = [dirs = settings_.device_drivers.cdi_dirs] { return read_cdi_devices(dirs); };
-  const CdiDevices cdi = co_await blocking(loop_, read);
-  auto edits = resolve_device_requests(c.host.device_requests, settings_.device_drivers, cdi);
-  if (!edits) {
-    for (const auto& [file, errors] : cdi.errors)
-      for (const auto& error : errors)
-        log::warn("msg=\"failed to load a CDI spec\" file={} error=\"{}\"", file, error);
-    co_return std::unexpected(edits.error());
-  }
-  for (const auto& requested : edits->nodes) {
-    CO_TRY(DeviceNode node, resolve_cdi_node(requested, inputs.user.uid, inputs.user.gid));
-    std::erase_if(inputs.devices, [&](const DeviceNode& other) { return other.path == node.path; });
-    inputs.devices.push_back(std::move(node));
-  }
-  inputs.edits = std::move(*edits);
-  co_return Result<>{};
+  (void)devices.by_name(&devices.errors);  // only the conflicts are needed here
+  return devices;
 }
 
 }  // namespace panal

@@ -8,16 +8,16 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
+#include "io/host_files.h"
 
 namespace panal {
 
-/// The link through which Layers::mount_rootfs finds the init layer of the root file system in `rootfs`.
+// The link through which LayerStore::mount_rootfs finds the init layer of the root file system in `rootfs`.
 inline std::string init_layer_link(const std::string& rootfs) { return rootfs + "/init"; }
 
-/// Creates or repairs the init layer for `image_layers` (directories, lowest first) below `store`, and links
-/// it into `rootfs`.
-Result<> link_init_layer(const std::string& store, const std::vector<std::string>& image_layers,
-                         const std::string& rootfs);
+// Creates or repairs the init layer for `image_layers` (directories, lowest first) below `store`, and links
+// it into `rootfs`.
+Result<> link_init_layer(HostFiles& files, const std::string& store,
+                         const std::vector<std::string>& image_layers, const std::string& rootfs);
 
 }  // namespace panal

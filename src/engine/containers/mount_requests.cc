@@ -1,15 +1,18 @@
-// Resolves -v, --mount, --tmpfs, --volumes-from and the image's VOLUME entries to the mount points of a new
-// container.
-#include <algorithm>
+#include "engine/containers/mount_requests.h"
 
-#include "base/fd.h"
+#include <algorithm>
+#include <set>
+
 #include "base/path.h"
 #include "base/text.h"
-#include "engine/containers/containers.h"
 
 namespace panal {
 
-static std::string absolute(const std::string& path) { return "/" + clean_path(path); }
+std::string clean_absolute_path(const std::string& path) { return "/" + clean_path(path); }
+
+bool is_within(const std::string& path, const std::string& directory) {
+  return path == directory || path.starts_with(directory.ends_with('/') ? directory : directory + "/");
+}
 
 static bool escapes_root(const std::string& path) {
   int depth = 0;
@@ -33,47 +36,46 @@ static Result<Mount> parse_bind(const std::string& text) {
   }
   if (parts.size() < 2 || parts.size() > 3 || parts[0].empty() || parts[1].empty())
     return fail(Code::kInvalid, "invalid volume specification: '" + text + "'");
-  Mount m;
-  m.type = parts[0][0] == '/' ? "bind" : "volume";
-  m.source = parts[0];
-  m.target = parts[1];
-  if (m.type == "bind") m.create_mountpoint = true;
-  if (parts.size() < 3) return m;
-  m.consistency = parts[2];  // as inspect shows it
+  Mount mount;
+  mount.type = parts[0][0] == '/' ? "bind" : "volume";
+  mount.source = parts[0];
+  mount.target = parts[1];
+  if (mount.type == "bind") mount.create_mountpoint = true;
+  if (parts.size() < 3) return mount;
+  mount.consistency = parts[2];  // as inspect shows it
   const auto modes = split(parts[2], ',');
   for (const auto& exclusive : {std::set<std::string_view>{"ro", "rw"}, {"z", "Z"}})
     if (std::ranges::count_if(modes, [&](const auto& mode) { return exclusive.contains(mode); }) > 1)
       return fail(Code::kInvalid, "invalid mode: " + parts[2]);
   for (const auto& mode : modes) {
     if (mode == "ro")
-      m.read_only = true;
-    else if (mode == "nocopy" && m.type == "volume")
-      m.no_copy = true;
-    else if (m.type == "bind" && (mode == "rprivate" || mode == "private" || mode == "rshared" ||
-                                  mode == "shared" || mode == "rslave" || mode == "slave"))
-      m.propagation = mode;
+      mount.read_only = true;
+    else if (mode == "nocopy" && mount.type == "volume")
+      mount.no_copy = true;
+    else if (mount.type == "bind" && (mode == "rprivate" || mode == "private" || mode == "rshared" ||
+                                      mode == "shared" || mode == "rslave" || mode == "slave"))
+      mount.propagation = mode;
     else if (mode != "rw" && mode != "z" && mode != "Z" && mode != "delegated" && mode != "cached" &&
              mode != "consistent" && !mode.empty())
       return fail(Code::kInvalid, "invalid mode: " + mode);
   }
-  return m;
+  return mount;
 }
 
-// A mount that overlaps the data root must receive unmount events, or it would keep the mounts of removed
-// containers busy.
 static constexpr std::string_view kPropagations[] = {"private", "rprivate", "shared",
                                                      "rshared", "slave",    "rslave"};
-static Result<std::string> propagation_of(const Mount& m, const std::string& data_root) {
-  const std::string source = absolute(m.source);
+
+Result<std::string> bind_propagation(const Mount& mount, const std::string& data_root) {
+  const std::string source = clean_absolute_path(mount.source);
   const bool overlaps_data_root = is_within(source, data_root) || is_within(data_root, source);
-  if (m.propagation.empty()) return std::string(overlaps_data_root ? "rslave" : "rprivate");
-  if (overlaps_data_root && m.propagation != "rslave" && m.propagation != "rshared")
+  if (mount.propagation.empty()) return std::string(overlaps_data_root ? "rslave" : "rprivate");
+  if (overlaps_data_root && mount.propagation != "rslave" && mount.propagation != "rshared")
     return fail(Code::kInvalid,
                 "invalid mount config: must use either propagation mode \"rslave\" or \"rshared\" when mount "
                 "source is within the daemon root, daemon root: \"" +
-                    data_root + "\", bind mount source: \"" + m.source + "\", propagation: \"" +
-                    m.propagation + "\"");
-  return m.propagation;
+                    data_root + "\", bind mount source: \"" + mount.source + "\", propagation: \"" +
+                    mount.propagation + "\"");
+  return mount.propagation;
 }
 
 // Mounts must not fake the kernel's files in /proc. runc allows the same exceptions.
@@ -86,194 +88,108 @@ static bool is_forbidden_proc_path(const std::string& target) {
   return true;
 }
 
-using MountRequest = std::pair<Mount, bool>;  // true if it comes from --mount
-
-static Result<std::vector<MountRequest>> mount_requests(const Container& c) {
+Result<std::vector<MountRequest>> mount_requests(const Container& c) {
   std::vector<MountRequest> out;
   for (const auto& text : c.host.binds) {
-    TRY(Mount m, parse_bind(text));
-    out.emplace_back(std::move(m), false);
+    TRY(Mount mount, parse_bind(text));
+    out.push_back({std::move(mount)});
   }
-  for (const auto& m : c.host.mounts) out.emplace_back(m, true);
+  for (const auto& mount : c.host.mounts) out.push_back({mount, true});
   for (const auto& [target, options] : c.host.tmpfs) {
-    Mount m;
-    m.type = "tmpfs";
-    m.target = target;
-    m.consistency = options;
-    out.emplace_back(std::move(m), false);
+    Mount mount;
+    mount.type = "tmpfs";
+    mount.target = target;
+    mount.consistency = options;
+    out.push_back({std::move(mount)});
   }
-  for (const auto& [target, nothing] : c.config.volumes) {
-    const bool covered = std::ranges::any_of(
-        out, [&](const auto& request) { return absolute(request.first.target) == absolute(target); });
+  for (const auto& [target, unused] : c.config.volumes) {
+    const bool covered = std::ranges::any_of(out, [&](const auto& request) {
+      return clean_absolute_path(request.mount.target) == clean_absolute_path(target);
+    });
     if (covered) continue;
-    Mount m;
-    m.type = "volume";
-    m.target = target;
-    out.emplace_back(std::move(m), false);
+    Mount mount;
+    mount.type = "volume";
+    mount.target = target;
+    out.push_back({std::move(mount)});
   }
   return out;
 }
 
-static std::string invalid_mount_prefix(const Mount& m) {
-  return "invalid mount config for type \"" + m.type + "\": ";
+static std::string invalid_mount_prefix(const Mount& mount) {
+  return "invalid mount config for type \"" + mount.type + "\": ";
 }
 
-static Result<> check_bind(const Mount& m) {
-  const std::string prefix = invalid_mount_prefix(m);
-  if (m.source.empty()) return fail(Code::kInvalid, prefix + "field Source must not be empty");
-  if (m.source[0] != '/')
+Error invalid_mount_error(const Mount& mount, const std::string& reason) {
+  return {Code::kInvalid, invalid_mount_prefix(mount) + reason};
+}
+
+static Result<> check_bind(const Mount& mount) {
+  const std::string prefix = invalid_mount_prefix(mount);
+  if (mount.source.empty()) return fail(Code::kInvalid, prefix + "field Source must not be empty");
+  if (mount.source[0] != '/')
     return fail(Code::kInvalid,
-                prefix + "invalid mount path: '" + m.source + "' mount path must be absolute");
-  if (!m.propagation.empty() && std::ranges::find(kPropagations, m.propagation) == std::end(kPropagations))
-    return fail(Code::kInvalid, prefix + "invalid propagation mode: " + m.propagation);
-  if (m.ro_non_recursive && m.ro_force_recursive)
+                prefix + "invalid mount path: '" + mount.source + "' mount path must be absolute");
+  if (!mount.propagation.empty() &&
+      std::ranges::find(kPropagations, mount.propagation) == std::end(kPropagations))
+    return fail(Code::kInvalid, prefix + "invalid propagation mode: " + mount.propagation);
+  if (mount.ro_non_recursive && mount.ro_force_recursive)
     return fail(Code::kInvalid, "mount options conflict: ReadOnlyNonRecursive && ReadOnlyForceRecursive");
-  if ((m.ro_non_recursive || m.ro_force_recursive) && !m.read_only)
+  if ((mount.ro_non_recursive || mount.ro_force_recursive) && !mount.read_only)
     return fail(Code::kInvalid, prefix + "ReadOnlyNonRecursive and ReadOnlyForceRecursive require ReadOnly");
   return {};
 }
 
-static Result<> check_volume(const Mount& m) {
-  const std::string prefix = invalid_mount_prefix(m);
-  if (escapes_root(m.subpath))
+static Result<> check_volume(const Mount& mount) {
+  const std::string prefix = invalid_mount_prefix(mount);
+  if (escapes_root(mount.subpath))
     return fail(Code::kInvalid, prefix + "subpath must be a relative path within the volume");
-  if (!m.subpath.empty() && m.source.empty())
+  if (!mount.subpath.empty() && mount.source.empty())
     return fail(Code::kInvalid, prefix + "must not set Subpath when using anonymous volumes");
-  if (m.read_only && m.source.empty())
+  if (mount.read_only && mount.source.empty())
     return fail(Code::kInvalid, prefix + "must not set ReadOnly mode when using anonymous volumes");
   return {};
 }
 
-static Result<> check_tmpfs(const Mount& m) {
-  const std::string prefix = invalid_mount_prefix(m);
-  if (!m.source.empty()) return fail(Code::kInvalid, prefix + "field Source must not be specified");
-  for (const auto& option : m.tmpfs_options)
+static Result<> check_tmpfs(const Mount& mount) {
+  const std::string prefix = invalid_mount_prefix(mount);
+  if (!mount.source.empty()) return fail(Code::kInvalid, prefix + "field Source must not be specified");
+  for (const auto& option : mount.tmpfs_options)
     if (option.empty() || option.size() > 2)
       return fail(Code::kInvalid, prefix + "invalid option array length");
   return {};
 }
 
-Result<> check_mount(const Mount& m) {
-  const std::string prefix = invalid_mount_prefix(m), target = absolute(m.target);
-  if (m.type != "bind" && m.type != "volume" && m.type != "image" && m.type != "tmpfs")
+Result<> check_mount(const Mount& mount) {
+  const std::string prefix = invalid_mount_prefix(mount), target = clean_absolute_path(mount.target);
+  if (mount.type != "bind" && mount.type != "volume" && mount.type != "image" && mount.type != "tmpfs")
     return fail(Code::kInvalid, prefix + "mount type unknown");
-  if (m.target.empty()) return fail(Code::kInvalid, prefix + "field Target must not be empty");
-  if (m.target[0] != '/')
+  if (mount.target.empty()) return fail(Code::kInvalid, prefix + "field Target must not be empty");
+  if (mount.target[0] != '/')
     return fail(Code::kInvalid,
-                prefix + "invalid mount path: '" + m.target + "' mount path must be absolute");
+                prefix + "invalid mount path: '" + mount.target + "' mount path must be absolute");
   if (target == "/") return fail(Code::kInvalid, prefix + "invalid specification: destination can't be '/'");
   if (is_forbidden_proc_path(target))
     return fail(Code::kInvalid, "\"" + target + "\" cannot be mounted because it is inside /proc");
-  if (m.type == "bind") return check_bind(m);
-  if (m.type == "volume") return check_volume(m);
-  if (m.type == "tmpfs") return check_tmpfs(m);
-  if (escapes_root(m.image_subpath))
+  if (mount.type == "bind") return check_bind(mount);
+  if (mount.type == "volume") return check_volume(mount);
+  if (mount.type == "tmpfs") return check_tmpfs(mount);
+  if (escapes_root(mount.image_subpath))
     return fail(Code::kInvalid, prefix + "subpath must be a relative path within the image");
   return {};
 }
 
-Result<> Containers::resolve_bind(const Mount& m, bool from_mount_api, MountPoint& point) const {
-  const std::string prefix = invalid_mount_prefix(m);
-  TRY(point.propagation,
-      propagation_of(m, settings_.containers_dir.substr(0, settings_.containers_dir.rfind('/'))));
-  if (!exists(m.source)) {
-    if (from_mount_api && !m.create_mountpoint)
-      return fail(Code::kInvalid, prefix + "bind source path does not exist: " + m.source);
-    TRYV(make_dirs(m.source, 0755));
+Result<VolumesFrom> parse_volumes_from(const std::string& spec) {
+  const size_t colon = spec.find(':');
+  VolumesFrom out{spec.substr(0, colon)};
+  if (out.container.empty())
+    return fail(Code::kInvalid, "invalid volumes-from specification: '" + spec + "'");
+  if (colon == std::string::npos) return out;
+  for (const auto& mode : split(spec.substr(colon + 1), ',')) {
+    if (mode != "ro" && mode != "rw" && mode != "z" && mode != "Z")
+      return fail(Code::kInvalid, "invalid mode: " + spec.substr(colon + 1));
+    out.read_only |= mode == "ro";
   }
-  if (m.ro_force_recursive && !settings_.machine.recursive_read_only)
-    return fail(Code::kInvalid, "recursive read-only mounts require Linux 5.12 or later");
-  point.source = m.source;
-  point.recursive = !m.non_recursive;
-  point.ro_recursive = m.read_only && !m.ro_non_recursive && settings_.machine.recursive_read_only &&
-                       exists(m.source + "/.");  // crun 1.8 supports it only for directories
-  if (!from_mount_api) point.mode = m.consistency;
-  return {};
-}
-
-Task<Result<>> Containers::resolve_volume(const Container& c, Mount m, bool from_mount_api,
-                                          MountPoint& point) {
-  point.subpath = m.subpath;
-  bool created = false;
-  if (m.driver_name.empty() && !from_mount_api) m.driver_name = c.host.volume_driver;
-  CO_TRY(const Volume* v,
-         co_await volumes_.ensure(m.source, m.driver_name, m.volume_labels, m.driver_options, created, c.id));
-  point.name = v->name;
-  point.source = v->mountpoint;
-  point.driver = v->driver;
-  point.copy_up = !m.no_copy;
-  // The mode is only shown by inspect.
-  point.mode = from_mount_api ? "z" : !m.consistency.empty() ? m.consistency : m.source.empty() ? "" : "z";
-  co_return Result<>{};
-}
-
-Result<> Containers::resolve_image(const Container& c, const Mount& m, MountPoint& point) const {
-  // Not reported as kNotFound, which would make the CLI pull the container's image.
-  const auto found = images_.find(m.source);
-  if (!found) return fail(Code::kInvalid, invalid_mount_prefix(m) + found.error().message);
-  const Image* image = *found;
-  point.name = m.source;
-  point.image_id = image->id;
-  point.layers = image->chain_ids;
-  point.subpath = m.image_subpath;
-  point.source = dir(c) + "/image-" + std::to_string(c.mounts.size()) + "/merged";
-  return {};
-}
-
-static void resolve_tmpfs(const Mount& m, bool from_mount_api, MountPoint& point) {
-  if (!from_mount_api) point.mode = m.consistency;  // with --mount, it has no effect on Linux
-  for (const auto& option : m.tmpfs_options)
-    point.mode += (point.mode.empty() ? "" : ",") + panal::join(option, "=");
-  point.tmpfs_size_bytes = m.tmpfs_size_bytes;
-  point.tmpfs_mode = m.tmpfs_mode;
-}
-
-// Adds the mounts of --volumes-from, except at targets that the request mounts explicitly. For a repeated
-// target, the last one wins.
-Result<> Containers::inherit_mounts(Container& c, const std::set<std::string>& explicit_targets,
-                                    std::set<std::string>& targets) const {
-  for (const auto& spec : c.host.volumes_from) {
-    auto inherited = mounts_from(spec);
-    if (!inherited) return fail(Code::kInvalid, inherited.error().message);
-    for (auto& m : *inherited) {
-      if (explicit_targets.contains(m.destination)) continue;
-      if (!targets.insert(m.destination).second)
-        std::erase_if(c.mounts, [&](const MountPoint& other) { return other.destination == m.destination; });
-      if (m.type != "tmpfs") m.mode.clear();  // As in Docker. The mode of a tmpfs holds its mount options.
-      c.mounts.push_back(std::move(m));
-    }
-  }
-  return {};
-}
-
-Task<Result<>> Containers::resolve_mounts(Container& c) {
-  CO_TRY(auto requests, mount_requests(c));
-  std::set<std::string> targets, explicit_targets;
-  for (auto& [m, from_mount_api] : requests)
-    if (m.type != "volume" || !m.source.empty() || from_mount_api)
-      explicit_targets.insert(absolute(m.target));
-  CO_TRYV(inherit_mounts(c, explicit_targets, targets));
-  // An inherited mount replaces the image's anonymous volume at the same target.
-  std::erase_if(requests, [&](const auto& request) {
-    return request.first.type == "volume" && request.first.source.empty() && !request.second &&
-           targets.contains(absolute(request.first.target));
-  });
-  for (auto& [m, from_mount_api] : requests) {
-    CO_TRYV(check_mount(m));
-    const std::string target = absolute(m.target);
-    if (!targets.insert(target).second) co_return fail(Code::kInvalid, "Duplicate mount point: " + target);
-    MountPoint point;
-    point.type = m.type;
-    point.destination = target;
-    point.rw = !m.read_only;
-    point.propagation = m.propagation;
-    if (m.type == "bind") CO_TRYV(resolve_bind(m, from_mount_api, point));
-    if (m.type == "volume") CO_TRYV(co_await resolve_volume(c, m, from_mount_api, point));
-    if (m.type == "image") CO_TRYV(resolve_image(c, m, point));
-    if (m.type == "tmpfs") resolve_tmpfs(m, from_mount_api, point);
-    c.mounts.push_back(std::move(point));
-  }
-  co_return Result<>{};
+  return out;
 }
 
 }  // namespace panal

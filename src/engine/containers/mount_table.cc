@@ -1,11 +1,8 @@
 #include "engine/containers/mount_table.h"
 
-#include <fcntl.h>
-#include <limits.h>
-
+#include <cerrno>
 #include <deque>
 
-#include "base/in_root.h"
 #include "base/text.h"
 
 namespace panal {
@@ -25,12 +22,7 @@ MountTable::Location MountTable::locate(const std::string& resolved_path) const 
 // Returns an empty string if the path is not a symlink.
 std::string MountTable::link_target(const std::string& resolved_path) const {
   const Location location = locate(resolved_path);
-  const auto root = open_root(location.source);
-  if (!root) return "";
-  const auto link = open_in_root(root->get(), location.path, O_PATH | O_NOFOLLOW);
-  char target[PATH_MAX];
-  const ssize_t length = link ? ::readlinkat(link->get(), "", target, sizeof target) : -1;
-  return length > 0 ? std::string(target, static_cast<size_t>(length)) : "";
+  return files_.read_link_in_root(location.source, location.path);
 }
 
 Result<MountTable::Resolved> MountTable::resolve(const std::string& path) const {

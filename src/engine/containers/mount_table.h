@@ -3,13 +3,13 @@
 #include <map>
 #include <string>
 
-#include "base/result.h"
+#include "io/host_files.h"
 
 namespace panal {
 
 class MountTable {
  public:
-  explicit MountTable(const std::string& rootfs) : sources_{{"", rootfs}} {}
+  MountTable(HostFiles& files, const std::string& rootfs) : files_(files), sources_{{"", rootfs}} {}
 
   struct Resolved {
     std::string path;  // in the container, without symlinks; its last components may not exist
@@ -23,12 +23,13 @@ class MountTable {
   };
   Location locate(const std::string& resolved_path) const;
 
-  /// Adds a mount on top of the earlier ones.
+  // Adds a mount on top of the earlier ones.
   void add(const std::string& resolved_path, const std::string& source) { sources_[resolved_path] = source; }
 
  private:
   std::string link_target(const std::string& resolved_path) const;
 
+  HostFiles& files_;
   std::map<std::string, std::string> sources_;  // by destination; "" is the root
 };
 

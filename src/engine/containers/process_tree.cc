@@ -3,7 +3,6 @@
 #include <map>
 #include <vector>
 
-#include "base/fd.h"
 #include "base/text.h"
 
 namespace panal {
@@ -16,8 +15,8 @@ struct Lineage {
 };
 
 // The format is "pid (command) state ppid pgrp session ...", and the command may contain anything.
-Lineage lineage_of(int pid) {
-  const std::string stat = read_file("/proc/" + std::to_string(pid) + "/stat", 4096).value_or("");
+Lineage lineage_of(HostFiles& files, int pid) {
+  const std::string stat = files.read_file("/proc/" + std::to_string(pid) + "/stat", 4096).value_or("");
   const auto fields = split(stat.substr(stat.rfind(')') + 1), ' ');
   if (fields.size() < 5) return {};
   return {parse_int(fields[2]).value_or(0), parse_int(fields[4]).value_or(0)};
@@ -25,12 +24,12 @@ Lineage lineage_of(int pid) {
 
 }  // namespace
 
-std::set<int> process_tree(int root_pid, const std::set<int>& candidates) {
-  const int64_t session = lineage_of(root_pid).session;
+std::set<int> process_tree(HostFiles& files, int root_pid, const std::set<int>& candidates) {
+  const int64_t session = lineage_of(files, root_pid).session;
   std::multimap<int64_t, int> children;
   std::vector<int> pending = {root_pid};
   for (const int pid : candidates) {
-    const Lineage lineage = lineage_of(pid);
+    const Lineage lineage = lineage_of(files, pid);
     children.emplace(lineage.parent, pid);
     if (session != 0 && lineage.session == session) pending.push_back(pid);
   }

@@ -1,68 +1,206 @@
 #include "engine/containers/records.h"
 
+#include <algorithm>
+
 #include "base/log.h"
+#include "container/links.h"
 #include "model/container_record_json.h"
 
 namespace panal {
 
 static constexpr Duration kWriteDelay = 2s;
 
-void copy_network_state(Container& record, const Container& from) {
-  auto networks = from.networks;
-  for (auto& [name, e] : networks)  // a link target may have been renamed meanwhile
-    if (const auto current = record.networks.find(name); current != record.networks.end())
-      e.links = current->second.links;
-  record.networks = std::move(networks);
-  record.ports = from.ports;
-}
-
-bool is_durable(const Container& c) { return !c.host.auto_remove && !c.is_build_step && !c.managed_by_swarm; }
-
-bool restarts_after_reboot(const Container& c) {
-  const std::string& policy = c.host.restart_policy.name;
-  return is_durable(c) && !policy.empty() && policy != "no";
-}
-
 // A container with --rm has nothing that must survive a power loss.
 static Database::Durability durability_of(const Container& c) {
   return c.host.auto_remove ? Database::Durability::kVolatile : Database::Durability::kDurable;
 }
 
-static Result<> put(Database& db, const Container& c, Database::Durability durability) {
+static Result<> put_row(Database& db, const Container& c, Database::Durability durability) {
   return db.put("container", c.id, encode_json(c), durability);
 }
-static Result<> put(Database& db, const Container& c) { return put(db, c, durability_of(c)); }
+
+// Older releases did not record the target address of a published port.
+static void fill_legacy_port_targets(Container& c) {
+  for (auto& port : c.ports)
+    for (const auto& [name, endpoint] : c.networks)
+      if (port.container_ip.empty()) port.container_ip = endpoint.ip_address;
+}
+
+void copy_network_state(Container& record, const Container& from) {
+  auto networks = from.networks;
+  for (auto& [name, endpoint] : networks)  // a link target may have been renamed meanwhile
+    if (const auto current = record.networks.find(name); current != record.networks.end())
+      endpoint.links = current->second.links;
+  record.networks = std::move(networks);
+  record.ports = from.ports;
+}
 
 Records::~Records() {
   if (timer_) loop_.cancel(*timer_);
+}
+
+Result<> Records::load() {
+  TRY(const auto rows, db_.list("container"));
+  for (const auto& [id, json] : rows) {
+    auto record = decode_json<Container>(json);
+    if (!record) {
+      has_unreadable_rows_ = true;
+      log::error("failed to decode a container record; ignoring the container and keeping its files",
+                 {{"container", id}, {"error", record.error().message}});
+      continue;
+    }
+    fill_legacy_port_targets(*record);
+    const auto live = std::make_shared<LiveContainer>(std::move(*record));
+    names_[live->record.name] = live->record.id;
+    containers_[live->record.id] = live;
+  }
+  return {};
+}
+
+std::vector<LivePtr> Records::snapshot() const {
+  std::vector<LivePtr> copy;
+  copy.reserve(containers_.size());
+  for (const auto& [id, live] : containers_) copy.push_back(live);
+  return copy;
+}
+
+LivePtr Records::get(const std::string& id) const {
+  const auto it = containers_.find(id);
+  return it == containers_.end() ? nullptr : it->second;
+}
+
+Result<LivePtr> Records::find(const std::string& reference) const {
+  const std::string name = reference.starts_with('/') ? reference.substr(1) : reference;
+  if (LivePtr live = get(name)) return live;
+  if (const auto it = names_.find(name); it != names_.end())
+    if (LivePtr live = get(it->second)) return live;
+  const auto has_prefix = [&](auto it) { return it != containers_.end() && it->first.starts_with(name); };
+  if (const auto it = containers_.lower_bound(name); !name.empty() && has_prefix(it)) {
+    if (has_prefix(std::next(it)))
+      return fail(Code::kInvalid, "multiple IDs found with provided prefix: " + name);
+    return it->second;
+  }
+  if (name.contains('/')) return find_by_link_name(name);
+  return fail(Code::kNotFound, "No such container: " + reference);
+}
+
+Result<LivePtr> Records::find_by_link_name(const std::string& name) const {
+  const size_t slash = name.find('/', 1);
+  TRY(const LivePtr owner, find(name.substr(0, slash)));
+  for (const auto& text : owner->record.host.links) {
+    const auto link = parse_link(text);
+    if (link && link->alias == name.substr(slash + 1) && !link->target.contains('/'))
+      return find(link->target);
+  }
+  return fail(Code::kNotFound, "No such container: " + name);
+}
+
+const Container& Records::network_owner(const Container& c) const {
+  const Container* owner = &c;
+  for (std::set<std::string> seen; joins_network(*owner) && seen.insert(owner->id).second;) {
+    const auto next = find(*joined_container(owner->host.network_mode));
+    if (!next || (*next)->record.config.network_disabled) break;
+    owner = &(*next)->record;
+  }
+  return *owner;
+}
+
+std::string Records::container_using_image(const std::string& image_id, bool& running) const {
+  std::string user;
+  running = false;
+  for (const auto& [id, live] : containers_) {
+    const Container& c = live->record;
+    const bool mounts_image = std::ranges::find(c.mounts, image_id, &MountPoint::image_id) != c.mounts.end();
+    if (c.image_id != image_id && !mounts_image) continue;
+    user = id.substr(0, 12);
+    running = is_up(c.state.phase);
+    if (running) break;
+  }
+  return user;
+}
+
+std::vector<std::string> Records::containers_using_volume(const std::string& name) const {
+  const auto is_volume = [&](const MountPoint& mount) {
+    return mount.type == "volume" && mount.name == name;
+  };
+  std::vector<std::string> ids;
+  for (const auto& [id, live] : containers_)
+    if (std::ranges::any_of(live->record.mounts, is_volume)) ids.push_back(id);
+  return ids;
+}
+
+Result<> Records::check_name_free(const std::string& name) const {
+  const auto it = names_.find(name);
+  if (it == names_.end()) return {};
+  return fail(Code::kConflict,
+              "Conflict. The container name \"/" + name + "\" is already in use by container \"" +
+                  it->second +
+                  "\". You have to remove (or rename) that container to be able to reuse that name.");
+}
+
+void Records::reserve_name(const Container& c) { names_[c.name] = c.id; }
+
+void Records::release_name(const Container& c) {
+  if (const auto it = names_.find(c.name); it != names_.end() && it->second == c.id) names_.erase(it);
+}
+
+Result<> Records::add(const LivePtr& live) {
+  TRYV(put_row(db_, live->record, durability_of(live->record)));
+  containers_[live->record.id] = live;
+  return {};
+}
+
+Result<> Records::erase(const LivePtr& live) {
+  const Container& c = live->record;
+  TRYV(db_.erase("container", c.id, durability_of(c)));
+  mark_written(c.id);
+  release_name(c);
+  containers_.erase(c.id);
+  return {};
+}
+
+Result<> Records::rename(const LivePtr& live, const std::string& name) {
+  TRYV(check_name_free(name));
+  const std::string old_name = live->record.name;
+  const auto update_references = [&](Container& c) { rename_references(c, live->record.id, old_name, name); };
+  TRYV(update(live, [&](Container& c) {
+    c.name = name;
+    for (auto& [network, endpoint] : c.networks) std::ranges::replace(endpoint.dns_names, old_name, name);
+    update_references(c);
+  }));
+  names_.erase(old_name);
+  reserve_name(live->record);
+  for (const auto& [id, other] : containers_)
+    if (refers_to(other->record, old_name)) update_best_effort(other, update_references);
+  return {};
 }
 
 Result<> Records::update(const LivePtr& live, const Edit& edit) {
   if (live->removed) return fail(Code::kNotFound, "No such container: " + live->record.id);
   Container after = live->record;
   edit(after);
-  TRYV(put(db_, after));
+  TRYV(put_row(db_, after, durability_of(after)));
   edit(live->record_);
-  pending_.erase(live->record.id);
-  lazy_.erase(live->record.id);
+  mark_written(after.id);
   return {};
 }
 
 void Records::update_best_effort(const LivePtr& live, const Edit& edit, Write write) {
+  CHECK(write != Write::kRequired);
   edit(live->record_);
+  const Container& c = live->record;
   if (live->removed) return;
-  if (write == Write::kDelayed) return schedule_write(live);
   if (write == Write::kLazy) {
-    lazy_[live->record.id] = live;
-    return;
+    lazy_.insert(c.id);
+  } else if (write == Write::kDelayed) {
+    schedule_write(c.id);
+  } else if (auto written = put_row(db_, c, durability_of(c))) {
+    mark_written(c.id);
+  } else {
+    log::warn("failed to write a container record; retrying",
+              {{"container", c.id}, {"error", written.error().message}});
+    schedule_write(c.id);
   }
-  if (auto written = put(db_, live->record); !written) {
-    log::warn("msg=\"failed to write a container record; retrying\" container={} error=\"{}\"",
-              live->record.id, written.error().message);
-    return schedule_write(live);
-  }
-  pending_.erase(live->record.id);
-  lazy_.erase(live->record.id);
 }
 
 void Records::flush() {
@@ -71,63 +209,26 @@ void Records::flush() {
   write_pending();
 }
 
-// Older releases did not record the target address of a published port.
-static void fill_legacy_port_targets(Container& c) {
-  for (auto& port : c.ports)
-    for (const auto& [name, e] : c.networks)
-      if (port.container_ip.empty()) port.container_ip = e.ip_address;
-}
-
-Result<std::vector<LivePtr>> Records::load(bool& has_unreadable) {
-  TRY(const auto rows, db_.list("container"));
-  std::vector<LivePtr> out;
-  for (const auto& [id, json] : rows) {
-    auto record = decode_json<Container>(json);
-    if (record) {
-      fill_legacy_port_targets(*record);
-      out.push_back(std::make_shared<LiveContainer>(std::move(*record)));
-      continue;
-    }
-    has_unreadable = true;
-    log::error(
-        "msg=\"failed to decode a container record; ignoring the container and keeping its files\" "
-        "container={} error=\"{}\"",
-        id, record.error().message);
-  }
-  return out;
-}
-
-Database::WriteSequence Records::set_desired_state(const LivePtr& live, DesiredState desired_state) {
-  update_best_effort(live, [desired_state](Container& record) { record.desired_state = desired_state; });
-  return restarts_after_reboot(live->record) ? begin_sync() : 0;
-}
-
 Task<Result<>> Records::sync(const LivePtr& live) {
   if (!is_durable(live->record)) co_return Result<>{};
   co_return co_await wait_for_sync(begin_sync());
 }
 
-Result<> Records::add(const LivePtr& live) { return put(db_, live->record); }
-
-Result<> Records::erase(const LivePtr& live) {
-  TRYV(db_.erase("container", live->record.id, durability_of(live->record)));
-  pending_.erase(live->record.id);
-  lazy_.erase(live->record.id);
-  return {};
+void Records::mark_written(const std::string& id) {
+  pending_.erase(id);
+  lazy_.erase(id);
 }
 
-void Records::schedule_write(const LivePtr& live) {
-  pending_[live->record.id] = live;
+void Records::schedule_write(const std::string& id) {
+  pending_.insert(id);
   if (!timer_) timer_ = loop_.call_after(kWriteDelay, [this] { write_pending(); });
 }
 
 void Records::write_pending() {
   timer_.reset();
-  for (const auto& [id, weak] : std::exchange(pending_, {})) {
-    const LivePtr live = weak.lock();
-    if (!live || live->removed) continue;
-    if (!put(db_, live->record, Database::Durability::kVolatile)) schedule_write(live);
-  }
+  for (const auto& id : std::exchange(pending_, {}))
+    if (const LivePtr live = get(id); live && !put_row(db_, live->record, Database::Durability::kVolatile))
+      schedule_write(id);
 }
 
 }  // namespace panal

@@ -1,12 +1,26 @@
+#include "engine/containers/validation.h"
+
 #include <algorithm>
 
+#include "base/path.h"
 #include "base/text.h"
+#include "container/devices/devices.h"
 #include "container/links.h"
-#include "engine/containers/containers.h"
+#include "container/logs/log_options.h"
+#include "container/oci_spec.h"
+#include "container/security.h"
+#include "container/signals.h"
 #include "network/address.h"
+#include "network/endpoint_options.h"
 #include "network/subnet.h"
 
 namespace panal {
+
+Result<> check_container_name(const std::string& name) {
+  if (is_valid_name(name)) return {};
+  return fail(Code::kInvalid,
+              "Invalid container name (" + name + "), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed");
+}
 
 Result<> check_restart_policy(const RestartPolicy& policy) {
   const auto& name = policy.name;
@@ -164,6 +178,46 @@ Result<> validate_container(const ContainerConfig& config, const HostConfig& hos
     return fail(Code::kInvalid,
                 "invalid Annotations: the empty string is not permitted as an annotation key");
   if (config.hostname.size() > 64) return fail(Code::kInvalid, "invalid hostname: " + config.hostname);
+  return {};
+}
+
+Result<> check_endpoint(Endpoint& endpoint) {
+  TRYV(parse_endpoint_options(endpoint.driver_opts));
+  for (const auto& ip : endpoint.ipam.link_local_ips) {
+    const auto address = parse_ip(ip);
+    if (!address || ip == "0.0.0.0" || ip == "::")
+      return fail(Code::kInvalid, "invalid link-local IP address: " + ip.substr(0, 64));
+  }
+  if (endpoint.mac_address.empty()) return {};
+  const auto mac = normalize_mac(endpoint.mac_address);
+  if (!mac) return fail(Code::kInvalid, "invalid MAC address " + endpoint.mac_address.substr(0, 64));
+  endpoint.mac_address = *mac;
+  endpoint.requested_mac = *mac;
+  return {};
+}
+
+Result<> check_endpoint_on(const Network& network, const Endpoint& endpoint) {
+  if (network.name != "bridge" && !network.pools.empty()) return {};
+  if (!endpoint.ipam.ipv4_address.empty() || !endpoint.ipam.ipv6_address.empty())
+    return fail(Code::kInvalid, "user specified IP address is supported on user defined networks only");
+  if (!endpoint.aliases.empty() && !network.pools.empty())
+    return fail(Code::kInvalid,
+                "network-scoped alias is supported only for containers in user defined networks");
+  return {};
+}
+
+Result<> check_user_namespace_options(const HostConfig& host, const IdMap& ids) {
+  if (!ids.empty() && writable_cgroups(host.security_opt))
+    return fail(Code::kInvalid, "option WritableCgroups conflicts with user namespaces and rootless mode");
+  if (ids.empty() || host.userns_mode == "host") return {};
+  if (host.privileged)
+    return fail(Code::kInvalid,
+                "privileged mode is incompatible with user namespaces.  You must run the container in the "
+                "host namespace when running privileged mode");
+  if (host.network_mode == "host")
+    return fail(Code::kInvalid, "cannot share the host's network namespace when user namespaces are enabled");
+  if (host.pid_mode == "host")
+    return fail(Code::kInvalid, "cannot share the host PID namespace when user namespaces are enabled");
   return {};
 }
 

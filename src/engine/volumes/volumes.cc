@@ -1,10 +1,5 @@
 #include "engine/volumes/volumes.h"
 
-#include <unistd.h>
-
-#include <cstdio>
-
-#include "base/fd.h"
 #include "base/log.h"
 #include "base/path.h"
 #include "base/text.h"
@@ -13,9 +8,8 @@
 namespace panal {
 
 // A removal renames the directory before it deletes the record, so that a volume of the same name never finds
-// old data after a crash.
-static constexpr const char* kRemovalPrefix =
-    ".removed-";  // followed by NAME:N, since the name can be reused
+// old data after a crash. The prefix is followed by NAME:N, since the name can be reused meanwhile.
+static constexpr const char* kRemovalPrefix = ".removed-";
 
 static std::string volume_option(const Volume& volume, const char* key) {
   const auto it = volume.options.find(key);
@@ -29,10 +23,9 @@ static std::string volume_name_of_removal(const std::string& dir_name) {
 }
 
 Result<> Volumes::create_directory(const Volume& volume) const {
-  TRYV(make_dirs(dir_ + "/" + volume.name, 0701));
-  TRYV(make_dirs(volume.mountpoint, 0755));
-  if (::chown(volume.mountpoint.c_str(), ids_.root_uid(), ids_.root_gid()) != 0)
-    return fail(sys_error(errno, "chown", volume.mountpoint));
+  TRYV(files_.make_dirs(dir_ + "/" + volume.name, 0701));
+  TRYV(files_.make_dirs(volume.mountpoint, 0755));
+  TRYV(files_.chown(volume.mountpoint, ids_.root_uid(), ids_.root_gid()));
   const int64_t size = parse_bytes(volume_option(volume, "size")).value_or(0);
   if (size == 0) return {};
   const auto limited = set_quota_(volume.mountpoint, size);
@@ -41,8 +34,14 @@ Result<> Volumes::create_directory(const Volume& volume) const {
   return limited;
 }
 
+// A directory that holds anything stays, because removing it fails.
+void Volumes::remove_empty_directory(const std::string& name) const {
+  (void)files_.remove_dir(dir_ + "/" + name + "/_data");
+  (void)files_.remove_dir(dir_ + "/" + name);
+}
+
 Result<> Volumes::load() {
-  TRYV(make_dirs(dir_, 0711));
+  TRYV(files_.make_dirs(dir_, 0711));
   TRY(const auto rows, db_.list("volume"));
   for (const auto& [name, json] : rows) {
     if (auto row = decode_json<Volume>(json))
@@ -52,11 +51,11 @@ Result<> Volumes::load() {
                  row.error().message);
   }
   std::set<std::string> being_removed;
-  for (const auto& name : list_dir(dir_))
+  for (const auto& name : files_.list_dir(dir_))
     if (name.starts_with(kRemovalPrefix)) being_removed.insert(volume_name_of_removal(name));
   // A power loss may have kept the record but not its directory, which then held nothing durable.
   for (const auto& [name, volume] : volumes_)
-    if (!being_removed.contains(name) && list_dir(dir_ + "/" + name).empty())
+    if (!being_removed.contains(name) && files_.list_dir(dir_ + "/" + name).empty())
       if (auto created = create_directory(volume); !created)
         log::error("msg=\"failed to create the volume's directory\" volume={} error=\"{}\"", name,
                    created.error().message);
@@ -66,23 +65,21 @@ Result<> Volumes::load() {
 // This never deletes data of a known volume.
 Task<void> Volumes::remove_orphans() {
   std::vector<std::string> being_removed, half_removed;
-  for (const auto& name :
-       list_dir(dir_)) {  // completes before the first suspension, after which volumes can be created
+  // This loop completes before the first suspension, after which volumes can be created.
+  for (const auto& name : files_.list_dir(dir_)) {
     if (!name.starts_with(kRemovalPrefix)) {
-      if (volumes_.contains(name)) continue;
-      ::rmdir((dir_ + "/" + name + "/_data").c_str());  // fails unless it is empty
-      ::rmdir((dir_ + "/" + name).c_str());
+      if (!volumes_.contains(name)) remove_empty_directory(name);
       continue;
     }
     being_removed.push_back(dir_ + "/" + name);
     const auto it = volumes_.find(volume_name_of_removal(name));
-    if (it == volumes_.end() || exists(it->second.mountpoint)) continue;
+    if (it == volumes_.end() || files_.exists(it->second.mountpoint)) continue;
     half_removed.push_back(it->first);
     volumes_.erase(it);
   }
   for (const auto& name : half_removed) (void)db_.erase("volume", name);
   for (const auto& path : being_removed) {
-    auto work = [path] { return remove_tree(path); };
+    auto work = [this, path] { return files_.remove_tree(path); };
     (void)co_await blocking(loop_, work, Lane::kLong);
   }
 }
@@ -124,8 +121,7 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   volume.created = loop_.wall_now();
   volume.mountpoint = dir_ + "/" + name + "/_data";
   if (auto made_dir = create_directory(volume); !made_dir) {
-    ::rmdir(volume.mountpoint.c_str());
-    ::rmdir((dir_ + "/" + name).c_str());
+    remove_empty_directory(name);
     co_return fail(wrap("create " + name, made_dir.error()));
   }
   CO_TRYV(db_.put("volume", name, encode_json(volume)));
@@ -135,9 +131,9 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   co_return &volumes_[name];
 }
 
-Task<void> Volumes::detach_from_container(std::string name) {
+void Volumes::detach_from_container(const std::string& name) {
   const auto it = volumes_.find(name);
-  if (it == volumes_.end() || it->second.owner_container.empty()) co_return;
+  if (it == volumes_.end() || it->second.owner_container.empty()) return;
   it->second.owner_container.clear();
   const std::string json = encode_json(it->second);
   (void)db_.put("volume", name, json);
@@ -164,7 +160,7 @@ Result<> check_volume_options(const std::map<std::string, std::string>& options)
 
 Task<Result<>> Volumes::mount(std::string name) {
   CO_TRY(const Volume* found, find(name));
-  if (!exists(found->mountpoint)) {
+  if (!files_.exists(found->mountpoint)) {
     log::warn("msg=\"recreating the missing directory of a volume\" volume={}", name);
     CO_TRYV(create_directory(*found));
   }
@@ -200,16 +196,17 @@ Task<Result<>> Volumes::remove(std::string name, bool force) {
   if (const auto it = volumes_.find(name); it != volumes_.end() && it->second.options.contains("size"))
     (void)set_quota_(it->second.mountpoint, 0);
   std::string dir;
-  for (int n = 0; dir.empty() || exists(dir); ++n)
+  for (int n = 0; dir.empty() || files_.exists(dir); ++n)
     dir = dir_ + "/" + kRemovalPrefix + name + ":" + std::to_string(n);
-  if (::rename((dir_ + "/" + name).c_str(), dir.c_str()) != 0 && errno != ENOENT)
-    co_return fail(sys_error(errno, "rename", dir_ + "/" + name));
+  if (auto renamed = files_.rename(dir_ + "/" + name, dir);
+      !renamed && renamed.error().code != Code::kNotFound)
+    co_return renamed;
   if (auto erased = db_.erase("volume", name); !erased) {
-    ::rename(dir.c_str(), (dir_ + "/" + name).c_str());
+    (void)files_.rename(dir, dir_ + "/" + name);  // otherwise the next daemon completes the removal
     co_return erased;
   }
   if (volumes_.erase(name) == 0) co_return Result<>{};  // a concurrent removal was faster
-  auto work = [dir] { return remove_tree(dir); };
+  auto work = [this, dir] { return files_.remove_tree(dir); };
   auto removed = co_await blocking(loop_, work, Lane::kLong);
   events_.publish("volume", "destroy", name, {{"driver", "local"}});
   co_return removed;

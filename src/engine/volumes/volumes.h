@@ -8,6 +8,7 @@
 #include "io/async_mutex.h"
 #include "io/database.h"
 #include "io/entropy.h"
+#include "io/host_files.h"
 #include "io/layer_store.h"
 #include "model/id_map.h"
 #include "model/image.h"
@@ -16,13 +17,14 @@ namespace panal {
 
 class Volumes {
  public:
-  Volumes(Loop& loop, Entropy& entropy, Database& db, Events& events, LayerStore& layers, std::string dir,
-          IdMap ids, SetDirectoryQuota set_quota)
+  Volumes(Loop& loop, Entropy& entropy, Database& db, Events& events, LayerStore& layers, HostFiles& files,
+          std::string dir, IdMap ids, SetDirectoryQuota set_quota)
       : loop_(loop),
         entropy_(entropy),
         db_(db),
         events_(events),
         layers_(layers),
+        files_(files),
         dir_(std::move(dir)),
         ids_(std::move(ids)),
         set_quota_(std::move(set_quota)) {}
@@ -42,7 +44,7 @@ class Volumes {
   // Waits until the set of volumes would survive a power loss.
   Task<Result<>> sync() { return db_.wait_synced(db_.begin_sync()); }
   // Lets an anonymous volume outlive its container.
-  Task<void> detach_from_container(std::string name);
+  void detach_from_container(const std::string& name);
   // A volume with the options type, device and o is mounted while containers use it. For other volumes these
   // do nothing.
   Task<Result<>> mount(std::string name);
@@ -52,12 +54,14 @@ class Volumes {
 
  private:
   Result<> create_directory(const Volume& volume) const;
+  void remove_empty_directory(const std::string& name) const;
 
   Loop& loop_;
   Entropy& entropy_;
   Database& db_;
   Events& events_;
   LayerStore& layers_;
+  HostFiles& files_;
   std::string dir_;
   IdMap ids_;  // the mapped root owns new volumes
   SetDirectoryQuota set_quota_;

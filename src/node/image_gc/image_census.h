@@ -5,6 +5,7 @@
 #pragma once
 #include "engine/images/images.h"
 #include "engine/images/peers.h"
+#include "model/cluster.h"
 
 namespace panal {
 

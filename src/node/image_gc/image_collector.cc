@@ -56,7 +56,7 @@ bool ImageCollector::is_candidate(const std::string& id) const {
   if (found == all.end() || !found->second.pulled_for_tasks || deps_.images.is_pinned(id)) return false;
   if (std::ranges::any_of(all, [&](const auto& other) { return other.second.parent == id; })) return false;
   bool running = false;
-  return deps_.containers.container_using_image(id, running).empty();
+  return deps_.containers.records().container_using_image(id, running).empty();
 }
 
 // Oldest first.
@@ -120,7 +120,7 @@ Task<Result<>> ImageCollector::remove_if_unused(std::string id) {
 
   const std::string tags = join(deps_.images.all().at(id).tags, ",");
   const Images::InUse in_use = [this](const std::string& image, bool& running) {
-    return deps_.containers.container_using_image(image, running);
+    return deps_.containers.records().container_using_image(image, running);
   };
   // The removal is forced because the image may have several tags.
   CO_TRYV(co_await deps_.images.remove(id, true, Images::Parents::kKeep, in_use));

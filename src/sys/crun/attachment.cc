@@ -92,10 +92,7 @@ Result<ConmonResponse> parse_conmon_line(const std::string& line) {
 }
 
 // The Docker CLI derives the exit codes 126 and 127 of `docker run` from the text of this error.
-Error runtime_error(std::string message, const std::string& program) {
-  const std::string text(trim(message));
-  const std::string prefix =
-      "failed to create task for container: failed to create shim task: OCI runtime create failed: ";
+static Error translate_runtime_error(const std::string& text, const std::string& program) {
   const auto mentions = [&text](std::string_view phrase) { return text.find(phrase) != std::string::npos; };
   // These are the messages of crun 1.8 about the executable, mapped to runc's.
   std::string reason;
@@ -111,18 +108,32 @@ Error runtime_error(std::string message, const std::string& program) {
     reason = "is a directory";  // or another kind of non-regular file
   else if (mentions("open executable: Permission denied"))
     reason = "permission denied";
-  if (!reason.empty()) return {Code::kInvalid, prefix + "exec: \"" + program + "\": " + reason + ": unknown"};
+  if (!reason.empty()) return {Code::kInvalid, "exec: \"" + program + "\": " + reason + ": unknown"};
   // Other messages quote a path, as in "exec container process `/x`: Exec format error".
   const size_t open = text.find('`'), close = text.find('`', open + 1);
   const std::string name =
       open != std::string::npos && close != std::string::npos ? text.substr(open + 1, close - open - 1) : "";
   if (mentions("No such file or directory"))
-    return {Code::kInvalid, prefix + (name.empty() ? text : "exec: \"" + name + "\": stat " + name) +
+    return {Code::kInvalid, (name.empty() ? text : "exec: \"" + name + "\": stat " + name) +
                                 ": no such file or directory: unknown"};
   if (mentions("ermission denied"))
     return {Code::kInvalid,
-            prefix + (name.empty() ? text : "exec: \"" + name + "\"") + ": permission denied: unknown"};
-  return {Code::kInternal, prefix + text + ": unknown"};
+            (name.empty() ? text : "exec: \"" + name + "\"") + ": permission denied: unknown"};
+  return {Code::kInternal, text + ": unknown"};
+}
+
+// A runtime reports the cause of a failure only as text, so this is where it becomes a typed reason.
+Error runtime_error(std::string message, const std::string& program, RuntimeCall call) {
+  Error error = translate_runtime_error(std::string(trim(message)), program);
+  if (error.message.contains("not found") || error.message.contains("no such file"))
+    error.reason = &kCommandNotFound;
+  else if (error.message.contains("ermission denied") || error.message.contains("is a directory"))
+    error.reason = &kCommandNotExecutable;
+  return wrap(
+      call == RuntimeCall::kExec
+          ? "OCI runtime exec failed: exec failed"
+          : "failed to create task for container: failed to create shim task: OCI runtime create failed",
+      std::move(error));
 }
 
 }  // namespace panal

@@ -44,8 +44,10 @@ struct ConmonResponse {
   std::string message;
 };
 Result<ConmonResponse> parse_conmon_line(const std::string& line);
+
+enum class RuntimeCall { kCreate, kExec };
 // Translates crun's error output to the message that Docker gives for runc's. `program` is the executable
-// that was to run.
-Error runtime_error(std::string message, const std::string& program);
+// that was to run. If that is the cause, the error has the reason kCommandNotFound or kCommandNotExecutable.
+Error runtime_error(std::string message, const std::string& program, RuntimeCall call = RuntimeCall::kCreate);
 
 }  // namespace panal

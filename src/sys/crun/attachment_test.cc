@@ -25,4 +25,16 @@ TEST_CASE("crun's errors are translated to Docker's messages") {
         "writing file `cpuset.cpus`: Numerical result out of range: unknown");
 }
 
+TEST_CASE("runtime errors about the command have a typed reason") {
+  CHECK(runtime_error("executable file `x` not found in $PATH", "x").is(kCommandNotFound));
+  CHECK(runtime_error("open executable: Permission denied", "/x").is(kCommandNotExecutable));
+  CHECK(runtime_error("open executable: Is a directory", "/x").is(kCommandNotExecutable));
+  CHECK(runtime_error("writing file `cpuset.cpus`: Invalid argument", "x").reason == nullptr);
+
+  const Error exec = runtime_error("open executable: No such file", "/x", RuntimeCall::kExec);
+  CHECK(exec.is(kCommandNotFound));
+  CHECK(exec.message ==
+        "OCI runtime exec failed: exec failed: exec: \"/x\": stat /x: no such file or directory: unknown");
+}
+
 }  // namespace panal

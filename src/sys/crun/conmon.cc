@@ -357,7 +357,7 @@ Task<Result<std::unique_ptr<RunningExec>>> CrunRuntime::exec(std::unique_ptr<Con
     std::string reason = response ? response->message : std::string();
     if (reason.empty())
       reason = read_file(spec.dir + "/log").value_or("the runtime failed without an error message");
-    co_return std::unexpected(runtime_error(reason, spec.program));
+    co_return std::unexpected(runtime_error(reason, spec.program, RuntimeCall::kExec));
   }
   result->pid_ = static_cast<int>(response->data);
   co_return std::unique_ptr<RunningExec>(std::move(result));

@@ -1,0 +1,459 @@
+#include "container/lifecycle/state_machine.h"
+
+#include <algorithm>
+
+#include "container/lifecycle/health.h"
+#include "container/signals.h"
+#include "io/runtime.h"
+
+namespace panal::lifecycle {
+
+namespace {
+
+constexpr int kSigkill = 9;
+constexpr int kSigterm = 15;
+constexpr Duration kKillTimeout = 10s;
+
+// As in Docker, the restart delay doubles with each short run, and a stable run resets it.
+constexpr Duration kFirstBackoff = 100ms;
+constexpr Duration kMaxRestartBackoff = 60s;
+constexpr Duration kStableRunTime = 10s;
+
+// A shell's exit codes for a command that cannot run, and Docker's for any other failed start.
+int exit_code_of_failed_start(const Error& error) {
+  if (error.is(kCommandNotFound)) return 127;
+  return error.is(kCommandNotExecutable) ? 126 : 128;
+}
+
+std::string stop_signal_of(const Container& c) {
+  return c.config.stop_signal.empty() ? "SIGTERM" : c.config.stop_signal;
+}
+
+// Builds the transition for one input.
+class Step {
+ public:
+  Step(const Container& c, const Memory& memory, const Context& context)
+      : stored_(c), context_(context), out_{.memory = memory} {}
+
+  Result<> on(const StartRequested& input);
+  Result<> on(const SetupDone& input);
+  Result<> on(const ProcessStarted&);
+  Result<> on(const StartFailed& input);
+  Result<> on(const StopRequested& input);
+  Result<> on(const StopTimedOut&);
+  Result<> on(const KillRequested& input);
+  Result<> on(const NamespacesReplaced& input);
+  Result<> on(const PauseRequested& input);
+  Result<> on(const Frozen&);
+  Result<> on(const UnpauseRequested&);
+  Result<> on(const Unfrozen& input);
+  Result<> on(const Exited& input);
+  Result<> on(const TornDown& input);
+  Result<> on(const OomKilled&);
+  Result<> on(const HealthProbed& input);
+  Result<> on(const RemoveRequested& input);
+  Result<> on(const RemovalStarted& input);
+  Result<> on(const Deleted&);
+  Result<> on(const DeletionFailed&);
+  Result<> on(const FoundRunning& input);
+  Result<> on(const FoundStopped&);
+
+  Transition finish() && { return std::move(out_); }
+
+ private:
+  // The record and the state, including the changes of this step.
+  const Container& record() const { return out_.record ? *out_.record : stored_; }
+  Phase phase() const { return record().state.phase; }
+  State state() const { return state_of(record(), out_.memory); }
+  Memory& memory() { return out_.memory; }
+
+  // Returns the record for changing. All changes of a step share one write, of the strongest kind requested.
+  Container& edit(Write write = Write::kImmediate) {
+    if (!out_.record) out_.record = stored_;
+    out_.write = std::max(out_.write, write);
+    return *out_.record;
+  }
+  void then(Action action) { out_.actions.push_back(std::move(action)); }
+
+  void set_desired_state(DesiredState desired);
+  void await_exit_after_sigkill(const std::string& command);
+  void send_signal(SendSignal action);
+  void schedule_restart();
+  void begin_removal(bool volumes, Leftovers leftovers);
+
+  const Container& stored_;
+  const Context& context_;
+  Transition out_;
+};
+
+// A restart policy reads the desired state after a reboot, so the command waits for a sync.
+void Step::set_desired_state(DesiredState desired) {
+  edit().desired_state = desired;
+  out_.sync = restarts_after_reboot(stored_);
+}
+
+void Step::await_exit_after_sigkill(const std::string& command) {
+  const Error error{Code::kTimeout, "cannot " + command + " container: " + stored_.id +
+                                        ": tried to kill container, but did not receive an exit event"};
+  then(AwaitExit{memory().exit_count, kKillTimeout, error});
+}
+
+void Step::schedule_restart() {
+  Duration& backoff = memory().backoff;
+  backoff = std::clamp(backoff * 2, kFirstBackoff, kMaxRestartBackoff);
+  then(ScheduleRestart{backoff});
+}
+
+// The write is not required, because a removal must be able to free space on a full disk.
+void Step::begin_removal(bool volumes, Leftovers leftovers) {
+  set_desired_state(DesiredState::kRemoved);
+  edit().state.phase = Phase::kRemoving;
+  edit().remove_volumes = volumes;
+  memory().activity = Activity::kRemoving;
+  then(CancelRestart{});
+  then(Delete{leftovers});
+}
+
+// No action that suspends may come between these two, or "die" could be emitted before "kill".
+void Step::send_signal(SendSignal action) {
+  then(action);
+  then(Emit{"kill", {{"signal", std::to_string(action.signal)}}});
+}
+
+// Starting.
+
+Result<> Step::on(const StartRequested& input) {
+  const bool by_policy = input.cause == StartCause::kRestartPolicy;
+  // A command has stopped, started or removed the container since the restart was scheduled.
+  if (by_policy && (state() != State::kRestarting || context_.exiting)) return {};
+  if (input.cause == StartCause::kStartCommand) TRYV(check_not_finished_task(stored_));
+  if (state() == State::kRemoved) return fail(Code::kNotFound, "No such container: " + stored_.id);
+  if (state() == State::kPaused)
+    return fail(Code::kConflict, "cannot start a paused container, try unpause instead");
+  if (is_active(state())) return fail(Code::kNotModified, "container already started");
+  if (is_marked_for_removal(state()))
+    return fail(Code::kConflict, "container is marked for removal and cannot be started");
+
+  const DesiredState desired = stored_.desired_state;
+  memory().activity = Activity::kStarting;
+  memory().start_cause = input.cause;
+  memory().desired_before_start = desired;
+  if (!by_policy) {
+    memory().backoff = Duration{0};
+    if (stored_.restart_count != 0) edit(Write::kDelayed).restart_count = 0;
+    // SetupDone sets the desired state in any case. Setting it now lets the sync overlap with the setup.
+    const bool was_stopped = desired == DesiredState::kNone || desired == DesiredState::kStopped;
+    if (was_stopped && restarts_after_reboot(stored_)) set_desired_state(DesiredState::kRunning);
+  }
+  then(CancelRestart{});
+  then(SetUp{});
+  return {};
+}
+
+// From this write on, the next daemon adopts the run, even if this one dies before the process starts.
+Result<> Step::on(const SetupDone& input) {
+  Container& c = edit(Write::kRequired);
+  c.desired_state = DesiredState::kRunning;
+  c.state = input.state;
+  c.state.phase = Phase::kRunning;
+  c.state.started_at = context_.now;
+  c.state.boot_id = context_.boot_id;
+  c.state.exit_code = 0;
+  c.state.error.clear();
+  c.state.oom_killed = false;
+  c.state.interrupted = false;
+  c.state.health = has_health_check(c) ? "starting" : "";
+  c.state.health_failures = 0;
+  c.state.health_log.clear();
+  then(StartProcess{});
+  return {};
+}
+
+Result<> Step::on(const ProcessStarted&) {
+  memory().activity = Activity::kNone;
+  // This policy depends on how a run has ended, so the start of the run must be on disk.
+  out_.sync = memory().start_cause != StartCause::kRestartPolicy && is_durable(stored_) &&
+              stored_.host.restart_policy.name == "on-failure";
+  then(Emit{"start"});
+  then(NotifyWaiters{});
+  then(AnnounceStart{});
+  if (has_health_check(stored_)) then(StartHealthChecks{});
+  return {};
+}
+
+// A failed automatic restart is retried according to the policy, and so is a failed `docker restart` of a
+// running container. After any other failure, the container returns to its previous state.
+Result<> Step::on(const StartFailed& input) {
+  const bool was_restart =
+      input.state.phase == Phase::kRestarting || memory().desired_before_start == DesiredState::kRestart;
+  memory().activity = Activity::kNone;
+  Container& c = edit();
+  c.state = input.state;
+  c.state.pid = 0;
+  c.state.pid_start = 0;
+  c.state.exit_code = exit_code_of_failed_start(input.error);
+  c.state.error = input.error.message;
+  c.desired_state = was_restart ? DesiredState::kRunning : memory().desired_before_start;
+  if (was_restart) apply_restart_policy(c, Trigger::kExit);
+
+  then(NotifyWaiters{});
+  if (phase() == Phase::kRestarting) schedule_restart();
+  if (c.host.auto_remove) {
+    ++memory().exit_count;  // `docker run --rm` waits for an exit
+    begin_removal(true, input.leftovers);
+  }
+  return {};
+}
+
+// Stopping.
+
+Result<> Step::on(const StopRequested& input) {
+  // A pending restart is stored, so that an --rm container is not removed, and the next daemon starts the
+  // container if this one dies.
+  std::optional<DesiredState> desired;
+  if (input.cause == StopCause::kRestartCommand) desired = DesiredState::kRestart;
+  if (input.cause == StopCause::kStopCommand && !context_.stopping_containers)
+    desired = DesiredState::kStopped;
+
+  if (state() == State::kRestarting && input.cause != StopCause::kInterruption) {
+    edit().state.phase = Phase::kExited;
+    edit().desired_state = desired.value_or(stored_.desired_state);
+    out_.sync = is_durable(stored_);
+    then(CancelRestart{});
+    then(NotifyWaiters{});
+    return {};
+  }
+  if (!is_active(state())) return fail(Code::kNotModified, "container already stopped");
+  TRY(const int signal, parse_signal(input.signal.empty() ? stop_signal_of(stored_) : input.signal));
+
+  if (desired) set_desired_state(*desired);
+  memory().stopping = true;
+  memory().interrupted |= input.cause == StopCause::kInterruption;
+  if (phase() == Phase::kPaused) then(Unfreeze{});
+  if (const Duration grace = startup_grace_left(stored_, context_.now); grace > Duration{0})
+    then(Sleep{grace});
+  send_signal({signal});
+  AwaitExit await{.run = memory().exit_count};
+  if (const int seconds = input.timeout_seconds.value_or(stored_.config.stop_timeout.value_or(10));
+      seconds >= 0)
+    await.timeout = std::chrono::seconds(seconds);
+  then(std::move(await));
+  then(Emit{"stop"});
+  return {};
+}
+
+Result<> Step::on(const StopTimedOut&) {
+  if (is_up(phase())) send_signal({kSigkill});      // otherwise only the teardown is outstanding
+  if (phase() == Phase::kPaused) then(Unfreeze{});  // it was paused during the stop
+  await_exit_after_sigkill("stop");
+  return {};
+}
+
+// This goes by the phase rather than the state, so that it also reaches a process whose start is blocked.
+Result<> Step::on(const KillRequested& input) {
+  TRY(const int signal, parse_signal(input.signal.empty() ? "KILL" : input.signal));
+  const bool terminates =
+      signal == kSigkill || signal == parse_signal(stop_signal_of(stored_)).value_or(kSigterm);
+  if (phase() == Phase::kRestarting) {  // there is no process to signal
+    if (terminates) then(RequestStop{});
+    return {};
+  }
+  if (!is_up(phase()))
+    return fail(wrap("cannot kill container: " + stored_.name, not_running_error(stored_)));
+
+  if (terminates) set_desired_state(DesiredState::kStopped);
+  send_signal({signal, true});
+  if (terminates && phase() == Phase::kPaused) then(Unfreeze{});
+  if (signal == kSigkill) await_exit_after_sigkill("kill");
+  return {};
+}
+
+// The container is stopped so that its restart policy moves it to the new namespaces. Without a policy, it
+// keeps running in the old ones, as in Docker.
+Result<> Step::on(const NamespacesReplaced& input) {
+  if (input.run != memory().exit_count || !is_active(state()) || context_.exiting) return {};
+  Container interrupted = stored_;
+  interrupted.state.interrupted = true;
+  if (!should_restart(interrupted, Trigger::kExit)) return {};
+  return on(StopRequested{StopCause::kInterruption});
+}
+
+// Pausing.
+
+Result<> Step::on(const PauseRequested& input) {
+  if (state() == State::kPaused)
+    return fail(Code::kConflict, "Container " + stored_.id + " is already paused");
+  if (!is_active(state())) return fail(not_running_error(stored_));
+  // A commit ends with the daemon, so the next daemon must know that it has to unpause the container.
+  const bool for_commit = input.cause == PauseCause::kCommit;
+  if (for_commit || stored_.paused_for_commit) edit(Write::kRequired).paused_for_commit = for_commit;
+  then(Freeze{});
+  return {};
+}
+
+Result<> Step::on(const Frozen&) {
+  edit().state.phase = Phase::kPaused;
+  then(Emit{"pause"});
+  return {};
+}
+
+Result<> Step::on(const UnpauseRequested&) {
+  if (state() != State::kPaused) return fail(Code::kConflict, "Container " + stored_.id + " is not paused");
+  then(Unfreeze{true});
+  return {};
+}
+
+Result<> Step::on(const Unfrozen& input) {
+  if (phase() == Phase::kPaused) edit().state.phase = Phase::kRunning;  // unless it has exited meanwhile
+  if (!input.requested) return {};
+  edit().paused_for_commit = false;
+  then(Emit{"unpause"});
+  return {};
+}
+
+// Exiting.
+
+Result<> Step::on(const Exited& input) {
+  if (!is_active(state())) return {};
+  // The record of an --rm container is about to be deleted, so its writes are delayed.
+  const Write write = stored_.host.auto_remove ? Write::kDelayed : Write::kImmediate;
+  Container& c = edit(write);
+  c.state.exit_code = input.exit_code;
+  c.state.finished_at = context_.now;
+  c.state.interrupted = memory().interrupted || input.lost_in_reboot || context_.stopping_containers;
+  c.state.oom_killed |= input.oom_killed;
+  c.state.pid = 0;
+  c.state.pid_start = 0;
+  if (!c.state.health.empty()) c.state.health = "unhealthy";
+  c.state.phase = Phase::kExited;
+  if (!context_.stopping_containers) apply_restart_policy(c, input.trigger);
+  memory().activity = Activity::kExiting;
+  memory().stopping = false;
+  memory().interrupted = false;
+
+  if (input.oom_killed && !stored_.state.oom_killed) then(Emit{"oom"});
+  then(Emit{"die",
+            {{"exitCode", std::to_string(input.exit_code)},
+             {"execDuration", std::to_string((context_.now - c.state.started_at) / 1s)}}});
+  then(TearDown{write});
+  return {};
+}
+
+// Waiters learn of the exit only now, when its ports, addresses and mounts can be reused.
+Result<> Step::on(const TornDown& input) {
+  memory().activity = Activity::kNone;
+  ++memory().exit_count;
+  then(NotifyWaiters{});
+  if (context_.exiting) return {};
+  if (stored_.state.finished_at - stored_.state.started_at > kStableRunTime) memory().backoff = Duration{0};
+  if (phase() == Phase::kRestarting)
+    schedule_restart();
+  else if (stored_.host.auto_remove && stored_.desired_state != DesiredState::kRestart)
+    begin_removal(true, input.leftovers);
+  return {};
+}
+
+// The container may keep running, because the killed process need not be its init.
+Result<> Step::on(const OomKilled&) {
+  if (phase() != Phase::kRunning || stored_.state.oom_killed) return {};
+  edit().state.oom_killed = true;
+  then(Emit{"oom"});
+  return {};
+}
+
+Result<> Step::on(const HealthProbed& input) {
+  if (!is_up(phase())) return {};
+  // Only a change of status is written at once, because a write per probe would wear out flash storage.
+  record_health_result(edit(Write::kLazy), input.result);
+  if (record().state.health == stored_.state.health) return {};
+  then(Emit{"health_status: " + edit(Write::kImmediate).state.health});
+  then(NotifyWaiters{});
+  return {};
+}
+
+// Removing.
+
+Result<> Step::on(const RemoveRequested& input) {
+  const auto refuse = [this](const std::string& reason) {
+    return fail(Code::kConflict, "cannot remove container \"/" + stored_.name + "\": container is " + reason);
+  };
+  if (phase() == Phase::kRemoving)
+    return fail(Code::kConflict, "removal of container " + stored_.id + " is already in progress");
+  if (!input.force && phase() == Phase::kPaused) return refuse("paused and must be unpaused first");
+  if (!input.force && is_running(phase()))
+    return refuse(std::string(name_of(phase())) + ": stop the container before removing or force remove");
+  then(CancelRestart{});
+  return {};
+}
+
+Result<> Step::on(const RemovalStarted& input) {
+  if (state() == State::kRemoved) return {};  // by --rm or a concurrent request
+  if (is_active(state()))
+    return fail(Code::kConflict, "cannot remove container \"/" + stored_.name +
+                                     "\": it was restarted during the removal; stop it first");
+  begin_removal(input.volumes, Leftovers::kUnknown);
+  return {};
+}
+
+Result<> Step::on(const Deleted&) {
+  memory().activity = Activity::kNone;
+  memory().removed = true;
+  if (stored_.remove_volumes) then(DeleteAnonymousVolumes{});
+  then(Emit{"destroy"});
+  then(NotifyWaiters{});
+  return {};
+}
+
+Result<> Step::on(const DeletionFailed&) {
+  memory().activity = Activity::kNone;
+  edit().state.phase = Phase::kDead;
+  then(NotifyWaiters{});
+  return {};
+}
+
+// Daemon startup.
+
+Result<> Step::on(const FoundRunning& input) {
+  // The previous daemon died before `docker restart` had stopped the container. The restart is not resumed.
+  if (stored_.desired_state == DesiredState::kRestart) edit().desired_state = DesiredState::kRunning;
+  // The kernel's state wins, because the previous daemon may have died between the freeze and the write.
+  const Phase actual = input.frozen ? Phase::kPaused : Phase::kRunning;
+  if (phase() != actual) edit().state.phase = actual;
+  if (has_health_check(stored_)) {
+    // Only a run from an older release has no status. A known status stays, unlike in Docker, because proxies
+    // would drop a container that is "starting" again.
+    if (stored_.state.health.empty()) edit().state.health = "starting";
+    then(StartHealthChecks{});
+  }
+  if (input.frozen && stored_.paused_for_commit) then(Unfreeze{true});
+  return {};
+}
+
+Result<> Step::on(const FoundStopped&) {
+  if (phase() != Phase::kRestarting && should_restart(stored_, Trigger::kDaemonStart))
+    apply_restart_policy(edit(), Trigger::kDaemonStart);
+  if (phase() == Phase::kRestarting)
+    schedule_restart();
+  else if (stored_.host.auto_remove && phase() == Phase::kExited)
+    begin_removal(true, Leftovers::kUnknown);
+  return {};
+}
+
+}  // namespace
+
+Result<Transition> next(const Container& c, const Memory& memory, const Input& input,
+                        const Context& context) {
+  Step step(c, memory, context);
+  TRYV(std::visit([&step](const auto& alternative) { return step.on(alternative); }, input));
+  return std::move(step).finish();
+}
+
+void copy_status(Container& to, const Container& from) {
+  to.state = from.state;
+  to.desired_state = from.desired_state;
+  to.restart_count = from.restart_count;
+  to.remove_volumes = from.remove_volumes;
+  to.paused_for_commit = from.paused_for_commit;
+}
+
+}  // namespace panal::lifecycle

@@ -1,0 +1,185 @@
+#include "engine/containers/bundles.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "container/cgroup_path.h"
+#include "engine/containers/container_user.h"
+#include "engine/containers/host_devices.h"
+#include "engine/containers/validation.h"
+
+namespace panal {
+
+static RuntimeCreateOptions make_create_options(const Container& c, OciInputs inputs,
+                                                const std::vector<std::string>& secret_env) {
+  RuntimeCreateOptions options;
+  options.config_json = oci_config(c, inputs);
+  if (!secret_env.empty()) {
+    inputs.link_env.insert(inputs.link_env.end(), secret_env.begin(), secret_env.end());
+    options.secret_json = oci_config(c, inputs);
+  }
+  options.program = c.path;
+  options.seccomp = std::move(inputs.seccomp);
+  options.annotations = c.host.annotations;
+  return options;
+}
+
+Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
+  const ContainerSettings& settings = deps_.settings;
+  CO_TRYV(adapt_to_host(draft));
+  CO_TRYV(deps_.links.check_targets_running(draft));
+  CO_TRYV(co_await deps_.logs.check_driver(draft));
+  co_await deps_.logs.rename_legacy_files(live);
+
+  // conmon and the runtime load in parallel with the steps below.
+  CO_TRY(const ConmonKind kind,
+         conmon_kind(draft, deps_.namespaces.uses_user_namespace(draft), *settings.runtimes));
+  CO_TRY(auto conmon, deps_.conmon_pool.acquire(draft.id, kind));
+
+  using Durability = LayerStore::Durability;
+  CO_TRYV(co_await deps_.mounts.mount_rootfs(
+      live, draft.host.auto_remove ? Durability::kVolatile : Durability::kDurable));
+  CO_TRYV(co_await deps_.networking.set_up(live, draft));
+
+  OciInputs inputs;
+  inputs.daemon_capabilities = deps_.runtime.capabilities();
+  inputs.cgroup_v2 = settings.cgroup_v2;
+  inputs.init_path = settings.init_path;
+  inputs.cgroup = cgroup_of(draft);
+  CO_TRYV(co_await set_up_files(live, draft, inputs));
+  CO_TRY(inputs.network_ns, deps_.namespaces.network_namespace(draft));
+  if (joins_network(draft)) draft.hostname = deps_.records.network_owner(draft).hostname;
+  CO_TRYV(co_await add_devices(draft, inputs));
+  inputs.link_env = deps_.links.environment(draft);
+  CO_TRYV(co_await deps_.mounts.prepare_mount_points(draft, inputs));
+  CO_TRYV(co_await add_security(draft, inputs));
+  CO_TRYV(deps_.namespaces.set_up(draft, inputs));
+
+  CO_TRYV(co_await create_process(std::move(conmon),
+                                  make_create_options(draft, std::move(inputs), live->secret_env), draft));
+  CO_TRYV(co_await deps_.networks.wait_for_swarm_connectivity(draft));
+  co_await deps_.streams.connect_pending(live);
+  co_return Result<>{};
+}
+
+// The daemon's settings and the host's cgroup controllers may have changed since the container was created.
+// The changes to the draft's HostConfig apply to this run only, and are not stored.
+Result<> Bundles::adapt_to_host(Container& draft) {
+  const ContainerSettings& settings = deps_.settings;
+  const bool mapped = deps_.namespaces.uses_user_namespace(draft);
+  if (mapped) TRYV(check_user_namespace_options(draft.host, settings.ids));
+  if (draft.state.root_uid && !mapped)
+    deps_.etc_files.remove(draft);  // they belong to the previous mapped root
+  draft.state.cgroup = cgroup_path(draft.host.cgroup_parent, draft.id);
+  draft.state.root_uid = mapped ? settings.ids.root_uid() : 0;
+  draft.state.root_gid = mapped ? settings.ids.root_gid() : 0;
+
+  draft.host.init = draft.host.init.value_or(settings.defaults.init);
+  for (const auto& warning : discard_unsupported_limits(draft.host, settings.machine, settings.cgroup_v2))
+    log::warn(warning, {{"container", draft.id}});
+  return {};
+}
+
+Task<Result<>> Bundles::set_up_files(LivePtr live, const Container& draft, OciInputs& inputs) {
+  inputs.rootfs = deps_.paths.merged(draft);
+  CO_TRY(inputs.user,
+         resolve_user_in_root(deps_.layers, inputs.rootfs, draft.config.user, draft.host.group_add));
+  CO_TRYV(co_await deps_.mounts.set_up(live));
+  if (const std::string& dir = draft.config.working_dir; !dir.empty())
+    CO_TRYV(deps_.layers.make_dir_in_root(inputs.rootfs, dir, deps_.namespaces.id_mapping(draft)));
+  if (!draft.config.network_disabled) {
+    const std::string dir = deps_.paths.dir(deps_.records.network_owner(draft));
+    inputs.hosts_file = dir + "/hosts";
+    inputs.hostname_file = dir + "/hostname";
+    inputs.resolv_file = dir + "/resolv.conf";
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> Bundles::add_devices(const Container& c, OciInputs& inputs) {
+  HostFiles& files = deps_.files;
+  CO_TRY(inputs.devices, gather_devices(files, c.host));
+  if (!c.host.device_requests.empty()) {
+    const DeviceDrivers& drivers = deps_.settings.device_drivers;
+    const auto read_specs = [&] { return read_cdi_devices(files, drivers.cdi_dirs); };
+    const CdiDevices cdi = co_await blocking(deps_.loop, read_specs);
+    auto edits = resolve_device_requests(c.host.device_requests, drivers, cdi);
+    if (!edits)  // a broken spec may be why a device is missing
+      for (const auto& [file, errors] : cdi.errors)
+        for (const auto& error : errors)
+          log::warn("failed to load a CDI spec", {{"file", file}, {"error", error}});
+    CO_TRY(inputs.edits, std::move(edits));
+  }
+  for (const auto& requested : inputs.edits.nodes) {
+    CO_TRY(DeviceNode node, resolve_cdi_node(files, requested, inputs.user.uid, inputs.user.gid));
+    std::erase_if(inputs.devices, [&](const DeviceNode& other) { return other.path == node.path; });
+    inputs.devices.push_back(std::move(node));
+  }
+  CO_TRY(inputs.block_devices, block_device_numbers(files, c.host.blkio));
+  co_return Result<>{};
+}
+
+Task<Result<>> Bundles::add_security(const Container& c, OciInputs& inputs) {
+  CO_TRY(const SecurityOptions security, parse_security_options(c.host.security_opt));
+  CO_TRY(inputs.apparmor, co_await prepare_apparmor_profile(deps_.settings, c));
+  const auto capabilities = capability_set(c.host, inputs.daemon_capabilities);
+  CO_TRY(inputs.seccomp, deps_.settings.seccomp.config(security, c.host.privileged, capabilities));
+  co_return Result<>{};
+}
+
+Task<Result<>> Bundles::create_process(std::unique_ptr<Conmon> conmon, RuntimeCreateOptions options,
+                                       Container& draft) {
+  CO_TRY(draft.state.pid, co_await deps_.runtime.create(std::move(conmon), std::move(options)));
+  draft.state.pid_start = deps_.runtime.process_start_time(draft.state.pid);
+  // The runtime cannot lower the OOM score in a user namespace.
+  if (draft.state.root_uid != 0 && draft.host.oom_score_adj < 0)
+    CO_TRYV(deps_.files.write_file("/proc/" + std::to_string(draft.state.pid) + "/oom_score_adj",
+                                   std::to_string(draft.host.oom_score_adj)));
+  co_return Result<>{};
+}
+
+void Bundles::after_start(const LivePtr& live) {
+  const Container& c = live->record;
+  if (const auto kind = conmon_kind(c, deps_.namespaces.uses_user_namespace(c), *deps_.settings.runtimes))
+    deps_.conmon_pool.on_container_started(*kind);
+  deps_.etc_files.update_linking_containers(c);
+  deps_.logs.start(live);
+}
+
+Task<lifecycle::Leftovers> Bundles::roll_back(LivePtr live, Container& draft) {
+  ContainerStreams::fail_pending(*live);
+  co_return co_await release(live, draft);
+}
+
+static bool has_network_resources(const Container& c) {
+  const auto has_interface = [](const auto& network) { return network.second.index >= 0; };
+  return !c.ports.empty() || std::ranges::any_of(c.networks, has_interface);
+}
+
+Task<lifecycle::Leftovers> Bundles::tear_down(LivePtr live, Records::Write write) {
+  Container draft = live->record;
+  const auto leftovers = co_await release(live, draft);
+  if (has_network_resources(live->record))
+    deps_.records.update_best_effort(
+        live, [&draft](Container& record) { copy_network_state(record, draft); }, write);
+  co_return leftovers;
+}
+
+// A failing step is logged, and the others still run.
+Task<lifecycle::Leftovers> Bundles::release(LivePtr live, Container& draft) {
+  using lifecycle::Leftovers;
+  deps_.conmon_pool.release(draft.id);
+  deps_.conmon_pool.on_container_exited(draft.id);
+  const std::string cgroup = cgroup_of(draft);
+  const auto removed = co_await deps_.runtime.remove(draft.id, cgroup);
+  if (!removed)
+    log::warn("failed to delete the container from the runtime",
+              {{"container", draft.id}, {"error", removed.error().message}});
+  co_await deps_.networking.tear_down(draft);
+  deps_.namespaces.unmount_shm(draft);
+  if (!live->leases.empty()) co_return Leftovers::kUnknown;  // the last lease unmounts
+  const bool unmounted = co_await deps_.mounts.tear_down(draft);
+  co_return removed&& unmounted ? Leftovers::kFilesOnly : Leftovers::kUnknown;
+}
+
+}  // namespace panal

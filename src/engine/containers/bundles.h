@@ -1,0 +1,58 @@
+// Sets up everything that a container's process needs, and tears it down after the exit: conmon, the root
+// file system, the network, the mounts and the OCI configuration. All of it is named by the container's ID,
+// so a teardown needs no record of how far the setup came. The caller holds the container's mutex.
+#pragma once
+#include "engine/containers/conmon_pool.h"
+#include "engine/containers/container_logs.h"
+#include "engine/containers/container_mounts.h"
+#include "engine/containers/container_networking.h"
+#include "engine/containers/container_streams.h"
+
+namespace panal {
+
+class Bundles {
+ public:
+  struct Deps {
+    Loop& loop;
+    Runtime& runtime;
+    HostFiles& files;
+    LayerStore& layers;
+    Networks& networks;
+    ContainerSettings& settings;
+    const ContainerPaths& paths;
+    Records& records;
+    ConmonPool& conmon_pool;
+    ContainerLogs& logs;
+    const ContainerLinks& links;
+    EtcFiles& etc_files;
+    ContainerNamespaces& namespaces;
+    ContainerMounts& mounts;
+    ContainerNetworking& networking;
+    ContainerStreams& streams;
+  };
+  explicit Bundles(Deps deps) : deps_(deps) {}
+
+  // Creates the init process, which waits for Runtime::start(). `draft` is a copy of the record, which
+  // receives the PID, the cgroup, the hostname, the endpoints and the ports. After a failure, call
+  // roll_back().
+  Task<Result<>> set_up(LivePtr live, Container& draft);
+  // Undoes a start that has failed, and releases the clients that wait to attach.
+  Task<lifecycle::Leftovers> roll_back(LivePtr live, Container& draft);
+  // Starts the log processing and a spare conmon, and updates the containers that link to this one.
+  void after_start(const LivePtr& live);
+  // Releases the resources of the latest run, and stores the released addresses and ports as `write` says.
+  Task<lifecycle::Leftovers> tear_down(LivePtr live, Records::Write write);
+
+ private:
+  Result<> adapt_to_host(Container& draft);
+  Task<Result<>> set_up_files(LivePtr live, const Container& draft, OciInputs& inputs);
+  Task<Result<>> add_devices(const Container& c, OciInputs& inputs);
+  Task<Result<>> add_security(const Container& c, OciInputs& inputs);
+  Task<Result<>> create_process(std::unique_ptr<Conmon> conmon, RuntimeCreateOptions options,
+                                Container& draft);
+  Task<lifecycle::Leftovers> release(LivePtr live, Container& draft);
+
+  Deps deps_;
+};
+
+}  // namespace panal

@@ -1,0 +1,109 @@
+#include "engine/containers/container_files.h"
+
+#include "engine/containers/container_user.h"
+#include "engine/containers/init_layer.h"
+
+namespace panal {
+
+Task<Result<RootfsView>> ContainerFiles::open_rootfs(LivePtr live) {
+  RootfsView view;
+  CO_TRY(view.lease, co_await deps_.leases.acquire(live));
+  view.root = deps_.paths.merged(live->record);
+  deps_.namespaces.set_user_namespace(live->record, view);
+  co_return view;
+}
+
+Task<Result<RootfsView>> ContainerFiles::open_with_mounts(LivePtr live) {
+  CO_TRY(RootfsView view, co_await open_rootfs(live));
+  const Container& c = live->record;
+  view.read_only = c.host.readonly_rootfs;
+  std::set<std::string> destinations;
+  for (const auto& mount : c.mounts) {
+    destinations.insert(mount.destination);
+    if (mount.type != "tmpfs")
+      view.mounts.push_back({deps_.paths.mount_source(c, mount), mount.destination, !mount.rw});
+  }
+  const std::string etc_dir = deps_.paths.dir(deps_.records.network_owner(c));
+  for (const std::string name : {"/hosts", "/hostname", "/resolv.conf"})
+    if (!destinations.contains("/etc" + name) && deps_.files.exists(etc_dir + name))
+      view.mounts.push_back({etc_dir + name, "/etc" + name, c.host.readonly_rootfs});
+  co_return view;
+}
+
+Task<Result<std::string>> ContainerFiles::stat(LivePtr live, std::string path) {
+  CO_TRY(RootfsView view, co_await open_with_mounts(live));
+  view.read_only = true;
+  co_return co_await deps_.rootfs_files.stat(std::move(view), std::move(path));
+}
+
+Task<Result<>> ContainerFiles::read_archive(LivePtr live, std::string path,
+                                            std::function<Task<Result<>>(std::string stat)> on_stat,
+                                            Sink sink) {
+  CO_TRY(RootfsView view, co_await open_with_mounts(live));
+  view.read_only = true;
+  const auto emit_and_report = [&](std::string path_stat) {
+    deps_.events.emit(live->record, "archive-path");
+    return on_stat(std::move(path_stat));
+  };
+  co_return co_await deps_.rootfs_files.read_archive(std::move(view), std::move(path), emit_and_report,
+                                                     std::move(sink));
+}
+
+Task<Result<>> ContainerFiles::extract_archive(LivePtr live, std::string path, bool no_overwrite_dir_non_dir,
+                                               Owner owner, Source source) {
+  CO_TRY(RootfsView view, co_await open_with_mounts(live));
+  ExtractOptions options;
+  options.no_overwrite_dir_non_dir = no_overwrite_dir_non_dir;
+  if (const std::string& user = live->record.config.user; owner == Owner::kContainerUser && !user.empty()) {
+    CO_TRY(const ResolvedUser resolved, resolve_user_in_root(deps_.layers, view.root, user));
+    options.owner = {resolved.uid, resolved.gid};
+  }
+  CO_TRYV(co_await deps_.rootfs_files.extract_archive(std::move(view), std::move(path), options,
+                                                      std::move(source)));
+  deps_.events.emit(live->record, "extract-to-dir");
+  co_return Result<>{};
+}
+
+Task<Result<>> ContainerFiles::export_rootfs(LivePtr live, Sink sink) {
+  const Container& c = live->record;
+  if (lifecycle::is_marked_for_removal(live->state()))
+    co_return fail(Code::kConflict, "You cannot export container " + c.id + " which is " +
+                                        (c.state.phase == Phase::kDead ? "Dead" : "being removed"));
+  CO_TRY(RootfsView view, co_await open_rootfs(live));
+  view.read_only = true;
+  CO_TRYV(co_await deps_.rootfs_files.export_rootfs(std::move(view), std::move(sink)));
+  deps_.events.emit(c, "export");
+  co_return Result<>{};
+}
+
+Task<Result<>> ContainerFiles::export_layer(LivePtr live, Pause pause, Sink sink,
+                                            std::optional<int64_t> epoch) {
+  const Container& c = live->record;
+  if (lifecycle::is_marked_for_removal(live->state()))
+    co_return fail(Code::kConflict, "You cannot commit container " + c.id + " which is being removed");
+  const std::string upper = deps_.paths.writable_layer(c);
+  if (!deps_.files.exists(upper)) co_return Result<>{};
+
+  bool paused = false;
+  if (pause == Pause::kYes && c.state.phase == Phase::kRunning) {
+    const auto frozen = co_await deps_.lifecycle.pause(live, lifecycle::PauseCause::kCommit);
+    // The failure does not matter if the process has exited.
+    if (!frozen && deps_.runtime.process_start_time(c.state.pid) == c.state.pid_start) co_return frozen;
+    paused = frozen.has_value();
+  }
+  auto result = co_await deps_.rootfs_files.export_layer(upper, epoch, std::move(sink));
+  if (paused) (void)co_await deps_.lifecycle.unpause(live);  // another command may have unpaused or killed it
+  co_return result;
+}
+
+Task<Result<>> ContainerFiles::list_changes(LivePtr live, Sink sink) {
+  const Container& c = live->record;
+  const std::string upper = deps_.paths.writable_layer(c);
+  if (!deps_.files.exists(upper)) co_return co_await sink("null\n");  // it has never started
+  CO_TRY(auto layers, deps_.mounts.image_layer_dirs(c));
+  if (const std::string init = init_layer_link(deps_.paths.rootfs(c)); deps_.files.exists(init))
+    layers.push_back(init);
+  co_return co_await deps_.rootfs_files.list_changes(upper, std::move(layers), std::move(sink));
+}
+
+}  // namespace panal

@@ -1,0 +1,200 @@
+#include "engine/containers/container_logs.h"
+
+#include "base/json.h"
+#include "base/log.h"
+#include "container/logs/log_options.h"
+#include "container/logs/log_targets.h"
+#include "engine/logs/log_forwarder.h"
+
+namespace panal {
+
+void ContainerLogs::on_rotated(const LivePtr& live) {
+  const auto plan = make_log_plan(live->record.host.log_config);
+  if (!plan || !plan->stored) return;
+  handle_log_rotation(path(live->record), plan->limits, plan->json ? OnGap::kKeepOlder : OnGap::kDropOlder);
+  live->log.has_grown = true;
+  live->changed.notify(loop_);  // readers continue in the next file
+  scope_.spawn(compress_rotated(live));
+}
+
+Task<void> ContainerLogs::rename_legacy_files(LivePtr live) {
+  const auto log = json_log(live);
+  if (!log) co_return;
+  const std::string file = path(live->record);
+  if (!file.ends_with(".log")) co_return;
+  const auto lock = co_await log->mutex.lock(loop_);
+  const bool rotates =
+      make_log_plan(live->record.host.log_config)->limits.max_size_bytes > 0 || !numbered_files(file).empty();
+  if (rotates && is_up(live->record.state.phase)) co_return;
+  if (auto renamed = log->rename_legacy_raw_files(); !renamed)
+    log::warn("msg=\"failed to rename the log files of an earlier release\" container={} error=\"{}\"",
+              live->record.id, renamed.error().message);
+}
+
+void ContainerLogs::adopt(const LivePtr& live) {
+  if (const auto plan = make_log_plan(live->record.host.log_config); plan && plan->stored)
+    handle_log_rotation(path(live->record), plan->limits, OnGap::kKeepOlder);
+  scope_.spawn(compress_rotated(live));
+  start(live);
+}
+
+void ContainerLogs::finish(const LivePtr& live) {
+  if (live->record.host.log_config.type == "none") return;
+  const auto log = json_log(live);
+  if (log ? log->has_checkpoint() : exists(forward_checkpoint(live->record))) start(live);
+}
+
+void ContainerLogs::start(const LivePtr& live) {
+  const auto plan = make_log_plan(live->record.host.log_config);
+  if (!plan || (plan->forward_driver.empty() && !plan->json) || live->record.is_build_step) return;
+  if (std::exchange(live->log.processing, true)) return;
+  scope_.spawn(plan->json ? convert_loop(live) : forward(live, plan->forward_driver));
+}
+
+Task<void> ContainerLogs::compress_rotated(LivePtr live) {
+  const auto plan = make_log_plan(live->record.host.log_config);
+  if (!plan || !plan->stored || std::exchange(live->log.compressing, true)) co_return;
+  const auto log = json_log(live);
+  while (!should_stop(live)) {
+    const auto next = log ? log->next_to_compress() : next_log_to_compress(path(live->record), plan->limits);
+    if (!next) break;
+    const auto work = [&next] { return compress_log(*next); };
+    if (auto compressed = co_await blocking(loop_, work, Lane::kLong); !compressed) {
+      log::warn("msg=\"failed to compress a rotated log file\" container={} error=\"{}\"", live->record.id,
+                compressed.error().message);
+      break;
+    }
+  }
+  live->log.compressing = false;
+  live->changed.notify(loop_);
+}
+
+std::shared_ptr<JsonLog> ContainerLogs::json_log(const LivePtr& live) {
+  if (live->log.json) return live->log.json;
+  if (const auto plan = make_log_plan(live->record.host.log_config); plan && plan->json)
+    live->log.json = std::make_shared<JsonLog>(containers_dir_ + "/" + live->record.id, live->record.id,
+                                               *plan->json, boot_id_);
+  return live->log.json;
+}
+
+static std::string attributes_json(const Container& c) {
+  const auto attributes = log_attributes(c);
+  return attributes.empty() ? "" : encode_json(attributes);
+}
+
+Task<ContainerLogs::ConvertResult> ContainerLogs::convert(LivePtr live) {
+  const auto log = json_log(live);
+  const auto lock = co_await log->mutex.lock(loop_);
+  auto status = co_await convert_all(live, *log);
+  co_return ConvertResult{std::move(status), log->pending_lines()};
+}
+
+Task<Result<>> ContainerLogs::convert_all(LivePtr live, JsonLog& log) {
+  const auto end = log.raw_end();
+  const std::string attributes = attributes_json(live->record);
+  bool numbered = false;
+  while (!should_stop(live)) {
+    const bool exited = !is_up(live->record.state.phase);
+    const auto work = [&] { return log.step(attributes, exited); };
+    CO_TRY(const auto next, co_await blocking(loop_, work));
+    if (next == JsonLog::StepResult::kNumberRawFile) {
+      if (std::exchange(numbered, true)) co_return fail(Code::kInternal, "failed to rotate the log file");
+      handle_log_rotation(path(live->record), {1, 1000, false}, OnGap::kKeepOlder);
+      continue;
+    }
+    if (next == JsonLog::StepResult::kDone || log.has_converted(end)) break;
+    if (next != JsonLog::StepResult::kRotate) continue;
+    while (live->log.compressing && !should_stop(live))
+      co_await live->changed.wait(loop_);  // the rotation would rename the file being compressed
+    CO_TRYV(log.rotate());
+    scope_.spawn(compress_rotated(live));
+  }
+  co_return Result<>{};
+}
+
+Task<void> ContainerLogs::wait_until_idle(LivePtr live) {
+  while (live->log.compressing) (void)co_await live->changed.wait(loop_);
+  if (const auto log = live->log.json) (void)co_await log->mutex.lock(loop_);
+}
+
+// On the next write to the log, sets `has_grown` and wakes the container's waiters.
+void ContainerLogs::watch_for_growth(const LivePtr& live) {
+  live->log.has_grown = false;
+  deps_.notify_on_write(path(live->record), [weak = std::weak_ptr(live), this] {
+    const LivePtr container = weak.lock();
+    if (!container) return;
+    container->log.has_grown = true;
+    container->changed.notify(loop_);
+  });
+}
+
+// Converts the log while the container runs, and once more after its exit. An idle container causes no work,
+// and a busy one is converted a few times per second.
+Task<void> ContainerLogs::convert_loop(LivePtr live) {
+  constexpr Duration kInterval = 100ms, kFollowedInterval = 10ms, kMaxBackoff = 60s;
+  const auto log = json_log(live);
+  const auto is_active = [&] { return is_up(live->record.state.phase); };
+  co_await loop_.sleep(kInterval);  // keeps this work away from the start and from short --rm runs
+  for (Duration backoff = 1s; !should_stop(live);) {
+    const bool was_active = is_active();
+    watch_for_growth(live);
+    if (const auto converted = (co_await convert(live)).status; !converted && !should_stop(live)) {
+      if (backoff == 1s)
+        log::warn("msg=\"failed to write the container log; retrying\" container={} file={} error=\"{}\"",
+                  live->record.id, log->path(), converted.error().message);
+      co_await loop_.sleep(backoff);
+      backoff = std::min<Duration>(backoff * 2, kMaxBackoff);
+      continue;
+    }
+    backoff = 1s;
+    live->changed.notify(loop_);  // wakes the readers
+    if (!was_active && !is_active()) break;
+    while (!live->log.has_grown && is_active() == was_active && !should_stop(live))
+      co_await live->changed.wait(loop_);
+    co_await loop_.sleep(log->followers > 0 ? kFollowedInterval : kInterval);
+  }
+  live->log.processing = false;
+}
+
+Task<Result<>> ContainerLogs::check_driver(const Container& c) {
+  CO_TRY(const LogPlan plan, make_log_plan(c.host.log_config));
+  if (plan.forward_driver.empty()) co_return Result<>{};
+  CO_TRY(const LogTarget target, parse_log_target(plan.forward_driver, c.host.log_config.config));
+  if (!target.required_at_start) co_return Result<>{};
+  auto opened = co_await deps_.open_sink(target.address);
+  if (opened) co_return Result<>{};
+  co_return fail(Code::kInternal,
+                 "failed to create task for container: failed to initialize logging driver: " +
+                     (plan.forward_driver == "journald" ? "journald is not enabled on this host"
+                                                        : opened.error().message));
+}
+
+// Runs while the container does, and after its exit until everything is sent. The last output of an --rm
+// container is still sent after its files are deleted.
+Task<void> ContainerLogs::forward(LivePtr live, std::string driver) {
+  const auto is_active = [&] { return is_running(live->record.state.phase) && !should_stop(live); };
+  std::optional<MonoTime> drain_deadline;
+  const auto is_finished = [&] {
+    if (should_stop(live) && !drain_deadline) drain_deadline = loop_.now() + 10s;
+    return stopping_ || (drain_deadline && loop_.now() > *drain_deadline);
+  };
+  LogForwarder forwarder(loop_, live->record,
+                         {.driver = driver,
+                          .hostname = deps_.hostname,
+                          .log_path = path(live->record),
+                          .checkpoint_path = forward_checkpoint(live->record),
+                          .open_sink = deps_.open_sink,
+                          .should_stop = is_finished,
+                          .wake_up = live->changed});
+  co_await forwarder.open();
+  while (!is_finished()) {
+    const bool was_active = is_active();
+    if (was_active) watch_for_growth(live);
+    co_await forwarder.send_all(!was_active);
+    if (!was_active && !is_active()) break;
+    while (was_active && !live->log.has_grown && is_active()) (void)co_await live->changed.wait(loop_);
+  }
+  live->log.processing = false;
+}
+
+}  // namespace panal

@@ -1,0 +1,74 @@
+// Processes the raw logs that conmon writes (engine/logs/log_files.h): converts them to Docker's JSON files
+// (json_log.h) or forwards them to a log server, and compresses rotated files. All of this catches up after a
+// time without a daemon.
+//
+// It runs on the event loop and keeps its per-container state in LiveContainer.
+#pragma once
+#include <memory>
+#include <string>
+
+#include "engine/containers/live_container.h"
+#include "engine/containers/settings.h"
+#include "engine/logs/json_log.h"
+
+namespace panal {
+
+class ContainerLogs {
+ public:
+  ContainerLogs(Loop& loop, ContainerLogsDeps deps, std::string containers_dir, std::string boot_id)
+      : loop_(loop),
+        deps_(std::move(deps)),
+        containers_dir_(std::move(containers_dir)),
+        boot_id_(std::move(boot_id)) {}
+
+  // Returns the file that the container's conmon writes.
+  std::string path(const Container& c) const { return raw_log_path(containers_dir_ + "/" + c.id); }
+  // Returns null unless the driver is json-file.
+  std::shared_ptr<JsonLog> json_log(const LivePtr& live);
+  // The outcome of a conversion, and the lines that are not in the JSON file yet.
+  struct ConvertResult {
+    Result<> status;
+    std::string pending_lines;
+  };
+  // Converts the raw log. Afterwards, all output so far is in the JSON file or in the result.
+  Task<ConvertResult> convert(LivePtr live);
+
+  // Fails if the container's log server must be reachable for a start and is not.
+  Task<Result<>> check_driver(const Container& c);
+  // Moves a json-file container of release 0.5.0 or earlier to the current file names (log_files.h). A
+  // running container whose conmon rotates its log keeps the old names until its next start.
+  Task<void> rename_legacy_files(LivePtr live);
+  // Starts converting or forwarding the log of a container that runs, or that ran while no daemon did.
+  void start(const LivePtr& live);
+  // Resumes the work for a container that was found running at daemon startup.
+  void adopt(const LivePtr& live);
+  // Completes the log of a stopped container, which the previous daemon may have left unfinished.
+  void finish(const LivePtr& live);
+  // Called after conmon has started a new file.
+  void on_rotated(const LivePtr& live);
+  // Waits until nothing writes to the container's directory any more, so that it can be removed.
+  Task<void> wait_until_idle(LivePtr live);
+  void shutdown() { stopping_ = true; }
+  bool is_idle() const { return scope_.size() == 0; }
+
+ private:
+  bool should_stop(const LivePtr& live) const {
+    return stopping_ || live->record.state.phase == Phase::kRemoving;
+  }
+  std::string forward_checkpoint(const Container& c) const {
+    return containers_dir_ + "/" + c.id + "/forwarded";
+  }
+  void watch_for_growth(const LivePtr& live);
+  Task<Result<>> convert_all(LivePtr live, JsonLog& log);
+  Task<void> convert_loop(LivePtr live);
+  Task<void> forward(LivePtr live, std::string driver);
+  Task<void> compress_rotated(LivePtr live);
+
+  Loop& loop_;
+  const ContainerLogsDeps deps_;
+  const std::string containers_dir_, boot_id_;
+  bool stopping_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal

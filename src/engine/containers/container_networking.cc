@@ -1,0 +1,312 @@
+#include "engine/containers/container_networking.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "engine/containers/validation.h"
+#include "network/address.h"
+
+namespace panal {
+
+static bool has_own_network_namespace(const Container& c) {
+  return network_mode(c) != "host" && !joins_network(c);
+}
+
+// Parses "80" or "80/udp", which validate_container() has checked.
+static PortRequest port_request(const std::string& port) {
+  const size_t slash = port.find('/');
+  PortRequest request;
+  request.port = static_cast<uint16_t>(parse_int(port.substr(0, slash)).value_or(0));
+  request.protocol = slash == std::string::npos ? "tcp" : lower(port.substr(slash + 1));
+  return request;
+}
+
+static std::vector<PortRequest> requested_ports(const Container& c) {
+  std::vector<PortRequest> requests;
+  for (const auto& [port, bindings] : c.host.port_bindings) {
+    if (!bindings) continue;
+    for (const auto& binding : *bindings) {
+      PortRequest request = port_request(port);
+      request.host_ip = binding.host_ip;
+      if (const auto range = parse_port_range(binding.host_port))
+        std::tie(request.first, request.last) = *range;
+      requests.push_back(request);
+    }
+  }
+  if (c.host.publish_all_ports)
+    for (const auto& [port, unused] : c.config.exposed_ports)
+      if (!c.host.port_bindings.contains(port)) requests.push_back(port_request(port));
+  return requests;
+}
+
+std::set<std::string> ContainerNetworking::static_addresses(const std::string& network_name) const {
+  std::set<std::string> addresses;
+  for (const auto& [id, live] : deps_.records.all())
+    if (const auto it = live->record.networks.find(network_name); it != live->record.networks.end())
+      addresses.insert({it->second.ipam.ipv4_address, it->second.ipam.ipv6_address});
+  return addresses;
+}
+
+std::set<std::pair<std::string, uint16_t>> ContainerNetworking::static_ports() const {
+  std::set<std::pair<std::string, uint16_t>> ports;
+  for (const auto& [id, live] : deps_.records.all())
+    for (const auto& request : requested_ports(live->record))
+      if (request.first != 0 && request.first == request.last)
+        ports.insert({request.protocol, request.first});
+  return ports;
+}
+
+Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
+  Networks& networks = deps_.networks;
+  networks.endpoints().connect_builtin(draft);
+  if (has_own_network_namespace(draft)) {
+    CO_TRY(auto owner, deps_.namespaces.network_namespace_owner(draft));
+    CO_TRYV(co_await networks.kernel().create_namespace(networks.namespace_path(draft.id), std::move(owner)));
+    CO_TRYV(co_await create_interfaces(draft));
+    CO_TRYV(co_await publish_ports(live, draft, requested_ports(draft)));
+    if (uses_embedded_resolver(resolver_of(draft, networks)))
+      CO_TRYV(co_await networks.resolver().start(draft));
+  }
+  co_return deps_.etc_files.write(draft);
+}
+
+// The first network that has a gateway provides the default route of each IP version.
+Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
+  Networks& networks = deps_.networks;
+  int index = 0;
+  DefaultRoutes missing_routes{true, true};
+  bool needs_egress = false;  // an overlay network has no gateway
+  for (const auto& name : networks.registry().gateway_order(draft)) {
+    if (networks.is_disabled(name)) continue;
+    Endpoint& endpoint = draft.networks[name];
+    CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, index++, missing_routes));
+    const Network* network = networks.find(name).value_or(nullptr);
+    if (!network) continue;
+    if (!default_gateway_of(*network, endpoint, false).empty() || network->ingress)
+      missing_routes.ipv4 = false;
+    if (!default_gateway_of(*network, endpoint, true).empty()) missing_routes.ipv6 = false;
+    needs_egress |= network->driver == "overlay" && !network->internal;
+  }
+  if (needs_egress && missing_routes.ipv4 && !draft.networks.contains(kEgressBridge)) {
+    CO_TRYV(co_await networks.ensure_egress_bridge());
+    Endpoint egress;
+    CO_TRYV(co_await networks.endpoints().connect(draft, kEgressBridge, egress, index, missing_routes));
+    draft.networks[kEgressBridge] = std::move(egress);
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> ContainerNetworking::publish_ports(LivePtr live, Container& draft,
+                                                  std::vector<PortRequest> requests) {
+  const auto target = deps_.networks.ports().target_of(draft);
+  if (requests.empty() || !target.has_address()) co_return Result<>{};
+  CO_TRY(draft.ports, deps_.networks.ports().reserve(draft, target, requests));
+  CO_TRYV(deps_.records.update(live, [&draft](Container& record) { copy_network_state(record, draft); }));
+  co_return co_await deps_.networks.kernel().publish(draft.ports);
+}
+
+Task<void> ContainerNetworking::tear_down(Container& draft) {
+  Networks& networks = deps_.networks;
+  networks.endpoints().disconnect_builtin(draft);
+  if (!has_own_network_namespace(draft)) co_return;
+  co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
+  int index = 0;
+  for (auto& [name, endpoint] : draft.networks)  // removing the namespace removes any interface that remains
+    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index++, true);
+  if (!draft.managed_by_swarm && draft.host.network_mode != kEgressBridge)
+    draft.networks.erase(kEgressBridge);
+  if (auto removed = co_await networks.kernel().remove_namespace(networks.namespace_path(draft.id)); !removed)
+    log::warn("failed to remove the network namespace",
+              {{"container", draft.id}, {"error", removed.error().message}});
+}
+
+// Updates the default routes, the published ports and the files in /etc after a connect or disconnect. The
+// host port numbers stay the same.
+Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft) {
+  Networks& networks = deps_.networks;
+  CO_TRYV(co_await networks.endpoints().update_default_routes(draft));
+  // The host's resolver may have changed since the start.
+  if (uses_embedded_resolver(resolver_of(draft, networks)))
+    CO_TRYV(co_await networks.resolver().start(draft));
+
+  const auto target = networks.ports().target_of(draft);
+  const auto is_current = [&](const PublishedPort& port) {
+    return port.container_ip == target.ipv4 || port.container_ip == target.ipv6;
+  };
+  if (draft.ports.empty() || !std::ranges::all_of(draft.ports, is_current)) {
+    std::vector<PortRequest> requests;
+    for (const auto& port : draft.ports)
+      requests.push_back({port.host_ip, port.protocol, port.port, port.host_port, port.host_port});
+    if (requests.empty()) requests = requested_ports(draft);
+    co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
+    CO_TRYV(co_await publish_ports(live, draft, std::move(requests)));
+  }
+  co_return deps_.etc_files.write(draft);
+}
+
+void ContainerNetworking::store_best_effort(const LivePtr& live, const Container& draft) {
+  deps_.records.update_best_effort(live, [&draft](Container& record) { copy_network_state(record, draft); });
+}
+
+Task<Result<>> ContainerNetworking::finish_change(LivePtr live) {
+  deps_.events.notify_changed(*live);
+  co_return co_await deps_.records.sync(live);
+}
+
+static Result<> check_networks_can_change(const LiveContainer& live) {
+  const std::string& id = live.record.id;
+  if (live.removed) return fail(Code::kNotFound, "No such container: " + id);
+  if (!lifecycle::is_marked_for_removal(live.state())) return {};
+  return fail(Code::kConflict,
+              "container " + id + " is marked for removal and its networks cannot be changed");
+}
+
+// `network` is null for a swarm network that does not exist on this node yet.
+static Result<> check_can_connect(const Container& c, const std::string& name, const Network* network) {
+  if (c.networks.contains(name) && is_up(c.state.phase))
+    return fail(Code::kForbidden, "endpoint with name " + c.name + " already exists in network " + name);
+  if (!has_own_network_namespace(c))
+    return fail(Code::kInvalid,
+                "container sharing network namespace with another container or host cannot be connected "
+                "to any other network");
+  if (is_on_none_network(c) && !c.managed_by_swarm)
+    return fail(Code::kInvalid,
+                "container cannot be connected to multiple networks with one of the networks in private "
+                "(none) mode");
+  if (network && (network->driver == "host" || network->driver == "null"))
+    return fail(Code::kInvalid, "container cannot be connected to network " + name);
+  return {};
+}
+
+Task<Result<>> ContainerNetworking::connect(LivePtr live, std::string network, Endpoint endpoint) {
+  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const Container& c = live->record;
+  CO_TRYV(check_networks_can_change(*live));
+  CO_TRYV(check_endpoint(endpoint));
+  const auto found = deps_.networks.find(network);
+  if (!found && !deps_.networks.is_in_swarm()) co_return fail(found.error());
+  if (found) CO_TRYV(check_endpoint_on(**found, endpoint));
+  const std::string name = found ? (*found)->name : network;
+  CO_TRYV(check_can_connect(c, name, found.value_or(nullptr)));
+  if (found) endpoint.network_id = (*found)->id;
+
+  if (is_up(c.state.phase)) {
+    CO_TRYV(co_await connect_running(live, name, std::move(endpoint)));
+  } else {
+    // As in Docker, a repeated request replaces the settings only on a network of the swarm.
+    if (c.networks.contains(name) && found && (*found)->scope != "swarm") co_return Result<>{};
+    CO_TRYV(deps_.records.update(live, [&](Container& record) { record.networks[name] = endpoint; }));
+  }
+  co_return co_await finish_change(live);
+}
+
+// The kernel is changed first, and is changed back if a later step or the write fails.
+Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string name, Endpoint endpoint) {
+  Networks& networks = deps_.networks;
+  Container draft = live->record;
+  int index = 0;  // the first free interface number
+  while (std::ranges::any_of(draft.networks, [&](const auto& entry) { return entry.second.index == index; }))
+    ++index;
+  CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, index, {}));
+  draft.networks[name] = endpoint;
+
+  const auto complete = [&]() -> Task<Result<>> {
+    if (name != "bridge") CO_TRYV(co_await networks.resolver().start(draft));
+    CO_TRYV(co_await networks.wait_for_swarm_connectivity(draft));
+    CO_TRYV(co_await reconcile(live, draft));
+    co_return deps_.records.update(live, [&](Container& record) { copy_network_state(record, draft); });
+  };
+  const auto result = co_await complete();
+  if (result) {
+    deps_.etc_files.update_linking_containers(live->record);
+  } else {
+    // The client gets the original error, which a failure of the rollback would only hide.
+    draft.networks.erase(name);
+    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index, false);
+    (void)co_await reconcile(live, draft);
+    store_best_effort(live, draft);
+  }
+  co_return result;
+}
+
+Task<Result<>> ContainerNetworking::disconnect(LivePtr live, std::string network, bool force) {
+  const auto lock = co_await live->mutex.lock(deps_.loop);
+  const Container& c = live->record;
+  CO_TRYV(check_networks_can_change(*live));
+  const auto found = deps_.networks.find(network);
+  if (!found && !force && !c.networks.contains(network)) co_return fail(found.error());
+  const std::string name = found ? (*found)->name : network;
+
+  if (name == "none" && is_on_none_network(c) && !c.config.network_disabled && !c.managed_by_swarm) {
+    const Container before = c;
+    CO_TRYV(deps_.records.update(live, [](Container& record) { record.left_none_network = true; }));
+    deps_.networks.endpoints().disconnect_builtin(before);
+  } else if (!c.networks.contains(name)) {
+    co_return fail(Code::kForbidden, "container " + c.id + " is not connected to network " + name);
+  } else if (is_up(c.state.phase)) {
+    co_await disconnect_running(live, name);
+  } else {
+    CO_TRYV(deps_.records.update(live, [&](Container& record) { record.networks.erase(name); }));
+  }
+  co_return co_await finish_change(live);
+}
+
+Task<void> ContainerNetworking::disconnect_running(LivePtr live, std::string name) {
+  Container draft = live->record;
+  Endpoint endpoint = std::move(draft.networks.extract(name).mapped());
+  // The address is released even if the interface cannot be removed, which then ends with the namespace.
+  (void)co_await deps_.networks.endpoints().disconnect(draft, name, endpoint, endpoint.index, false);
+  if (auto reconciled = co_await reconcile(live, draft); !reconciled)
+    log::warn("failed to update the container's network configuration after a disconnect",
+              {{"container", draft.id}, {"error", reconciled.error().message}});
+  store_best_effort(live, draft);
+}
+
+Task<void> ContainerNetworking::reserve_recorded() {
+  Networks& networks = deps_.networks;
+  std::set<std::string> ids, host_interfaces;
+  for (const auto& [id, live] : deps_.records.all()) {
+    const Container& c = live->record;
+    ids.insert(id);
+    if (!is_up(c.state.phase)) continue;
+    for (const auto& [name, endpoint] : c.networks) {
+      networks.endpoints().adopt(c, name, endpoint);
+      if (endpoint.index >= 0) host_interfaces.insert(host_interface_name(c, endpoint.index));
+    }
+    networks.ports().adopt(c.ports);
+    networks.endpoints().adopt_builtin(c);
+  }
+  co_await networks.endpoints().remove_stale_veths(ids, host_interfaces);
+}
+
+Task<void> ContainerNetworking::adopt(LivePtr live) {
+  Networks& networks = deps_.networks;
+  const Container& c = live->record;
+  Container draft = c;
+  bool reconnected = false;
+  co_await networks.endpoints().remove_stale_subinterfaces(c);
+  for (auto& [name, endpoint] : draft.networks) {
+    const auto restored = co_await networks.endpoints().restore(draft, name, endpoint);
+    if (!restored)
+      log::warn("failed to reconnect the container to its network",
+                {{"container", c.id}, {"network", name}, {"error", restored.error().message}});
+    reconnected |= restored.value_or(false);
+  }
+  if (reconnected) {
+    if (auto reconciled = co_await reconcile(live, draft); !reconciled)
+      log::warn("failed to update the container's network configuration after a reconnect",
+                {{"container", c.id}, {"error", reconciled.error().message}});
+    store_best_effort(live, draft);
+  }
+  if (!c.ports.empty())  // the rules may have been flushed
+    if (auto published = co_await networks.kernel().publish(c.ports); !published)
+      log::warn("failed to restore the container's published ports",
+                {{"container", c.id}, {"error", published.error().message}});
+  // The container keeps using the name server in its resolv.conf, even if the host's resolver has changed.
+  // This fails harmlessly for a container that has no network namespace of its own.
+  if (uses_embedded_resolver(resolver_of(c, networks)) || deps_.etc_files.lists_embedded_resolver(c))
+    (void)co_await networks.resolver().start(c);
+}
+
+}  // namespace panal

@@ -1,0 +1,56 @@
+// Connects a container to its networks and publishes its ports, at its start and while it runs, and undoes
+// that after its exit. Host ports are stored before they are published, so that a crash cannot leave a rule
+// behind.
+//
+// A parameter named `draft` is a copy of the record, whose networks and ports the caller stores afterwards.
+#pragma once
+#include "engine/containers/container_events.h"
+#include "engine/containers/container_namespaces.h"
+#include "engine/containers/etc_files.h"
+
+namespace panal {
+
+class ContainerNetworking final : public StaticAllocations {
+ public:
+  struct Deps {
+    Loop& loop;
+    Networks& networks;
+    Records& records;
+    ContainerEvents& events;
+    const ContainerNamespaces& namespaces;
+    EtcFiles& etc_files;
+  };
+  explicit ContainerNetworking(Deps deps) : deps_(deps) {}
+
+  // These implement `docker network connect` and `disconnect`, for running and stopped containers.
+  Task<Result<>> connect(LivePtr live, std::string network, Endpoint endpoint);
+  Task<Result<>> disconnect(LivePtr live, std::string network, bool force);
+
+  // Creates the network namespace with its interfaces, publishes the ports and writes the files in /etc.
+  Task<Result<>> set_up(LivePtr live, Container& draft);
+  // Undoes any part of set_up() that has happened.
+  Task<void> tear_down(Container& draft);
+
+  // At daemon startup, reserves the addresses and ports of all recorded runs, so that no starting container
+  // can get them, and undoes every connect that the previous daemon did not record.
+  Task<void> reserve_recorded();
+  // Restores the interfaces, port rules and DNS server of a container that was found running. That also
+  // undoes a disconnect that the previous daemon did not record.
+  Task<void> adopt(LivePtr live);
+
+  std::set<std::string> static_addresses(const std::string& network_name) const override;
+  std::set<std::pair<std::string, uint16_t>> static_ports() const override;
+
+ private:
+  Task<Result<>> create_interfaces(Container& draft);
+  Task<Result<>> publish_ports(LivePtr live, Container& draft, std::vector<PortRequest> requests);
+  Task<Result<>> reconcile(LivePtr live, Container& draft);
+  Task<Result<>> connect_running(LivePtr live, std::string name, Endpoint endpoint);
+  Task<void> disconnect_running(LivePtr live, std::string name);
+  void store_best_effort(const LivePtr& live, const Container& draft);
+  Task<Result<>> finish_change(LivePtr live);
+
+  Deps deps_;
+};
+
+}  // namespace panal

@@ -1,0 +1,42 @@
+// The commands that change the configuration of a running or stopped container, but not its state. Each holds
+// the container's mutex, and succeeds only if the record is written.
+#pragma once
+#include "engine/containers/container_events.h"
+#include "engine/containers/etc_files.h"
+#include "engine/containers/settings.h"
+
+namespace panal {
+
+class ContainerUpdates {
+ public:
+  struct Deps {
+    Loop& loop;
+    Runtime& runtime;
+    HostFiles& files;
+    Networks& networks;
+    const ContainerSettings& settings;
+    const ContainerPaths& paths;
+    Records& records;
+    ContainerEvents& events;
+    EtcFiles& etc_files;
+  };
+  explicit ContainerUpdates(Deps deps) : deps_(deps) {}
+
+  Task<Result<>> rename(LivePtr live, std::string name);
+  // Changes the limits and the restart policy immediately. Returns warnings about limits that the kernel does
+  // not support.
+  Task<Result<std::vector<std::string>>> update(LivePtr live, UpdateRequest request);
+  // Removes a link such as "web/db".
+  Task<Result<>> remove_link(std::string name);
+  // Turns a build container into an ordinary one that outlives the build.
+  Task<Result<>> release_from_build(LivePtr live);
+
+ private:
+  // Validates the request and applies it to the kernel. Returns the HostConfig to store.
+  Task<Result<HostConfig>> apply_limits(LivePtr live, const UpdateRequest& request,
+                                        std::vector<std::string>& warnings);
+
+  Deps deps_;
+};
+
+}  // namespace panal

@@ -1,0 +1,184 @@
+#include "engine/containers/creator.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "engine/containers/image_defaults.h"
+#include "engine/containers/masked_paths.h"
+#include "engine/containers/random_name.h"
+#include "engine/containers/validation.h"
+
+namespace panal {
+
+static Result<> check_image_specified(const ContainerConfig& config) {
+  if (!config.image.empty()) return {};
+  const bool has_command =
+      (config.cmd && !config.cmd->empty()) || (config.entrypoint && !config.entrypoint->empty());
+  return fail(Code::kInvalid, has_command ? "no image specified" : "no command specified");
+}
+
+static void set_command(Container& c) {
+  std::vector<std::string> args = c.config.entrypoint.value_or(std::vector<std::string>{});
+  if (c.config.cmd) args.insert(args.end(), c.config.cmd->begin(), c.config.cmd->end());
+  c.path = args.at(0);
+  c.args.assign(args.begin() + 1, args.end());
+}
+
+Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerConfig config, HostConfig host,
+                                                    std::map<std::string, Endpoint> endpoints,
+                                                    ContainerOrigin origin) {
+  Records& records = deps_.records;
+  Container c;
+  c.name = name.starts_with('/') ? name.substr(1) : name;
+  c.config = std::move(config);
+  c.host = std::move(host);
+  c.created = deps_.loop.wall_now();
+  c.managed_by_swarm = origin == ContainerOrigin::kSwarm;
+  c.is_build_step = origin == ContainerOrigin::kBuild;
+
+  // Nothing suspends until the name is reserved and the layers are pinned.
+  if (!c.name.empty()) CO_TRYV(check_container_name(c.name));
+  CO_TRYV(records.check_name_free(c.name));
+  std::vector<std::string> warnings;
+  CO_TRYV(configure(c, warnings));
+  if (c.name.empty())
+    c.name = random_name(deps_.entropy,
+                         [&](const std::string& candidate) { return !records.check_name_free(candidate); });
+  CO_TRYV(choose_networks(c, std::move(endpoints)));
+  CO_TRY(const ConmonKind kind,
+         conmon_kind(c, deps_.namespaces.uses_user_namespace(c), *deps_.settings.runtimes));
+  c.id = deps_.conmon_pool.new_container_id(kind);
+  choose_hostname(c);
+  records.reserve_name(c);
+  const Images::Pin pin(deps_.images, c.layers);
+
+  const auto live = co_await store(c, kind);
+  if (!live) {
+    co_await roll_back(c);
+    co_return fail(live.error());
+  }
+  deps_.events.emit(c, "create");
+  CO_TRYV(co_await records.sync(*live));
+  co_return CreateResult{c.id, std::move(warnings)};
+}
+
+Result<> ContainerCreator::configure(Container& c, std::vector<std::string>& warnings) {
+  const ContainerSettings& settings = deps_.settings;
+  apply_defaults(c.host, settings.defaults, *settings.default_runtime);
+  TRYV(validate_container(c.config, c.host, settings.machine));
+  TRYV(check_user_namespace_options(c.host, settings.ids));
+  TRYV(check_image_specified(c.config));
+  const std::string& reference = c.config.image;
+  TRY(const Image* image,
+      c.managed_by_swarm ? deps_.images.find_content(reference) : deps_.images.find(reference));
+
+  // The warnings are also logged, because no client receives those of a swarm task.
+  warnings = discard_unsupported_limits(c.host, settings.machine, settings.cgroup_v2);
+  for (const auto& warning : warnings) log::warn(warning, {{"container", c.name}});
+
+  c.image_id = image->id;
+  c.image_ref = reference;
+  c.layers = image->chain_ids;
+  TRYV(merge_image_config(c.config, *image));
+  if (!c.config.working_dir.empty()) c.config.working_dir = clean_absolute_path(c.config.working_dir);
+  set_command(c);
+  fill_host_defaults(c.host);
+  if (c.host.init.value_or(settings.defaults.init) && !deps_.files.exists(settings.init_path))
+    return fail(Code::kInvalid,
+                "--init requires " + settings.init_path + ", which is missing: install the tini package");
+  return {};
+}
+
+void ContainerCreator::fill_host_defaults(HostConfig& host) {
+  if (host.network_mode.empty()) host.network_mode = "default";
+  if (host.restart_policy.name.empty()) host.restart_policy.name = "no";
+  if (masked_paths_.empty()) masked_paths_ = host_masked_paths(deps_.files, "/sys/devices/system/cpu");
+  if (!host.privileged && !host.masked_paths) host.masked_paths = masked_paths_;
+  if (!host.privileged && !host.readonly_paths) host.readonly_paths = default_readonly_paths();
+  if (host.pids_limit.value_or(1) <= 0) host.pids_limit.reset();
+  if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
+}
+
+// As in Docker, a missing network fails only the start.
+Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, Endpoint> endpoints) const {
+  const Networks& networks = deps_.networks;
+  if (c.host.network_mode == "default") c.host.network_mode = "bridge";
+  const std::string& mode = c.host.network_mode;
+  if (c.config.network_disabled) return {};
+  // The network mode names the container's network only if the request lists no endpoints.
+  if (endpoints.empty() && !joins_network(c) && mode != "host" && mode != "none") {
+    const auto primary = networks.find(mode);
+    c.networks[primary ? (*primary)->name : mode] = {};
+  }
+  for (auto& [reference, endpoint] : endpoints) {
+    const std::string name = reference == "default" ? "bridge" : reference;
+    TRYV(check_endpoint(endpoint));
+    const Network* network = networks.find(name).value_or(nullptr);
+    if (!network) {
+      if (networks.is_disabled(name)) {
+        Network disabled;
+        disabled.name = name;
+        TRYV(check_endpoint_on(disabled, endpoint));
+      }
+      c.networks[name] = std::move(endpoint);
+      continue;
+    }
+    if (!c.managed_by_swarm) TRYV(check_endpoint_on(*network, endpoint));
+    if (network->pools.empty()) {  // host and none have no endpoints
+      if (network->name == mode) continue;
+      return fail(Code::kForbidden, "container cannot be connected to network " + network->name);
+    }
+    endpoint.index = -1;
+    endpoint.network_id = network->id;
+    c.networks[network->name] = std::move(endpoint);
+  }
+  return {};
+}
+
+void ContainerCreator::choose_hostname(Container& c) {
+  if (c.config.hostname.empty() && network_mode(c) == "host")
+    c.config.hostname = trim(deps_.files.read_file("/proc/sys/kernel/hostname", 256).value_or(""));
+  if (c.config.hostname.empty()) c.config.hostname = c.id.substr(0, 12);
+  c.hostname = c.config.hostname;
+}
+
+Task<Result<LivePtr>> ContainerCreator::store(Container& c, const ConmonKind& kind) {
+  CO_TRYV(deps_.namespaces.resolve_references(c.host));
+  CO_TRYV(deps_.links.resolve(c));
+  CO_TRYV(co_await deps_.mount_resolver.resolve(c));
+  auto live = std::make_shared<LiveContainer>(c);
+  live->layer_pin = std::make_unique<Images::Pin>(deps_.images, all_layers(c));
+  CO_TRYV(ensure_container_dir(deps_.files, deps_.paths, c));
+  CO_TRYV(apply_storage_quota(c));
+  // conmon begins to load before the record is written, for the start that usually follows.
+  deps_.conmon_pool.on_container_created(c.id, kind);
+  CO_TRYV(deps_.records.add(live));
+  co_return live;
+}
+
+// Applies --storage-opt size to the writable layer.
+Result<> ContainerCreator::apply_storage_quota(const Container& c) {
+  for (const auto& [key, value] : c.host.storage_opt) {
+    if (key != "size") return fail(Code::kInvalid, "StorageOpt: unknown option " + key);
+    const auto size = parse_bytes(value);
+    if (!size || *size < 0) return fail(Code::kInvalid, "StorageOpt: invalid size: '" + value + "'");
+    TRYV(deps_.files.make_dirs(deps_.paths.rootfs(c), 0710));
+    const auto limited = deps_.settings.set_quota(deps_.paths.rootfs(c), *size);
+    if (!limited && limited.error().code == Code::kUnsupported)
+      return fail(
+          Code::kInvalid,
+          "StorageOpt: --storage-opt is supported only for overlay over xfs with 'pquota' mount option, "
+          "or ext4 with 'prjquota'");
+    TRYV(limited);
+  }
+  return {};
+}
+
+Task<void> ContainerCreator::roll_back(const Container& c) {
+  deps_.records.release_name(c);
+  deps_.conmon_pool.release(c.id);
+  co_await deps_.runtime.wait_for_conmon_exit(c.id);
+  (void)deps_.files.remove_tree(deps_.paths.dir(c));  // the next daemon removes what remains
+  co_await deps_.mount_resolver.roll_back(c);
+}
+
+}  // namespace panal

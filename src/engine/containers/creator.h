@@ -1,0 +1,59 @@
+// Turns a create request into a stored container: validates it, merges the image's configuration, and selects
+// the name, networks and mounts. A failed creation leaves nothing behind, and an interrupted one only
+// orphans.
+#pragma once
+#include "engine/containers/conmon_pool.h"
+#include "engine/containers/container_events.h"
+#include "engine/containers/container_links.h"
+#include "engine/containers/container_namespaces.h"
+#include "engine/containers/mount_resolver.h"
+
+namespace panal {
+
+enum class ContainerOrigin { kUser, kSwarm, kBuild };
+
+struct CreateResult {
+  std::string id;
+  std::vector<std::string> warnings;
+};
+
+class ContainerCreator {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    Runtime& runtime;
+    HostFiles& files;
+    Images& images;
+    const Networks& networks;
+    const ContainerSettings& settings;
+    const ContainerPaths& paths;
+    Records& records;
+    ContainerEvents& events;
+    ConmonPool& conmon_pool;
+    const ContainerLinks& links;
+    const ContainerNamespaces& namespaces;
+    MountResolver& mount_resolver;
+  };
+  explicit ContainerCreator(Deps deps) : deps_(deps) {}
+
+  // An empty name selects a random one. Returns once the record would survive a power loss, if it has to.
+  Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
+                                    std::map<std::string, Endpoint> endpoints, ContainerOrigin origin);
+
+ private:
+  // These complete the record without any side effect.
+  Result<> configure(Container& c, std::vector<std::string>& warnings);
+  void fill_host_defaults(HostConfig& host);
+  Result<> choose_networks(Container& c, std::map<std::string, Endpoint> endpoints) const;
+  void choose_hostname(Container& c);
+
+  Task<Result<LivePtr>> store(Container& c, const ConmonKind& kind);
+  Result<> apply_storage_quota(const Container& c);
+  Task<void> roll_back(const Container& c);
+
+  Deps deps_;
+  std::vector<std::string> masked_paths_;  // read from the host at the first creation
+};
+
+}  // namespace panal

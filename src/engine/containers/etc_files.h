@@ -1,0 +1,46 @@
+// Generates a container's /etc/hosts, /etc/hostname and /etc/resolv.conf. Each start writes them from
+// scratch. Updates to a running container preserve its own edits, which are found by comparing with a copy of
+// the last generated text.
+//
+// A container with --network container:X mounts the files of X, so that it sees later changes, such as those
+// of a VPN client.
+#pragma once
+#include "engine/containers/container_links.h"
+#include "engine/containers/paths.h"
+
+namespace panal {
+
+// Returns which name server the container uses.
+ResolverMode resolver_of(const Container& c, const Networks& networks);
+
+class EtcFiles {
+ public:
+  struct Deps {
+    HostFiles& files;
+    const ContainerPaths& paths;
+    const Records& records;
+    const Networks& networks;
+    const ContainerLinks& links;
+  };
+  explicit EtcFiles(Deps deps) : deps_(deps) {}
+
+  // `c` may be a draft that is about to replace the stored record.
+  Result<> write(const Container& c);
+  // Updates the containers that link to `target`, which has started or changed its address.
+  void update_linking_containers(const Container& target);
+  void remove(const Container& c);
+  // Returns whether the container's resolv.conf lists the embedded DNS server.
+  bool lists_embedded_resolver(const Container& c);
+
+ private:
+  std::string hosts_text(const Container& c) const;
+  std::string resolv_conf_text(const Container& c) const;
+  Result<> create(const Container& c);
+  Result<> update_hosts(const Container& c, const Container& stored);
+  Result<> update_resolv_conf(const Container& c, const Container& stored);
+  Result<> write_in_place(const Container& c, const std::string& path, const std::string& text);
+
+  Deps deps_;
+};
+
+}  // namespace panal

@@ -1,0 +1,65 @@
+// Runs additional processes in running containers, for `docker exec` and for health checks. An exec exists
+// only in memory, and stays available for a while after its exit so that clients can read the exit code.
+#pragma once
+#include "engine/containers/conmon_pool.h"
+#include "engine/containers/container_events.h"
+#include "engine/containers/container_links.h"
+#include "engine/containers/paths.h"
+#include "engine/containers/settings.h"
+
+namespace panal {
+
+class Execs {
+ public:
+  struct Deps {
+    Loop& loop;
+    Runtime& runtime;
+    HostFiles& files;
+    LayerStore& layers;
+    const ContainerSettings& settings;
+    const ContainerPaths& paths;
+    const Records& records;
+    ContainerEvents& events;
+    const ContainerLinks& links;
+    ConmonPool& conmon_pool;
+  };
+  // The standard streams that a client attaches to.
+  struct Attach {
+    bool in = false, out = false, err = false;
+  };
+  struct ProbeResult {
+    int exit_code = 0;
+    std::string output;  // valid UTF-8, truncated
+  };
+
+  explicit Execs(Deps deps) : deps_(deps) {}
+
+  Result<ExecPtr> create(const LivePtr& live, ExecConfig config, Attach attach);
+  Result<ExecPtr> find(const std::string& id) const;
+  // The caller can keep the result to read the output after the process has exited.
+  Task<Result<std::shared_ptr<RunningExec>>> start(ExecPtr exec, bool detach);
+  // Runs a health probe to its end. After `timeout`, kills it with all of its children and fails with
+  // kTimeout.
+  Task<Result<ProbeResult>> run_probe(LivePtr live, ExecConfig config, Duration timeout);
+
+  // Drops the execs of a container that has been removed.
+  void forget_all(const LiveContainer& live);
+  // Deletes the directories of the previous daemon's execs.
+  void remove_orphans();
+  bool is_idle() const { return scope_.size() == 0; }
+
+ private:
+  Result<ResolvedUser> resolve_user_in(const Container& c, const std::string& user);
+  Result<> make_room(LiveContainer& live);
+  void forget(LiveContainer& live, const std::string& id);
+  Task<Result<std::shared_ptr<RunningExec>>> launch(LivePtr live, ExecPtr exec, bool detach);
+  Task<void> wait_for_exit(LivePtr live, ExecPtr exec);
+  void kill_process_tree(int root_pid, const std::string& cgroup);
+  void remove_dir(const std::string& id);
+
+  Deps deps_;
+  std::map<std::string, std::weak_ptr<ExecSession>> by_id_;  // LiveContainer::execs owns them
+  Scope scope_;
+};
+
+}  // namespace panal

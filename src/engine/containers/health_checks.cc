@@ -1,0 +1,31 @@
+#include "engine/containers/health_checks.h"
+
+#include "container/lifecycle/health.h"
+
+namespace panal {
+
+Task<void> HealthChecks::probe_loop(LivePtr live, Report report) {
+  const uint64_t run = live->exit_count;
+  const auto is_current = [&] { return live->exit_count == run && !live->removed && !stopping_; };
+  while (is_current()) {
+    const MonoTime due = loop_.now() + next_health_check_delay(live->record, loop_.wall_now());
+    while (is_current() && loop_.now() < due) co_await live->changed.wait(loop_, due - loop_.now());
+    if (!is_current() || live->record.state.phase != Phase::kRunning) continue;
+    HealthResult result = co_await probe(live);
+    if (is_current()) co_await report(live, std::move(result));
+  }
+}
+
+Task<HealthResult> HealthChecks::probe(LivePtr live) {
+  ExecConfig config;
+  config.cmd = health_check_command(live->record.config);
+  HealthResult result;
+  result.start = loop_.wall_now();
+  const auto outcome = co_await execs_.run_probe(live, std::move(config), health_check_timeout(live->record));
+  result.end = loop_.wall_now();
+  result.exit_code = outcome ? outcome->exit_code : -1;
+  result.output = outcome ? outcome->output : outcome.error().message;
+  co_return result;
+}
+
+}  // namespace panal

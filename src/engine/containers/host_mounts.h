@@ -1,0 +1,21 @@
+// Checks the sources of bind mounts against the host's mount table. These functions may block on an
+// unresponsive network file system.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "io/host_files.h"
+#include "model/container.h"
+
+namespace panal {
+
+// Recreates a missing source unless --mount requires it to exist, and checks that the host mount which holds
+// it passes on the mount events that the requested propagation needs.
+Result<> prepare_bind_source(HostFiles& files, const HostConfig& host, const MountPoint& mount,
+                             const std::string& data_root);
+
+// In a user namespace, crun 1.8 omits the submounts of a bind mount, so each one must become a mount of its
+// own. Returns those that the container's root can reach, except the ones below `excluded_dir`.
+std::vector<MountPoint> find_submounts(HostFiles& files, const Container& c, const std::string& excluded_dir);
+
+}  // namespace panal

@@ -1,0 +1,53 @@
+#include "engine/containers/image_defaults.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace panal {
+
+// Compose omits the protocol of a port and the image includes it, so the keys are normalized before merging.
+static void merge_ports(ContainerConfig& config, const ContainerConfig& base) {
+  for (const auto& [port, unused] : std::exchange(config.exposed_ports, base.exposed_ports))
+    config.exposed_ports.try_emplace(port.contains('/') ? port : port + "/tcp");
+}
+
+Result<> merge_image_config(ContainerConfig& config, const Image& image) {
+  const ContainerConfig& base = image.config;
+  if (config.user.empty()) config.user = base.user;
+  if (config.working_dir.empty()) config.working_dir = base.working_dir;
+  if (config.stop_signal.empty()) config.stop_signal = base.stop_signal;
+  if (!config.stop_timeout) config.stop_timeout = base.stop_timeout;
+  const auto name_of = [](const std::string& e) { return std::string_view(e).substr(0, e.find('=')); };
+  const size_t user_values = config.env.size();
+  for (const auto& e : base.env)  // a name without a value counts, too: it unsets the variable
+    if (std::none_of(config.env.begin(), config.env.begin() + static_cast<ptrdiff_t>(user_values),
+                     [&](const std::string& user_entry) { return name_of(user_entry) == name_of(e); }))
+      config.env.push_back(e);
+  for (const auto& [key, value] : base.labels) config.labels.try_emplace(key, value);
+  for (const auto& [path, unused] : base.volumes) config.volumes.try_emplace(path);
+  merge_ports(config, base);
+  // A user's entrypoint also drops the image's command. Both [""] and [] reset the image's entrypoint, but
+  // only [] keeps the image's command.
+  if (!config.entrypoint || config.entrypoint->empty()) {
+    if (!config.cmd || config.cmd->empty()) config.cmd = base.cmd;
+    if (!config.entrypoint) config.entrypoint = base.entrypoint;
+  } else if (config.entrypoint->size() == 1 && (*config.entrypoint)[0].empty()) {
+    config.entrypoint = std::nullopt;
+  }
+  if (!config.healthcheck || config.healthcheck->test.empty()) {
+    const HealthConfig user_values = config.healthcheck.value_or(HealthConfig{});
+    config.healthcheck = base.healthcheck;
+    if (config.healthcheck) {
+      if (user_values.interval) config.healthcheck->interval = user_values.interval;
+      if (user_values.timeout) config.healthcheck->timeout = user_values.timeout;
+      if (user_values.retries) config.healthcheck->retries = user_values.retries;
+      if (user_values.start_period) config.healthcheck->start_period = user_values.start_period;
+      if (user_values.start_interval) config.healthcheck->start_interval = user_values.start_interval;
+    }
+  }
+  if ((!config.cmd || config.cmd->empty()) && (!config.entrypoint || config.entrypoint->empty()))
+    return fail(Code::kInvalid, "no command specified");
+  return {};
+}
+
+}  // namespace panal

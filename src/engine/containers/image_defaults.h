@@ -1,0 +1,12 @@
+// Combines the configuration of a new container with that of its image, by Docker's rules.
+#pragma once
+#include "base/result.h"
+#include "model/image.h"
+
+namespace panal {
+
+// Fills in the command, environment, user and other settings that the request leaves to the image. Fails if
+// neither has a command.
+Result<> merge_image_config(ContainerConfig& config, const Image& image);
+
+}  // namespace panal

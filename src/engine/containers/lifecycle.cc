@@ -1,0 +1,143 @@
+#include "engine/containers/lifecycle.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+
+namespace panal {
+
+static bool has_failed(const Result<>& result) {
+  return !result && result.error().code != Code::kNotModified;
+}
+
+Lifecycle::Lifecycle(Deps deps) : deps_(deps) {
+  deps_.runtime.on_exit([this](std::string id, int) { scope_.spawn(on_exit(std::move(id))); });
+  deps_.runtime.on_oom([this](std::string id) { scope_.spawn(on_oom_kill(std::move(id))); });
+}
+
+Task<Result<>> Lifecycle::start(LivePtr live) {
+  return deps_.driver.handle(std::move(live), lifecycle::StartRequested{});
+}
+
+Task<Result<>> Lifecycle::stop(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
+  return deps_.driver.handle(std::move(live), lifecycle::StopRequested{lifecycle::StopCause::kStopCommand,
+                                                                       timeout_seconds, std::move(signal)});
+}
+
+Task<Result<>> Lifecycle::restart(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
+  CO_TRYV(check_not_finished_task(live->record));
+  ++live->pending_restarts;
+  auto result = co_await stop_and_start(
+      live, {lifecycle::StopCause::kRestartCommand, timeout_seconds, std::move(signal)});
+  --live->pending_restarts;
+  live->changed.notify(deps_.loop);
+  co_return result;
+}
+
+Task<Result<>> Lifecycle::stop_and_start(LivePtr live, lifecycle::StopRequested request) {
+  const auto stopped = co_await deps_.driver.handle(live, std::move(request));
+  if (has_failed(stopped) && is_up(live->record.state.phase)) co_return stopped;
+  if (live->record.managed_by_swarm) co_return Result<>{};  // the swarm replaces the task
+  const auto started =
+      co_await deps_.driver.handle(live, lifecycle::StartRequested{lifecycle::StartCause::kRestartCommand});
+  if (has_failed(started)) co_return started;
+  deps_.events.emit(live->record, "restart");
+  co_return has_failed(stopped) ? stopped : Result<>{};  // the container did stop, but the sync has failed
+}
+
+Task<Result<>> Lifecycle::kill(LivePtr live, std::string signal) {
+  return deps_.driver.handle_now(std::move(live), lifecycle::KillRequested{std::move(signal)});
+}
+
+Task<Result<>> Lifecycle::pause(LivePtr live, lifecycle::PauseCause cause) {
+  return deps_.driver.handle(std::move(live), lifecycle::PauseRequested{cause});
+}
+
+Task<Result<>> Lifecycle::unpause(LivePtr live) {
+  return deps_.driver.handle(std::move(live), lifecycle::UnpauseRequested{});
+}
+
+// Another request can start the container between the kill and the removal, so a forced removal kills it
+// again.
+Task<Result<>> Lifecycle::remove(LivePtr live, bool force, bool volumes) {
+  constexpr int kMaxKills = 6;
+  CO_TRYV(co_await deps_.driver.handle_now(live, lifecycle::RemoveRequested{force}));
+  for (int attempt = 1;; ++attempt) {
+    if (is_up(live->record.state.phase))
+      if (auto killed = co_await kill(live, "KILL"); !killed && killed.error().code == Code::kTimeout)
+        co_return killed;
+    auto lock = co_await live->mutex.lock(deps_.loop);
+    if (force && lifecycle::is_active(live->state()) && attempt < kMaxKills) continue;
+    co_return co_await deps_.driver.handle_now(live, lifecycle::RemovalStarted{volumes}, std::move(lock));
+  }
+}
+
+Task<Result<int>> Lifecycle::wait(LivePtr live, WaitUntil condition, std::function<bool()> is_cancelled) {
+  const uint64_t run = live->exit_count;
+  const auto is_met = [&] {
+    if (live->removed || condition == WaitUntil::kRemoved) return live->removed;
+    return live->exit_count != run ||
+           (condition == WaitUntil::kNotRunning && lifecycle::is_stopped(live->state()));
+  };
+  while (!is_met()) {
+    if (is_cancelled && is_cancelled()) co_return fail(Code::kCancelled, "the client disconnected");
+    co_await live->changed.wait(deps_.loop, is_cancelled ? std::optional<Duration>(30s) : std::nullopt);
+  }
+  co_return live->record.state.exit_code;
+}
+
+Task<void> Lifecycle::interrupt_all(int max_seconds) {
+  return stop_all(lifecycle::StopCause::kInterruption, max_seconds);
+}
+
+Task<void> Lifecycle::stop_for_shutdown(int max_seconds) {
+  deps_.driver.begin_stopping_containers();
+  co_await stop_all(lifecycle::StopCause::kStopCommand, max_seconds);
+}
+
+// A negative number of seconds means no limit.
+static int limited_stop_timeout(const Container& c, int max_seconds) {
+  const int configured = c.config.stop_timeout.value_or(10);
+  if (max_seconds < 0) return configured;
+  return configured < 0 ? max_seconds : std::min(configured, max_seconds);
+}
+
+Task<void> Lifecycle::stop_all(lifecycle::StopCause cause, int max_seconds) {
+  const auto stop_one = [&](LivePtr live) -> Task<void> {
+    const lifecycle::StopRequested request{cause, limited_stop_timeout(live->record, max_seconds)};
+    if (const auto stopped = co_await deps_.driver.handle(live, request); has_failed(stopped))
+      log::warn("failed to stop a container",
+                {{"container", live->record.id}, {"error", stopped.error().message}});
+  };
+  Scope stops;
+  for (const auto& live : deps_.records.snapshot())
+    if (is_running(live->record.state.phase)) stops.spawn(stop_one(live));
+  co_await stops.join();
+}
+
+Task<void> Lifecycle::kill_build_containers() {
+  for (const auto& live : deps_.records.snapshot())
+    if (live->record.is_build_step && is_up(live->record.state.phase))
+      (void)co_await kill(live, "KILL");  // the next daemon removes it in any case
+}
+
+Task<void> Lifecycle::on_exit(std::string id) {
+  const LivePtr live = deps_.records.get(id);
+  if (!live) co_return;
+  auto lock = co_await live->mutex.lock(deps_.loop);
+  // The report may be about a run that was torn down while this waited for the mutex. A teardown and a start
+  // both delete the exit file, so one that still exists belongs to the current run.
+  const auto exit_code = deps_.runtime.recorded_exit(id);
+  if (!exit_code) co_return;
+  const lifecycle::Exited exited{*exit_code, deps_.runtime.was_oom_killed(deps_.paths.dir(id))};
+  if (auto handled = co_await deps_.driver.handle_now(live, exited, std::move(lock)); !handled)
+    log::warn("failed to remove a container after its exit",
+              {{"container", id}, {"error", handled.error().message}});
+}
+
+Task<void> Lifecycle::on_oom_kill(std::string id) {
+  if (const LivePtr live = deps_.records.get(id))
+    (void)co_await deps_.driver.handle_now(live, lifecycle::OomKilled{});  // none of its actions can fail
+}
+
+}  // namespace panal

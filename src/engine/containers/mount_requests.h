@@ -1,0 +1,42 @@
+// Parses and validates the mounts that a container requests with -v, --mount, --tmpfs and the image's VOLUME
+// entries. The rules and error messages are Docker's. These functions do no I/O.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "model/container.h"
+
+namespace panal {
+
+struct MountRequest {
+  Mount mount;
+  bool from_mount_api = false;  // from --mount, which is stricter than -v
+
+  // An anonymous volume from -v or the image yields to a mount of --volumes-from at the same target.
+  bool is_implicit_volume() const {
+    return mount.type == "volume" && mount.source.empty() && !from_mount_api;
+  }
+};
+
+Result<std::vector<MountRequest>> mount_requests(const Container& c);
+// Validates a mount without looking at the host.
+Result<> check_mount(const Mount& mount);
+Error invalid_mount_error(const Mount& mount, const std::string& reason);
+// Returns the propagation of a bind mount. One that overlaps the data root must receive unmount events, or it
+// would keep the mounts of removed containers busy.
+Result<std::string> bind_propagation(const Mount& mount, const std::string& data_root);
+
+struct VolumesFrom {
+  std::string container;
+  bool read_only = false;
+};
+// Parses "NAME", "NAME:ro" or "NAME:rw".
+Result<VolumesFrom> parse_volumes_from(const std::string& spec);
+
+// Returns the path in its shortest form, with a leading slash.
+std::string clean_absolute_path(const std::string& path);
+// Returns whether `path` is `directory` or is below it. Both are absolute, and symlinks are not resolved.
+bool is_within(const std::string& path, const std::string& directory);
+
+}  // namespace panal

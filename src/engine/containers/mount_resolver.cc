@@ -1,0 +1,130 @@
+#include "engine/containers/mount_resolver.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace panal {
+
+static bool has_mount_at(const Container& c, const std::string& destination) {
+  return std::ranges::find(c.mounts, destination, &MountPoint::destination) != c.mounts.end();
+}
+
+static void resolve_tmpfs(const MountRequest& request, MountPoint& point) {
+  const Mount& mount = request.mount;
+  if (!request.from_mount_api) point.mode = mount.consistency;  // with --mount, it has no effect on Linux
+  for (const auto& option : mount.tmpfs_options)
+    point.mode += (point.mode.empty() ? "" : ",") + join(option, "=");
+  point.tmpfs_size_bytes = mount.tmpfs_size_bytes;
+  point.tmpfs_mode = mount.tmpfs_mode;
+}
+
+Task<Result<>> MountResolver::resolve(Container& c) {
+  CO_TRY(auto requests, mount_requests(c));
+  CO_TRYV(inherit(c, requests));
+  std::erase_if(requests, [&](const MountRequest& request) {
+    return request.is_implicit_volume() && has_mount_at(c, clean_absolute_path(request.mount.target));
+  });
+  for (const MountRequest& request : requests) {
+    const Mount& mount = request.mount;
+    CO_TRYV(check_mount(mount));
+    MountPoint point{.type = mount.type,
+                     .destination = clean_absolute_path(mount.target),
+                     .propagation = mount.propagation,
+                     .rw = !mount.read_only};
+    if (has_mount_at(c, point.destination))
+      co_return fail(Code::kInvalid, "Duplicate mount point: " + point.destination);
+    if (mount.type == "bind") CO_TRYV(resolve_bind(request, point));
+    if (mount.type == "volume") CO_TRYV(co_await resolve_volume(c, request, point));
+    if (mount.type == "image") CO_TRYV(resolve_image(c, mount, point));
+    if (mount.type == "tmpfs") resolve_tmpfs(request, point);
+    c.mounts.push_back(std::move(point));
+  }
+  co_return Result<>{};
+}
+
+// Adds the mounts of --volumes-from, except at targets that `requests` mount explicitly. For a repeated
+// target, the last one wins.
+Result<> MountResolver::inherit(Container& c, const std::vector<MountRequest>& requests) const {
+  std::set<std::string> explicit_targets;
+  for (const auto& request : requests)
+    if (!request.is_implicit_volume()) explicit_targets.insert(clean_absolute_path(request.mount.target));
+
+  for (const auto& spec : c.host.volumes_from) {
+    TRY(const VolumesFrom from, parse_volumes_from(spec));
+    const auto source = deps_.records.find(from.container);
+    if (!source) return fail(Code::kInvalid, source.error().message);
+    for (MountPoint point : (*source)->record.mounts) {
+      const bool is_private = point.type == "tmpfs" || point.type == "image";
+      if (is_private || explicit_targets.contains(point.destination)) continue;
+      point.rw = point.rw && !from.read_only;
+      point.copy_up = false;
+      point.mode.clear();  // as in Docker
+      std::erase_if(c.mounts,
+                    [&](const MountPoint& other) { return other.destination == point.destination; });
+      c.mounts.push_back(std::move(point));
+    }
+  }
+  return {};
+}
+
+Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& point) const {
+  const Mount& mount = request.mount;
+  const bool has_recursive_read_only = deps_.settings.machine.recursive_read_only;
+  TRY(point.propagation, bind_propagation(mount, deps_.paths.data_root()));
+  if (!deps_.files.exists(mount.source)) {
+    if (request.from_mount_api && !mount.create_mountpoint)
+      return fail(invalid_mount_error(mount, "bind source path does not exist: " + mount.source));
+    TRYV(deps_.files.make_dirs(mount.source, 0755));
+  }
+  if (mount.ro_force_recursive && !has_recursive_read_only)
+    return fail(Code::kInvalid, "recursive read-only mounts require Linux 5.12 or later");
+  point.source = mount.source;
+  point.recursive = !mount.non_recursive;
+  // crun 1.8 supports recursive read-only mounts only for directories.
+  point.ro_recursive = mount.read_only && !mount.ro_non_recursive && has_recursive_read_only &&
+                       deps_.files.is_directory(mount.source);
+  if (!request.from_mount_api) point.mode = mount.consistency;
+  return {};
+}
+
+Task<Result<>> MountResolver::resolve_volume(const Container& c, const MountRequest& request,
+                                             MountPoint& point) {
+  const Mount& mount = request.mount;
+  const bool uses_default_driver = mount.driver_name.empty() && !request.from_mount_api;
+  const std::string& driver = uses_default_driver ? c.host.volume_driver : mount.driver_name;
+  bool created = false;
+  CO_TRY(const Volume* volume, co_await deps_.volumes.ensure(mount.source, driver, mount.volume_labels,
+                                                             mount.driver_options, created, c.id));
+  point.name = volume->name;
+  point.source = volume->mountpoint;
+  point.driver = volume->driver;
+  point.subpath = mount.subpath;
+  point.copy_up = !mount.no_copy;
+  // The mode has no effect. Inspect shows it as Docker does.
+  if (!request.from_mount_api) point.mode = mount.consistency;
+  if (point.mode.empty() && !request.is_implicit_volume()) point.mode = "z";
+  co_return Result<>{};
+}
+
+Result<> MountResolver::resolve_image(const Container& c, const Mount& mount, MountPoint& point) const {
+  const auto image = deps_.images.find(mount.source);
+  // This is not reported as kNotFound, which would make the CLI pull the container's image.
+  if (!image) return fail(invalid_mount_error(mount, image.error().message));
+  point.name = mount.source;
+  point.image_id = (*image)->id;
+  point.layers = (*image)->chain_ids;
+  point.subpath = mount.image_subpath;
+  point.source = deps_.paths.dir(c) + "/image-" + std::to_string(c.mounts.size()) + "/merged";
+  return {};
+}
+
+Task<void> MountResolver::roll_back(const Container& c) {
+  std::vector<std::string> created;
+  for (const auto& [name, volume] : deps_.volumes.all())
+    if (volume.owner_container == c.id) created.push_back(name);
+  for (const auto& name : created)
+    (void)co_await deps_.volumes.remove(name, true);  // the next daemon removes it as an orphan
+}
+
+}  // namespace panal

@@ -1,0 +1,38 @@
+// Resolves the mount requests of a new container to its mount points. It creates missing volumes and bind
+// sources, but mounts nothing.
+#pragma once
+#include "engine/containers/mount_requests.h"
+#include "engine/containers/paths.h"
+#include "engine/containers/records.h"
+#include "engine/containers/settings.h"
+#include "engine/volumes/volumes.h"
+
+namespace panal {
+
+class MountResolver {
+ public:
+  struct Deps {
+    HostFiles& files;
+    const Images& images;
+    Volumes& volumes;
+    const ContainerSettings& settings;
+    const ContainerPaths& paths;
+    const Records& records;
+  };
+  explicit MountResolver(Deps deps) : deps_(deps) {}
+
+  // Fills in `c.mounts`.
+  Task<Result<>> resolve(Container& c);
+  // Deletes the anonymous volumes that resolve() has created for a container whose creation has failed.
+  Task<void> roll_back(const Container& c);
+
+ private:
+  Result<> inherit(Container& c, const std::vector<MountRequest>& requests) const;
+  Result<> resolve_bind(const MountRequest& request, MountPoint& point) const;
+  Task<Result<>> resolve_volume(const Container& c, const MountRequest& request, MountPoint& point);
+  Result<> resolve_image(const Container& c, const Mount& mount, MountPoint& point) const;
+
+  Deps deps_;
+};
+
+}  // namespace panal

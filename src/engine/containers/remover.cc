@@ -1,0 +1,87 @@
+#include "engine/containers/remover.h"
+
+#include "base/log.h"
+
+namespace panal {
+
+// Beyond this, a removal deletes the files itself, which slows down clients that outpace the disk.
+static constexpr size_t kMaxBackgroundDeletions = 8;
+
+Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers leftovers) {
+  const Container& c = live->record;
+  const bool only_files = leftovers == lifecycle::Leftovers::kFilesOnly;
+  if (!only_files) {
+    co_await deps_.leases.revoke_all(live);
+    co_await deps_.bundles.tear_down(live, Records::Write::kDelayed);
+  }
+  co_await deps_.logs.wait_until_idle(live);
+  // A quota that remains limits nothing once the directory is gone.
+  if (!c.host.storage_opt.empty()) (void)deps_.settings.set_quota(deps_.paths.rootfs(c), 0);
+
+  // Only --rm gets here straight from a clean teardown, and then no client waits for the result.
+  const bool in_background = only_files && deleting_.size() < kMaxBackgroundDeletions;
+  if (!in_background) CO_TRYV(co_await remove_files(c.id));
+  deps_.runtime.clear_exit(c.id);
+  if (!c.remove_volumes)
+    for (const auto& mount : c.mounts)
+      if (mount.type == "volume") deps_.volumes.detach_from_container(mount.name);
+  CO_TRYV(deps_.records.erase(live));
+  if (in_background) scope_.spawn(remove_files_in_background(c.id));
+  deps_.execs.forget_all(*live);
+  co_return Result<>{};
+}
+
+Task<void> ContainerRemover::remove_anonymous_volumes(const Container& c) {
+  for (const auto& mount : c.mounts) {
+    if (mount.type != "volume") continue;
+    const auto volume = deps_.volumes.find(mount.name);
+    if (!volume || !(*volume)->anonymous || !deps_.records.containers_using_volume(mount.name).empty())
+      continue;
+    (void)co_await deps_.volumes.remove(mount.name, true);  // the next daemon removes it as an orphan
+  }
+}
+
+Task<Result<>> ContainerRemover::remove_files(std::string id) {
+  const std::string dir = deps_.paths.dir(id);
+  if (auto removed = co_await deps_.layers.remove_rootfs(dir + "/rootfs"); !removed)
+    log::warn("failed to remove a root file system",
+              {{"directory", dir}, {"error", removed.error().message}});
+  const auto work = [this, &dir] { return deps_.files.remove_tree(dir); };
+  co_return co_await blocking(deps_.loop, work, Lane::kLong);
+}
+
+Task<void> ContainerRemover::remove_files_in_background(std::string id) {
+  deleting_.insert(id);
+  if (auto removed = co_await remove_files(id); !removed)
+    log::warn("failed to delete the files of a removed container; the next daemon start retries",
+              {{"error", removed.error().message}});
+  deleting_.erase(id);
+}
+
+// Whatever cannot be removed now is tried again by the next daemon.
+Task<void> ContainerRemover::remove_orphans() {
+  co_await remove_orphaned_volumes();
+  deps_.execs.remove_orphans();
+  for (const auto& id : deps_.files.list_dir(deps_.settings.mapped_roots_dir))
+    if (const LivePtr live = deps_.records.get(id); !live || !lifecycle::holds_resources(live->state()))
+      deps_.namespaces.remove_mapped_root(id);
+  for (const auto& id : deps_.files.list_dir(deps_.settings.containers_dir)) {
+    const bool in_use =
+        deps_.records.get(id) || deleting_.contains(id) || deps_.conmon_pool.has_idle_conmon(id);
+    if (id.size() == 64 && !in_use) (void)co_await remove_files(id);
+  }
+  co_await deps_.images.collect_garbage();
+}
+
+Task<void> ContainerRemover::remove_orphaned_volumes() {
+  // They are listed before the first suspension, after which a creation may have volumes but no record yet.
+  std::vector<std::string> orphans;
+  for (const auto& [name, volume] : deps_.volumes.all())
+    if (!volume.owner_container.empty() && !deps_.records.get(volume.owner_container) &&
+        deps_.records.containers_using_volume(name).empty())
+      orphans.push_back(name);
+  co_await deps_.volumes.remove_orphans();
+  for (const auto& name : orphans) (void)co_await deps_.volumes.remove(name, true);
+}
+
+}  // namespace panal

@@ -1,0 +1,53 @@
+// Deletes containers with their files and anonymous volumes, and removes what a crash has left behind. The
+// record is deleted after the resources, so an interrupted removal can be repeated. The exception is the
+// files of an
+// --rm container, which are deleted after the response and become orphans if the daemon dies first.
+#pragma once
+#include "engine/containers/bundles.h"
+#include "engine/containers/execs.h"
+#include "engine/containers/rootfs_leases.h"
+
+namespace panal {
+
+class ContainerRemover {
+ public:
+  struct Deps {
+    Loop& loop;
+    Runtime& runtime;
+    HostFiles& files;
+    LayerStore& layers;
+    Images& images;
+    Volumes& volumes;
+    const ContainerSettings& settings;
+    const ContainerPaths& paths;
+    Records& records;
+    const ConmonPool& conmon_pool;
+    ContainerLogs& logs;
+    ContainerNamespaces& namespaces;
+    RootfsLeases& leases;
+    Bundles& bundles;
+    Execs& execs;
+  };
+  explicit ContainerRemover(Deps deps) : deps_(deps) {}
+
+  // Deletes the files and the record of a container that has no process. The caller holds its mutex.
+  Task<Result<>> remove(LivePtr live, lifecycle::Leftovers leftovers);
+  // Deletes the anonymous volumes of a removed container, unless another container uses them.
+  Task<void> remove_anonymous_volumes(const Container& c);
+  // In the background, removes the directories and volumes of incomplete creations and removals, the
+  // directories of old execs, and unused image data. Call it once, before any container is created.
+  void start_removing_orphans() { scope_.spawn(remove_orphans()); }
+  bool is_idle() const { return scope_.size() == 0; }
+
+ private:
+  Task<Result<>> remove_files(std::string id);
+  Task<void> remove_files_in_background(std::string id);
+  Task<void> remove_orphans();
+  Task<void> remove_orphaned_volumes();
+
+  Deps deps_;
+  std::set<std::string> deleting_;  // removed containers whose files are being deleted
+  Scope scope_;
+};
+
+}  // namespace panal

@@ -1,0 +1,55 @@
+#include "engine/containers/restart_scheduler.h"
+
+#include <algorithm>
+
+namespace panal {
+
+static constexpr Duration kDependencyTimeout = 30s;
+
+void RestartScheduler::schedule(const LivePtr& live, Duration delay) {
+  cancel(live->record.id);
+  timers_[live->record.id] = loop_.call_after(delay, [this, live] {
+    timers_.erase(live->record.id);
+    scope_.spawn(restart_when_ready(live));
+  });
+}
+
+void RestartScheduler::cancel(const std::string& id) {
+  if (const auto timer = timers_.extract(id)) loop_.cancel(timer.mapped());
+}
+
+void RestartScheduler::on_started(const Container& started) {
+  const auto is_started = [&](const std::string& reference) {
+    const auto found = records_.find(reference);
+    return found && (*found)->record.id == started.id;
+  };
+  std::vector<LivePtr> dependents;
+  for (const auto& [id, timer] : timers_)
+    if (LivePtr live = records_.get(id);
+        live && std::ranges::any_of(start_dependencies(live->record), is_started))
+      dependents.push_back(std::move(live));
+  for (const auto& live : dependents) {
+    cancel(live->record.id);
+    scope_.spawn(restart_when_ready(live));
+  }
+}
+
+// Waits for dependencies that are about to start. The wait is limited because they may fail or form a cycle;
+// the start then fails and is retried.
+Task<void> RestartScheduler::restart_when_ready(LivePtr live) {
+  using lifecycle::State;
+  (co_await suspension_.lock(loop_)).release();
+  const MonoTime deadline = loop_.now() + kDependencyTimeout;
+  for (const auto& reference : start_dependencies(live->record)) {
+    while (live->state() == State::kRestarting && !stopping_ && loop_.now() < deadline) {
+      const LivePtr dependency = records_.find(reference).value_or(nullptr);
+      if (!dependency || dependency == live || is_up(dependency->record.state.phase)) break;
+      const State state = dependency->state();
+      if (state != State::kExiting && state != State::kRestarting && state != State::kStarting) break;
+      co_await dependency->changed.wait(loop_, 1s);
+    }
+  }
+  co_await restart_(live);
+}
+
+}  // namespace panal
