@@ -4,12 +4,12 @@
 
 #include "base/fd.h"
 #include "client/config.h"
-#include "client/sha256.h"
+#include "sys/tls/sha256_digest.h"
 
 namespace panal::client {
 
 std::string context_dir(const Config& config, std::string_view kind, const std::string& name) {
-  return config.dir() + "/contexts/" + std::string(kind) + "/" + sha256(name);
+  return config.dir() + "/contexts/" + std::string(kind) + "/" + sha256_hex(name);
 }
 
 static ContextEntry parse_context(const Config& config, const Json& meta) {

@@ -1,8 +1,9 @@
-// Defines lazy stubs for the OpenSSL functions that code shared with the daemon calls: the encryption of
-// swarm backups, and the TLS server of `panal ui`. A call without a stub makes the linker add the libraries,
-// which then load at every start. test_package.StartTest detects that.
+// Defines lazy stubs for the OpenSSL functions that code shared with the daemon calls: SHA-256, the
+// encryption of swarm backups, and the TLS server of `panal ui`. A call without a stub makes the linker add
+// the libraries, which then load at every start. test_package.StartTest detects that.
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
+#include <openssl/sha.h>
 
 #include "client/openssl_loader.h"
 
@@ -16,6 +17,9 @@ using ConstBytes = const unsigned char*;
 extern "C" {
 
 CALL(int, RAND_bytes, (Bytes out, int size), (out, size))
+CALL(int, SHA256_Init, (SHA256_CTX * context), (context))
+CALL(int, SHA256_Update, (SHA256_CTX * context, const void* data, size_t size), (context, data, size))
+CALL(int, SHA256_Final, (Bytes out, SHA256_CTX* context), (out, context))
 CALL(const EVP_MD*, EVP_sha256, (), ())
 CALL(Bytes, HMAC,
      (const EVP_MD* digest, const void* key, int key_size, ConstBytes data, size_t size, Bytes out,

@@ -1,7 +1,6 @@
 #include "sys/layers/disk_layer_store.h"
 
 #include <fcntl.h>
-#include <openssl/sha.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 
@@ -15,16 +14,11 @@
 #include "base/text.h"
 #include "sys/layers/overlay_mount.h"
 #include "sys/process/unpack_process.h"
+#include "sys/tls/sha256_digest.h"
 
 namespace panal {
 
 static constexpr size_t kMaxUnpackOutputBytes = 64 << 20;
-
-std::string sha256_hex(std::string_view data) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest;
-  ::SHA256(reinterpret_cast<const unsigned char*>(data.data()), data.size(), digest.data());
-  return hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
-}
 
 DiskLayerStore::DiskLayerStore(AsioLoop& loop, Entropy& entropy, std::string root, std::string unpack_path)
     : loop_(loop),

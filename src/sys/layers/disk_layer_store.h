@@ -84,6 +84,4 @@ class DiskLayerStore final : public LayerStore {
   VolumePopulator populator_;
 };
 
-std::string sha256_hex(std::string_view data);
-
 }  // namespace panal

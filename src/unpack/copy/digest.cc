@@ -1,5 +1,5 @@
 // Computes the content digest of a copy's sources, which is part of the step's cache key.
-#include "unpack/digest.h"
+#include "sys/tls/sha256_digest.h"
 
 #include <fcntl.h>
 

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/result.h"
+#include "sys/tls/sha256_digest.h"
 #include "unpack/archive_reader.h"
-#include "unpack/digest.h"
 
 namespace panal {
 

@@ -9,8 +9,8 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "client/client.h"
-#include "client/sha256.h"
 #include "kit.pb.h"
+#include "sys/tls/sha256_digest.h"
 
 namespace panal::cli {
 
@@ -38,13 +38,13 @@ class PendingBlob {
   Result<> append(const std::string& data) {
     if (!file_) file_ = Fd(::open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
     if (!file_) return fail(sys_error(errno, "open", path_));
-    hash_.update(data);
+    hash_.add(data);
     size_ += static_cast<int64_t>(data.size());
     return write_all(file_.get(), data);
   }
   Result<std::string> commit(const std::string& dir, const std::string& expected) {
     TRYV(append(""));
-    const std::string digest = "sha256:" + hash_.finish();
+    const std::string digest = hash_.finish();
     if (!expected.empty() && digest != expected)
       return fail(Code::kInvalid, "digest mismatch: expected blob " + expected + ", but received " + digest);
     const std::string path = dir + digest.substr(digest.find(':') + 1);
@@ -57,7 +57,7 @@ class PendingBlob {
  private:
   std::string path_;
   Fd file_;
-  Sha256 hash_;
+  Sha256Digest hash_;
   int64_t size_ = 0;
 };
 
@@ -117,7 +117,7 @@ Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
       const auto path = blob_path(request.expected());
       if (path && exists(*path))
         co_return fail(Code::kConflict, "content " + request.expected() + ": already exists");
-      pending = std::make_unique<PendingBlob>(blobs_dir + ".new-" + sha256(request.name()).substr(0, 16));
+      pending = std::make_unique<PendingBlob>(blobs_dir + ".new-" + sha256_hex(request.name()).substr(0, 16));
     }
     if (!request.data().empty()) {
       if (request.offset() != pending->size())
