@@ -61,11 +61,11 @@ void add_names(std::set<std::string>& out, const Json& object, const NameSource&
 void add_object_names(std::set<std::string>& out, std::string_view placeholder, const Args& global) {
   const NameSource* source = find_name_source(placeholder);
   if (!source) return;
-  const Config config = Config::load(global.get("config"));
+  const client::Config config = client::Config::load(global.get("config"));
   const auto address =
-      resolve_address(config, {.host = global.get("host"), .context = global.get("context")});
+      client::resolve_address(config, {.host = global.get("host"), .context = global.get("context")});
   if (!address) return;
-  Client client(*address, config.headers(), "");
+  client::Client client(*address, config.headers(), "");
   const auto response = client.get(std::string(source->path));
   if (!response) return;
   const JsonArray& objects = response->is_array() ? response->get_array() : array_at(*response, {"Volumes"});

@@ -30,6 +30,18 @@ namespace panal::cli {
 // Emits fmt::vformat in this file, so that other files do not resolve it from the shared library.
 [[gnu::used]] static std::string (*const kFormat)(fmt::string_view, fmt::format_args) = fmt::vformat;
 
+namespace {
+
+// How the user started the program.
+struct Invocation {
+  std::string program;  // "panal" or "docker"
+  std::string bin_dir;
+  std::vector<std::string> argv;  // without the program's name
+  Args global = {};               // the flags before the command
+};
+
+}  // namespace
+
 // Prints the text to stdout and returns exit code 0.
 static int print_text(const std::string& text) {
   std::fputs(text.c_str(), stdout);
@@ -85,44 +97,65 @@ static int report_unknown_command(const std::vector<std::string>& args, const st
                             in_group ? program + " " + args[0] : program, 1);
 }
 
-static ConnectionOptions read_connection_options(const Args& args) {
-  return {args.get("host"),           args.get("context"),   args.get_bool("tls") || args.has("tlsverify"),
-          args.get_bool("tlsverify"), args.get("tlscacert"), args.get("tlscert"),
-          args.get("tlskey")};
+static client::ConnectionOptions read_connection_options(const Args& global) {
+  return {.host = global.get("host"),
+          .context = global.get("context"),
+          .tls = global.get_bool("tls") || global.has("tlsverify"),
+          .verify = global.get_bool("tlsverify"),
+          .ca = global.get("tlscacert"),
+          .certificate = global.get("tlscert"),
+          .key = global.get("tlskey")};
 }
 
-static int run_command(const Command& command, std::span<const std::string> argv, const Args& global,
-                       const std::string& program, const std::string& command_path,
-                       const std::string& bin_dir) {
-  std::string deprecation_notices;
+static client::Client make_client(const Invocation& invocation, const client::Config& config,
+                                  client::Address address) {
+  address.docker_wording = invocation.program == "docker";
+  return {std::move(address), config.headers(), client::get_env("DOCKER_API_VERSION")};
+}
+
+// Runs a command whose arguments are valid.
+static Result<int> execute(const Invocation& invocation, const Command& command,
+                           const std::string& command_path, Args args) {
+  client::Config config = client::Config::load(invocation.global.get("config"));
+  const client::ConnectionOptions connection = read_connection_options(invocation.global);
+  const auto address = client::resolve_address(config, connection);
+  // A broken context must not stop the commands that can repair it, or those that need no daemon.
+  const bool works_without_daemon = command.name.starts_with("context ") || command.name == "completion";
+  if (!address && !works_without_daemon) return fail(address.error());
+
+  client::Client client = make_client(invocation, config, address.value_or(client::Address{}));
+  Session session{.program = invocation.program,
+                  .command_path = command_path,
+                  .bin_dir = invocation.bin_dir,
+                  .command = command,
+                  .args = std::move(args),
+                  .config = std::move(config),
+                  .connection = connection,
+                  .client = std::move(client)};
+  return command.run(session);
+}
+
+// As in the Docker CLI, an invalid flag exits with 125, and any other error with 1.
+static int run_command(const Invocation& invocation, const Command& command, const std::string& command_path,
+                       std::span<const std::string> argv) {
+  const auto usage_error = [&](const std::string& message, int code) {
+    return report_usage_error(message, usage_line(command, command_path), command_path, code);
+  };
   const Flag help[] = {{"help", 0, FlagType::kBool, ""}};
-  std::vector<Flags> tables(command.flags.begin(), command.flags.end());
-  tables.push_back(help);
-  auto args = parse_args(argv, tables, command.stops_at_positional, deprecation_notices);
-  if (!args)
-    return report_usage_error(explain_unsupported_flag(command.name, args.error().message),
-                              usage_line(command, command_path), command_path, 125);
+  std::vector<Flags> flag_sets(command.flags.begin(), command.flags.end());
+  flag_sets.emplace_back(help);
+
+  std::string deprecation_notices;
+  auto args = parse_args(argv, flag_sets, command.stops_at_positional, deprecation_notices);
+  if (!args) return usage_error(explain_unsupported_flag(command.name, args.error().message), 125);
   if (args->get_bool("help")) return print_text(command_help(command, command_path));
   if (const auto valid = validate_flags(command, *args); !valid)
-    return report_usage_error(valid.error().message, usage_line(command, command_path), command_path, 125);
+    return usage_error(valid.error().message, 125);
   std::fputs(deprecation_notices.c_str(), stdout);
-  if (const std::string count_error = check_argument_count(command, args->positional.size());
-      !count_error.empty())
-    return report_usage_error(program + ": '" + command_path + "' " + count_error,
-                              usage_line(command, command_path), command_path, 1);
-  Config config = Config::load(global.get("config"));
-  const ConnectionOptions connection = read_connection_options(global);
-  auto address = resolve_address(config, connection);
-  if (address) address->docker_wording = program == "docker";
-  const bool works_without_daemon = command.name.starts_with("context ") || command.name == "completion";
-  if (!address && !works_without_daemon) {
-    print_error(address.error().message);
-    return 1;
-  }
-  Client client(address ? *address : Address{}, config.headers(), get_env("DOCKER_API_VERSION"));
-  Session session{program,          command_path,      bin_dir,    command,
-                  std::move(*args), std::move(config), connection, std::move(client)};
-  const auto exit_code = command.run(session);
+  if (const std::string problem = check_argument_count(command, args->positional.size()); !problem.empty())
+    return usage_error(invocation.program + ": '" + command_path + "' " + problem, 1);
+
+  const auto exit_code = execute(invocation, command, command_path, std::move(*args));
   if (exit_code) return *exit_code;
   if (output_pipe_broke()) exit_by_sigpipe();
   print_error(exit_code.error().message);
@@ -130,18 +163,77 @@ static int run_command(const Command& command, std::span<const std::string> argv
 }
 
 // Compose parses its own arguments, because it also takes flags before its subcommand.
-static int run_compose_command(const std::vector<std::string>& args, const Args& global,
-                               const std::string& program, const std::string& bin_dir) {
-  const Config config = Config::load(global.get("config"));
-  const ConnectionOptions connection = read_connection_options(global);
-  auto address = resolve_address(config, connection);
+static int run_compose_command(const Invocation& invocation, const std::vector<std::string>& argv) {
+  const client::Config config = client::Config::load(invocation.global.get("config"));
+  const client::ConnectionOptions connection = read_connection_options(invocation.global);
+  const auto address = client::resolve_address(config, connection);
   if (!address) {
     print_error(address.error().message);
     return 1;
   }
-  address->docker_wording = program == "docker";
-  Client client(*address, config.headers(), get_env("DOCKER_API_VERSION"));
-  return compose::run_compose({client, config, bin_dir, connection}, {args.begin() + 1, args.end()});
+  const client::Client client = make_client(invocation, config, *address);
+  return compose::run_compose({client, config, invocation.bin_dir, connection}, argv);
+}
+
+// Handles a group without a subcommand, such as `panal container`. `rest` is empty or starts with a flag.
+static int show_group(const Invocation& invocation, const std::string& group,
+                      const std::vector<std::string>& rest) {
+  const std::string command_path = invocation.program + " " + group;
+  if (!rest.empty() && rest[0] != "--help")
+    return report_usage_error("unknown flag: " + rest[0], "Usage:  " + command_path + " COMMAND",
+                              command_path, 125);
+  std::fputs(group_help(group, invocation.program).c_str(), rest.empty() ? stderr : stdout);
+  return 0;
+}
+
+// `args` starts with the name of the command. A built-in command takes precedence over a plugin, except that
+// buildx has more subcommands than the built-in ones.
+static int dispatch(const Invocation& invocation, const std::vector<std::string>& args) {
+  const std::string& name = args[0];
+  const std::vector<std::string> rest(args.begin() + 1, args.end());
+  const std::string config_dir = invocation.global.get("config");
+  if (name == "daemon") return exec_daemon(rest, invocation.bin_dir);
+  if (name == "lab")
+    return run_lab_command(rest, invocation.bin_dir,
+                           {config_dir, read_connection_options(invocation.global)});
+  if (name == "compose") return run_compose_command(invocation, rest);
+
+  // This returns only if the plugin is not installed.
+  const auto try_plugin = [&] { run_plugin(name, invocation.argv, client::Config::load(config_dir)); };
+  if (name == "buildx") try_plugin();
+  std::vector<std::string> command_args = args;
+  if (const Command* command = find_command(command_args)) {
+    const std::string typed = join(std::span(args).first(args.size() - command_args.size()), " ");
+    return run_command(invocation, *command, invocation.program + " " + typed, command_args);
+  }
+  if (!group_description(name).empty() && (rest.empty() || rest[0].starts_with('-')))
+    return show_group(invocation, name, rest);
+  try_plugin();
+  return report_unknown_command(args, invocation.program);
+}
+
+// Runs the hidden commands behind shell completion and the generated documentation. Returns nullopt for any
+// other command.
+static std::optional<int> run_hidden_command(const Invocation& invocation) {
+  const std::vector<std::string>& argv = invocation.argv;
+  if (argv.empty()) return std::nullopt;
+  if (argv[0] == "__complete") {
+    if (argv.size() > 2 && argv[1] == "lab") return complete_lab({argv.begin() + 2, argv.end()});
+    if (argv.size() > 2 && argv[1] == "daemon")
+      return complete_daemon(invocation.bin_dir + "/panald", argv.back());
+    return complete({argv.begin() + 1, argv.end()});
+  }
+  if (argv[0] != "__reference") return std::nullopt;
+  const bool is_markdown = argv.size() == 2 && argv[1] == "markdown";
+  return print_text(is_markdown ? markdown_reference() : all_commands_help() + compose::reference_text());
+}
+
+static Result<Args> parse_global_flags(const std::vector<std::string>& argv) {
+  std::string deprecation_notices;
+  TRY(Args global, parse_args(argv, std::array{global_flags()}, true, deprecation_notices));
+  if (global.get_list("host").size() > 1)
+    return invalid_flag_value("-H, --host", global.get("host"), "specify only one -H");
+  return global;
 }
 
 // Returns the directory of Panal's executables. /proc may belong to another PID namespace, so AT_EXECFN is
@@ -154,70 +246,38 @@ static std::string find_bin_dir() {
   return program.parent_path();
 }
 
+static Invocation read_invocation(int argc, char** argv) {
+  const std::string invoked_as = std::filesystem::path(argc > 0 ? argv[0] : "panal").filename();
+  const bool is_compose = invoked_as == "docker-compose";
+  const std::vector<std::string> args(argv + (argc > 0), argv + argc);
+  return {.program = invoked_as == "docker" || is_compose ? "docker" : "panal",
+          .bin_dir = find_bin_dir(),
+          .argv = is_compose ? compose::translate_standalone_args(args) : args};
+}
+
 static int run(int argc, char** argv) {
   ::signal(SIGPIPE, SIG_IGN);
   register_lab(make_lab_handler, find_lab_host);
-  const std::string bin_dir = find_bin_dir();
-  const std::string invoked_as = std::filesystem::path(argc > 0 ? argv[0] : "panal").filename();
-  const bool is_compose = invoked_as == "docker-compose";
-  const std::string program = invoked_as == "docker" || is_compose ? "docker" : "panal";
-  const std::vector<std::string> raw_args(argv + (argc > 0), argv + argc);
-  const std::vector<std::string> all_args =
-      is_compose ? compose::translate_standalone_args(raw_args) : raw_args;
-  if (all_args.size() > 2 && all_args[0] == "__complete" && all_args[1] == "lab")
-    return complete_lab({all_args.begin() + 2, all_args.end()});
-  if (all_args.size() > 2 && all_args[0] == "__complete" && all_args[1] == "daemon")
-    return complete_daemon(bin_dir + "/panald", all_args.back());
-  if (!all_args.empty() && all_args[0] == "__complete")
-    return complete({all_args.begin() + 1, all_args.end()});
-  if (all_args.size() == 2 && all_args[0] == "__reference" && all_args[1] == "markdown")
-    return print_text(markdown_reference());
-  if (!all_args.empty() && all_args[0] == "__reference")
-    return print_text(all_commands_help() + compose::reference_text());
+  Invocation invocation = read_invocation(argc, argv);
+  if (const auto exit_code = run_hidden_command(invocation)) return *exit_code;
 
-  std::string deprecation_notices;
-  const auto global = parse_args(all_args, std::array{global_flags()}, true, deprecation_notices);
+  const std::string& program = invocation.program;
+  auto global = parse_global_flags(invocation.argv);
   if (!global)
     return report_usage_error(global.error().message, "Usage:  " + program + " [OPTIONS] COMMAND [ARG...]",
                               program, 125);
-  if (global->get_list("host").size() > 1)
-    return report_usage_error(
-        "invalid argument \"" + global->get("host") + "\" for \"-H, --host\" flag: specify only one -H",
-        "Usage:  " + program + " [OPTIONS] COMMAND [ARG...]", program, 125);
   // The flag overrides the variable, also for child processes.
   if (global->has("tlsverify") && !global->get_bool("tlsverify")) ::unsetenv("DOCKER_TLS_VERIFY");
-  std::vector<std::string> args = global->positional;
   if (global->get_bool("version")) return print_text(version_line() + "\n");
-  const bool wants_help = global->get_bool("help") || (!args.empty() && args[0] == "help");
-  if (!args.empty() && args[0] == "help") args.erase(args.begin());
+
+  // Both `panal help COMMAND` and `panal --help COMMAND` mean `panal COMMAND --help`.
+  std::vector<std::string> args = global->positional;
+  const bool is_help_command = !args.empty() && args[0] == "help";
+  if (is_help_command) args.erase(args.begin());
   if (args.empty()) return print_text(root_help(program));
-  if (wants_help) args.push_back("--help");
-  if (args[0] == "daemon") return exec_daemon({args.begin() + 1, args.end()}, bin_dir);
-  if (args[0] == "lab")
-    return run_lab_command({args.begin() + 1, args.end()}, bin_dir,
-                           {global->get("config"), read_connection_options(*global)});
-
-  if (args[0] == "compose") return run_compose_command(args, *global, program, bin_dir);
-
-  const Config config = args[0] == "buildx" ? Config::load(global->get("config")) : Config();
-  // Returns only if the plugin is not installed.
-  if (args[0] == "buildx") run_plugin(args[0], all_args, config);
-  std::vector<std::string> rest = args;
-  if (const Command* command = find_command(rest)) {
-    std::string raw_args = program;
-    for (size_t i = 0; i < args.size() - rest.size(); ++i) raw_args += " " + args[i];
-    return run_command(*command, rest, *global, program, raw_args, bin_dir);
-  }
-  if (!group_description(args[0]).empty() && (args.size() == 1 || args[1].starts_with('-'))) {
-    const bool wants_help_text = args.size() > 1 && args[1] == "--help";
-    if (args.size() > 1 && !wants_help_text)
-      return report_usage_error("unknown flag: " + args[1], "Usage:  " + program + " " + args[0] + " COMMAND",
-                                program + " " + args[0], 125);
-    std::fputs(group_help(args[0], program).c_str(), wants_help_text ? stdout : stderr);
-    return 0;
-  }
-  run_plugin(args[0], all_args, Config::load(global->get("config")));
-  return report_unknown_command(args, program);
+  if (is_help_command || global->get_bool("help")) args.emplace_back("--help");
+  invocation.global = std::move(*global);
+  return dispatch(invocation, args);
 }
 
 }  // namespace panal::cli

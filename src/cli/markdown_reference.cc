@@ -63,7 +63,7 @@ std::string heading_link(const std::string& text, std::string heading) {
   return "[" + text + "](#" + heading + ")";
 }
 
-/// Refers to an earlier command instead of repeating its options, if the two share most of a long list.
+// Refers to an earlier command instead of repeating its options, if the two share most of a long list.
 std::string format_options(const ReferenceEntry& entry, std::span<const ReferenceEntry> earlier) {
   constexpr size_t kMinShared = 10;
   const FlagList flags = visible_flags(entry.command.flags);
@@ -121,7 +121,7 @@ ReferenceSection compose_section() {
   return out;
 }
 
-/// One section for each group of commands, in the order of the tables. Commands without a group come last.
+// One section for each group of commands, in the order of the tables. Commands without a group come last.
 std::vector<ReferenceSection> reference_sections() {
   std::vector<ReferenceSection> out;
   ReferenceSection other{"other", "", {}};

@@ -23,7 +23,7 @@ namespace {
 constexpr int kMaxInterrupts = 3;
 
 // Returns the first executable of that name in the plugin directories, or an empty string.
-std::string find_plugin(const std::string& name, const Config& config) {
+std::string find_plugin(const std::string& name, const client::Config& config) {
   std::vector<std::string> directories;
   for (const auto& directory : array_at(config.values(), {"cliPluginsExtraDirs"}))
     directories.push_back(str(directory));
@@ -103,7 +103,7 @@ Result<int> run_until_exit(const std::string& program, std::vector<std::string> 
 
 }  // namespace
 
-void run_plugin(const std::string& name, std::vector<std::string> args, const Config& config) {
+void run_plugin(const std::string& name, std::vector<std::string> args, const client::Config& config) {
   const std::string program = is_valid_name(name, 1) ? find_plugin(name, config) : "";
   if (program.empty()) return;
   std::error_code error;

@@ -5,8 +5,8 @@
 
 namespace panal::cli {
 
-/// Runs the plugin of that name with all the arguments and exits with its exit code. Returns if there is no
-/// valid plugin of that name.
-void run_plugin(const std::string& name, std::vector<std::string> args, const Config& config);
+// Runs the plugin of that name with all the arguments and exits with its exit code. Returns if there is no
+// valid plugin of that name.
+void run_plugin(const std::string& name, std::vector<std::string> args, const client::Config& config);
 
 }  // namespace panal::cli

@@ -104,20 +104,3 @@ class Client {
 };
 
 }  // namespace panal::client
-
-// COMPAT
-namespace panal::cli {
-using client::BodySink;
-using client::Client;
-using client::Headers;
-using client::HijackedConnection;
-using client::PendingResponse;
-using panal::array_at;
-using panal::find_at;
-using panal::int_at;
-using panal::object_at;
-using panal::string_at;
-inline std::string encode_filter(std::string_view key, std::string_view value) {
-  return url_encode(dump(JsonObject{{key, JsonArray{Json(value)}}}));
-}
-}  // namespace panal::cli

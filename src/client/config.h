@@ -60,18 +60,3 @@ std::string current_context(const Config& config, const ConnectionOptions& optio
 Result<std::string> normalize_host(const std::string& host, bool tls);
 
 }  // namespace panal::client
-
-// COMPAT
-namespace panal::cli {
-using client::Config;
-using client::ConnectionOptions;
-using client::context_dir;
-using client::context_names;
-using client::current_context;
-using client::get_env;
-using client::normalize_host;
-using client::proxy_variables;
-using client::read_context;
-using client::resolve_address;
-using client::to_command_line_flags;
-}  // namespace panal::cli

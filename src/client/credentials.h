@@ -33,16 +33,3 @@ JsonObject load_all_credentials(const Config& config);
 Headers auth_header_for_build(const Config& config);
 
 }  // namespace panal::client
-
-// COMPAT
-namespace panal::cli {
-using client::auth_header_for_build;
-using client::auth_header_for_image;
-using client::Credentials;
-using client::erase_credentials;
-using client::is_stored_unencrypted;
-using client::load_all_credentials;
-using client::load_credentials;
-using client::registry_key;
-using client::store_credentials;
-}  // namespace panal::cli

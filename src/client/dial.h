@@ -20,10 +20,3 @@ Result<Fd> dial(const Address& address);
 Result<Fd> start_tls(Fd socket, const Address& address, const std::string& server_name);
 
 }  // namespace panal::client
-
-// COMPAT
-namespace panal::cli {
-using client::Address;
-using client::dial;
-using client::start_tls;
-}  // namespace panal::cli

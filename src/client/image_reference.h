@@ -14,10 +14,3 @@ ImageReference split_reference(const std::string& text);
 std::string qualify_repository(const std::string& repository);
 
 }  // namespace panal::client
-
-// COMPAT
-namespace panal::cli {
-using client::ImageReference;
-using client::qualify_repository;
-using client::split_reference;
-}  // namespace panal::cli

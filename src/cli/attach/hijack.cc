@@ -16,7 +16,7 @@ namespace {
 
 class StreamRelay {
  public:
-  StreamRelay(HijackedConnection connection, const StreamOptions& options)
+  StreamRelay(client::HijackedConnection connection, const StreamOptions& options)
       : connection_(std::move(connection)),
         options_(options),
         copier_(connection_.multiplexed),
@@ -85,7 +85,7 @@ class StreamRelay {
     return n > 0 && copier_.feed({data, static_cast<size_t>(n)});
   }
 
-  HijackedConnection connection_;
+  client::HijackedConnection connection_;
   const StreamOptions& options_;
   StreamCopier copier_;
   DetachFilter detach_filter_;
@@ -97,7 +97,7 @@ class StreamRelay {
 
 }  // namespace
 
-Result<StreamEnd> relay_streams(HijackedConnection connection, const StreamOptions& options) {
+Result<StreamEnd> relay_streams(client::HijackedConnection connection, const StreamOptions& options) {
   return StreamRelay(std::move(connection), options).run();
 }
 

@@ -21,7 +21,7 @@ enum class StreamEnd { kClosed, kDetached };
 
 // Relays until the process closes its output or the user detaches. An error comes from the daemon or from
 // writing the output.
-Result<StreamEnd> relay_streams(HijackedConnection connection, const StreamOptions& options);
+Result<StreamEnd> relay_streams(client::HijackedConnection connection, const StreamOptions& options);
 
 // Resizes the TTY of a container or of an exec process.
 using TtyResizer = std::function<Result<>(int rows, int columns)>;

@@ -9,8 +9,8 @@ namespace panal::cli {
 class StreamCopier {
  public:
   explicit StreamCopier(bool multiplexed) : multiplexed_(multiplexed) {}
-  /// Copies the payload to stdout and stderr. Returns false when the daemon reported an error or a write
-  /// failed; error() then has the message.
+  // Copies the payload to stdout and stderr. Returns false when the daemon reported an error or a write
+  // failed; error() then has the message.
   bool feed(std::string_view data);
   const std::string& error() const { return error_; }
 

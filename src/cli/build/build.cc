@@ -61,7 +61,7 @@ Result<> tag_oci_layout(const BuildRequest& request, const BuildResult& build_re
   return {};
 }
 
-Result<int> build_with_buildkit(Session& session, HijackedConnection connection) {
+Result<int> build_with_buildkit(Session& session, client::HijackedConnection connection) {
   if (session.args.get_bool("squash"))
     print_error(
         "WARNING: --squash has no effect with BuildKit: use a multi-stage Dockerfile, or DOCKER_BUILDKIT=0");
@@ -69,8 +69,8 @@ Result<int> build_with_buildkit(Session& session, HijackedConnection connection)
   if (!request) return fail(request.error().code, "ERROR: failed to build: " + request.error().message);
   const bool quiet = session.args.get_bool("quiet");
   std::string progress_mode = session.args.get("progress");
-  if (!session.args.has("progress") && !get_env("BUILDKIT_PROGRESS").empty())
-    progress_mode = get_env("BUILDKIT_PROGRESS");
+  if (!session.args.has("progress") && !client::get_env("BUILDKIT_PROGRESS").empty())
+    progress_mode = client::get_env("BUILDKIT_PROGRESS");
   if (quiet && session.args.has("progress") && progress_mode != "quiet" && progress_mode != "auto")
     return fail(Code::kInvalid, "ERROR: progress=" + progress_mode + " and quiet cannot be used together");
   if (quiet) progress_mode = "quiet";
@@ -102,7 +102,7 @@ Result<int> build_with_buildkit(Session& session, HijackedConnection connection)
 
 // Like the Docker CLI, the client selects the classic builder if DOCKER_BUILDKIT is false.
 Result<int> build_image(Session& session) {
-  const std::string buildkit_setting = get_env("DOCKER_BUILDKIT");
+  const std::string buildkit_setting = client::get_env("DOCKER_BUILDKIT");
   const std::string classic_flag = find_classic_only_flag(session.args),
                     buildkit_flag = find_buildkit_only_flag(session.args);
   const auto reject = [&](const std::string& reason) {

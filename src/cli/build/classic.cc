@@ -33,7 +33,7 @@ namespace {
 // Dockerfile's default.
 JsonObject collect_build_args(const Session& session) {
   JsonObject values;
-  for (const auto& [name, value] : proxy_variables(session.config, session.client.address().host))
+  for (const auto& [name, value] : client::proxy_variables(session.config, session.client.address().host))
     values[name] = value;
   for (const auto& text : session.args.get_list("build-arg")) {
     const size_t equals = text.find('=');
@@ -153,7 +153,7 @@ Result<BuildContext> prepare_directory_context(const Session& session, const std
 // Uploads the archive, prints the build output and returns the exit code.
 Result<int> upload_context(Session& session, const std::string& query, int archive_fd,
                            JsonProgressPrinter& progress) {
-  Headers headers = auth_header_for_build(session.config);
+  client::Headers headers = client::auth_header_for_build(session.config);
   headers.emplace_back("Content-Type", "application/x-tar");
   TRYV(session.client.upload("POST", query, archive_fd, progress.sink(), headers));
   if (const auto result = progress.result(); !result) {

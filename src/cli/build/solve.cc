@@ -32,7 +32,7 @@ std::string generate_id() {
 // header.
 class UpgradedStream final : public panal::Stream {
  public:
-  UpgradedStream(AsioLoop& loop, cli::HijackedConnection stream)
+  UpgradedStream(AsioLoop& loop, client::HijackedConnection stream)
       : buffered_(std::move(stream.buffered)), stream_(loop, std::move(stream.fd)) {}
   Task<Result<size_t>> read(std::span<char> into) override {
     if (buffered_.empty()) return stream_.read(into);
@@ -65,7 +65,7 @@ struct CallResult {
 class Solver {
  public:
   Solver(AsioLoop& loop, BuildRequest& request, Trace& trace, BuildDisplay& display,
-         cli::HijackedConnection control, cli::HijackedConnection session)
+         client::HijackedConnection control, client::HijackedConnection session)
       : loop_(loop),
         request_(request),
         trace_(trace),
@@ -242,24 +242,24 @@ class Solver {
 
 }  // namespace
 
-Result<cli::HijackedConnection> connect_builder(const Client& client) {
+Result<client::HijackedConnection> connect_builder(const client::Client& client) {
   auto out = client.upgrade("/grpc", "h2c");
   const Code code = out ? Code::kUnsupported : out.error().code;
   if (out || code == Code::kUnavailable || code == Code::kForbidden) return out;
   return fail(Code::kUnsupported, out.error().message);
 }
 
-Result<BuildResult> run_build(const Client& client, cli::HijackedConnection control, BuildRequest& request,
-                              Trace& trace, BuildDisplay& display) {
+Result<BuildResult> run_build(const client::Client& client, client::HijackedConnection control,
+                              BuildRequest& request, Trace& trace, BuildDisplay& display) {
   const std::string session_id = generate_id();
   request.solve_request.set_ref(generate_id());
   request.solve_request.set_session(session_id);
-  Headers headers{{"X-Docker-Expose-Session-Uuid", session_id},
-                  {"X-Docker-Expose-Session-Name", ""},
-                  {"X-Docker-Expose-Session-Sharedkey", request.resources.shared_key}};
+  client::Headers headers{{"X-Docker-Expose-Session-Uuid", session_id},
+                          {"X-Docker-Expose-Session-Name", ""},
+                          {"X-Docker-Expose-Session-Sharedkey", request.resources.shared_key}};
   for (const auto& method : session_methods())
     headers.emplace_back("X-Docker-Expose-Session-Grpc-Method", method);
-  TRY(cli::HijackedConnection session, client.upgrade("/session", "h2c", "", headers));
+  TRY(client::HijackedConnection session, client.upgrade("/session", "h2c", "", headers));
   AsioLoop loop;
   BuildResult out;
   {

@@ -27,10 +27,10 @@ struct BuildResult {
 };
 
 // Opens the control connection. Returns kUnsupported if the daemon has only the classic builder.
-Result<HijackedConnection> connect_builder(const Client& client);
+Result<client::HijackedConnection> connect_builder(const client::Client& client);
 // Runs the build to its end. A failed build is a BuildResult; an error means that the session could not be
 // opened.
-Result<BuildResult> run_build(const Client& client, HijackedConnection control, BuildRequest& request,
-                              Trace& trace, BuildDisplay& display);
+Result<BuildResult> run_build(const client::Client& client, client::HijackedConnection control,
+                              BuildRequest& request, Trace& trace, BuildDisplay& display);
 
 }  // namespace panal::cli

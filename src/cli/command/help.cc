@@ -59,8 +59,8 @@ static std::string_view type_name(FlagType type) {
   return "";
 }
 
-/// Wraps a description that starts at `column` to the width of the terminal. Redirected output is not
-/// wrapped, so that grep finds each entry on one line.
+// Wraps a description that starts at `column` to the width of the terminal. Redirected output is not
+// wrapped, so that grep finds each entry on one line.
 static std::string wrap_description(std::string_view text, size_t column) {
   constexpr size_t kMinWidth = 24;
   const size_t columns = ::isatty(1) ? static_cast<size_t>(terminal_size().columns) : 0;
@@ -121,7 +121,7 @@ std::string usage_line(const Command& command, const std::string& command_path) 
          (command.arguments.empty() ? "" : " " + std::string(command.arguments));
 }
 
-/// Compose's table has the names without the prefix "compose".
+// Compose's table has the names without the prefix "compose".
 static std::string full_name(const Command& command, const std::string& command_path) {
   return (command_path.contains(" compose ") ? "compose " : "") + std::string(command.name);
 }

@@ -15,9 +15,9 @@ struct Session {
   std::string bin_dir;       // the directory of Panal's executables
   const Command& command;
   Args args;
-  Config config;
-  ConnectionOptions connection;
-  Client client;
+  client::Config config;
+  client::ConnectionOptions connection;
+  client::Client client;
 };
 
 // Prints a line to stderr, with control characters escaped.

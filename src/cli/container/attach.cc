@@ -66,11 +66,11 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
                                       .attach_stdout = options.attach_stdout,
                                       .attach_stderr = options.attach_stderr,
                                       .detach_keys = session.args.get("detach-keys")};
-  HijackedConnection stream;
+  client::HijackedConnection stream;
   if (has_streams) {
     TRY(stream, containers.attach(options.id, streams));
   }
-  TRY(PendingResponse pending_wait, containers.begin_wait(options.id, wait_condition(options)));
+  TRY(client::PendingResponse pending_wait, containers.begin_wait(options.id, wait_condition(options)));
   if (options.start) TRYV(containers.start(options.id));
   if (options.has_tty && ::isatty(1)) {
     if (!options.start) resize_tty(resize, 1, 1);  // A size change makes full-screen programs redraw.

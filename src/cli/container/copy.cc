@@ -66,7 +66,7 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
     TRY(const client::PathStat link_stat, stat_container_path(session, from));
     follow_symlink(from, link_stat);
   }
-  const ArchiveSource source = [&](const BodySink& sink) {
+  const ArchiveSource source = [&](const client::BodySink& sink) {
     return session.client.containers().get_archive(from.container, from.path, sink);
   };
   if (to == "-") {
@@ -149,7 +149,7 @@ Result<int> copy_files(Session& session) {
 }
 
 Result<int> export_container(Session& session) {
-  const ArchiveSource source = [&](const BodySink& sink) {
+  const ArchiveSource source = [&](const client::BodySink& sink) {
     return session.client.containers().export_filesystem(session.args.positional[0], sink);
   };
   TRYV(download(source, session.args.get("output")));

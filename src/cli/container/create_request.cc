@@ -81,7 +81,7 @@ Result<> add_process_config(const Session& session, JsonObject& body) {
   if (args.has("stop-timeout")) body["StopTimeout"] = args.get_int("stop-timeout");
   TRY(const auto env, collect_env(args, "env", true));
   auto full_env = env;
-  for (const auto& [key, value] : proxy_variables(session.config, session.client.address().host))
+  for (const auto& [key, value] : client::proxy_variables(session.config, session.client.address().host))
     if (std::ranges::none_of(env, [&](const auto& entry) { return entry.substr(0, entry.find('=')) == key; }))
       full_env.push_back(key + "=" + value);
   const bool sets_docker_config =
@@ -103,7 +103,7 @@ Result<> add_process_config(const Session& session, JsonObject& body) {
 }
 
 // Returns the path of the API socket on the daemon's host.
-std::string daemon_socket_path(const Address& address) {
+std::string daemon_socket_path(const client::Address& address) {
   constexpr std::string_view kUnix = "unix://";
   return address.host.starts_with(kUnix) ? address.host.substr(kUnix.size()) : kDockerSocket;
 }

@@ -24,7 +24,7 @@ Result<int> show_logs(Session& session) {
   TRY(const client::ContainerDetails container, session.client.containers().inspect(name));
   TRY(const client::LogOptions options, parse_log_flags(session.args));
   StreamCopier copier(!container.has_tty);
-  const BodySink sink = [&](std::string_view data) { return copier.feed(data); };
+  const client::BodySink sink = [&](std::string_view data) { return copier.feed(data); };
   TRYV(session.client.containers().logs(name, options, sink));
   if (!copier.error().empty()) return fail(Code::kInternal, copier.error());
   return 0;

@@ -68,7 +68,7 @@ Result<> write_cidfile(const std::string& file, const std::string& id) {
 
 // Copies the user's registry credentials to the path where a client in the container reads them.
 Result<> copy_credentials(Session& session, const std::string& id) {
-  const std::string config = dump(JsonObject{{"auths", load_all_credentials(session.config)}});
+  const std::string config = dump(JsonObject{{"auths", client::load_all_credentials(session.config)}});
   const std::string archive = compose::make_tar_archive(
       {{.path = std::string(kContainerConfigDir) + "/config.json", .content = config, .mode = 0600}});
   return session.client.containers().put_archive(id, archive);

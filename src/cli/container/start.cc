@@ -110,7 +110,7 @@ Result<int> exec_in_container(Session& session) {
     return 0;
   }
 
-  TRY(HijackedConnection stream, execs.start_attached(id, has_tty));
+  TRY(client::HijackedConnection stream, execs.start_attached(id, has_tty));
   const TtyResizer resize = [&](int rows, int columns) { return execs.resize(id, rows, columns); };
   StreamOptions stream_options{
       .send_stdin = attach_stdin, .has_tty = has_tty, .detach_keys = has_tty ? keys : ""};

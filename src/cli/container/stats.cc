@@ -73,7 +73,7 @@ Result<std::vector<std::string>> select_containers(Session& session) {
 // thread.
 class StatsCollector {
  public:
-  StatsCollector(const Client& client, bool one_shot) : client_(client), one_shot_(one_shot) {}
+  StatsCollector(const client::Client& client, bool one_shot) : client_(client), one_shot_(one_shot) {}
   ~StatsCollector() {
     for (auto& thread : threads_) thread.join();
   }
@@ -116,7 +116,7 @@ class StatsCollector {
     streaming_.erase(name);
   }
 
-  const Client& client_;
+  const client::Client& client_;
   const bool one_shot_;
   std::mutex mutex_;  // guards all members below
   std::vector<std::string> containers_;

@@ -36,11 +36,11 @@ constexpr Flag kRemoveFlags[] = {
 constexpr Flag kInspectFlags[] = {
     {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"}};
 
-std::string meta_file(const Config& config, const std::string& name) {
-  return context_dir(config, "meta", name) + "/meta.json";
+std::string meta_file(const client::Config& config, const std::string& name) {
+  return client::context_dir(config, "meta", name) + "/meta.json";
 }
-std::string tls_dir(const Config& config, const std::string& name) {
-  return context_dir(config, "tls", name) + "/docker";
+std::string tls_dir(const client::Config& config, const std::string& name) {
+  return client::context_dir(config, "tls", name) + "/docker";
 }
 
 Result<> validate_context_name(const std::string& name) {
@@ -55,7 +55,7 @@ Result<> validate_context_name(const std::string& name) {
                   "\" is invalid, names are validated against regexp \"^[a-zA-Z0-9][a-zA-Z0-9_.+-]+$\"");
 }
 
-Result<Json> read_meta(const Config& config, const std::string& name) {
+Result<Json> read_meta(const client::Config& config, const std::string& name) {
   const auto text = read_file(meta_file(config, name));
   if (!text)
     return fail(Code::kNotFound, "context \"" + name + "\": context not found: " + text.error().message);
@@ -73,7 +73,7 @@ Result<> write_context(Session& session, const std::string& name, JsonObject met
       const std::string key = field.substr(0, field.find('=')),
                         value = field.contains('=') ? field.substr(field.find('=') + 1) : "";
       if (key == "host") {
-        TRY(endpoint["Host"], normalize_host(value, false));
+        TRY(endpoint["Host"], client::normalize_host(value, false));
       } else if (key == "skip-tls-verify") {
         endpoint["SkipTLSVerify"] = parse_bool(value).value_or(false);
       } else if (key == "ca" || key == "cert" || key == "key") {
@@ -87,7 +87,7 @@ Result<> write_context(Session& session, const std::string& name, JsonObject met
     meta["Endpoints"] = JsonObject{{"docker", endpoint}};
   }
   meta["Name"] = name;
-  TRYV(make_dirs(context_dir(session.config, "meta", name), 0755));
+  TRYV(make_dirs(client::context_dir(session.config, "meta", name), 0755));
   return write_file_atomic(meta_file(session.config, name), dump(meta), 0644);
 }
 
@@ -125,7 +125,7 @@ Result<int> update_context(Session& session) {
 }
 
 Result<int> list_contexts(Session& session) {
-  const std::string current = current_context(session.config, session.connection);
+  const std::string current = client::current_context(session.config, session.connection);
   const auto make_row = [&](const std::string& name, const std::string& description, const std::string& host,
                             const std::string& error) {
     return JsonObject{{"Current", name == current},
@@ -134,12 +134,12 @@ Result<int> list_contexts(Session& session) {
                       {"Error", ellipsize(error, 45)},
                       {"Name", name}};
   };
-  const auto default_address = resolve_address(Config(), {.host = session.connection.host});
+  const auto default_address = client::resolve_address(client::Config(), {.host = session.connection.host});
   std::vector<JsonObject> rows = {make_row("default", "Current DOCKER_HOST based configuration",
                                            default_address ? default_address->host : "",
                                            default_address ? "" : default_address.error().message)};
-  for (const auto& name : context_names(session.config)) {
-    const auto context = read_context(session.config, name);
+  for (const auto& name : client::context_names(session.config)) {
+    const auto context = client::read_context(session.config, name);
     rows.push_back(context ? make_row(name, context->description, context->address.host, "")
                            : make_row(name, "", "", context.error().message));
   }
@@ -152,7 +152,7 @@ Result<int> list_contexts(Session& session) {
                            .extra_columns = {{"", "Current"}},
                            .quiet_field = "Name"};
   const auto result = print_list(session, list_spec, rows);
-  if (!session.args.get_bool("quiet") && !get_env("DOCKER_HOST").empty())
+  if (!session.args.get_bool("quiet") && !client::get_env("DOCKER_HOST").empty())
     print_error(
         "Warning: DOCKER_HOST environment variable overrides the active context. To use a context, either "
         "set the global "
@@ -173,14 +173,14 @@ Result<int> use_context(Session& session) {
   std::puts(name.c_str());
   std::fflush(stdout);
   print_error("Current context is now \"" + name + "\"");
-  if (name != "default" && !get_env("DOCKER_HOST").empty())
+  if (name != "default" && !client::get_env("DOCKER_HOST").empty())
     print_error("Warning: DOCKER_HOST environment variable overrides the active context. To use \"" + name +
                 "\", either set the global --context flag, or unset DOCKER_HOST environment variable.");
   return 0;
 }
 
 Result<int> show_context(Session& session) {
-  std::puts(current_context(session.config, session.connection).c_str());
+  std::puts(client::current_context(session.config, session.connection).c_str());
   return 0;
 }
 
@@ -188,14 +188,14 @@ Result<int> remove_contexts(Session& session) {
   return for_each_argument(session, [&](const std::string& name) -> Result<> {
     if (name == "default") return fail(Code::kInvalid, "context \"default\" cannot be removed");
     TRYV(read_meta(session.config, name));
-    if (name == current_context(session.config, session.connection)) {
+    if (name == client::current_context(session.config, session.connection)) {
       if (!session.args.get_bool("force"))
         return fail(Code::kConflict, "context \"" + name + "\" is in use, set -f flag to force remove");
       session.config.mutable_values().erase("currentContext");
       TRYV(session.config.save());
     }
-    TRYV(remove_tree(context_dir(session.config, "meta", name)));
-    return remove_tree(context_dir(session.config, "tls", name));
+    TRYV(remove_tree(client::context_dir(session.config, "meta", name)));
+    return remove_tree(client::context_dir(session.config, "tls", name));
   });
 }
 
@@ -216,14 +216,14 @@ Result<Json> describe_context(Session& session, const std::string& name) {
   JsonArray files;
   for (const auto& file : list_dir(tls_dir(session.config, name))) files.push_back(Json(file));
   out["TLSMaterial"] = files.empty() ? JsonObject{} : JsonObject{{"docker", files}};
-  out["Storage"] =
-      storage(context_dir(session.config, "meta", name), context_dir(session.config, "tls", name));
+  out["Storage"] = storage(client::context_dir(session.config, "meta", name),
+                           client::context_dir(session.config, "tls", name));
   return Json(out);
 }
 
 Result<int> inspect_contexts(Session& session) {
   if (session.args.positional.empty())
-    session.args.positional.push_back(current_context(session.config, session.connection));
+    session.args.positional.push_back(client::current_context(session.config, session.connection));
   return run_inspect(
       session, [&](const std::string& name) { return describe_context(session, name); }, RawFallback::kNo);
 }
@@ -238,7 +238,7 @@ Result<int> export_context(Session& session) {
   if (!out) return fail(sys_error(errno, "open", to));
   TarOptions tar_options{
       .path = meta_file(session.config, name), .name = "meta.json", .preserve_owner = false};
-  const std::string tls = context_dir(session.config, "tls", name);
+  const std::string tls = client::context_dir(session.config, "tls", name);
   if (exists(tls)) {
     tar_options.extra_path = tls;
     tar_options.extra_name = "tls";
@@ -265,7 +265,8 @@ Result<int> import_context(Session& session) {
     std::error_code error;
     if (exists(temp_dir + "/tls")) {
       std::filesystem::create_directories(session.config.dir() + "/contexts/tls", error);
-      if (!error) std::filesystem::rename(temp_dir + "/tls", context_dir(session.config, "tls", name), error);
+      if (!error)
+        std::filesystem::rename(temp_dir + "/tls", client::context_dir(session.config, "tls", name), error);
     }
     const Result<> written = error ? fail(sys_error(error.value(), "import the TLS files of", name))
                                    : write_context(session, name, meta->get_object());

@@ -45,7 +45,7 @@ Result<std::string> resolve_destination(const std::string& path) {
   return target;
 }
 
-/// Removes a file when the scope ends, or when a signal terminates the process before that.
+// Removes a file when the scope ends, or when a signal terminates the process before that.
 class TempFileGuard {
  public:
   explicit TempFileGuard(const std::string& path) {

@@ -70,7 +70,7 @@ class RecordBuilder {
     add(fields);
   }
 
-  /// Members that the schema lacks, such as Panal's extensions, follow the known fields.
+  // Members that the schema lacks, such as Panal's extensions, follow the known fields.
   Json finish(bool keep_unknown) {
     for (const auto& [key, item] : object_at(value_, {}))
       if (keep_unknown && !known_keys_.contains(std::string_view(key))) members_[key] = item;

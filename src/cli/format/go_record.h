@@ -4,7 +4,7 @@
 
 namespace panal::cli {
 
-/// Fields get their Go names and zero values. The JSON keys stay usable as field names.
+// Fields get their Go names and zero values. The JSON keys stay usable as field names.
 Json to_go_record(const Json& object);
 // Returns the Labels column of a list. It prints as "k=v,k=v" and keeps the map for `.Label KEY`, because a
 // value can contain commas.

@@ -9,8 +9,8 @@ namespace panal::cli {
 struct GoField {
   std::string name;
   std::string key;  // the JSON key
-  /// A struct's name, or string, number, bool, time, duration, mode, bytes or any. The prefixes `*`, `[]` and
-  /// `{}` make a pointer, a slice and a map.
+  // A struct's name, or string, number, bool, time, duration, mode, bytes or any. The prefixes `*`, `[]` and
+  // `{}` make a pointer, a slice and a map.
   std::string type;
   bool is_embedded = false;
   bool omits_empty = false;

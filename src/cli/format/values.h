@@ -39,9 +39,3 @@ bool natural_less(std::string_view a, std::string_view b);
 std::string format_labels(const JsonObject& labels);
 
 }  // namespace panal::cli
-
-// COMPAT
-namespace panal::cli {
-using panal::display_width;
-using panal::escape_control_characters;
-}  // namespace panal::cli

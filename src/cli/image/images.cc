@@ -15,17 +15,18 @@ namespace panal::cli {
 
 // Returns the references under which the list shows an image: one per tag, or with `show_digests` one per tag
 // and digest. A repository without tags appears once per digest, and an image without any reference once.
-static std::vector<ImageReference> listed_references(const client::ImageSummary& image, bool show_digests) {
+static std::vector<client::ImageReference> listed_references(const client::ImageSummary& image,
+                                                             bool show_digests) {
   constexpr const char* kNone = "<none>";
   std::map<std::string, std::vector<std::string>> tags, digests;  // by repository
   for (const std::string& text : image.tags)
-    if (const ImageReference reference = split_reference(text); reference.repository != kNone)
+    if (const client::ImageReference reference = client::split_reference(text); reference.repository != kNone)
       tags[reference.repository].push_back(reference.tag);
   for (const std::string& text : image.digests)
-    if (const ImageReference reference = split_reference(text); reference.repository != kNone)
+    if (const client::ImageReference reference = client::split_reference(text); reference.repository != kNone)
       digests[reference.repository].push_back(reference.digest);
 
-  std::vector<ImageReference> out;
+  std::vector<client::ImageReference> out;
   for (const auto& [repository, repository_tags] : tags) {
     const bool has_digests = show_digests && digests.contains(repository);
     const std::vector<std::string> shown_digests =
@@ -109,7 +110,7 @@ Result<int> show_history(Session& session) {
 }
 
 Result<int> tag_image(Session& session) {
-  const ImageReference target = split_reference(session.args.positional[1]);
+  const client::ImageReference target = client::split_reference(session.args.positional[1]);
   TRYV(session.client.images().tag(session.args.positional[0], target.repository, target.tag));
   return 0;
 }

@@ -6,12 +6,12 @@
 
 namespace panal::cli {
 
-Result<> pull_image(const Client& client, const Config& config, const std::string& image,
+Result<> pull_image(const client::Client& client, const client::Config& config, const std::string& image,
                     const std::string& platform, bool all_tags, FILE* out, bool quiet) {
-  const ImageReference reference = split_reference(image);
-  client::PullOptions options{.repository = qualify_repository(reference.repository),
+  const client::ImageReference reference = client::split_reference(image);
+  client::PullOptions options{.repository = client::qualify_repository(reference.repository),
                               .platform = platform,
-                              .auth = auth_header_for_image(config, reference.repository)};
+                              .auth = client::auth_header_for_image(config, reference.repository)};
   if (!all_tags) options.tag = reference.digest.empty() ? reference.tag : reference.digest;
   if (!all_tags && options.tag.empty()) options.tag = "latest";
   JsonProgressPrinter progress(out, quiet);
@@ -20,12 +20,12 @@ Result<> pull_image(const Client& client, const Config& config, const std::strin
 }
 
 void report_missing_image(const std::string& image) {
-  const ImageReference name = split_reference(image);
+  const client::ImageReference name = client::split_reference(image);
   const bool has_tag_or_digest = !name.tag.empty() || !name.digest.empty();
   print_error("Unable to find image '" + image + (has_tag_or_digest ? "" : ":latest") + "' locally");
 }
 
-Result<> load_archive(const Client& client, int archive, bool quiet,
+Result<> load_archive(const client::Client& client, int archive, bool quiet,
                       const std::vector<std::string>& platforms) {
   JsonProgressPrinter progress(stdout);
   TRYV(client.images().load(archive, quiet, platforms, progress.sink()));

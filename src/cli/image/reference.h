@@ -8,12 +8,12 @@
 namespace panal::cli {
 
 // Pulls an image and prints the progress to `out`.
-Result<> pull_image(const Client& client, const Config& config, const std::string& image,
+Result<> pull_image(const client::Client& client, const client::Config& config, const std::string& image,
                     const std::string& platform, bool all_tags, FILE* out, bool quiet);
 // Prints to stderr that the image is not available locally.
 void report_missing_image(const std::string& image);
 // Uploads a tar archive of images from the descriptor `archive`, and prints the progress to stdout.
-Result<> load_archive(const Client& client, int archive, bool quiet,
+Result<> load_archive(const client::Client& client, int archive, bool quiet,
                       const std::vector<std::string>& platforms = {});
 
 }  // namespace panal::cli

@@ -19,16 +19,16 @@
 
 namespace panal::cli {
 
-static std::string format_qualified_name(const ImageReference& name, bool all_tags) {
+static std::string format_qualified_name(const client::ImageReference& name, bool all_tags) {
   const std::string tag = !name.digest.empty() ? "@" + name.digest
                           : all_tags           ? ""
                                                : ":" + (name.tag.empty() ? "latest" : name.tag);
-  return qualify_repository(name.repository) + tag;
+  return client::qualify_repository(name.repository) + tag;
 }
 
 Result<int> pull_images(Session& session) {
   const std::string image = session.args.positional[0];
-  const ImageReference name = split_reference(image);
+  const client::ImageReference name = client::split_reference(image);
   const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
   if (all_tags && (!name.tag.empty() || !name.digest.empty()))
     return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
@@ -41,14 +41,14 @@ Result<int> pull_images(Session& session) {
 }
 
 Result<int> push_images(Session& session) {
-  const ImageReference name = split_reference(session.args.positional[0]);
+  const client::ImageReference name = client::split_reference(session.args.positional[0]);
   const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
   if (all_tags && !name.tag.empty()) return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
   if (!all_tags && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
   std::fflush(stdout);
   client::PushOptions options{.repository = name.repository,
                               .platforms = session.args.get_list("platform"),
-                              .auth = auth_header_for_image(session.config, name.repository)};
+                              .auth = client::auth_header_for_image(session.config, name.repository)};
   if (!all_tags) options.tag = name.tag.empty() ? "latest" : name.tag;
   JsonProgressPrinter progress(stdout, quiet);
   TRYV(session.client.images().push(options, progress.sink()));
@@ -58,7 +58,7 @@ Result<int> push_images(Session& session) {
 }
 
 Result<int> save_images(Session& session) {
-  const ArchiveSource source = [&](const BodySink& sink) {
+  const ArchiveSource source = [&](const client::BodySink& sink) {
     return session.client.images().save(session.args.positional, session.args.get_list("platform"), sink);
   };
   TRYV(download(source, session.args.get("output")));
@@ -83,7 +83,8 @@ Result<int> load_images(Session& session) {
 
 Result<int> import_image(Session& session) {
   const Args& args = session.args;
-  const ImageReference name = split_reference(args.positional.size() > 1 ? args.positional[1] : "");
+  const client::ImageReference name =
+      client::split_reference(args.positional.size() > 1 ? args.positional[1] : "");
   client::ImportOptions options{.repository = name.repository,
                                 .tag = name.tag,
                                 .message = args.get("message"),
@@ -103,11 +104,11 @@ Result<int> import_image(Session& session) {
   return 0;
 }
 
-static Result<Credentials> collect_credentials(const Session& session, const std::string& registry) {
+static Result<client::Credentials> collect_credentials(const Session& session, const std::string& registry) {
   const Args& args = session.args;
   if (args.has("password") && args.get_bool("password-stdin"))
     return fail(Code::kInvalid, "--password and --password-stdin are mutually exclusive");
-  Credentials credentials{args.get("username"), args.get("password"), ""};
+  client::Credentials credentials{args.get("username"), args.get("password"), ""};
   if (args.has("password"))
     print_error("WARNING! Using --password via the CLI is insecure. Use --password-stdin.");
   if (args.get_bool("password-stdin")) {
@@ -119,7 +120,7 @@ static Result<Credentials> collect_credentials(const Session& session, const std
   }
   if (!credentials.user.empty() && !credentials.password.empty()) return credentials;
   if (credentials.user.empty()) {
-    TRY(const Credentials stored, load_credentials(session.config, registry));
+    TRY(const client::Credentials stored, client::load_credentials(session.config, registry));
     if (!stored.empty()) return stored;
   }
   if (!::isatty(0))
@@ -133,12 +134,12 @@ static Result<Credentials> collect_credentials(const Session& session, const std
 
 Result<int> log_in(Session& session) {
   const std::string registry =
-      registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
-  TRY(Credentials credentials, collect_credentials(session, registry));
+      client::registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
+  TRY(client::Credentials credentials, collect_credentials(session, registry));
   TRY(const client::LoginResult login, session.client.system().log_in(registry, credentials));
   if (!login.identity_token.empty()) credentials = {credentials.user, "", login.identity_token};
-  TRYV(store_credentials(session.config, registry, credentials));
-  if (is_stored_unencrypted(session.config, registry))
+  TRYV(client::store_credentials(session.config, registry, credentials));
+  if (client::is_stored_unencrypted(session.config, registry))
     print_error("\nWARNING! Your credentials are stored unencrypted in '" + session.config.dir() +
                 "/config.json'.\nConfigure a credential helper to remove this warning. See\n"
                 "https://docs.docker.com/go/credential-store/\n");
@@ -148,10 +149,10 @@ Result<int> log_in(Session& session) {
 
 Result<int> log_out(Session& session) {
   const std::string registry =
-      registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
+      client::registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
   std::printf("Removing login credentials for %s\n", registry.c_str());
   std::fflush(stdout);
-  if (const auto result = erase_credentials(session.config, registry); !result)
+  if (const auto result = client::erase_credentials(session.config, registry); !result)
     print_error("WARNING: could not erase credentials: " + result.error().message);
   return 0;
 }

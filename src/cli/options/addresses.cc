@@ -6,7 +6,7 @@
 
 namespace panal::cli {
 
-/// The 4 or 16 bytes of the address before any slash; empty if it is invalid.
+// The 4 or 16 bytes of the address before any slash; empty if it is invalid.
 static std::string address_bytes(const std::string& text) {
   const std::string address = text.substr(0, text.find('/'));
   const bool is_v6 = address.contains(':');

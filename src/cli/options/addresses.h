@@ -6,7 +6,7 @@
 
 namespace panal::cli {
 
-/// Whether `text` has the form ADDRESS/PREFIX-LENGTH.
+// Whether `text` has the form ADDRESS/PREFIX-LENGTH.
 bool is_subnet(const std::string& text);
 // Reports whether `address` is in `subnet`. A prefix length after `address` is ignored; invalid input gives
 // false.
@@ -16,7 +16,7 @@ struct ExtraHost {
   std::string name;
   std::string address;  // without brackets, or "host-gateway"
 };
-/// Parses NAME:ADDRESS or NAME=ADDRESS.
+// Parses NAME:ADDRESS or NAME=ADDRESS.
 Result<ExtraHost> parse_extra_host(const std::string& text);
 
 }  // namespace panal::cli

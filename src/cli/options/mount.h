@@ -8,7 +8,7 @@ namespace panal::cli {
 Result<Json> parse_mount(const std::string& text);
 // Splits comma-separated fields. A field that contains a comma is quoted, as in CSV.
 Result<std::vector<std::string>> split_csv_fields(const std::string& text);
-/// Resolves a source that begins with a dot against the working directory.
+// Resolves a source that begins with a dot against the working directory.
 std::string resolve_relative_source(const std::string& source);
 
 }  // namespace panal::cli

@@ -16,7 +16,7 @@ static void pin_digest(const client::DistributionInfo& distribution, std::string
 
 Result<> set_image(const ImageResolveOptions& options, const std::string& reference, JsonObject& spec,
                    const std::function<void(const std::string&)>& warn) {
-  ImageReference name = split_reference(reference);
+  client::ImageReference name = client::split_reference(reference);
   if (name.tag.empty() && name.digest.empty()) name.tag = "latest";
   // The spec holds the short name of a Docker Hub image, so that both spellings give the same spec.
   for (const std::string_view prefix : {"docker.io/", "index.docker.io/"})
@@ -26,8 +26,8 @@ Result<> set_image(const ImageResolveOptions& options, const std::string& refere
   std::string image = name.to_string();
   JsonObject& task = ensure_object(spec, "TaskTemplate");
   if (options.query_registry && name.digest.empty()) {
-    Headers auth;
-    if (options.send_credentials) auth = auth_header_for_image(options.config, name.repository);
+    client::Headers auth;
+    if (options.send_credentials) auth = client::auth_header_for_image(options.config, name.repository);
     if (const auto distribution = options.client.images().inspect_in_registry(image, auth))
       pin_digest(*distribution, image, task);
     else

@@ -15,10 +15,10 @@ namespace panal::cli {
 
 namespace {
 
-Headers registry_auth(Session& session, const JsonObject& spec) {
-  if (!session.args.get_bool("with-registry-auth")) return Headers{};
+client::Headers registry_auth(Session& session, const JsonObject& spec) {
+  if (!session.args.get_bool("with-registry-auth")) return client::Headers{};
   const std::string image = string_at(spec, {"TaskTemplate", "ContainerSpec", "Image"});
-  return auth_header_for_image(session.config, split_reference(image).repository);
+  return client::auth_header_for_image(session.config, client::split_reference(image).repository);
 }
 
 Result<> set_initial_mode(const Args& args, JsonObject& spec) {
@@ -89,7 +89,7 @@ Result<int> create_service(Session& session) {
   return wait_unless_detached(session, created.id);
 }
 
-/// A rollback restores the previous spec, so any change to the spec would be lost.
+// A rollback restores the previous spec, so any change to the spec would be lost.
 static Result<> check_rollback_flags(const Session& session) {
   constexpr std::string_view kAllowed[] = {"rollback",           "detach",           "quiet",    "wait",
                                            "with-registry-auth", "no-resolve-image", "rebalance"};

@@ -123,7 +123,7 @@ struct LogSource {
   int64_t highest_slot = 0;
 };
 
-Result<LogSource> find_log_source(const Client& client, const std::string& name) {
+Result<LogSource> find_log_source(const client::Client& client, const std::string& name) {
   const auto service = client.services().inspect(name);
   if (service)
     return LogSource{
@@ -147,7 +147,9 @@ Result<int> show_service_logs(Session& session) {
   PrefixCache prefixes(session, static_cast<size_t>(source.highest_slot));
   LogPrinter printer(session, prefixes);
   StreamCopier copier(!source.has_tty);
-  const BodySink sink = [&](std::string_view data) { return raw ? copier.feed(data) : printer.feed(data); };
+  const client::BodySink sink = [&](std::string_view data) {
+    return raw ? copier.feed(data) : printer.feed(data);
+  };
   TRYV(source.is_task ? session.client.tasks().logs(source.id, options, sink)
                       : session.client.services().logs(source.id, options, sink));
   const std::string& error = raw ? copier.error() : printer.error();

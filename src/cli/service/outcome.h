@@ -7,10 +7,10 @@
 
 namespace panal::cli {
 
-/// `tasks` are the service's tasks with its current spec. Returns nullopt while the service can make
-/// progress, and also when all of its tasks run. Returns success if a scheduled job is waiting for its time,
-/// or if the remaining tasks have exited with code 0 and will not be restarted. Returns an error if tasks
-/// have failed and will not be restarted.
+// `tasks` are the service's tasks with its current spec. Returns nullopt while the service can make
+// progress, and also when all of its tasks run. Returns success if a scheduled job is waiting for its time,
+// or if the remaining tasks have exited with code 0 and will not be restarted. Returns an error if tasks
+// have failed and will not be restarted.
 std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
                                       const std::vector<client::TaskInfo>& tasks);
 

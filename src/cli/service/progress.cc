@@ -141,7 +141,7 @@ class ProgressPrinter {
 
 class ServiceWaiter {
  public:
-  ServiceWaiter(const Client& client, const std::string& id, const ServiceWaitOptions& options)
+  ServiceWaiter(const client::Client& client, const std::string& id, const ServiceWaitOptions& options)
       : client_(client),
         id_(id),
         options_(options),
@@ -265,7 +265,7 @@ class ServiceWaiter {
     return ExitCode(options_.strict ? 2 : 1);
   }
 
-  const Client& client_;
+  const client::Client& client_;
   const std::string& id_;
   const ServiceWaitOptions& options_;
   ProgressPrinter printer_;
@@ -278,7 +278,8 @@ class ServiceWaiter {
 
 }  // namespace
 
-Result<int> wait_for_service(const Client& client, const std::string& id, const ServiceWaitOptions& options) {
+Result<int> wait_for_service(const client::Client& client, const std::string& id,
+                             const ServiceWaitOptions& options) {
   return ServiceWaiter(client, id, options).run();
 }
 

@@ -18,6 +18,7 @@ struct ServiceWaitOptions {
 
 // Returns 0 if the service converged, and 1 after an automatic rollback (2 if `strict`). A paused update is
 // an error.
-Result<int> wait_for_service(const Client& client, const std::string& id, const ServiceWaitOptions& options);
+Result<int> wait_for_service(const client::Client& client, const std::string& id,
+                             const ServiceWaitOptions& options);
 
 }  // namespace panal::cli

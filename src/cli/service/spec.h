@@ -18,8 +18,8 @@ Result<> apply_list_flags(Session& session, JsonObject& spec);
 Result<> apply_reference_flags(Session& session, JsonObject& spec);
 // Controls how an image reference is resolved to a digest.
 struct ImageResolveOptions {
-  const Client& client;
-  const Config& config;
+  const client::Client& client;
+  const client::Config& config;
   bool query_registry = true;
   bool send_credentials = false;  // sends the user's registry credentials
 };

@@ -90,7 +90,7 @@ void update_capabilities(const Session& session, JsonObject& container) {
         names.contains("ALL") ? Json(JsonArray{"ALL"}) : to_json_array({names.begin(), names.end()});
 }
 
-/// Removes NAME, or NAME:ADDRESS, from lines of the form "ADDRESS NAME...". Other names on a line stay.
+// Removes NAME, or NAME:ADDRESS, from lines of the form "ADDRESS NAME...". Other names on a line stay.
 JsonArray without_host(const JsonArray& lines, const std::string& text) {
   const size_t separator = text.find_first_of("=:");
   const std::string address = separator == text.npos ? "" : text.substr(separator + 1);

@@ -19,10 +19,10 @@ struct ReferenceKind {
   const char* list_key;
   const char* id_key;
   const char* name_key;
-  client::SecretApi (Client::*api)() const;
+  client::SecretApi (client::Client::*api)() const;
 };
-constexpr ReferenceKind kSecrets = {"secret", "Secrets", "SecretID", "SecretName", &Client::secrets};
-constexpr ReferenceKind kConfigs = {"config", "Configs", "ConfigID", "ConfigName", &Client::configs};
+constexpr ReferenceKind kSecrets = {"secret", "Secrets", "SecretID", "SecretName", &client::Client::secrets};
+constexpr ReferenceKind kConfigs = {"config", "Configs", "ConfigID", "ConfigName", &client::Client::configs};
 
 // Parses "NAME" or "source=NAME,target=FILE,uid=0,gid=0,mode=0444". The caller adds the ID.
 Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& kind) {

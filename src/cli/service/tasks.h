@@ -9,14 +9,14 @@ namespace panal::cli {
 // name.
 class NameResolver {
  public:
-  explicit NameResolver(const Client& client) : client_(client) {}
+  explicit NameResolver(const client::Client& client) : client_(client) {}
   std::string service_name(const std::string& id);
   std::string node_name(const std::string& id);
   // Returns a name such as "web.1", or "web.NODEID" for a task of a global service.
   std::string task_name(const client::TaskInfo& task, bool resolve);
 
  private:
-  const Client& client_;
+  const client::Client& client_;
   std::map<std::string, std::string> services_, nodes_;
 };
 

@@ -76,7 +76,8 @@ UsageSummary summarize_build_cache(const client::DiskUsage& usage) {
 std::vector<JsonObject> image_rows(const client::DiskUsage& usage) {
   std::vector<JsonObject> out;
   for (const client::ImageSummary& image : usage.images) {
-    ImageReference reference = split_reference(image.tags.empty() ? "<none>:<none>" : image.tags[0]);
+    client::ImageReference reference =
+        client::split_reference(image.tags.empty() ? "<none>:<none>" : image.tags[0]);
     reference.digest = "<none>";
     out.push_back(image_row(image, reference, false));
   }

@@ -32,9 +32,10 @@ Result<> ping(const Session& session) {
 
 std::string command_to_select_default(const Session& session) {
   if (!session.connection.host.empty() || !session.connection.context.empty()) return "panal doctor";
-  if (!get_env("DOCKER_HOST").empty()) return "unset DOCKER_HOST";
-  if (!get_env("DOCKER_CONTEXT").empty()) return "unset DOCKER_CONTEXT";
-  if (current_context(session.config, session.connection) != "default") return "panal context use default";
+  if (!client::get_env("DOCKER_HOST").empty()) return "unset DOCKER_HOST";
+  if (!client::get_env("DOCKER_CONTEXT").empty()) return "unset DOCKER_CONTEXT";
+  if (client::current_context(session.config, session.connection) != "default")
+    return "panal context use default";
   return "systemctl start panal";
 }
 

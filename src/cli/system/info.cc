@@ -153,7 +153,7 @@ void print_host(const Json& info) {
 
 Result<int> show_info(Session& session) {
   const std::string format = session.args.get("format"),
-                    context = current_context(session.config, session.connection);
+                    context = client::current_context(session.config, session.connection);
   const JsonObject client{{"Debug", false},
                           {"Version", kVersion},
                           {"Context", context},

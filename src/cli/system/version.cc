@@ -48,7 +48,7 @@ Result<int> show_version(Session& session) {
   const std::string format = session.args.get("format");
   auto server = session.client.system().version();
   const auto api_version = session.client.negotiate_version();
-  const std::string context = current_context(session.config, session.connection),
+  const std::string context = client::current_context(session.config, session.connection),
                     version = api_version ? *api_version : kApiVersion;
   const JsonObject client{{"Platform", JsonObject{{"Name", "Panal " + std::string(kVersion)}}},
                           {"Version", client_version()},

@@ -7,18 +7,18 @@
 
 namespace panal::cli {
 
-/// Writes all of `data` to descriptor 1 or 2, also if the parent process made it non-blocking.
+// Writes all of `data` to descriptor 1 or 2, also if the parent process made it non-blocking.
 Result<> write_output(int fd, std::string_view data);
-/// Whether write_output() has failed because the reader was gone.
+// Whether write_output() has failed because the reader was gone.
 bool output_pipe_broke();
-/// Whether the reader of standard output has closed its end. Does not write.
+// Whether the reader of standard output has closed its end. Does not write.
 bool stdout_is_closed();
-/// Flushes standard output. If that or an earlier write failed, the process exits: by SIGPIPE if the reader
-/// is gone, otherwise with a message and exit code 1.
+// Flushes standard output. If that or an earlier write failed, the process exits: by SIGPIPE if the reader
+// is gone, otherwise with a message and exit code 1.
 void flush_or_exit();
-/// Like write_output(), but a failure exits as in flush_or_exit().
+// Like write_output(), but a failure exits as in flush_or_exit().
 void write_or_exit(int fd, std::string_view data);
-/// Terminates the process as the default action of SIGPIPE does.
+// Terminates the process as the default action of SIGPIPE does.
 [[noreturn]] void exit_by_sigpipe();
 
 }  // namespace panal::cli

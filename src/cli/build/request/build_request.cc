@@ -27,7 +27,7 @@ std::string find_attribute(const Attributes& attributes, std::initializer_list<c
 // A build argument without a value takes it from the environment. If the variable is unset, the Dockerfile's
 // default applies.
 void add_build_args(const Session& session, BuildRequest& build) {
-  for (const auto& [name, value] : proxy_variables(session.config, session.client.address().host))
+  for (const auto& [name, value] : client::proxy_variables(session.config, session.client.address().host))
     build.set_attribute("build-arg:" + name, value);
   for (const auto& text : session.args.get_list("build-arg")) {
     const size_t equals = text.find('=');
@@ -35,7 +35,7 @@ void add_build_args(const Session& session, BuildRequest& build) {
     if (equals != text.npos)
       build.set_attribute("build-arg:" + name, text.substr(equals + 1));
     else if (std::getenv(name.c_str()))
-      build.set_attribute("build-arg:" + name, get_env(name.c_str()));
+      build.set_attribute("build-arg:" + name, client::get_env(name.c_str()));
   }
   for (const auto& text : session.args.get_list("label")) {
     const size_t equals = text.find('=');
@@ -77,7 +77,7 @@ Result<bool> is_socket(const std::string& path) {
 Result<> add_ssh_agent(const std::string& text, BuildRequest& build) {
   const size_t equals = text.find('=');
   const std::string id = text.substr(0, equals);
-  const std::string source = equals == text.npos ? get_env("SSH_AUTH_SOCK") : text.substr(equals + 1);
+  const std::string source = equals == text.npos ? client::get_env("SSH_AUTH_SOCK") : text.substr(equals + 1);
   if (source.empty())
     return fail(Code::kInvalid, "invalid empty ssh agent socket: make sure SSH_AUTH_SOCK is set");
   std::string& socket = build.resources.ssh_sockets[id.empty() ? "default" : id];
@@ -210,7 +210,7 @@ Result<BuildRequest> make_build_request(const Session& session) {
     build.set_attribute("no-cache", join(args.get_list("no-cache-filter"), ","));
   if (args.get_bool("no-cache")) build.set_attribute("no-cache", "");
   std::string platforms = join(args.get_list("platform"), ",");
-  if (platforms.empty()) platforms = get_env("DOCKER_DEFAULT_PLATFORM");
+  if (platforms.empty()) platforms = client::get_env("DOCKER_DEFAULT_PLATFORM");
   if (!platforms.empty()) build.set_attribute("platform", platforms);
   add_build_args(session, build);
   for (const auto& text : args.get_list("secret")) TRYV(add_secret(text, build));

@@ -10,7 +10,7 @@
 namespace panal::cli {
 
 struct BuildRequest {
-  explicit BuildRequest(const Config& config) : resources{.config = config} {}
+  explicit BuildRequest(const client::Config& config) : resources{.config = config} {}
   ~BuildRequest();
   BuildRequest(BuildRequest&&) = default;
 

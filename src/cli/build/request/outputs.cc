@@ -117,7 +117,7 @@ static Result<> add_local_cache(Attributes& attributes, bool is_import, BuildReq
 // gha is not expected to work outside GitHub Actions, so it causes no warning there.
 static bool is_skipped_cache(const std::string& type, const Attributes& attributes) {
   if (type != "gha" && type != "s3") return false;
-  if (type == "s3" || attributes.contains("token") || !get_env("ACTIONS_RUNTIME_TOKEN").empty())
+  if (type == "s3" || attributes.contains("token") || !client::get_env("ACTIONS_RUNTIME_TOKEN").empty())
     print_error("WARN: skipping the build cache of type " + type +
                 ", which is not supported; use inline, registry or local");
   return true;

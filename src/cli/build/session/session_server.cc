@@ -170,7 +170,7 @@ Task<RpcStatus> SessionServer::serve_content(IncomingCall& call) {
 }
 
 static Result<std::string> read_secret(const std::string& id, const SecretSource& source) {
-  if (!source.variable.empty()) return get_env(source.variable.c_str());
+  if (!source.variable.empty()) return client::get_env(source.variable.c_str());
   auto text = read_file(source.file, kMaxSecretBytes);
   if (!text && text.error().code == Code::kTooLarge)
     return fail(Code::kTooLarge, "secret " + id + " exceeds the size limit of 500 kB");
@@ -194,7 +194,9 @@ Task<RpcStatus> SessionServer::serve_secret(IncomingCall& call) {
 Task<RpcStatus> SessionServer::serve_credentials(IncomingCall& call) {
   const auto request = co_await read_request<kit::CredentialsRequest>(call);
   if (!request) co_return to_rpc_status(std::unexpected(request.error()));
-  const auto work = [&] { return load_credentials(resources_.config, registry_key(request->host())); };
+  const auto work = [&] {
+    return client::load_credentials(resources_.config, client::registry_key(request->host()));
+  };
   const auto login = co_await blocking(loop_, work);
   if (!login) co_return to_rpc_status(std::unexpected(login.error()));
   kit::Credentials out;

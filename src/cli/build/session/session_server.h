@@ -20,7 +20,7 @@ struct OutputDestination {
 };
 
 struct SessionResources {
-  const Config& config;
+  const client::Config& config;
   std::string shared_key;                         // identifies the builder's cached copy of the context
   std::map<std::string, std::string> local_dirs;  // by their names in the build
   std::map<std::string, SecretSource> secrets;

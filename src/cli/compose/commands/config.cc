@@ -10,11 +10,11 @@
 #include "client/credentials.h"
 #include "client/image_reference.h"
 #include "client/images.h"
-#include "client/sha256.h"
 #include "compose/dependencies.h"
 #include "compose/load/interpolation.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
+#include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
 namespace {
@@ -55,7 +55,7 @@ Result<std::string> hash_lines(const Project& project, const std::string& select
   std::string out;
   for (const YamlEntry& service : services.entries) {
     if (names[0] == "*" || std::ranges::find(names, service.key) != names.end())
-      out += service.key + " " + client::sha256(service_hash_input(service.value)) + "\n";
+      out += service.key + " " + sha256_hex(service_hash_input(service.value)) + "\n";
   }
   return out;
 }

@@ -4,11 +4,11 @@
 
 #include "base/text.h"
 #include "cli/compose/operations/startup.h"
-#include "client/sha256.h"
 #include "compose/dependencies.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/print/config_hash.h"
+#include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
 
@@ -137,9 +137,9 @@ Result<> Converger::converge_service(const std::string& name) {
   const YamlNode service = resolve_container_references(service_node(name), running_);
   DesiredService desired;
   desired.count = replica_count(name);
-  desired.hash = client::sha256(service_hash_input(service));
-  desired.compose5_hash = client::sha256(service_hash_input(service, HashVariant::kCompose5));
-  desired.panal05_hash = client::sha256(service_hash_input(service, HashVariant::kPanal05));
+  desired.hash = sha256_hex(service_hash_input(service));
+  desired.compose5_hash = sha256_hex(service_hash_input(service, HashVariant::kCompose5));
+  desired.panal05_hash = sha256_hex(service_hash_input(service, HashVariant::kPanal05));
   desired.image_id = images_[name];
   desired.recreate = requested_.contains(name) ? options_.recreate : options_.recreate_dependencies;
   if (recreated_.contains(name)) desired.recreate = RecreatePolicy::kAlways;
@@ -190,7 +190,7 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
   params.name = service_container_name(project_, name, number);
   params.image_id = images_[name];
   const YamlNode service = resolve_container_references(service_node(name), running_);
-  params.hash = client::sha256(service_hash_input(service));
+  params.hash = sha256_hex(service_hash_input(service));
   if (replaced) {
     params.replaces = name + "-" + std::to_string(number);
     if (!options_.renew_anonymous_volumes) {
@@ -216,7 +216,7 @@ Result<std::string> Converger::create_one_off(ContainerParams params) {
   params.image_id = images_[name];
   TRYV(list_containers());
   const YamlNode service = resolve_container_references(service_node(name), running_);
-  params.hash = client::sha256(service_hash_input(service));
+  params.hash = sha256_hex(service_hash_input(service));
   TRY(JsonObject body, make_container_request(project_, service, params, running_));
   // The process must see the end of its input when the client's input ends.
   body["AttachStdin"] = is_enabled(service, "stdin_open");

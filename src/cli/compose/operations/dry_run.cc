@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "client/sha256.h"
+#include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
 namespace {
@@ -42,7 +42,7 @@ std::optional<Result<std::string>> DryRun::intercept(const std::string& method, 
 
 std::string DryRun::record_create(const std::string& path, const std::string& body) {
   const std::string name = name_parameter(path);
-  const std::string id = client::sha256(name);
+  const std::string id = sha256_hex(name);
   const auto request = parse_json(body);
   created_.push_back({{"Id", id},
                       {"Names", JsonArray{Json("/" + name)}},

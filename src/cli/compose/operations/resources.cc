@@ -2,11 +2,11 @@
 
 #include "cli/compose/operations/lifecycle.h"
 #include "client/networks.h"
-#include "client/sha256.h"
 #include "client/swarm.h"
 #include "client/volumes.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
+#include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
 
@@ -29,7 +29,7 @@ Result<bool> is_network_outdated(const Project& project, const YamlEntry& networ
     warn("a network with name " + name + " exists but was not created for project \"" + project.name +
          "\".\nSet `external: true` to use an existing network");
   const std::string hash = label_value(existing.labels, label::kConfigHash);
-  return !hash.empty() && !is_current_network(project, network.key, hash, client::sha256);
+  return !hash.empty() && !is_current_network(project, network.key, hash, sha256_hex);
 }
 
 // Stops and disconnects the network's containers first, and returns their services.
@@ -85,7 +85,7 @@ Result<std::set<std::string>> ensure_network(const Context& ctx, const Project& 
     if (!is_outdated) return disconnected;
     TRY(disconnected, remove_network(ctx, project, network, stop));
   }
-  TRYV(ctx.client.networks().create(make_network_request(project, network.key, client::sha256)));
+  TRYV(ctx.client.networks().create(make_network_request(project, network.key, sha256_hex)));
   ctx.report("Network", name, "Created");
   return disconnected;
 }
@@ -99,7 +99,7 @@ Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEnt
     if (existing) return {};
     return fail(Code::kNotFound, "external volume \"" + name + "\" not found");
   }
-  const JsonObject request = make_volume_request(project, volume.key, client::sha256);
+  const JsonObject request = make_volume_request(project, volume.key, sha256_hex);
   if (existing) {
     if (!should_recreate_volume(project, *existing, request, outdated)) return {};
     TRY(const std::vector<ProjectContainer> containers, list_project_containers(ctx, project.name));
