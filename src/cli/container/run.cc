@@ -10,11 +10,11 @@
 #include "cli/container/attach.h"
 #include "cli/container/commands.h"
 #include "cli/container/create_request.h"
+#include "cli/files/tar.h"
 #include "cli/image/reference.h"
 #include "cli/options/platform.h"
 #include "client/containers.h"
 #include "client/credentials.h"
-#include "compose/plan/requests.h"
 
 namespace panal::cli {
 
@@ -69,8 +69,9 @@ Result<> write_cidfile(const std::string& file, const std::string& id) {
 // Copies the user's registry credentials to the path where a client in the container reads them.
 Result<> copy_credentials(Session& session, const std::string& id) {
   const std::string config = dump(JsonObject{{"auths", client::load_all_credentials(session.config)}});
-  const std::string archive = compose::make_tar_archive(
-      {{.path = std::string(kContainerConfigDir) + "/config.json", .content = config, .mode = 0600}});
+  const std::string name =
+      std::string(kContainerConfigDir.substr(1)) + "/config.json";  // relative to the root
+  TRY(const std::string archive, make_tar({{.name = name, .content = config, .mode = 0600}}));
   return session.client.containers().put_archive(id, archive);
 }
 
