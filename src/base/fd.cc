@@ -82,6 +82,7 @@ Result<> write_file_atomic(const std::string& path, std::string_view data, int m
   const auto slash = path.rfind('/');
   Fd dir(::open(slash == std::string::npos ? "." : path.substr(0, slash + 1).c_str(),
                 O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  // The rename has taken effect, so a failure to sync it can only bring back the old content after a crash.
   if (dir) (void)::fsync(dir.get());
   return {};
 }

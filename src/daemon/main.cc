@@ -112,7 +112,7 @@ void raise_file_limit() {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
     files.rlim_cur = std::min<rlim_t>(files.rlim_max, 1048576);
-    (void)::setrlimit(RLIMIT_NOFILE, &files);
+    (void)::setrlimit(RLIMIT_NOFILE, &files);  // The daemon also works with the lower limit.
   }
 }
 

@@ -114,6 +114,7 @@ SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
   info.id = std::string(trim(read_file(id_file).value_or("")));
   if (info.id.empty()) {
     info.id = hex(entropy.bytes(16));
+    // A full disk must not prevent the start. The next start then generates another ID.
     (void)write_file_atomic(id_file, info.id);
   }
   detect_cgroup_support(info);

@@ -1,10 +1,9 @@
 // Validates the settings and fills in derived defaults. Messages are Docker's where dockerd has the same
 // check.
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/host_port.h"
 #include "base/text.h"
 #include "container/cgroup_path.h"
 #include "container/logs/log_options.h"
@@ -18,10 +17,6 @@
 namespace panal {
 namespace {
 
-bool is_ip(const std::string& text) {
-  unsigned char bytes[16];
-  return ::inet_pton(AF_INET, text.c_str(), bytes) == 1 || ::inet_pton(AF_INET6, text.c_str(), bytes) == 1;
-}
 template <class T>
 bool is_one_of(const T& value, std::initializer_list<const char*> allowed) {
   return std::ranges::any_of(allowed, [&](const char* candidate) { return value == candidate; });

@@ -33,12 +33,13 @@ Task<void> WriteNotifier::listen() {
     for (ssize_t at = 0; at < n;) {
       const auto* event = reinterpret_cast<const inotify_event*>(buffer.data() + at);
       at += static_cast<ssize_t>(sizeof(inotify_event) + event->len);
-      if (event->mask & IN_Q_OVERFLOW)
+      if (event->mask & IN_Q_OVERFLOW) {
         while (!callbacks_.empty()) notify(callbacks_.begin()->first);
-      // IN_IGNORED follows IN_MODIFY and then finds no callback. On its own, it means that the file was
-      // deleted.
-      else
+      } else {
+        // IN_IGNORED follows IN_MODIFY and then finds no callback. On its own, it means that the file was
+        // deleted.
         notify(event->wd);
+      }
     }
   }
 }
