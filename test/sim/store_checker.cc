@@ -1,5 +1,6 @@
 // Implements StoreChecker: the invariants of tasks, addresses and ports that every committed write must
 // preserve.
+#include "model/cluster_state.h"
 #include "network/address.h"
 #include "sim/checkers.h"
 #include "swarm/orchestrator/service_update.h"
@@ -8,8 +9,6 @@
 namespace panal::sim {
 
 static constexpr Duration kDrainTimeout = 5s;
-
-static bool should_run(const ClusterTask& t) { return t.desired_state <= TaskState::kRunning; }
 
 bool StoreChecker::apply(raft::Index index, const Command& command) {
   if (command.base_index && *command.base_index != store_.index)
