@@ -412,7 +412,10 @@ TEST_CASE("segments rotate under continuous load without losing entries") {
   {
     Store s(f);
     (void)s.load();
-    const auto add = [&] { s.append(next++, {last = std::to_string(next) + std::string(8 << 20, 'x')}); };
+    const auto add = [&] {
+      last = std::to_string(next) + std::string(8 << 20, 'x');
+      s.append(next++, {last});
+    };
     add();
     while (next < 22) {  // One write is always in flight when the next arrives.
       add();
