@@ -13,10 +13,10 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "ca/join_messages.h"
 #include "ca/join_token.h"
 #include "fake_executor.h"
 #include "filtering_transport.h"
-#include "node/join_messages.h"
 #include "sys/loop/asio_loop.h"
 #include "sys/rpc/grpc_transport.h"
 #include "sys/tls/openssl_crypto.h"
@@ -46,8 +46,8 @@ class SimulatedNode {
     CO_TRY(const KeyPair csr, crypto_.create_csr(""));
     const JoinRequest join_request{swarm_.token.secret, csr.certificate, "", "", kVersion};
     CO_TRY(const std::string response,
-           co_await join_transport_.call_pinned(swarm_.manager, "/panal.Join/Certificate",
-                                                encode_json(join_request), swarm_.token.fingerprint, 60s));
+           co_await join_transport_.call_pinned(swarm_.manager, kJoinMethod, encode_json(join_request),
+                                                swarm_.token.fingerprint, 60s));
     CO_TRY(const auto joined, decode_json<JoinResponse>(response));
     CO_TRYV(real_.set_identity(joined.certificate, csr.key, joined.ca));
     for (const auto& [id, address] : joined.managers) managers_.push_back(address);

@@ -1,12 +1,14 @@
-// The agent runs on every node. It keeps a session with the leader, runs the assigned tasks, applies the
-// network tables, and reports statuses and acknowledgements. It makes no scheduling decisions: while no
-// manager responds, tasks keep running and the last tables stay in effect.
+// The agent runs on every node. It finds the leader and keeps a session with it, passes the assignments on to
+// the Worker and the TableApplier, and sends back statuses, acknowledgements and heartbeats. It makes no
+// scheduling decisions: while no manager responds, tasks keep running and the last tables stay in effect.
+//
+// Call start() once, then shutdown() and join().
 #pragma once
 #include <memory>
 
-#include "agent/executor.h"
-#include "io/async_mutex.h"
-#include "manager/manager.h"
+#include "agent/worker.h"
+#include "io/rpc/transport.h"
+#include "manager/agent_message.h"
 
 namespace panal {
 
@@ -16,78 +18,74 @@ class Agent {
     Loop& loop;
     Transport& transport;
     Executor& executor;
-    std::string node_id, address;
-    std::function<std::vector<std::string>()> managers;      // The addresses to try, the likely leader first.
-    std::function<void(const Assignments&)> on_assignments;  // Called for each update.
-    std::function<std::pair<std::string, uint64_t>()>
-        manager_identity;  // Returns the manager address and Raft ID, or empty values on a worker.
-    // Called after the kernel has the tables.
+    std::string node_id;
+    std::string address;
+    // Returns the addresses to try, the likely leader first.
+    std::function<std::vector<std::string>()> managers;
+    // Called for each update from the leader.
+    std::function<void(const Assignments&)> on_assignments;
+    // Returns the manager address and Raft ID, or empty values on a worker.
+    std::function<std::pair<std::string, uint64_t>()> manager_identity;
+    // Called once the kernel has the tables.
     std::function<void(const Assignments&)> on_tables_applied = [](const Assignments&) {};
-    std::optional<Assignments> saved_assignments =
-        std::nullopt;  // The saved tables, which apply until a manager responds.
+    // The tables that apply until a manager responds.
+    std::optional<Assignments> saved_assignments = std::nullopt;
     std::string data_address = {};
-    std::function<NodeDescription()> describe = nullptr;  // Overrides Executor::describe().
+    // Overrides Executor::describe().
+    std::function<NodeDescription()> describe = nullptr;
   };
-  explicit Agent(Deps parts) : deps_(std::move(parts)) {}
+  explicit Agent(Deps deps);
 
   void start();
   // If `containers_keep_running` is set, the agent reports to the leader that only the daemon is stopping.
   void shutdown(bool containers_keep_running = false);
+  Task<void> join();
+
   // Starts a new session in order to send a new node description.
-  void restart_session() {
-    ++description_version_;
-    if (stream_) stream_->cancel();
-  }
-  Task<void> join() { co_await scope_.join(); }
+  void restart_session();
+  // Returns true once the current session has delivered assignments.
   bool is_connected() const { return connected_; }
   const std::string& last_error() const { return last_error_; }
 
  private:
-  struct LocalTask {
-    ClusterTask task;
-    TaskStatus status;
-    std::string container_id;
-    bool should_run = true;
-    bool is_managed = false;
-    bool is_unassigned = false;  // The agent removes the container.
-    Event changed;
-  };
-  using TaskPtr = std::shared_ptr<LocalTask>;
+  struct Session;
 
   Task<void> run();
-  AgentMessage make_hello() const;
-  Duration time_to_next_heartbeat(Duration period) const;
+  Task<void> try_managers();
+  bool has_failed_recently(const std::string& address) const;
+
   Task<Result<>> run_session(std::string address);
-  Task<void> end_session(RpcStream& stream, const bool& ended);
-  Task<void> apply_tables_loop();
-  void apply_assignments(const Assignments& assignments);
-  Task<void> run_task(TaskPtr local);
-  Task<void> remove_task(TaskPtr local);
-  Task<void> stop_task(TaskPtr local);
-  Task<void> stop_when_requested(TaskPtr local);
-  Task<void> wait_until_unrouted(TaskPtr local);
-  void apply_attachments(const Assignments& assignments);
-  void report_attachments();
+  AgentMessage make_hello() const;
+  Task<void> receive_loop(Session& session);
+  void handle_assignments(const Assignments& assignments);
+  Task<void> send_loop(Session& session);
   AgentMessage next_message();
-  void add_usage(AgentMessage& message);
-  void set_status(LocalTask& local, TaskState state, std::string message, std::string error = {});
+  Duration time_to_next_heartbeat(uint32_t scale) const;
+  Task<void> close_session(Session& session);
 
   Deps deps_;
-  std::map<std::string, TaskPtr> tasks_;
-  std::map<std::string, TaskStatus> pending_statuses_;
-  std::map<std::string, TaskStatus> attachments_;  // The last reported statuses.
-  std::optional<Assignments> pending_tables_;      // Not applied yet.
-  // The local tasks to which this node's kernel routes connections. Unset until tables from a leader are
-  // applied.
-  std::optional<std::set<std::string>> routed_tasks_;
-  uint64_t applied_index_ = 0, acked_index_ = 0;
-  Event wake_session_, tables_changed_;
-  bool stopping_ = false, containers_keep_running_ = false, connected_ = false, orphans_removed_ = false;
-  bool reports_usage_ = false;  // A local task is autoscaled.
+  TableApplier tables_;
+  Worker worker_;
+
+  // Finding the leader.
+  std::string leader_hint_;                    // From the last redirect.
+  std::map<std::string, MonoTime> failed_at_;  // By manager address.
+  Duration backoff_{};
+  std::string last_error_;
+
+  // The session.
   RpcStream* stream_ = nullptr;
-  uint64_t description_version_ = 0;
+  bool connected_ = false;
+  uint64_t description_version_ = 0;                    // Counts the calls of restart_session().
+  std::map<std::string, TaskStatus> pending_statuses_;  // Not sent yet, by task.
+  uint64_t applied_index_ = 0;
+  uint64_t acked_index_ = 0;
   MonoTime last_usage_report_;
-  std::string last_error_, leader_hint_;
+  bool reports_usage_ = false;
+  Event wake_;
+
+  bool stopping_ = false;
+  bool announce_restart_ = false;  // The final message tells the leader that the containers keep running.
   Scope scope_;
 };
 

@@ -113,6 +113,11 @@ TaskContainer make_unexpanded_container(const ClusterTask& task, const std::stri
 
 }  // namespace
 
+std::string task_id_of(const Container& container) {
+  const auto label = container.config.labels.find(kTaskLabel);
+  return container.managed_by_swarm && label != container.config.labels.end() ? label->second : "";
+}
+
 TaskContainer make_task_container(const ClusterTask& task, const std::string& node_id,
                                   const NodeDescription& node) {
   TaskContainer out = make_unexpanded_container(task, node_id);

@@ -10,6 +10,9 @@ namespace panal {
 inline constexpr const char* kServiceLabel = "com.docker.swarm.service.id";
 inline constexpr const char* kTaskLabel = "com.docker.swarm.task.id";
 
+// Returns an empty string for a container that does not belong to a task.
+std::string task_id_of(const Container& container);
+
 struct TaskContainer {
   std::string name;
   ContainerConfig config;

@@ -2,194 +2,283 @@
 
 #include <algorithm>
 
-#include "agent/secret_files.h"
-#include "base/fd.h"
+#include "agent/task_readiness.h"
+#include "base/host_port.h"
 #include "base/log.h"
-#include "engine/networks/service_discovery.h"
 
 namespace panal {
 
-std::optional<std::vector<std::string>> TaskExecutor::lookup_name(const std::string& network_id,
-                                                                  const NameQuery& query) const {
-  const NetworkTable* table = find_table(network_id);
-  return table ? resolve_name(*table, query, unreachable_nodes_) : std::nullopt;
+static constexpr size_t kMaxReportedRoutes = 64;  // The node description is replicated.
+static constexpr Duration kMinListenPoll = 2ms;
+static constexpr Duration kMaxListenPoll = 200ms;
+
+static std::unexpected<Error> agent_is_stopping() {
+  return fail(Code::kCancelled, "the swarm agent is shutting down");
 }
 
-std::optional<std::string> TaskExecutor::lookup_address(const std::string& network_id,
-                                                        const std::string& address) const {
-  const NetworkTable* table = find_table(network_id);
-  return table ? resolve_address(*table, address) : std::nullopt;
+TaskExecutor::TaskExecutor(Deps deps)
+    : deps_(std::move(deps)),
+      cluster_networks_(deps_.loop, deps_.networks, tables_),
+      reachability_(deps_.loop, deps_.networks.kernel(), tables_, cluster_networks_),
+      attachments_({deps_.containers, cluster_networks_, tables_, call_leader,
+                    [this] {
+                      if (on_attachments_changed) on_attachments_changed();
+                    }}),
+      secrets_(deps_.secrets_dir, deps_.ids),
+      meter_(deps_.containers, deps_.networks) {
+  deps_.networks.set_swarm(attachments_);
+  deps_.containers.on_change = [this](const Container& container) {
+    secrets_.on_container_changed(container);
+    attachments_.on_container_changed(container);
+  };
+
+  // Catch up on what happened while the daemon was down.
+  for (const auto& [id, live] : deps_.containers.all()) secrets_.on_container_changed(live->record);
+  secrets_.remove_orphans(task_containers());
 }
 
-TaskExecutor::TaskExecutor(Deps parts) : deps_(std::move(parts)) {
-  deps_.networks.set_swarm(*this);
-  const auto is_attached = [](const Container& c) {
-    return std::ranges::any_of(c.networks, [](const auto& n) { return !n.second.attachment.empty(); });
-  };
-  for (const auto& [id, live] : deps_.containers.all())
-    if (is_attached(live->record)) attached_.insert(id);
-  deps_.containers.on_change = [this, is_attached](const Container& c) {
-    release_secret_files(deps_.secrets_dir, c);
-    const bool was_attached = attached_.erase(c.id) != 0, now_attached = is_attached(c);
-    if (now_attached) attached_.insert(c.id);
-    if ((was_attached || now_attached) && on_attachments_changed) on_attachments_changed();
-  };
-  for (const auto& [id, live] : deps_.containers.all()) release_secret_files(deps_.secrets_dir, live->record);
-  const auto containers = task_containers();  // Remove the secrets that a daemon crash left behind.
-  for (const auto& id : list_dir(deps_.secrets_dir))
-    if (!containers.contains(id)) (void)remove_tree(deps_.secrets_dir + "/" + id);
+// ---- The node
+
+NodeDescription TaskExecutor::describe() {
+  NodeDescription description = deps_.description;
+  description.routes = deps_.networks.external_routes();
+  if (description.routes.size() > kMaxReportedRoutes) description.routes.resize(kMaxReportedRoutes);
+  return description;
 }
 
 void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t port) {
-  node_id_ = std::move(node_id);
-  address_ = std::move(address);
-  port_ = port;
+  tables_.node_id = std::move(node_id);
+  tables_.data_address = std::move(address);
+  tables_.data_port = port;
   interrupted_ = false;
-  start_neighbor_monitor();
+  cluster_networks_.set_interrupted(false);
+  reachability_.start();
   scope_.spawn(create_egress_bridge());
 }
 
 // Scripts read the bridge's gateway address before any container uses it. If this fails, the first container
 // retries.
 Task<void> TaskExecutor::create_egress_bridge() {
-  if (auto created = co_await deps_.networks.ensure_egress_bridge(); !created)
-    log::warn("msg=\"failed to create the egress bridge\" error=\"{}\"", created.error().message);
+  if (const auto created = co_await deps_.networks.ensure_egress_bridge(); !created)
+    log::warn("failed to create the egress bridge", {{"error", created.error().message}});
 }
 
-NodeDescription TaskExecutor::describe() {
-  constexpr size_t kMaxRoutes = 64;  // The description is replicated.
-  NodeDescription out = deps_.description;
-  out.routes = deps_.networks.external_routes();
-  if (out.routes.size() > kMaxRoutes) out.routes.resize(kMaxRoutes);
-  return out;
+void TaskExecutor::interrupt() {
+  interrupted_ = true;
+  for (const auto& [id, cancel] : pulls_) cancel->cancel();
+  cluster_networks_.set_interrupted(true);
+  for (const auto& [id, live] : deps_.containers.all()) live->changed.notify(deps_.loop);
 }
 
-Task<Result<std::string>> TaskExecutor::prepare(ClusterTask t) {
-  const auto containers = task_containers();
-  if (auto it = containers.find(t.meta.id); it != containers.end()) co_return it->second;
-  if (interrupted_) co_return fail(Code::kCancelled, "the swarm agent is shutting down");
-  const auto cancel = pulls_[t.meta.id] = std::make_shared<CancelToken>();
-  const auto image_id = co_await deps_.images.ensure(t.spec.container.image, t.registry_auth, cancel);
-  pulls_.erase(t.meta.id);
-  if (!image_id) co_return std::unexpected(image_id.error());
-  CO_TRYV(co_await ensure_networks(t));
-  auto created = co_await make_container(t);
-  if (!created) (void)remove_tree(deps_.secrets_dir + "/" + t.meta.id);
-  co_return created;
+Task<void> TaskExecutor::leave() {
+  co_await stops_.join();
+  // This comes first, because a starting container holds its own lock while it waits for that of the
+  // networks.
+  co_await attachments_.disconnect_all();
+  co_await cluster_networks_.remove_all();
 }
 
-static Endpoint make_endpoint(const ClusterTask& t, const std::string& id, const std::string& name) {
-  Endpoint e;
-  for (const auto& n : t.spec.networks)
-    if (n.target == id || n.target == name) e.driver_opts = n.driver_opts;
-  return e;
+Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
+  std::vector<std::string> peers;
+  for (const auto& node : assignments.mesh_nodes)
+    if (node.meta.id != tables_.node_id && !node.address.empty())
+      peers.push_back(HostPort{node.address, kPeerPort}.text());
+  deps_.images.set_peers(std::move(peers));
+  return cluster_networks_.apply_tables(assignments);
 }
 
-// The default route goes through the ingress network, or else through the egress bridge. Ports in host mode
-// also need that bridge.
-Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const ClusterTask& t,
-                                                                           HostConfig& host) {
-  if (host.network_mode == "host" || host.network_mode == "none") co_return std::map<std::string, Endpoint>{};
-  bool has_route = host.network_mode == "bridge";  // Through a node-local network.
-  std::map<std::string, Endpoint> endpoints;
-  std::string mesh;
-  bool needs_egress = false;
-  for (const auto& n : t.networks) {
-    CO_TRY(const Network* network, deps_.networks.find(n.network_id));
-    if (network->ingress) mesh = network->name;
-    needs_egress |= !network->ingress && !network->internal;
-    has_route |= network->driver != "overlay" && !is_isolated(*network);
-    Endpoint e = make_endpoint(t, network->id, network->name);
-    e.ipam.ipv4_address = n.address.substr(0, n.address.find('/'));
-    if (network->driver != "overlay") {  // On overlay networks, the names come from the leader's table.
-      e.aliases = n.aliases;
-      e.aliases.push_back(t.service_name);
-    }
-    endpoints[network->name] = std::move(e);
-  }
-  if (host.network_mode == "bridge") endpoints["bridge"] = make_endpoint(t, "", "bridge");
-  if (has_route) needs_egress = false;
-  const bool host_ports = std::ranges::any_of(t.ports, [](const PortConfig& p) { return p.mode == "host"; });
-  if (!mesh.empty() ? host_ports : needs_egress) {
-    CO_TRYV(co_await deps_.networks.ensure_egress_bridge());
-    endpoints[kEgressBridge] = {};
-  }
-  for (const auto& p : t.ports)
-    if (p.mode == "host")
-      host.port_bindings[std::to_string(p.target) + "/" + p.protocol] =
-          std::vector<PortBinding>{{"", p.published ? std::to_string(p.published) : ""}};
-  co_return endpoints;
+// ---- Preparing a task
+
+Task<Result<std::string>> TaskExecutor::prepare(ClusterTask task) {
+  const std::string& id = task.meta.id;
+  for (const auto& [container_id, live] : deps_.containers.all())
+    if (task_id_of(live->record) == id) co_return container_id;
+  if (interrupted_) co_return agent_is_stopping();
+
+  const auto cancel = std::make_shared<CancelToken>();
+  pulls_[id] = cancel;
+  const auto image_id = co_await deps_.images.ensure(task.spec.container.image, task.registry_auth, cancel);
+  pulls_.erase(id);
+  if (!image_id) co_return fail(image_id.error());
+
+  CO_TRYV(co_await cluster_networks_.prepare_task(task));
+  auto container_id = co_await create_container(task);
+  if (!container_id) secrets_.remove(id);
+  co_return container_id;
 }
 
-Task<Result<std::string>> TaskExecutor::make_container(ClusterTask t) {
-  TaskContainer container = make_task_container(t, node_id_, deps_.description);
-  CO_TRYV(co_await write_secrets(t, container));
-  CO_TRY(auto endpoints, co_await make_endpoints(t, container.host));
+void TaskExecutor::cancel_prepare(const std::string& task_id) {
+  if (const auto it = pulls_.find(task_id); it != pulls_.end()) it->second->cancel();
+}
+
+Task<Result<std::string>> TaskExecutor::create_container(const ClusterTask& task) {
+  TaskContainer container = make_task_container(task, tables_.node_id, deps_.description);
+  CO_TRYV(secrets_.write(task, {task, tables_.node_id, deps_.description}, tables_.assignments, container));
+  CO_TRY(auto endpoints, co_await make_endpoints(task, container.host));
   CO_TRY(const auto created, co_await deps_.containers.create(container.name, std::move(container.config),
                                                               std::move(container.host), std::move(endpoints),
                                                               ContainerOrigin::kSwarm));
   co_return created.id;
 }
 
-Task<Result<>> TaskExecutor::start(std::string id) {
-  CO_TRY(const LivePtr live, deps_.containers.find(id));
+// The spec may name a network by its ID or by its name.
+static Endpoint make_endpoint(const ClusterTask& task, const std::string& id, const std::string& name) {
+  Endpoint endpoint;
+  for (const auto& attachment : task.spec.networks)
+    if (attachment.target == id || attachment.target == name) endpoint.driver_opts = attachment.driver_opts;
+  return endpoint;
+}
+
+// Also adds the task's host-mode ports to `host`.
+Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const ClusterTask& task,
+                                                                           HostConfig& host) {
+  std::map<std::string, Endpoint> endpoints;
+  if (host.network_mode == "host" || host.network_mode == "none") co_return endpoints;
+
+  bool is_on_ingress = false;
+  bool wants_external_access = false;
+  bool has_local_gateway = host.network_mode == "bridge";
+  for (const TaskNetwork& attachment : task.networks) {
+    CO_TRY(const Network* network, deps_.networks.find(attachment.network_id));
+    const bool is_overlay = network->driver == "overlay";
+    is_on_ingress |= network->ingress;
+    wants_external_access |= !network->ingress && !network->internal;
+    has_local_gateway |= !is_overlay && !is_isolated(*network);
+
+    Endpoint endpoint = make_endpoint(task, network->id, network->name);
+    endpoint.ipam.ipv4_address = attachment.address.substr(0, attachment.address.find('/'));
+    if (!is_overlay) {  // On overlay networks, the names come from the leader's table.
+      endpoint.aliases = attachment.aliases;
+      endpoint.aliases.push_back(task.service_name);
+    }
+    endpoints[network->name] = std::move(endpoint);
+  }
+  if (host.network_mode == "bridge") endpoints["bridge"] = make_endpoint(task, "", "bridge");
+
+  bool has_host_ports = false;
+  for (const PortConfig& port : task.ports) {
+    if (port.mode != "host") continue;
+    has_host_ports = true;
+    host.port_bindings[std::to_string(port.target) + "/" + port.protocol] =
+        std::vector<PortBinding>{{"", port.published ? std::to_string(port.published) : ""}};
+  }
+
+  // The ingress network or a node-local one provides the default route, and otherwise the egress bridge does.
+  // A task on the ingress network needs that bridge only for its host-mode ports.
+  if (is_on_ingress ? has_host_ports : wants_external_access && !has_local_gateway) {
+    CO_TRYV(co_await deps_.networks.ensure_egress_bridge());
+    endpoints[kEgressBridge] = {};
+  }
+  co_return endpoints;
+}
+
+// ---- Running a task
+
+Task<Result<>> TaskExecutor::start(std::string container_id) {
+  CO_TRY(const LivePtr live, deps_.containers.find(container_id));
   co_return co_await deps_.containers.lifecycle().start(live);
 }
 
-void TaskExecutor::cancel_prepare(const std::string& task_id) {
-  if (auto it = pulls_.find(task_id); it != pulls_.end()) it->second->cancel();
+static std::string describe_exit_code(int code) { return "non-zero exit (" + std::to_string(code) + ")"; }
+
+static Executor::Exit exit_of(const Container& container) {
+  const int code = container.state.exit_code;
+  // After `docker restart`, the leader starts a new task instead.
+  if (container.desired_state == DesiredState::kRestart)
+    return {code, "task: the container was restarted manually"};
+  if (container.state.oom_killed && code != 0)
+    return {code, "task: " + describe_exit_code(code) + ": out of memory"};
+  return {code, ""};
 }
 
-void TaskExecutor::interrupt() {
-  interrupted_ = true;
-  for (const auto& [id, cancel] : pulls_) cancel->cancel();
-  tables_applied_.notify(deps_.loop);
-  for (const auto& [id, live] : deps_.containers.all()) live->changed.notify(deps_.loop);
+static Executor::Exit unhealthy_exit(int code) {
+  const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
+  return {code, "task: " + prefix + "dockerexec: unhealthy container"};
 }
 
-Task<void> TaskExecutor::stop_container(LivePtr live, std::shared_ptr<std::optional<Result<>>> done) {
-  *done = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
-  live->changed.notify(deps_.loop);
+Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
+                                                std::function<void(bool, int)> on_health) {
+  CO_TRY(const LivePtr live, deps_.containers.find(container_id));
+  const Container& container = live->record;
+  const uint64_t exit_count = live->exit_count;
+  const MonoTime start_time = deps_.loop.now();
+  std::optional<Duration> poll_interval = kMinListenPoll;  // Unset once the task accepts connections.
+
+  while (live->exit_count == exit_count && container.state.phase != Phase::kExited && !live->removed) {
+    if (interrupted_) co_return agent_is_stopping();
+    const std::string& health = container.state.health;
+    if (health == "unhealthy") {  // The leader replaces an unhealthy task.
+      if (const auto stopped = co_await stop(container_id); !stopped && interrupted_)
+        co_return fail(stopped.error());
+      co_return unhealthy_exit(container.state.exit_code);
+    }
+
+    if (container.state.phase == Phase::kRunning) {
+      if (poll_interval &&
+          is_accepting_connections(container, tables_.assignments, cluster_networks_.is_on_overlay(container),
+                                   deps_.loop.now() - start_time))
+        poll_interval.reset();
+      if (!poll_interval) on_health(health.empty() || health == "healthy", container.state.pid);
+    }
+    (void)co_await live->changed.wait(deps_.loop, poll_interval);
+    if (poll_interval) poll_interval = std::min<Duration>(*poll_interval * 2, kMaxListenPoll);
+  }
+  co_return exit_of(container);
 }
 
 // A grace period can last minutes, so an agent that is stopping does not wait for it. The stop continues in
 // the background.
-Task<Result<>> TaskExecutor::stop(std::string id) {
-  CO_TRY(const LivePtr live, deps_.containers.find(id));
-  const auto done = std::make_shared<std::optional<Result<>>>();
-  stops_.spawn(stop_container(live, done));
-  while (!*done && !interrupted_) (void)co_await live->changed.wait(deps_.loop);
-  co_return *done ? **done : fail(Code::kCancelled, "the swarm agent is shutting down");
+Task<Result<>> TaskExecutor::stop(std::string container_id) {
+  CO_TRY(const LivePtr live, deps_.containers.find(container_id));
+  const auto result = std::make_shared<std::optional<Result<>>>();
+  stops_.spawn(run_stop(live, result));
+  while (!*result && !interrupted_) (void)co_await live->changed.wait(deps_.loop);
+  if (!*result) co_return agent_is_stopping();
+  co_return **result;
 }
 
-Task<Result<>> TaskExecutor::remove(std::string id) {
-  CO_TRY(const LivePtr live, deps_.containers.find(id));
+Task<void> TaskExecutor::run_stop(LivePtr live, std::shared_ptr<std::optional<Result<>>> result) {
+  *result = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
+  live->changed.notify(deps_.loop);
+}
+
+Task<Result<>> TaskExecutor::remove(std::string container_id) {
+  CO_TRY(const LivePtr live, deps_.containers.find(container_id));
   co_return co_await deps_.containers.lifecycle().remove(live, true, true);
 }
 
+// ---- Inspecting containers
+
 std::map<std::string, std::string> TaskExecutor::task_containers() {
-  std::map<std::string, std::string> out;
-  for (const auto& [id, live] : deps_.containers.all())
-    if (auto label = live->record.config.labels.find(kTaskLabel);
-        live->record.managed_by_swarm && label != live->record.config.labels.end())
-      out[label->second] = id;
-  return out;
+  std::map<std::string, std::string> containers;
+  for (const auto& [container_id, live] : deps_.containers.all())
+    if (std::string task_id = task_id_of(live->record); !task_id.empty())
+      containers[std::move(task_id)] = container_id;
+  return containers;
 }
 
-std::vector<PortConfig> TaskExecutor::host_ports(const std::string& id) {
-  std::vector<PortConfig> out;
-  if (auto live = deps_.containers.find(id))
-    for (const auto& p : (*live)->record.ports) {
-      PortConfig port{.protocol = p.protocol, .mode = "host", .target = p.port, .published = p.host_port};
-      if (std::ranges::find(out, port) == out.end()) out.push_back(std::move(port));
-    }
-  return out;
-}
-
-Executor::Stage TaskExecutor::stage(const std::string& id) {
-  auto live = deps_.containers.find(id);
+Executor::Stage TaskExecutor::stage(const std::string& container_id) {
+  const auto live = deps_.containers.find(container_id);
   if (!live || (*live)->record.state.phase == Phase::kCreated) return Stage::kNotStarted;
   return is_up((*live)->record.state.phase) ? Stage::kRunning : Stage::kExited;
+}
+
+std::vector<PortConfig> TaskExecutor::host_ports(const std::string& container_id) {
+  std::vector<PortConfig> ports;
+  const auto live = deps_.containers.find(container_id);
+  if (!live) return ports;
+  for (const auto& binding : (*live)->record.ports) {
+    PortConfig port{
+        .protocol = binding.protocol, .mode = "host", .target = binding.port, .published = binding.host_port};
+    if (std::ranges::find(ports, port) == ports.end())
+      ports.push_back(std::move(port));  // Once for both families.
+  }
+  return ports;
+}
+
+bool TaskExecutor::serves_ipv6(const std::string& container_id) {
+  const auto live = deps_.containers.find(container_id);
+  return live && listens_on_ipv6((*live)->record, tables_.assignments);
 }
 
 }  // namespace panal

@@ -9,7 +9,6 @@
 #include "base/version.h"
 #include "daemon/config/reload.h"
 #include "daemon/system_info.h"
-#include "manager/key_rotator.h"
 
 namespace panal {
 
@@ -56,7 +55,6 @@ Task<Result<>> Daemon::start_services() {
                                                        : std::optional(options.shutdown_timeout_seconds));
   scope_.spawn(deps_.builder.remove_stale_dirs());
   CO_TRYV(co_await deps_.swarm.resume());
-  scope_.spawn(rotate_data_keys(deps_.loop, deps_.api.deps().entropy, deps_.swarm));
   monitoring_.start();
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
   co_return Result<>{};

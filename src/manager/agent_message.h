@@ -12,6 +12,9 @@
 
 namespace panal {
 
+// The agent sends AgentMessages, starting with a hello. The leader sends AssignmentNews or empty heartbeats.
+constexpr const char* kSessionMethod = "/panal.Dispatcher/Session";
+
 constexpr Duration kHeartbeatInterval = 3s;
 // The minimum time for which a connected agent may be silent, whatever the swarm's heartbeat period.
 constexpr Duration kMinHeartbeatTimeout = 3 * kHeartbeatInterval;

@@ -1,229 +1,294 @@
-// The leader's dispatcher keeps one session per node. It sends assignments and receives task statuses and
-// acknowledgements.
+#include "manager/dispatcher.h"
+
 #include <algorithm>
 
-#include "base/text.h"
-#include "manager/manager.h"
-#include "model/cluster_json.h"
-#include "swarm/assignments.h"
+#include "base/log.h"
+#include "manager/leader_redirect.h"
 #include "wire.pb.h"
 
 namespace panal {
 
+static constexpr size_t kMaxHelloBytes = 256 << 10;
 static constexpr size_t kMaxLargeSends = 32;
 static constexpr Duration kLargeSendTimeout = 5s;
-static constexpr size_t kMaxHelloBytes = 256 << 10, kMaxStatusTextBytes = 8 << 10, kMaxStatusPorts = 1024;
 
-// Returns false if the node may not report this status. A node reports only its own tasks, and texts are
-// truncated because statuses are replicated.
-static bool sanitize_status(const Store& store, const std::string& node_id, const std::string& task_id,
-                            TaskStatus& status) {
-  const ClusterTask* task = store.task(task_id);
-  if (!task || task->node_id != node_id || status.ports.size() > kMaxStatusPorts) return false;
-  if (status.message.size() > kMaxStatusTextBytes)
-    status.message = to_utf8(status.message.substr(0, kMaxStatusTextBytes));
-  if (status.error.size() > kMaxStatusTextBytes)
-    status.error = to_utf8(status.error.substr(0, kMaxStatusTextBytes));
-  return status.container_id.size() <= kMaxStatusTextBytes;
+// A broadcast costs the leader about 50 us per node. When thousands of nodes join, each join affects all
+// others, so those broadcasts are limited to a fortieth of the leader's time. Other changes, such as
+// published ports, have a much shorter delay.
+static constexpr Duration kNodeListDelayPerNode = 2ms;
+static constexpr Duration kBroadcastDelayPerNode = 100us;
+
+struct Dispatcher::Session {
+  std::string node_id;
+  RpcStream* stream = nullptr;  // Valid while on_session() runs.
+  AssignmentCache::Cursor cursor;
+  uint64_t checked_index = 0;  // The last index for which an update was built, even an empty one.
+  uint64_t sent_index = 0;
+  uint64_t acked_index = 0;
+  MonoTime last_sent;
+  uint32_t heartbeat_scale = 1;  // The value last sent to the node.
+  bool supports_scaling = false;
+  bool needs_update = true;  // A write after checked_index may affect the node.
+  bool owes_heartbeat = false;
+  bool is_queued = false;  // In large_send_queue_.
+  bool ended = false;
+  Event wake_writer;
+};
+
+void Dispatcher::start() {
+  deps_.transport.serve_stream(kSessionMethod, {"manager", "worker"}, [this](Peer peer, RpcStream& stream) {
+    return on_session(std::move(peer), stream);
+  });
 }
 
-// As in SwarmKit, a node is down after three missed heartbeats.
-Duration Manager::heartbeat_timeout() const { return 3 * Duration(store_.cluster.heartbeat_ns); }
-
-// A heartbeat costs the leader about 100 us, so 60 nodes use 0.2% of a CPU. Larger swarms stretch the
-// interval to keep that share. TCP keepalive still detects a lost machine within 20 seconds; heartbeats only
-// detect a hung daemon.
-static uint32_t heartbeat_scale_for(size_t nodes, size_t nodes_per_step) {
-  return static_cast<uint32_t>(std::clamp<size_t>(nodes / nodes_per_step, 1, kMaxHeartbeatFactor));
-}
-uint32_t Manager::heartbeat_scale() const {
-  return heartbeat_scale_for(sessions_.size(), deps_.heartbeat_scale_nodes);
+void Dispatcher::stop() {
+  for (const auto& [id, session] : sessions_) cancel_session(*session);
 }
 
-// Returns how long a new leader waits before it marks nodes down. If the old leader's machine was lost, its
-// nodes reconnect within seconds. If its daemon hangs, they stay until their leader timeout expires; the new
-// leader assumes this when more than a tenth of the nodes are missing.
-Duration Manager::election_grace() const {
-  const uint32_t scale = heartbeat_scale_for(store_.nodes.size(), deps_.heartbeat_scale_nodes);
-  const auto is_missing = [this](const auto& entry) {
-    const Node* n = store_.node(entry.first);
-    return n && n->state == NodeState::kReady;
-  };
-  const Duration normal = kLeaderGrace + keepalive_idle(scale) - kKeepaliveIdle;
-  const Duration extended = kLeaderGrace + kLeaderTimeout * scale;
-  const Duration elapsed = deps_.loop.now() - leader_since_;
-  if (scale == 1 || elapsed < normal || elapsed >= extended) return normal;
-  const auto missing = static_cast<size_t>(std::ranges::count_if(disconnected_since_, is_missing));
-  return missing * 10 > store_.nodes.size() ? extended : normal;
+Task<void> Dispatcher::join() {
+  co_await deps_.transport.stop_serving(kSessionMethod);
+  co_await scope_.join();
 }
 
-bool Manager::is_timed_out(const Session& session) const {
-  return deps_.loop.now() - session.last_received >=
-         std::max(heartbeat_timeout(), kMinHeartbeatTimeout * session.heartbeat_scale);
+// At the start of a term, the tables of every node are unknown.
+void Dispatcher::begin_term() {
+  in_term_ = true;
+  broadcast_due_.reset();
+  deps_.drains = {};
+  for (const auto& [id, node] : store().nodes)
+    if (node.state == NodeState::kReady || sessions_.contains(id)) acks().mark_stale(id, store().index);
+  assignments_.rebuild(store());
 }
 
-Task<Result<>> Manager::on_session(Peer peer, RpcStream& stream) {
-  if (!replica_->is_ready() || stopping_)
-    co_return fail(Code::kUnavailable, "not the leader: " + leader_address());
-  if (!store_.node(peer.node_id))
+void Dispatcher::end_term() {
+  in_term_ = false;
+  for (const auto& [id, session] : sessions_) session->stream->cancel();
+}
+
+void Dispatcher::on_node_left(const std::string& node_id) {
+  deps_.nodes.on_left(node_id);
+  if (const auto it = sessions_.find(node_id); it != sessions_.end()) it->second->stream->cancel();
+  deps_.wake_leader.notify(deps_.loop);
+}
+
+// ---- Sessions
+
+Task<Result<>> Dispatcher::on_session(Peer peer, RpcStream& stream) {
+  if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
+  if (!store().node(peer.node_id))
     co_return fail(Code::kForbidden, "node " + peer.node_id + " is not part of this swarm");
-  CO_TRY(auto first, co_await stream.read());
+
+  CO_TRY(const auto first, co_await stream.read());
   if (!first) co_return fail(Code::kInvalid, "invalid session: the node did not send a hello message");
   if (first->size() > kMaxHelloBytes)
     co_return fail(Code::kTooLarge, "the node description exceeds the size limit");
   CO_TRY(auto hello, decode_agent_message(*first));
-  if (!replica_->is_ready() || stopping_)
-    co_return fail(Code::kUnavailable,
-                   "not the leader: " + leader_address());  // Leadership was lost during the read.
-  auto session = std::make_shared<Session>();
-  session->node_id = session->cursor.node_id = peer.node_id;
-  session->stream = &stream;
-  session->last_received = session->last_sent = deps_.loop.now();
-  session->supports_scaling = hello.supports_scaling;
-  if (auto old = sessions_.find(peer.node_id); old != sessions_.end()) {
-    old->second->ended = true;
-    old->second->stream->cancel();
-    old->second->wake.notify(deps_.loop);
-  }
-  dirty_nodes_.insert(peer.node_id);
-  acks_.mark_stale(peer.node_id, store_.index);
-  sessions_[peer.node_id] = session;
-  hellos_[peer.node_id] = hello;
-  restarting_nodes_.erase(peer.node_id);
-  departed_nodes_.erase(peer.node_id);
-  work_.notify(deps_.loop);
-  Scope scope;
-  scope.spawn(session_writer(session));
+  // Leadership may have been lost during the read.
+  if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
+
+  const SessionPtr session = open_session(peer.node_id, stream, std::move(hello));
+  Scope writer;
+  writer.spawn(run_writer(session));
   for (;;) {
-    auto message = co_await stream.read();
-    if (!message || !*message || session->ended) break;
-    auto parsed = decode_agent_message(**message);
-    if (!parsed) break;
-    handle_message(*session, std::move(*parsed));
+    const auto bytes = co_await stream.read();
+    if (!bytes || !*bytes || session->ended) break;
+    auto message = decode_agent_message(**bytes);
+    if (!message) break;
+    handle_message(*session, std::move(*message));
   }
+
   session->ended = true;
-  session->wake.notify(deps_.loop);
-  co_await scope.join();
+  session->wake_writer.notify(deps_.loop);
+  co_await writer.join();
   close_session(session);
   co_return Result<>{};
 }
 
-void Manager::handle_message(Session& session, AgentMessage message) {
-  const std::string& node = session.node_id;
-  session.last_received = deps_.loop.now();
-  if (session.last_received - session.last_sent >= kLeaderHeartbeatInterval * session.heartbeat_scale) {
-    session.owes_heartbeat = true;
-    session.wake.notify(deps_.loop);
-  }
-  if (message.containers_keep_running) restarting_nodes_.insert(node);
-  if (message.ack > session.acked_index) session.acked_index = message.ack;
-  for (auto& [id, status] : message.statuses)
-    if (sanitize_status(store_, node, id, status)) statuses_[node][id] = std::move(status);
-  for (const auto& [id, usage] : message.usage)
-    if (const ClusterTask* t = store_.task(id); t && t->reports_usage && t->node_id == node)
-      policy_state_.autoscaler.record_usage(id, usage, session.last_received);
-  if (message.ack) record_ack(session);
-  if (disconnected_since_.contains(node)) dirty_nodes_.insert(node);
-  if (!message.statuses.empty() || (message.ack && !draining_.empty())) work_.notify(deps_.loop);
+// A new session replaces the node's previous one, whose connection may be dead without the leader knowing.
+Dispatcher::SessionPtr Dispatcher::open_session(const std::string& node_id, RpcStream& stream,
+                                                AgentMessage hello) {
+  log::debug("agent session opened", {{"node", node_id}, {"hostname", hello.description.hostname}});
+  auto session = std::make_shared<Session>();
+  session->node_id = node_id;
+  session->cursor.node_id = node_id;
+  session->stream = &stream;
+  session->last_sent = deps_.loop.now();
+  session->supports_scaling = hello.supports_scaling;
+
+  if (const auto previous = sessions_.find(node_id); previous != sessions_.end())
+    cancel_session(*previous->second);
+  sessions_[node_id] = session;
+  acks().mark_stale(node_id, store().index);
+  deps_.nodes.on_connected(node_id, std::move(hello), deps_.loop.now());
+  deps_.wake_leader.notify(deps_.loop);
+  return session;
 }
 
-void Manager::close_session(const std::shared_ptr<Session>& session) {
+void Dispatcher::cancel_session(Session& session) {
+  session.ended = true;
+  session.stream->cancel();
+  session.wake_writer.notify(deps_.loop);
+}
+
+void Dispatcher::close_session(const SessionPtr& session) {
   wake_next_queued();
-  const std::string& id = session->node_id;
-  const auto it = sessions_.find(id);
+  const std::string& node_id = session->node_id;
+  const auto it = sessions_.find(node_id);
   if (it == sessions_.end() || it->second != session) return;  // The node has already reconnected.
+
+  log::debug("agent session closed", {{"node", node_id}});
   sessions_.erase(it);
-  track_disconnected(id);
-  dirty_nodes_.insert(id);
-  work_.notify(deps_.loop);
+  track_disconnected(node_id);
+  deps_.nodes.on_disconnected(node_id);
+  deps_.wake_leader.notify(deps_.loop);
 }
 
-// ---- Sending assignments
+void Dispatcher::handle_message(Session& session, AgentMessage message) {
+  const std::string& node_id = session.node_id;
+  const MonoTime now = deps_.loop.now();
+  deps_.nodes.on_heartbeat(node_id, now);
+  if (message.containers_keep_running) deps_.nodes.on_restarting(node_id);
+
+  // An agent reconnects when the leader is silent, so the leader responds even without an update. Responding
+  // to a received message costs less than sending on a timer.
+  if (now - session.last_sent >= kLeaderHeartbeatInterval * session.heartbeat_scale) {
+    session.owes_heartbeat = true;
+    session.wake_writer.notify(deps_.loop);
+  }
+
+  for (auto& [task_id, status] : message.statuses)
+    deps_.statuses.record(store(), node_id, task_id, std::move(status));
+  for (const auto& [task_id, usage] : message.usage)
+    if (const ClusterTask* task = store().task(task_id);
+        task && task->reports_usage && task->node_id == node_id)
+      deps_.autoscaler.record_usage(task_id, usage, now);
+  if (message.ack) {
+    session.acked_index = std::max(session.acked_index, message.ack);
+    record_ack(session);
+  }
+
+  if (!message.statuses.empty() || (message.ack && deps_.drains.has_draining_tasks()))
+    deps_.wake_leader.notify(deps_.loop);
+}
 
 // If the node has acknowledged the last update, it is also current up to the last index that produced no
 // update.
-void Manager::record_ack(const Session& session) {
-  acks_.acknowledge(session.node_id,
-                    session.acked_index >= session.sent_index ? session.checked_index : session.acked_index);
+void Dispatcher::record_ack(const Session& session) {
+  const bool is_current = session.acked_index >= session.sent_index;
+  acks().acknowledge(session.node_id, is_current ? session.checked_index : session.acked_index);
 }
 
-void Manager::notify_node(const std::string& node_id) {
-  const auto session = sessions_.find(node_id);
-  if (session == sessions_.end()) return;
-  acks_.expect(node_id, store_.index);
-  session->second->needs_update = true;
-  session->second->wake.notify(deps_.loop);
-}
-
-void Manager::notify_affected() {
-  const AssignmentCache::Affected affected = assignments_.take_affected();
-  std::ranges::for_each(affected.nodes, [this](const std::string& id) { notify_node(id); });
-  if (!affected.all_nodes && !affected.all_nodes_deferred) return;
-  if (affected.all_nodes && !broadcast_.first_index) broadcast_.first_index = store_.index;
-  // A broadcast costs the leader about 50 us per node. When thousands of nodes join, each join affects all
-  // others, so those broadcasts are limited to a fortieth of the leader's time. Other changes, such as
-  // published ports, have a much shorter delay.
-  const MonoTime due = broadcast_.last + sessions_.size() * (affected.all_nodes ? 100us : 2ms);
-  if (broadcast_.due && *broadcast_.due <= due) return;
-  const bool is_first = !broadcast_.due;
-  broadcast_.due = due;
-  if (is_first)
-    scope_.spawn(run_broadcast());
+// A disconnected node keeps routing with its old tables, so the leader waits for it until it is marked down.
+void Dispatcher::track_disconnected(const std::string& node_id) {
+  const Node* node = store().node(node_id);
+  if (node && node->state == NodeState::kReady)
+    acks().mark_stale(node_id, store().index);
   else
-    broadcast_.rescheduled.notify(deps_.loop);
+    acks().remove(node_id);
 }
 
-Task<void> Manager::run_broadcast() {
+// ---- Notifying sessions of a write
+
+void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
+  if (!in_term_) return;
+  if (const auto nodes = touched.find(Kind::kNode); nodes != touched.end())
+    for (const auto& id : nodes->second) {
+      deps_.nodes.on_node_written(id);
+      if (!sessions_.contains(id)) track_disconnected(id);
+    }
+
+  assignments_.update(store(), touched);
+  const AssignmentCache::Affected affected = assignments_.take_affected();
+  for (const auto& id : affected.nodes) notify_node(id);
+  if (affected.all_nodes) {
+    deps_.drains.defer_broadcast(store().index);
+    schedule_broadcast(kBroadcastDelayPerNode);
+  } else if (affected.all_nodes_deferred) {
+    schedule_broadcast(kNodeListDelayPerNode);
+  }
+}
+
+void Dispatcher::notify_node(const std::string& node_id) {
+  const auto it = sessions_.find(node_id);
+  if (it == sessions_.end()) return;
+  acks().expect(node_id, store().index);
+  it->second->needs_update = true;
+  it->second->wake_writer.notify(deps_.loop);
+}
+
+void Dispatcher::schedule_broadcast(Duration delay_per_node) {
+  const MonoTime due = last_broadcast_ + delay_per_node * static_cast<int64_t>(sessions_.size());
+  if (broadcast_due_ && *broadcast_due_ <= due) return;
+  if (std::exchange(broadcast_due_, due).has_value())
+    broadcast_rescheduled_.notify(deps_.loop);
+  else
+    scope_.spawn(run_broadcast());
+}
+
+Task<void> Dispatcher::run_broadcast() {
+  // Always suspend once, so that all writes of the current event share the broadcast.
   do {
-    const Duration remaining = *broadcast_.due - deps_.loop.now();
-    (void)co_await broadcast_.rescheduled.wait(deps_.loop, std::max<Duration>(remaining, 0s));
-  } while (broadcast_.due && deps_.loop.now() < *broadcast_.due);
-  if (!broadcast_.due) co_return;
-  broadcast_.due.reset();
-  broadcast_.last = deps_.loop.now();
+    const Duration remaining = std::max<Duration>(*broadcast_due_ - deps_.loop.now(), 0s);
+    (void)co_await broadcast_rescheduled_.wait(deps_.loop, remaining);
+  } while (broadcast_due_ && deps_.loop.now() < *broadcast_due_);
+  if (!broadcast_due_) co_return;  // A new term has begun.
+
+  broadcast_due_.reset();
+  last_broadcast_ = deps_.loop.now();
+  const auto first_index = deps_.drains.take_deferred_broadcast();
   for (const auto& [id, session] : sessions_) {
-    if (broadcast_.first_index) acks_.expect(id, *broadcast_.first_index);
+    if (first_index) acks().expect(id, *first_index);
     notify_node(id);
   }
-  broadcast_.first_index.reset();
 }
 
-Task<Result<>> Manager::write_message(Session& session, std::string message) {
-  session.last_sent = deps_.loop.now();
-  return session.stream->write(std::move(message));
+// ---- Sending
+
+Task<void> Dispatcher::run_writer(SessionPtr session) {
+  while (!session->ended) {
+    if (!deps_.raft.is_leader()) co_return session->stream->cancel();
+
+    Result<> sent;
+    if (session->needs_update && !session->is_queued)
+      sent = co_await send_assignments(*session);
+    else if (std::exchange(session->owes_heartbeat, false))
+      sent = co_await write_message(*session, "");
+    else
+      (void)co_await session->wake_writer.wait(deps_.loop);
+    if (!sent) co_return session->stream->cancel();
+  }
 }
 
 // An update is large if it lists all nodes or many new ones. After an election, thousands of nodes reconnect
 // at once and each message stays in memory until it is sent, so only a few large updates are in flight at a
 // time.
-Task<Result<>> Manager::send_assignments(Session& session) {
+Task<Result<>> Dispatcher::send_assignments(Session& session) {
   const bool is_large = assignments_.is_next_update_large(session.cursor);
   if (is_large && large_sends_ >= kMaxLargeSends) {
     large_send_queue_.insert(session.node_id);
     session.is_queued = true;
     co_return Result<>{};
   }
+
   session.needs_update = false;
-  const uint64_t index = session.checked_index = store_.index;
-  auto update = assignments_.next_update(session.cursor, index);
+  session.checked_index = store().index;
+  auto update = assignments_.next_update(session.cursor, session.checked_index);
   if (!update) {
     record_ack(session);
     wake_next_queued();
     co_return Result<>{};
   }
-  session.sent_index = index;
-  // Never lower the scale in a session: the node may already be waiting longer.
-  if (session.supports_scaling && heartbeat_scale() > session.heartbeat_scale) {
-    session.heartbeat_scale = heartbeat_scale();
-    session.stream->set_keepalive(keepalive_idle(session.heartbeat_scale));
-    AssignmentNews scale_update;  // Concatenated protobuf messages are merged.
-    scale_update.set_calm(session.heartbeat_scale);
-    update->append(scale_update.SerializeAsString());
-  }
-  if (!is_large) {
-    wake_next_queued();
-    co_return co_await write_message(session, std::move(*update));
-  }
+
+  session.sent_index = session.checked_index;
+  append_heartbeat_scale(session, *update);
+  log::debug("sending assignments",
+             {{"node", session.node_id}, {"index", session.sent_index}, {"bytes", update->size()}});
+  if (is_large) co_return co_await send_large_update(session, std::move(*update));
+  wake_next_queued();
+  co_return co_await write_message(session, std::move(*update));
+}
+
+Task<Result<>> Dispatcher::send_large_update(Session& session, std::string update) {
   ++large_sends_;
   bool holds_slot = true;
   const auto release_slot = [this, &holds_slot] {
@@ -232,35 +297,40 @@ Task<Result<>> Manager::send_assignments(Session& session) {
     wake_next_queued();
   };
   const TimerId timer = deps_.loop.call_after(kLargeSendTimeout, release_slot);  // The node may never read.
-  auto sent = co_await write_message(session, std::move(*update));
+
+  auto sent = co_await write_message(session, std::move(update));
   if (sent) sent = co_await write_message(session, "");  // Blocks until most of the update has been sent.
   deps_.loop.cancel(timer);
   release_slot();
   co_return sent;
 }
 
-// A session that was woken but does not use its slot also calls this.
-void Manager::wake_next_queued() {
-  while (!large_send_queue_.empty() && large_sends_ < kMaxLargeSends) {
-    const auto session = sessions_.find(*large_send_queue_.begin());
-    large_send_queue_.erase(large_send_queue_.begin());
-    if (session == sessions_.end() || !std::exchange(session->second->is_queued, false)) continue;
-    return session->second->wake.notify(deps_.loop);
-  }
+Task<Result<>> Dispatcher::write_message(Session& session, std::string message) {
+  session.last_sent = deps_.loop.now();
+  return session.stream->write(std::move(message));
 }
 
-// An agent reconnects when the leader is silent, so the leader responds to heartbeats even without an update.
-// Responding to a received message costs less than sending on a timer.
-Task<void> Manager::session_writer(std::shared_ptr<Session> session) {
-  while (!session->ended && !stopping_) {
-    if (!replica_->is_ready()) co_return session->stream->cancel();
-    if (session->needs_update && !session->is_queued) {
-      if (auto updated = co_await send_assignments(*session); !updated) co_return session->stream->cancel();
-    } else if (std::exchange(session->owes_heartbeat, false)) {
-      if (auto sent = co_await write_message(*session, ""); !sent) co_return session->stream->cancel();
-    } else {
-      (void)co_await session->wake.wait(deps_.loop);
-    }
+// The scale never decreases in a session, because the node may already be waiting longer.
+void Dispatcher::append_heartbeat_scale(Session& session, std::string& update) {
+  const uint32_t scale = deps_.nodes.heartbeat_scale();
+  if (!session.supports_scaling || scale <= session.heartbeat_scale) return;
+  session.heartbeat_scale = scale;
+  session.stream->set_keepalive(keepalive_idle(scale));
+  deps_.nodes.on_heartbeat_scaled(session.node_id, scale);
+
+  AssignmentNews message;
+  message.set_calm(scale);
+  update += message.SerializeAsString();  // Concatenated protobuf messages are merged.
+}
+
+// Gives a free slot to the next waiting session. A session that was woken but needs no slot calls this too.
+void Dispatcher::wake_next_queued() {
+  while (!large_send_queue_.empty() && large_sends_ < kMaxLargeSends) {
+    const auto it = sessions_.find(*large_send_queue_.begin());
+    large_send_queue_.erase(large_send_queue_.begin());
+    if (it == sessions_.end() || !std::exchange(it->second->is_queued, false)) continue;
+    it->second->wake_writer.notify(deps_.loop);
+    return;
   }
 }
 

@@ -1,49 +1,55 @@
-// Makes the node for the next task of a single-replica service pull the image before the old task stops.
+#include "manager/image_prefetcher.h"
+
 #include "base/host_port.h"
 #include "base/log.h"
-#include "manager/manager.h"
+#include "manager/prefetch_messages.h"
 #include "model/swarm_ports.h"
-#include "node/prefetch_image.h"
+#include "swarm/plan/draft.h"
 
 namespace panal {
 
-bool Manager::is_next_image_ready(const ClusterTask& t) {
-  const Service* service = store_.service(t.service_id);
-  const Node* node = store_.node(t.next_node);
+// Each call is short, so that it does not delay a manager's shutdown.
+static constexpr Duration kPrefetchCallTimeout = 5s;
+
+bool ImagePrefetcher::poll(const ClusterTask& task) {
+  const Service* service = store_.service(task.service_id);
+  const Node* node = store_.node(task.next_node);
   if (!service || !node) return true;
+
   const std::string& image = service->spec.task.container.image;
-  Prefetch& prefetch = prefetches_[t.meta.id];
-  if (prefetch.node_id != t.next_node || prefetch.image != image) {
-    prefetch = {t.next_node, image, deps_.loop.now()};
+  Prefetch& prefetch = prefetches_[task.meta.id];
+  if (prefetch.node_id != task.next_node || prefetch.image != image) {
+    prefetch = {task.next_node, image, loop_.now()};
     std::erase_if(prefetches_, [this](const auto& entry) { return !store_.task(entry.first); });
-    PrefetchRequest request{image, service->registry_auth};
-    scope_.spawn(prefetch_image(t.meta.id, prefetch.since, HostPort{node->address, kPeerPort}.text(),
-                                encode_json(request)));
+    const PrefetchRequest request{image, service->registry_auth};
+    scope_.spawn(
+        run(task.meta.id, prefetch.started, HostPort{node->address, kPeerPort}.text(), encode_json(request)));
   }
-  return prefetch.finished || deps_.loop.now() - prefetch.since >= kPrefetchTimeout;
+  return prefetch.finished || loop_.now() - prefetch.started >= kPrefetchTimeout;
 }
 
-// Each call is short, so that it does not delay a manager's shutdown. A node that fails or does not implement
-// the RPC does not block the update.
-Task<void> Manager::prefetch_image(std::string task_id, MonoTime since, std::string address,
-                                   std::string request) {
-  const auto is_current = [&](const Prefetch& prefetch) {
-    return prefetch.since == since && !prefetch.finished;
-  };
+ImagePrefetcher::Prefetch* ImagePrefetcher::find_running(const std::string& task_id, MonoTime started) {
+  const auto it = prefetches_.find(task_id);
+  if (it == prefetches_.end() || it->second.started != started || it->second.finished) return nullptr;
+  return &it->second;
+}
+
+Task<void> ImagePrefetcher::run(std::string task_id, MonoTime started, std::string address,
+                                std::string request) {
   while (!stopping_) {
-    const auto response = co_await deps_.transport.call(address, kPrefetchMethod, request, 5s);
-    const auto it = prefetches_.find(task_id);
-    if (it == prefetches_.end() || !is_current(it->second) || !store_.task(task_id)) break;
-    if (response && *response == kStillFetching && deps_.loop.now() - since < kPrefetchTimeout) continue;
+    const auto response = co_await transport_.call(address, kPrefetchMethod, request, kPrefetchCallTimeout);
+    Prefetch* prefetch = find_running(task_id, started);
+    if (!prefetch || !store_.task(task_id)) break;
+    if (response && *response == kStillFetching && loop_.now() - started < kPrefetchTimeout) continue;
+
     if (!response)
-      log::info("msg=\"failed to pre-pull the image on the task's next node\" task={} node={} error=\"{}\"",
-                task_id, it->second.node_id, response.error().message);
-    it->second.finished = true;
-    work_.notify(deps_.loop);
+      log::info("failed to pre-pull the image on the task's next node",
+                {{"task", task_id}, {"node", prefetch->node_id}, {"error", response.error().message}});
+    prefetch->finished = true;
+    finished_.notify(loop_);
     co_return;
   }
-  const auto it = prefetches_.find(task_id);
-  if (it != prefetches_.end() && is_current(it->second)) prefetches_.erase(it);
+  if (find_running(task_id, started)) prefetches_.erase(task_id);
 }
 
 }  // namespace panal

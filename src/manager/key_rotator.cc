@@ -7,15 +7,18 @@ namespace panal {
 
 static constexpr Duration kKeyCheckInterval = 1min;
 
-Task<void> rotate_data_keys(Loop& loop, Entropy& entropy, SwarmNode& swarm) {
-  for (;;) {
-    co_await loop.sleep(kKeyCheckInterval);
-    const ManagerPtr manager = swarm.manager();
-    if (!manager || !manager->is_leader()) continue;
-    Command command = rotate_encryption_keys(manager->store(), loop.wall_now(), entropy);
-    if (command.empty()) continue;
-    if (auto done = co_await manager->propose(std::move(command)); !done)
-      log::warn("msg=\"failed to rotate the keys of encrypted networks\" error=\"{}\"", done.error().message);
+void KeyRotator::stop() {
+  stopping_ = true;
+  stopped_.notify(loop_);
+}
+
+Task<void> KeyRotator::run() {
+  while (!stopping_) {
+    (void)co_await stopped_.wait(loop_, kKeyCheckInterval);
+    if (stopping_ || !raft_.is_leader()) continue;
+    Command command = rotate_encryption_keys(raft_.store(), loop_.wall_now(), entropy_);
+    if (const auto rotated = co_await proposer_.propose(std::move(command)); !rotated)
+      log::warn("failed to rotate the keys of encrypted networks", {{"error", rotated.error().message}});
   }
 }
 

@@ -1,82 +1,209 @@
-// Tracks on the leader which nodes are connected. Each iteration checks only the nodes that may have changed,
-// and the managers, whose reachability must be updated within seconds.
-#include "manager/manager.h"
+#include "manager/node_monitor.h"
+
+#include <algorithm>
+
+#include "swarm/assignments.h"
 #include "swarm/orchestrator/service_update.h"
 
 namespace panal {
 
 static constexpr Duration kTimeoutScanInterval = 1s;
 
-void Manager::on_nodes_changed(const std::set<std::string>& touched) {
-  for (const auto& id : touched) {
-    dirty_nodes_.insert(id);
-    if (!sessions_.contains(id)) track_disconnected(id);
-  }
+// ---- Events
+
+void NodeMonitor::begin_term(MonoTime now) {
+  term_start_ = now;
+  disconnected_since_.clear();
+  for (const auto& [id, node] : store_.nodes) pending_.dirty_nodes.insert(id);
 }
 
-// A disconnected node keeps routing with its old tables, so the leader waits for it until it is marked down.
-void Manager::track_disconnected(const std::string& node_id) {
-  const Node* n = store_.node(node_id);
-  if (n && n->state == NodeState::kReady)
-    acks_.mark_stale(node_id, store_.index);
-  else
-    acks_.remove(node_id);
+// The next leader tracks these nodes itself.
+void NodeMonitor::end_term() {
+  restarting_.clear();
+  departed_.clear();
 }
 
-// At the start of a term, the tables of every node are unknown.
-void Manager::reset_node_tracking() {
-  acks_ = {};
-  broadcast_.due.reset();
-  broadcast_.first_index.reset();
-  for (const auto& [id, n] : store_.nodes) {
-    dirty_nodes_.insert(id);
-    if (n.state == NodeState::kReady || sessions_.contains(id)) acks_.mark_stale(id, store_.index);
-  }
+void NodeMonitor::on_connected(const std::string& node_id, AgentMessage hello, MonoTime now) {
+  connections_[node_id] = {.last_heartbeat = now};
+  pending_.dirty_nodes.insert(node_id);
+  pending_.hellos[node_id] = std::move(hello);
+  restarting_.erase(node_id);
+  departed_.erase(node_id);
 }
 
-// A node that has left is down at once. A restarting node that stays away too long loses its single-replica
-// tasks like any other node.
-void Manager::update_absent_node(Node& n, WallTime wall) {
-  if (departed_nodes_.contains(n.meta.id) && n.state != NodeState::kDown) {
-    n.state = NodeState::kDown;
-    n.message = "left the swarm";
-  }
-  if (n.restart_grace_until == WallTime{} || is_in_restart_grace(n, wall)) return;
-  n.restart_grace_until = {};
-  restarting_nodes_.erase(n.meta.id);
+void NodeMonitor::on_heartbeat(const std::string& node_id, MonoTime now) {
+  if (const auto it = connections_.find(node_id); it != connections_.end()) it->second.last_heartbeat = now;
+  if (disconnected_since_.contains(node_id)) pending_.dirty_nodes.insert(node_id);
 }
 
-void Manager::mark_node_left(const std::string& node_id) {
-  departed_nodes_.insert(node_id);
-  dirty_nodes_.insert(node_id);
-  if (const auto it = sessions_.find(node_id); it != sessions_.end()) it->second->stream->cancel();
-  work_.notify(deps_.loop);
+void NodeMonitor::on_heartbeat_scaled(const std::string& node_id, uint32_t scale) {
+  if (const auto it = connections_.find(node_id); it != connections_.end())
+    it->second.heartbeat_scale = scale;
 }
 
-std::vector<std::reference_wrapper<const Node>> Manager::take_nodes_to_check() {
-  auto ids = std::exchange(dirty_nodes_, {});
-  for (const auto& [raft_id, nodes] : store_.indexes.nodes_by_raft_id.all())
-    ids.insert(nodes.begin(), nodes.end());
+void NodeMonitor::on_disconnected(const std::string& node_id) {
+  connections_.erase(node_id);
+  pending_.dirty_nodes.insert(node_id);
+}
+
+void NodeMonitor::on_left(const std::string& node_id) {
+  departed_.insert(node_id);
+  pending_.dirty_nodes.insert(node_id);
+}
+
+void NodeMonitor::restore(const Pending& earlier) {
+  pending_.dirty_nodes.insert(earlier.dirty_nodes.begin(), earlier.dirty_nodes.end());
+  pending_.hellos.insert(earlier.hellos.begin(), earlier.hellos.end());
+}
+
+// ---- Timeouts
+
+// A heartbeat costs the leader about 100 us, so 60 nodes use 0.2% of a CPU. Larger swarms stretch the
+// interval to keep that share. TCP keepalive still detects a lost machine within 20 seconds; heartbeats only
+// detect a hung daemon.
+static uint32_t heartbeat_scale_for(size_t nodes, size_t nodes_per_step) {
+  return static_cast<uint32_t>(std::clamp<size_t>(nodes / nodes_per_step, 1, kMaxHeartbeatFactor));
+}
+
+uint32_t NodeMonitor::heartbeat_scale() const {
+  return heartbeat_scale_for(connections_.size(), nodes_per_step_);
+}
+
+// As in SwarmKit, a node is down after three missed heartbeats.
+Duration NodeMonitor::heartbeat_timeout() const { return 3 * Duration(store_.cluster.heartbeat_ns); }
+
+bool NodeMonitor::is_timed_out(const Connection& connection, MonoTime now) const {
+  return now - connection.last_heartbeat >=
+         std::max(heartbeat_timeout(), kMinHeartbeatTimeout * connection.heartbeat_scale);
+}
+
+// Returns how long a new leader waits before it marks nodes down. If the old leader's machine was lost, its
+// nodes reconnect within seconds. If its daemon hangs, they stay until their leader timeout expires; the new
+// leader assumes this when more than a tenth of the nodes are missing.
+Duration NodeMonitor::election_grace(MonoTime now) const {
+  const uint32_t scale = heartbeat_scale_for(store_.nodes.size(), nodes_per_step_);
+  const Duration normal = kLeaderGrace + keepalive_idle(scale) - kKeepaliveIdle;
+  const Duration extended = kLeaderGrace + kLeaderTimeout * scale;
+  const Duration elapsed = now - term_start_;
+  if (scale == 1 || elapsed < normal || elapsed >= extended) return normal;
+
+  const auto is_missing = [this](const auto& entry) {
+    const Node* node = store_.node(entry.first);
+    return node && node->state == NodeState::kReady;
+  };
+  const auto missing = static_cast<size_t>(std::ranges::count_if(disconnected_since_, is_missing));
+  return missing * 10 > store_.nodes.size() ? extended : normal;
+}
+
+Duration NodeMonitor::time_to_next_timeout(MonoTime now, Duration limit) const {
+  const MonoTime grace_end = term_start_ + election_grace(now);
   for (const auto& [id, since] : disconnected_since_)
-    if (const Node* n = store_.node(id);
-        !n || n->state != NodeState::kDown || n->restart_grace_until != WallTime{})
-      ids.insert(id);
-  const MonoTime now = deps_.loop.now();
+    if (const Duration remaining = std::max(since + heartbeat_timeout(), grace_end) - now; remaining > 0s)
+      limit = std::min(limit, remaining);
+  return limit;
+}
+
+// ---- Updating node objects
+
+std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
+  std::set<std::string> ids = std::exchange(pending_.dirty_nodes, {});
+  for (const auto& [raft_id, managers] : store_.indexes.nodes_by_raft_id.all())
+    ids.insert(managers.begin(), managers.end());
+
+  for (const auto& [id, since] : disconnected_since_) {
+    const Node* node = store_.node(id);
+    const bool is_settled =
+        node && node->state == NodeState::kDown && node->restart_grace_until == WallTime{};
+    if (!is_settled) ids.insert(id);
+  }
+
   if (now - last_timeout_scan_ >= kTimeoutScanInterval * heartbeat_scale()) {
     last_timeout_scan_ = now;
-    for (const auto& [id, session] : sessions_)
-      if (is_timed_out(*session)) ids.insert(id);
+    for (const auto& [id, connection] : connections_)
+      if (is_timed_out(connection, now)) ids.insert(id);
   }
-  std::vector<std::reference_wrapper<const Node>> found;
-  for (const auto& id : ids) {
-    if (const Node* n = store_.node(id)) {
-      found.push_back(*n);
+  return ids;
+}
+
+void NodeMonitor::update_connected(Node& node) {
+  const std::string& id = node.meta.id;
+  disconnected_since_.erase(id);
+  node.state = NodeState::kReady;
+  node.message.clear();
+  if (!restarting_.contains(id)) node.restart_grace_until = {};
+
+  const auto entry = pending_.hellos.extract(id);
+  if (!entry) return;
+  const AgentMessage& hello = entry.mapped();
+  node.description = hello.description;
+  if (!hello.address.empty()) node.address = hello.address;
+  node.data_address = hello.data_address;
+  if (hello.raft_id != 0 && hello.raft_id == node.raft_id) node.manager_address = hello.manager_address;
+}
+
+void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_now, bool grace_is_over) {
+  const std::string& id = node.meta.id;
+  // A node whose session is open but silent has been absent since its last heartbeat.
+  const auto connection = connections_.find(id);
+  const MonoTime last_contact = connection == connections_.end() ? now : connection->second.last_heartbeat;
+  const MonoTime since = disconnected_since_.try_emplace(id, last_contact).first->second;
+
+  if (node.state != NodeState::kDown && grace_is_over && now - since >= heartbeat_timeout()) {
+    node.state = NodeState::kDown;
+    node.message = "heartbeat failure";
+  }
+  if (node.state != NodeState::kDown && departed_.contains(id)) {
+    node.state = NodeState::kDown;
+    node.message = "left the swarm";
+  }
+
+  // A restarting node that stays away too long loses its single-replica tasks like any other node.
+  if (node.restart_grace_until != WallTime{} && !is_in_restart_grace(node, wall_now)) {
+    node.restart_grace_until = {};
+    restarting_.erase(id);
+  }
+}
+
+// Compares the fields that the monitor maintains.
+static bool has_same_status(const Node& a, const Node& b) {
+  return a.state == b.state && a.message == b.message && a.reachable == b.reachable &&
+         a.restart_grace_until == b.restart_grace_until && a.description == b.description &&
+         a.address == b.address && a.data_address == b.data_address &&
+         a.manager_address == b.manager_address && a.raft_id == b.raft_id;
+}
+
+void NodeMonitor::add_changes(Command& command, MonoTime now, WallTime wall_now,
+                              const RaftStatusLookup& raft_status) {
+  const bool grace_is_over = now - term_start_ >= election_grace(now);
+  for (const std::string& id : take_nodes_to_check(now)) {
+    const Node* stored = store_.node(id);
+    if (!stored) {
+      disconnected_since_.erase(id);
+      pending_.hellos.erase(id);
       continue;
     }
-    disconnected_since_.erase(id);
-    hellos_.erase(id);
+
+    Node node = *stored;
+    const auto connection = connections_.find(id);
+    if (connection != connections_.end() && !is_timed_out(connection->second, now) && !departed_.contains(id))
+      update_connected(node);
+    else
+      update_disconnected(node, now, wall_now, grace_is_over);
+    if (restarting_.contains(id) && stored->restart_grace_until == WallTime{})
+      node.restart_grace_until = wall_now + kDaemonRestartGrace;
+
+    if (stored->raft_id != 0) {
+      const RaftStatus raft = raft_status(stored->raft_id);
+      node.reachable = raft.is_reachable;
+      // The node was demoted and removed from the group, but could not report it.
+      if (stored->spec.role == NodeRole::kWorker && !raft.is_member) {
+        node.raft_id = 0;
+        node.manager_address.clear();
+      }
+    }
+
+    if (!has_same_status(node, *stored)) command.put(Kind::kNode, std::move(node));
   }
-  return found;
 }
 
 }  // namespace panal

@@ -18,9 +18,6 @@ std::vector<std::string> swarm_warnings(const SwarmNode* swarm);
 // Returns the Swarm object of /info.
 Json swarm_info(const SwarmNode* swarm);
 
-// The Raft election timeout and heartbeat interval.
-constexpr uint32_t kElectionMs = 700, kHeartbeatMs = 40;
-
 struct ClusterSettings;
 
 // One Raft setting, as the Docker API reports it.

@@ -3,228 +3,405 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "base/text.h"
-#include "ca/join_token.h"
-#include "network/address.h"
-#include "node/join_messages.h"
-#include "node/swarm_info.h"
 
 namespace panal {
 
-static constexpr size_t kMaxTables = 256 << 20;
+static constexpr Duration kBecomeVoterTimeout = 20s;
+
+static std::unexpected<Error> operation_in_progress() {
+  return fail(Code::kUnavailable,
+              "another swarm init, join, leave or restore is in progress on this node: try again when it has "
+              "finished");
+}
+
+static std::unexpected<Error> already_in_swarm() {
+  return fail(Code::kUnavailable,
+              "This node is already part of a swarm. Use \"docker swarm leave\" to leave this swarm and join "
+              "another one.");
+}
+
+static std::unexpected<Error> manager_leave_needs_force(const Manager& manager) {
+  const auto voters =
+      std::ranges::count(manager.replica().configuration(), raft::Role::kVoter, &raft::Server::role);
+  const std::string prefix =
+      "You are attempting to leave the swarm on a node that is participating as a manager. ";
+  if (voters <= 1)
+    return fail(Code::kUnavailable,
+                prefix +
+                    "Removing the last manager erases all current state of the swarm. Use "
+                    "`--force` to ignore this message.");
+  return fail(
+      Code::kUnavailable,
+      prefix + "Removing this node leaves " + std::to_string(voters - 1) + " managers out of " +
+          std::to_string(voters) +
+          ". Without a Raft quorum your swarm will be inaccessible. The only way to restore a swarm "
+          "that has lost consensus is to reinitialize it with `--force-new-cluster`. Use `--force` to "
+          "suppress this message.");
+}
+
+SwarmNode::SwarmNode(Deps deps)
+    : deps_(std::move(deps)),
+      identity_(
+          {.crypto = deps_.crypto,
+           .transport = deps_.transport,
+           .files = *deps_.files,
+           .vault = *deps_.vault,
+           .dir = deps_.dir,
+           .on_certificate_changed = [this](const Crypto::Subject& subject) { renewer_.schedule(subject); },
+           .on_membership_changed = [this] { on_membership_changed(); }}),
+      ca_(deps_.loop, deps_.entropy, deps_.crypto, deps_.http, identity_.credentials()),
+      host_({.loop = deps_.loop,
+             .entropy = deps_.entropy,
+             .transport = deps_.transport,
+             .identity = identity_,
+             .background = background_,
+             .open_disk = [this] { return deps_.open_disk(deps_.dir + "/raft", *deps_.vault); },
+             .make_core = deps_.make_core,
+             .retention = deps_.retention,
+             .heartbeat_scale_nodes = deps_.heartbeat_scale_nodes,
+             .resolve_digest = resolve_digest,
+             .on_command =
+                 [this](const Store& store, const Command* command) {
+                   if (on_command) on_command(store, command);
+                 },
+             .on_applied =
+                 [this](const Store& store) {
+                   autolock_.reconcile();
+                   if (on_applied) on_applied(store);
+                 }}),
+      client_(deps_.loop, deps_.transport, identity_, host_),
+      listener_(deps_.loop, deps_.transport, identity_, host_),
+      renewer_({deps_.loop, deps_.entropy, deps_.crypto, deps_.transport, identity_, ca_, client_,
+                background_, [this] { roles_.reconcile(); }}),
+      root_rotation_({deps_.loop, deps_.crypto, identity_, renewer_, client_, background_,
+                      [this] {
+                        if (agent_) agent_->restart_session();
+                      }}),
+      roles_({deps_.loop, *deps_.files, *deps_.vault, identity_, renewer_, host_, client_, listener_,
+              background_, deps_.dir + "/raft"}),
+      autolock_({deps_.loop, *deps_.vault, identity_, renewer_, host_, background_}),
+      bootstrap_({deps_.loop, deps_.entropy, deps_.crypto, identity_, ca_, host_, listener_,
+                  deps_.host_addresses, [this] { return describe(); }}),
+      joiner_({deps_.loop, deps_.crypto, deps_.transport, background_, deps_.host_addresses,
+               std::bind_front(&SwarmNode::complete_join, this)}),
+      join_server_({deps_.loop, deps_.entropy, identity_, host_, ca_}),
+      image_authorizer_(deps_.transport, host_, client_),
+      prefetch_server_(deps_.loop, deps_.transport, deps_.images, background_),
+      saved_tables_(deps_.loop, deps_.files, deps_.dir + "/tables.json", background_) {
+  // No request arrives until the node has joined a swarm and listens.
+  join_server_.serve(deps_.transport);
+  if (deps_.images) {
+    deps_.images->authorize_worker = std::bind_front(&ImageAuthorizer::authorize, &image_authorizer_);
+    deps_.images->serve();
+  }
+}
+
+SwarmNode::~SwarmNode() = default;
+
+std::string SwarmNode::joining_state() const {
+  if (joiner_.is_pending()) return "pending";
+  return joiner_.error().empty() ? "inactive" : "error";
+}
+
+std::optional<Error> SwarmNode::lock_error() const {
+  return identity_.is_sealed() ? std::optional(swarm_locked_error()) : std::nullopt;
+}
 
 std::string SwarmNode::join_token(NodeRole role) const {
-  if (!manager_) return {};
-  const auto& cluster = manager_->store().cluster;
-  auto fingerprint = deps_.crypto.fingerprint(cluster.ca_certificate);
-  return fingerprint ? make_join_token(*fingerprint, role == NodeRole::kManager ? cluster.manager_secret
-                                                                                : cluster.worker_secret)
-                     : "";
+  return manager() ? ca_.join_token(manager()->store().cluster, role) : "";
 }
 
-Result<> SwarmNode::start_listening() {
-  if (!handlers_registered_) {
-    handlers_registered_ = true;
-    deps_.transport.set_roster(roster_);
-    if (deps_.images) {
-      deps_.images->authorize_worker = [this](std::string node_id, ImagePeers::ImageNames names) {
-        return check_node_needs_image(std::move(node_id), std::move(names));
-      };
-      deps_.images->serve();
-    }
-    register_rpc_handlers();
-  }
-  if (listening_as_ == identity_.role) return {};
-  deps_.transport.stop_listening();
-  listening_as_.reset();
-  const auto configured = parse_host_port(identity_.listen, kManagementPort);
-  HostPort listen = configured.value_or(HostPort{"0.0.0.0", kManagementPort});
-  const bool is_ipv6 = identity_.address.find(':') != std::string::npos;
-  if (is_ipv6 && is_unspecified_ip(listen.host)) listen.host = "::";  // Listen on both address families.
-  TRYV(deps_.transport.listen(listen.host, kPeerPort));
-  if (identity_.role == NodeRole::kManager) TRYV(deps_.transport.listen(listen.host, listen.port));
-  listening_as_ = identity_.role;
-  return {};
+Result<Crypto::IssuerInfo> SwarmNode::issuer() const {
+  return deps_.crypto.issuer_info(manager()->store().cluster.ca_certificate);
 }
 
-Result<> SwarmNode::start_manager(Manager::StartMode mode) {
-  raft::Settings settings;
-  settings.id = identity_.raft_id;
-  settings.address = manager_address();
-  settings.seed = static_cast<uint32_t>(deps_.entropy.number());
-  settings.election_ms = kElectionMs;
-  settings.heartbeat_ms = kHeartbeatMs;
-  const auto make_core = deps_.make_core;
-  Manager::Deps parts{deps_.loop,
-                      deps_.entropy,
-                      deps_.transport,
-                      deps_.open_disk(deps_.dir + "/raft", *deps_.vault),
-                      [make_core, settings] { return make_core(settings); },
-                      identity_.raft_id,
-                      identity_.node_id,
-                      settings.address,
-                      deps_.retention,
-                      deps_.heartbeat_scale_nodes};
-  parts.address_of = [this](const Peer& peer) {
-    for (const auto& [id, address] : identity_.managers)
-      if (id == peer.node_id) return address;
-    return HostPort{peer.address, kManagementPort}.text();
-  };
-  parts.resolve_digest = resolve_digest;
-  manager_ = std::make_shared<Manager>(std::move(parts));
-  manager_->on_applied = [this](const Store& store) {
-    reconcile_autolock(store.cluster);
-    if (on_applied) on_applied(store);
-  };
-  manager_->on_command = [this](const Store& store, const Command* command) {
-    if (on_command) on_command(store, command);
-  };
-  auto started = manager_->start(mode);
-  if (!started) manager_.reset();
-  return started;
-}
-
-std::vector<std::string> SwarmNode::manager_addresses() const {
-  std::vector<std::string> out;
-  if (lock_error()) return out;
-  const auto add = [&](const std::string& address) {
-    if (!address.empty() && std::ranges::find(out, address) == out.end()) out.push_back(address);
-  };
-  if (manager_) {
-    add(manager_->leader_address());
-    add(manager_address());
-  }
-  for (const auto& [id, address] : identity_.managers) add(address);
-  if (manager_) std::ranges::for_each(manager_->other_addresses(), add);
-  return out;
-}
-
-void SwarmNode::start_agent() {
-  deps_.executor.set_node(identity_.node_id,
-                          identity_.data_address.empty() ? identity_.address : identity_.data_address,
-                          identity_.data_port);
-  deps_.executor.call_leader = [this](std::string method, std::string request) {
-    return call_leader(std::move(method), std::move(request));
-  };
-  Agent::Deps parts{deps_.loop,
-                    deps_.transport,
-                    deps_.executor,
-                    identity_.node_id,
-                    identity_.address,
-                    [this] { return manager_addresses(); },
-                    [this](const Assignments& a) { on_assignments(a); },
-                    [this] {
-                      return manager_ ? std::pair{manager_address(), identity_.raft_id}
-                                      : std::pair{std::string(), uint64_t{0}};
-                    }};
-  parts.data_address = identity_.data_address;
-  parts.describe = [this] { return describe(); };
-  schedule_ca_reconcile();
-  parts.on_tables_applied = [this](const Assignments& a) { save_network_tables(a); };
-  if (auto text = deps_.files->read(tables_file(), kMaxTables)) {
-    if (auto saved = decode_assignments(*text)) {
-      update_roster(*saved);
-      parts.saved_assignments = std::move(*saved);
-    } else {
-      log::warn("msg=\"failed to load the saved network assignments\" error=\"{}\"", saved.error().message);
-    }
-  }
-  agent_ = std::make_unique<Agent>(std::move(parts));
-  agent_->start();
-}
+// ---- Starting and stopping the daemon
 
 Task<Result<>> SwarmNode::resume() {
-  CO_TRYV(load_identity());
+  CO_TRYV(identity_.load_membership());
   if (!is_active()) co_return Result<>{};
-  if (!lock_error()) co_return resume_membership();
+  if (!identity_.is_sealed()) co_return resume_membership();
+
   log::warn("msg=\"the swarm is locked; run docker swarm unlock to start this manager\"");
   start_agent();  // The saved tables keep running containers reachable.
   co_return Result<>{};
 }
 
 Result<> SwarmNode::resume_membership() {
-  TRYV(load_certificate());
-  if (identity_.role == NodeRole::kWorker && deps_.vault->requires_unlock_key())
+  TRYV(identity_.load_credentials());
+  if (role() == NodeRole::kManager)
+    host_.restart_with_retry();
+  else if (deps_.vault->requires_unlock_key())  // A crash interrupted the demotion.
     TRYV(deps_.vault->set_unlock_key("", 0));
-  // The usual cause is a full disk. The daemon starts anyway, so that the user can free space.
-  if (identity_.role == NodeRole::kManager)
-    if (auto started = start_manager(Manager::StartMode::kRestart); !started) {
-      manager_error_ = started.error().message;
-      log::error("msg=\"failed to start the swarm manager; retrying\" error=\"{}\"", manager_error_);
-      scope_.spawn(retry_start_manager());
-    }
-  TRYV(start_listening());
+
+  TRYV(listener_.listen());
   start_agent();
   deps_.vault->remove_unused_keys();
   return {};
 }
 
-Task<void> SwarmNode::retry_start_manager() {
-  while (!manager_error_.empty() && !stopping_) {
-    co_await deps_.loop.sleep(2s);
-    if (manager_error_.empty() || busy_ || stopping_) continue;
-    if (auto started = start_manager(Manager::StartMode::kRestart); !started) {
-      manager_error_ = started.error().message;
-      continue;
-    }
-    manager_error_.clear();
-    log::info("msg=\"the swarm manager has started\"");
+Task<Result<>> SwarmNode::unlock(std::string key) {
+  if (!identity_.is_sealed()) {
+    CO_TRYV(host_.require_manager());
+    co_return fail(Code::kConflict, "swarm is not locked");
   }
-}
+  if (identity_.lock().changing_membership) co_return operation_in_progress();
+  CO_TRYV(autolock_.unlock(key));
 
-Error SwarmNode::not_manager_error() const {
-  if (const auto locked = lock_error()) return *locked;
-  if (!manager_error_.empty())
-    return {Code::kUnavailable,
-            "The swarm manager on this node failed to start and is retrying: " + manager_error_};
-  if (!is_active())
-    return {Code::kUnavailable,
-            "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "
-            "this node to swarm and try again."};
-  return {Code::kUnavailable,
-          "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. "
-          "Please run this command on a manager node or promote the current node to a manager."};
-}
+  identity_.lock().changing_membership = true;
+  co_await stop_agent_and_manager();
+  identity_.lock().changing_membership = false;
+  if (stopping_) co_return fail(Code::kUnavailable, "the daemon is shutting down");
 
-Task<void> SwarmNode::stop_components() {
-  if (agent_) {
-    agent_->shutdown();
-    co_await agent_->join();
-    agent_.reset();
-    unsaved_tables_.reset();
-    // The caller may remove the directory next.
-    while (writing_tables_) co_await deps_.loop.sleep(10ms);
+  auto resumed = resume_membership();
+  if (!resumed) {
+    autolock_.lock();
+    start_agent();
   }
-  co_await stop_manager();
+  co_return resumed;
 }
 
-// Clears manager_ first, so that no new request reaches a manager that is stopping.
-Task<void> SwarmNode::stop_manager() {
-  manager_error_.clear();
-  const ManagerPtr manager = std::exchange(manager_, nullptr);
-  if (!manager) co_return;
-  manager->shutdown();
-  co_await manager->join();
-}
-
+// The manager runs until the process exits, so that a leader can still commit its own agent's final message.
 void SwarmNode::shutdown() {
   stopping_ = true;
-  manager_error_.clear();
-  join_attempt_.reset();
-  for (auto* timer : {&renewal_timer_, &ca_timer_, &reauthorize_timer_})
-    if (*timer) deps_.loop.cancel(*std::exchange(*timer, std::nullopt));
-  // The manager runs until the process exits, so that a leader can still commit its own agent's final
-  // message.
+  host_.stop_retrying();
+  joiner_.cancel();
+  renewer_.stop();
+  root_rotation_.stop();
+  roles_.stop();
+  autolock_.stop();
+  listener_.stop();
   if (agent_) agent_->shutdown(true);
 }
 
 Task<void> SwarmNode::wait_stopped() {
-  co_await scope_.join();
-  // A coroutine that just finished may have started a new agent.
-  if (agent_) agent_->shutdown(true);
-  if (agent_) co_await agent_->join();
-  if (manager_) manager_->shutdown();
-  if (manager_) co_await manager_->join();
+  co_await background_.join();
+  if (agent_) {  // The background work may have started a new one.
+    agent_->shutdown(true);
+    co_await agent_->join();
+  }
+  co_await host_.stop();
+}
+
+// ---- Entering a swarm
+
+Task<Result<std::string>> SwarmNode::init(InitOptions options) {
+  if (identity_.lock().is_held()) co_return operation_in_progress();
+  if (options.force_new_cluster) co_return co_await recover_quorum();
+  if (is_active() || joiner_.is_pending()) co_return already_in_swarm();
+
+  joiner_.clear_error();
+  identity_.lock().changing_membership = true;
+  auto created = co_await bootstrap_.create(std::move(options));
+  CO_TRYV(co_await finish_entering(std::move(created)));
+  co_return node_id();
+}
+
+// A failure leaves the membership in place, so that the user can try again.
+Task<Result<std::string>> SwarmNode::recover_quorum() {
+  joiner_.clear_error();
+  if (identity_.is_sealed()) co_return fail(swarm_locked_error());
+  if (!is_active() || raft_id() == 0)
+    co_return fail(Code::kInvalid, "--force-new-cluster can only be used on a node that is or was a manager");
+
+  identity_.lock().changing_membership = true;
+  co_await stop_agent_and_manager();
+  const auto recovered = co_await bootstrap_.force_new_cluster();
+  if (recovered) start_agent();
+  identity_.lock().changing_membership = false;
+  if (!recovered) co_return fail(recovered.error());
+  co_return node_id();
+}
+
+Task<Result<std::string>> SwarmNode::restore(InitOptions options, std::string snapshot) {
+  if (identity_.lock().is_held()) co_return operation_in_progress();
+  if (is_active() || joiner_.is_pending())
+    co_return fail(Code::kUnavailable,
+                   "This node is already part of a swarm. Use \"docker swarm leave\" to leave it first.");
+  Store backup;
+  if (!backup.restore(snapshot) || backup.cluster.meta.id.empty() || backup.index == 0)
+    co_return fail(Code::kInvalid, "the swarm backup is incomplete or damaged");
+
+  identity_.lock().changing_membership = true;
+  auto restored = co_await bootstrap_.restore(std::move(options), std::move(backup), std::move(snapshot));
+  CO_TRYV(co_await finish_entering(std::move(restored)));
+  co_return node_id();
+}
+
+Task<Result<>> SwarmNode::join(JoinOptions options) {
+  if (identity_.lock().changing_membership) co_return operation_in_progress();
+  if (is_active() || joiner_.is_pending()) co_return already_in_swarm();
+  co_return co_await joiner_.join(std::move(options));
+}
+
+Task<Result<>> SwarmNode::complete_join(Membership membership, NodeCredentials credentials) {
+  identity_.lock().changing_membership = true;
+  (void)identity_.remove_files();  // Usually there are none, but a crash may have left some.
+  identity_.membership() = std::move(membership);
+  auto started = co_await start_as_new_member(std::move(credentials));
+  co_return co_await finish_entering(std::move(started));
+}
+
+Task<Result<>> SwarmNode::start_as_new_member(NodeCredentials credentials) {
+  const bool is_manager = role() == NodeRole::kManager;
+  if (is_manager) host_.assign_raft_id();
+  CO_TRYV(identity_.use_credentials(std::move(credentials)));
+  CO_TRYV(identity_.save());
+  if (!is_manager) co_return listener_.listen();
+
+  CO_TRYV(host_.start(RaftStartMode::kJoin));
+  CO_TRYV(listener_.listen());
+  CO_TRYV(co_await client_.join_raft_group());
+
+  // Wait until this manager has the swarm's state and votes, because the user's next command may stop the
+  // manager that it replaces. After the timeout, it continues to catch up in the background.
+  const MonoTime deadline = deps_.loop.now() + kBecomeVoterTimeout;
+  while (!manager()->is_voter() && deps_.loop.now() < deadline)
+    (void)co_await manager()->changed().wait(deps_.loop, 100ms);
+  co_return Result<>{};
+}
+
+// Ends an init, join or restore and releases the identity lock. After a failure, the node is in no swarm.
+Task<Result<>> SwarmNode::finish_entering(Result<> result) {
+  if (result) start_agent();
+  identity_.lock().changing_membership = false;
+  if (!result) {
+    co_await stop_agent_and_manager();
+    (void)erase_membership();  // The next attempt removes whatever is left.
+  }
+  co_return result;
+}
+
+// ---- Leaving a swarm
+
+Task<Result<>> SwarmNode::leave(bool force) {
+  if (joiner_.is_pending() || !joiner_.error().empty()) {  // The join has not taken effect.
+    joiner_.cancel();
+    joiner_.clear_error();
+    co_return Result<>{};
+  }
+  if (!is_active()) co_return fail(Code::kUnavailable, "This node is not part of a swarm");
+  if (identity_.is_sealed() && !force)
+    co_return fail(Code::kUnavailable,
+                   "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this "
+                   "message.");
+  if (force && !identity_.lock().changing_membership) co_await roles_.abort();
+  if (identity_.lock().is_held()) co_return operation_in_progress();
+  if (manager() && !force) co_return manager_leave_needs_force(*manager());
+
+  identity_.lock().changing_membership = true;
+  // A manager removes itself from the Raft group if it can, so that the others keep their quorum.
+  if (manager() && manager()->replica().configuration().size() > 1) {
+    const bool has_leader = manager()->replica().leader_id() != 0;
+    if (!has_leader || !co_await client_.leave_raft_group())
+      log::warn("msg=\"left the swarm without notifying the other managers\"");
+  }
+
+  co_await deps_.executor.withdraw();
+  co_await stop_agent_and_manager();
+  co_await remove_task_containers();
+  co_await client_.notify_leave();
+  deps_.executor.call_leader = nullptr;
+  co_await deps_.executor.leave();
+  auto erased = erase_membership();
+  identity_.lock().changing_membership = false;
+  co_return erased;
+}
+
+// As in Docker, the containers are killed without a grace period.
+Task<void> SwarmNode::remove_task_containers() {
+  const auto remove = [this](std::string container_id) -> Task<void> {
+    (void)co_await deps_.executor.remove(std::move(container_id));  // The node leaves in any case.
+  };
+  Scope removals;
+  for (const auto& [task_id, container_id] : deps_.executor.task_containers())
+    removals.spawn(remove(container_id));
+  co_await removals.join();
+}
+
+Task<void> SwarmNode::stop_agent_and_manager() {
+  if (agent_) {
+    agent_->shutdown();
+    co_await agent_->join();
+    agent_.reset();
+    co_await saved_tables_.cancel();
+  }
+  co_await host_.stop();
+}
+
+Result<> SwarmNode::erase_membership() {
+  renewer_.cancel();
+  root_rotation_.reset();
+  roles_.reset();
+  listener_.reset();
+  identity_.clear();
+  return identity_.remove_files();
+}
+
+// ---- The agent
+
+void SwarmNode::start_agent() {
+  const Membership& membership = identity_.membership();
+  deps_.executor.set_node(membership.node_id,
+                          membership.data_address.empty() ? membership.address : membership.data_address,
+                          membership.data_port);
+  deps_.executor.call_leader = [this](std::string method, std::string request) {
+    return client_.call_leader(std::move(method), std::move(request), ManagerClient::OnRejection::kFail);
+  };
+  root_rotation_.schedule();
+
+  std::optional<Assignments> saved = saved_tables_.load();
+  if (saved) update_peers(*saved);
+  const auto manager_identity = [this]() -> std::pair<std::string, uint64_t> {
+    if (!manager()) return {"", 0};
+    return {identity_.membership().manager_address(), raft_id()};
+  };
+  agent_ = std::make_unique<Agent>(Agent::Deps{
+      .loop = deps_.loop,
+      .transport = deps_.transport,
+      .executor = deps_.executor,
+      .node_id = membership.node_id,
+      .address = membership.address,
+      .managers = [this] { return client_.manager_addresses(); },
+      .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
+      .manager_identity = manager_identity,
+      .on_tables_applied = [this](const Assignments& assignments) { saved_tables_.save(assignments); },
+      .saved_assignments = std::move(saved),
+      .data_address = membership.data_address,
+      .describe = [this] { return describe(); }});
+  agent_->start();
+}
+
+NodeDescription SwarmNode::describe() const {
+  NodeDescription description = deps_.executor.describe();
+  identity_.describe_trust(description);
+  return description;
+}
+
+// Applies the parts of the assignments that concern the node itself.
+void SwarmNode::on_assignments(const Assignments& assignments) {
+  update_peers(assignments);
+  root_rotation_.set_desired_bundle(assignments.ca_bundle);
+  Membership& membership = identity_.membership();
+  if (!assignments.managers.empty() && assignments.managers != membership.managers) {
+    membership.managers = assignments.managers;
+    (void)identity_.save();  // After a restart, any manager of the older list redirects to the leader.
+  }
+  roles_.set_desired_role(assignments.role);
+}
+
+void SwarmNode::update_peers(const Assignments& assignments) {
+  if (deps_.images) {
+    const auto& nodes = assignments.mesh_nodes;  // Sorted by ID.
+    std::vector<std::string> managers;
+    for (const auto& [id, address] : assignments.managers) {
+      const auto node = std::ranges::lower_bound(nodes, id, {}, [](const Node& n) { return n.meta.id; });
+      if (node != nodes.end() && node->meta.id == id)
+        managers.push_back(node->address + ":" + std::to_string(kPeerPort));
+    }
+    deps_.images->set_managers(std::move(managers));
+  }
+  listener_.update_roster(assignments);
 }
 
 }  // namespace panal

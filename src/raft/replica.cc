@@ -419,7 +419,8 @@ void Replica::complete_proposal(Index index, Term term, Result<> result) {
 
 void Replica::fail_pending() {
   for (auto& [index, pending] : std::exchange(pending_, {}))
-    pending.done(fail(Code::kUnavailable, kLostWriteMessage));
+    pending.done(fail(Code::kUnavailable, kLeadershipLost,
+                      "the leader of the swarm changed: the request may or may not have taken effect"));
 }
 
 void Replica::apply_committed(uint64_t now_ms) {

@@ -30,8 +30,8 @@ struct SnapshotDownload {
   Result<> finish();
 };
 
-constexpr const char* kLostWriteMessage =
-    "the leader of the swarm changed: the request may or may not have taken effect";
+// The replica stopped being the leader before a proposal was committed. The next leader may still commit it.
+inline constexpr ErrorReason kLeadershipLost{"leadership lost"};
 
 class Replica {
  public:

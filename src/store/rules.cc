@@ -5,7 +5,7 @@
 namespace panal {
 
 std::unexpected<Error> out_of_sequence() {
-  return fail(Code::kInvalid, "rpc error: code = Unknown desc = update out of sequence");
+  return fail(Code::kInvalid, kOutOfSequence, "rpc error: code = Unknown desc = update out of sequence");
 }
 
 Result<> check_ports(const Store& store, const std::string& service_id,

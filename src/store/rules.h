@@ -10,7 +10,8 @@ namespace panal {
 Result<> check_change(const Store& store, const Change& change);
 // Fails with SwarmKit's message if another service already publishes one of the ports.
 Result<> check_ports(const Store& store, const std::string& service_id, const std::vector<PortConfig>& ports);
-// The error for an object that has changed since it was read.
+// An object has changed since it was read. Nothing was written, so the caller can read it again and retry.
+inline constexpr ErrorReason kOutOfSequence{"update out of sequence"};
 std::unexpected<Error> out_of_sequence();
 
 // Finds a network by ID or name. Returns null if there is none.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "io/dial_error.h"
+
 namespace panal::sim {
 
 static constexpr Duration kTcpUserTimeout = 11s, kDialTimeout = 5s;  // The same values as in sys/rpc.
@@ -377,22 +379,23 @@ Result<> SimTransport::handshake(SimConnection& c, const std::string& pin) const
 }
 
 Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connect(std::string address, std::string pin) {
-  if (dead_) co_return fail(Code::kUnavailable, "dial tcp " + address + ": network is down");
+  if (dead_) co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": network is down");
   const int target = SimNetwork::node_of(address);
   const MonoTime deadline = loop_.now() + kDialTimeout;
   const auto reachable = [&] {
     return network_.is_powered(target) && !network_.is_cut(node_, target) && !network_.is_cut(target, node_);
   };
   while (!reachable()) {
-    if (loop_.now() >= deadline) co_return fail(Code::kTimeout, "dial tcp " + address + ": i/o timeout");
+    if (loop_.now() >= deadline)
+      co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
     co_await loop_.sleep(1s);
-    if (dead_) co_return fail(Code::kUnavailable, "dial tcp " + address + ": network is down");
+    if (dead_) co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": network is down");
   }
   co_await loop_.sleep(network_.latency() + network_.latency());
-  if (dead_) co_return fail(Code::kUnavailable, "dial tcp " + address + ": network is down");
+  if (dead_) co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": network is down");
   auto it = network_.listeners_.find(address);
   if (it == network_.listeners_.end())
-    co_return fail(Code::kUnavailable, "dial tcp " + address + ": connection refused");
+    co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": connection refused");
   auto c = std::make_shared<SimConnection>(network_, this, it->second);
   CO_TRYV(handshake(*c, pin));
   network_.connections_.push_back(c);

@@ -15,6 +15,7 @@
 #include <cstring>
 
 #include "base/text.h"
+#include "io/dial_error.h"
 #include "sys/loop/loop_context.h"
 
 namespace panal {
@@ -298,6 +299,11 @@ Result<std::vector<std::string>> resolve_host(const std::string& host) {
   return out;
 }
 
+static std::unexpected<Error> dial_error(int error, const std::string& name) {
+  return fail(Code::kUnavailable, error == EHOSTUNREACH ? kNoRouteToHost : kDialFailed,
+              sys_error(error, "dial tcp", name).message);
+}
+
 Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout) {
   socklen_t length = 0;
   CO_TRY(auto address, ip_address(host, port, length));
@@ -307,18 +313,19 @@ Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Du
   ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
   const std::string name = host + ":" + std::to_string(port);
   if (::connect(fd.get(), reinterpret_cast<sockaddr*>(&address), length) == 0) co_return std::move(fd);
-  if (errno != EINPROGRESS) co_return fail(Code::kUnavailable, sys_error(errno, "dial tcp", name).message);
+  if (errno != EINPROGRESS) co_return dial_error(errno, name);
   Fd copy(::fcntl(fd.get(), F_DUPFD_CLOEXEC, 0));
-  if (!copy) co_return fail(sys_error(errno, "dial tcp", name));
+  if (!copy) co_return fail(with_reason(kDialFailed, sys_error(errno, "dial tcp", name)));
   AsyncFd pending(loop, std::move(copy));
   const auto ready = co_await pending.writable(timeout);
-  if (ready == AsyncFd::Ready::kTimeout) co_return fail(Code::kTimeout, "dial tcp " + name + ": i/o timeout");
+  if (ready == AsyncFd::Ready::kTimeout)
+    co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + name + ": i/o timeout");
   if (ready == AsyncFd::Ready::kClosed)
-    co_return fail(Code::kUnavailable, "dial tcp " + name + ": failed to poll the socket");
+    co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + name + ": failed to poll the socket");
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-  if (error) co_return fail(Code::kUnavailable, sys_error(error, "dial tcp", name).message);
+  if (error) co_return dial_error(error, name);
   co_return std::move(fd);
 }
 

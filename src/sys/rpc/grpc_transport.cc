@@ -7,6 +7,7 @@
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "io/dial_error.h"
 #include "sys/rpc/h2_streams.h"
 
 namespace panal {
@@ -242,7 +243,8 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connection_to(std::st
   if (first) scope_.spawn(run_dial_attempt(address, dial_attempt));
   const MonoTime deadline = loop_.now() + timeout;
   while (!dial_attempt->result) {
-    if (loop_.now() >= deadline) co_return fail(Code::kTimeout, "dial tcp " + address + ": i/o timeout");
+    if (loop_.now() >= deadline)
+      co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
     (void)co_await dial_attempt->finished.wait(loop_, deadline - loop_.now());
   }
   co_return *dial_attempt->result;

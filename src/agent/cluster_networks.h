@@ -1,0 +1,49 @@
+// Keeps this node's overlay networks, routing mesh and virtual IPs in line with the latest assignments. All
+// changes to the kernel's swarm networking go through this class, which serializes them with one mutex.
+#pragma once
+#include "agent/ingress_mesh.h"
+#include "agent/service_vips.h"
+
+namespace panal {
+
+class ClusterNetworks {
+ public:
+  ClusterNetworks(Loop& loop, Networks& networks, NodeTables& tables);
+
+  // While this is set, no call waits for tables that have not arrived.
+  void set_interrupted(bool interrupted);
+
+  // A failure on one network does not keep the others from being updated. Returns the first error.
+  Task<Result<>> apply_tables(const Assignments& assignments);
+  // Sends connections only to the nodes that are now reachable.
+  Task<void> reroute();
+  // Publishes the ports that were in use on the host and have become free.
+  Task<void> retry_mesh_ports();
+  Task<void> remove_all();
+
+  // Waits for the task's tables, secrets and configs, and creates its networks.
+  Task<Result<>> prepare_task(const ClusterTask& task);
+  // Creates the network for a standalone container, and keeps it until release_attachment().
+  Task<Result<>> prepare_attachment(std::string attachment_id, ClusterNetwork network);
+  void release_attachment(const std::string& attachment_id) { overlays_.unpin(attachment_id); }
+  // Waits for the tables of a starting container's networks, and installs their virtual IPs in its namespace.
+  Task<Result<>> prepare_connectivity(const Container& container);
+  bool is_on_overlay(const Container& container) const;
+
+ private:
+  void replace_assignments(Assignments next);
+  bool is_in_tables(const Container& container) const;
+
+  Loop& loop_;
+  Networks& networks_;
+  NodeTables& tables_;
+  OverlayNetworks overlays_;
+  IngressMesh mesh_;
+  ServiceVips vips_;
+  // The local tasks in the table that was last applied, by network.
+  std::map<std::string, std::set<std::string>> local_endpoints_;
+  bool interrupted_ = false;
+  AsyncMutex mutex_;
+};
+
+}  // namespace panal

@@ -1,0 +1,47 @@
+// The engine's view of the swarm's networks. It attaches standalone containers to attachable overlay networks
+// with an address from the leader, and resolves names from the endpoint tables for all containers.
+#pragma once
+#include "agent/cluster_networks.h"
+#include "agent/executor.h"
+#include "engine/containers/containers.h"
+
+namespace panal {
+
+class ContainerAttachments final : public SwarmNetworking {
+ public:
+  struct Deps {
+    Containers& containers;
+    ClusterNetworks& networks;
+    const NodeTables& tables;
+    const Executor::LeaderCall& call_leader;  // Null outside a swarm.
+    std::function<void()> on_changed;         // The state of an attachment may have changed.
+  };
+  explicit ContainerAttachments(Deps deps);
+
+  void on_container_changed(const Container& container);
+  Executor::AttachmentState state(const std::string& attachment_id) const;
+  // The containers keep running without their swarm networks, and restart without them.
+  Task<void> disconnect_all();
+
+  // SwarmNetworking
+  bool is_in_swarm() const override { return deps_.call_leader != nullptr; }
+  std::optional<std::vector<std::string>> lookup_name(const std::string& network_id,
+                                                      const NameQuery& query) const override;
+  std::optional<std::string> lookup_address(const std::string& network_id,
+                                            const std::string& address) const override;
+  Task<Result<ClusterAttachment>> attach(const Container& container, std::string network,
+                                         const Endpoint& endpoint) override;
+  void detach(const std::string& attachment_id) override;
+  Task<Result<>> prepare_connectivity(const Container& container) override {
+    return deps_.networks.prepare_connectivity(container);
+  }
+
+ private:
+  Task<Result<ClusterAttachment>> request_attachment(std::string attachment_id, std::string request);
+
+  Deps deps_;
+  std::set<std::string> requested_;            // The attachments that this daemon process has requested.
+  std::set<std::string> attached_containers_;  // Those that had an attachment at their last change.
+};
+
+}  // namespace panal

@@ -1,0 +1,104 @@
+#include "agent/ingress_mesh.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "network/address.h"
+#include "swarm/allocator/ipv6_pool.h"
+
+namespace panal {
+
+Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
+  const std::optional<Placement> placement = find_placement(assignments);
+  const bool ingress_was_replaced = assignments.mesh_subnet.empty() || (placement && placement != placement_);
+  if (is_ready() && ingress_was_replaced) {
+    co_await remove();
+    for (const auto& [id, network] : std::map(networks_.all()))
+      if (network.ingress) networks_.retire_cluster_network(id);
+  }
+  if (!placement) co_return Result<>{};
+
+  MeshTable table = make_table(assignments);
+  if (table.self.mesh_address.empty()) co_return Result<>{};
+  add_published_ports(assignments, table);
+  if (!is_ready()) {
+    CO_TRY(preexisted_, co_await networks_.kernel().ensure_mesh(table));
+    placement_ = placement;
+  }
+  if (tables_.is_saved_copy() && preexisted_) co_return Result<>{};
+  co_return co_await networks_.kernel().set_mesh(table);
+}
+
+Task<void> IngressMesh::remove() {
+  networks_.mesh_ports().reconcile({});
+  if (!std::exchange(placement_, std::nullopt)) co_return;
+  if (const auto removed = co_await networks_.kernel().remove_mesh(); !removed)
+    log::warn("failed to remove the routing mesh", {{"error", removed.error().message}});
+}
+
+// Ignores an address that is left over from an earlier ingress network.
+std::optional<IngressMesh::Placement> IngressMesh::find_placement(const Assignments& assignments) const {
+  const auto subnet = parse_cidr(assignments.mesh_subnet);
+  for (const auto& node : assignments.mesh_nodes) {
+    if (node.meta.id != tables_.node_id) continue;
+    if (const auto ip = parse_ip4(node.mesh_address); ip && subnet && subnet->contains(*ip))
+      return Placement{assignments.mesh_subnet, node.mesh_address};
+  }
+  return std::nullopt;
+}
+
+MeshTable IngressMesh::make_table(const Assignments& assignments) const {
+  MeshTable table;
+  table.subnet = assignments.mesh_subnet;
+  table.port = tables_.data_port;
+  for (const auto& node : assignments.mesh_nodes) {
+    if (node.mesh_index == 0 || node.mesh_address.empty()) continue;
+    if (node.meta.id == tables_.node_id)
+      table.self = {node.mesh_index, node.mesh_address, tables_.data_address};
+    else if (!node.address.empty())
+      table.nodes.push_back({node.mesh_index, node.mesh_address, data_address(node)});
+  }
+
+  for (const MeshRow& row : assignments.mesh_rows)
+    table.tasks.push_back({row.address, row.node_index, row.node_id == tables_.node_id});
+  for (const NetworkTable& overlay : assignments.networks) {
+    if (!spans_nodes(overlay.network) || overlay.network.network.ingress) continue;
+    for (const auto& pool : overlay.network.network.pools) table.overlay_subnets.push_back(pool.subnet);
+  }
+  return table;
+}
+
+// Reserves the published ports on the host, and skips those that a process or a container already uses.
+void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable& table) {
+  const auto is_published = [](const PortConfig& port) {
+    return port.mode == "ingress" && port.published != 0;
+  };
+  MeshPorts& host_ports = networks_.mesh_ports();
+  std::set<MeshPorts::Key> published;
+  for (const auto& service : assignments.mesh_services)
+    for (const PortConfig& port : service.ports)
+      if (is_published(port)) published.insert(MeshPorts::Key(port.protocol, port.published));
+  host_ports.reconcile(published);
+
+  for (const auto& service : assignments.mesh_services) {
+    for (const auto& vip : service.vips) table.vips.push_back(vip.address.substr(0, vip.address.find('/')));
+    const auto endpoints = tables_.serving_endpoints(assignments.mesh_rows, service.meta.id);
+    const bool serves_ipv6 = !endpoints.empty() && std::ranges::all_of(endpoints, &MeshRow::ipv6);
+
+    for (const PortConfig& port : service.ports) {
+      if (!is_published(port)) continue;
+      const MeshPorts::Key key(port.protocol, port.published);
+      const MeshPorts::Conflict conflict = host_ports.conflict(key);
+      if (conflict == MeshPorts::Conflict::kProcess || conflict == MeshPorts::Conflict::kContainer) continue;
+
+      MeshPort mesh_port{static_cast<uint16_t>(port.published), port.protocol, {}};
+      for (const MeshRow* row : endpoints)
+        mesh_port.targets.push_back({row->address, static_cast<uint16_t>(port.target)});
+      mesh_port.ipv6 = serves_ipv6 && !host_ports.has_ipv6_conflict(key);
+      mesh_port.skips_loopback = conflict == MeshPorts::Conflict::kLoopbackProcess;
+      table.ports.push_back(std::move(mesh_port));
+    }
+  }
+}
+
+}  // namespace panal

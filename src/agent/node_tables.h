@@ -1,0 +1,45 @@
+// What this node knows about the swarm's networks: its own addresses, the latest assignments, and the nodes
+// that are currently unreachable. The components that configure the kernel all read it. ClusterNetworks
+// writes the assignments, and ReachabilityMonitor the unreachable nodes.
+#pragma once
+#include "io/event.h"
+#include "model/swarm_ports.h"
+#include "swarm/assignments.h"
+
+namespace panal {
+
+struct NodeTables {
+  std::string node_id;
+  std::string data_address;
+  uint16_t data_port = kDataPort;
+
+  Assignments assignments;
+  uint64_t version = 0;  // Incremented whenever `assignments` is replaced.
+  Event changed;         // Notified when `assignments` is replaced, and again when its networks are applied.
+  std::set<std::string> unreachable_nodes;
+
+  // Returns true until a manager has responded. Saved tables may be older than the kernel's state, so they
+  // are applied only to what the kernel does not have, for example after a reboot.
+  bool is_saved_copy() const { return assignments.index == 0; }
+
+  // Returns null if the network is not assigned to this node.
+  const NetworkTable* find(const std::string& network_id) const {
+    for (const NetworkTable& table : assignments.networks)
+      if (table.network.meta.id == network_id) return &table;
+    return nullptr;
+  }
+
+  // Returns the service's serving endpoints on reachable nodes, or all of them if none is reachable.
+  template <class Row>
+  std::vector<const Row*> serving_endpoints(const std::vector<Row>& rows,
+                                            const std::string& service_id) const {
+    std::vector<const Row*> reachable;
+    std::vector<const Row*> unreachable;
+    for (const Row& row : rows)
+      if (row.serving && row.service_id == service_id)
+        (unreachable_nodes.contains(row.node_id) ? unreachable : reachable).push_back(&row);
+    return reachable.empty() ? unreachable : reachable;
+  }
+};
+
+}  // namespace panal

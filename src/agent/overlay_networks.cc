@@ -1,0 +1,157 @@
+#include "agent/overlay_networks.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "network/address.h"
+#include "network/overlay_options.h"
+#include "network/paired_ipv6.h"
+#include "swarm/allocator/encryption_keys.h"
+#include "swarm/allocator/ipv6_pool.h"
+
+namespace panal {
+
+static constexpr size_t kKeysPerNetwork = 3;  // The previous, the current and the next one.
+
+// ---- Creating
+
+Task<Result<>> OverlayNetworks::ensure(ClusterNetwork network) {
+  if (network.network.ingress) co_return Result<>{};
+  if (!spans_nodes(network)) co_return co_await ensure_local_network(std::move(network));
+
+  const std::string& id = network.meta.id;
+  Network local = network.network;
+  local.id = id;
+  local.vni = wire_vni(network.vni);
+  local.pools = all_pools(network);
+  CO_TRYV(co_await networks_.adopt_cluster_network(local));
+  CO_TRYV(co_await ensure_encryption(id));  // Before any packet can be sent.
+  if (overlays_.contains(id)) co_return Result<>{};
+
+  CO_TRY(const bool preexisted, co_await networks_.kernel().ensure_overlay(make_plan(network)));
+  if (preexisted) preexisting_.insert(id);
+  overlays_.insert(id);
+  co_return Result<>{};
+}
+
+// The settings come from the swarm or from a local config-only network.
+Task<Result<>> OverlayNetworks::ensure_local_network(ClusterNetwork network) {
+  if (networks_.all().contains(network.meta.id)) co_return Result<>{};
+  co_await remove_idle_local_networks(tables_.assignments);  // A removed network may have had the same name.
+  Network local = network.network;
+  local.id = network.meta.id;
+  CO_TRYV(co_await networks_.create(std::move(local)));
+  co_return Result<>{};
+}
+
+Task<Result<>> OverlayNetworks::apply(NetworkTable table) {
+  const ClusterNetwork& network = table.network;
+  if (network.network.ingress || !spans_nodes(network)) co_return Result<>{};
+  CO_TRYV(co_await ensure(network));
+  if (tables_.is_saved_copy() && preexisting_.contains(network.meta.id)) co_return Result<>{};
+
+  std::vector<OverlayPeer> peers;
+  const std::vector<IpamPool> pools = all_pools(network);
+  for (const EndpointRow& row : table.rows) {
+    if (row.local || row.node_address.empty()) continue;
+    const std::string mac = mac_for_ip(parse_ip4(row.address).value_or(0));
+    peers.push_back({row.address, mac, row.node_address});
+    if (const auto ipv6 = paired_ipv6_address(pools, row.address); !ipv6.empty())
+      peers.push_back({ipv6, mac, row.node_address});
+  }
+  co_return co_await networks_.kernel().set_peers(networks_.sandbox_path(network.meta.id), peers);
+}
+
+OverlayPlan OverlayNetworks::make_plan(const ClusterNetwork& network) const {
+  OverlayPlan plan;
+  plan.sandbox = networks_.sandbox_path(network.meta.id);
+  plan.vni = wire_vni(network.vni);
+  plan.underlay_address = tables_.data_address;
+  plan.port = network.encryption.port != 0 ? network.encryption.port : tables_.data_port;
+  plan.mtu = parse_overlay_options(network.network.options).value_or(OverlayOptions{}).mtu;
+  return plan;
+}
+
+// ---- Encryption
+
+// The peers are all nodes that have an endpoint on the network.
+OverlayEncryption OverlayNetworks::make_encryption(const NetworkTable& table) const {
+  const EncryptionKeys& keys = table.network.encryption;
+  OverlayEncryption encryption{.port = keys.port, .keys = keys.keys, .key_number = keys.key_number};
+  std::set<std::string> member_nodes;
+  for (const EndpointRow& row : table.rows) member_nodes.insert(row.node_id);
+  for (const auto& node : tables_.assignments.mesh_nodes) {
+    if (node.meta.id == tables_.node_id)
+      encryption.self = {tables_.data_address, node.mesh_index};
+    else if (member_nodes.contains(node.meta.id) && node.mesh_index != 0 && !node.address.empty())
+      encryption.peers.push_back({data_address(node), node.mesh_index});
+  }
+  return encryption;
+}
+
+Task<Result<>> OverlayNetworks::ensure_encryption(std::string network_id) {
+  const NetworkTable* table = tables_.find(network_id);
+  if (!table || table->network.encryption.port == 0) co_return Result<>{};
+  const std::string context = "network " + table->network.network.name + " is encrypted";
+  const OverlayEncryption desired = make_encryption(*table);
+  if (const auto current = encryption_.find(network_id);
+      current != encryption_.end() && current->second == desired)
+    co_return Result<>{};
+
+  if (desired.self.index == 0 || desired.keys.size() != kKeysPerNetwork)
+    co_return fail(Code::kUnavailable, context + ", and this node has no keys for it yet");
+  if (const auto encrypted = co_await networks_.kernel().encrypt_overlay(desired); !encrypted)
+    co_return fail(wrap(context, encrypted.error()));
+  encryption_[network_id] = desired;
+  co_return Result<>{};
+}
+
+// ---- Removing
+
+bool OverlayNetworks::is_in_use(const std::string& network_id) const {
+  return !networks_.members(network_id).empty() ||
+         std::ranges::any_of(pins_, [&](const auto& pin) { return pin.second == network_id; });
+}
+
+Task<void> OverlayNetworks::remove_idle(const Assignments& assigned) {
+  co_await remove_idle_local_networks(assigned);
+
+  std::set<std::string> candidates = overlays_;
+  for (const auto& [id, network] : networks_.all()) {
+    const bool is_current_ingress =
+        network.ingress && network.name != id;  // A retired one is named by its ID.
+    if (network.driver == "overlay" && !is_current_ingress) candidates.insert(id);
+  }
+  for (const NetworkTable& table : assigned.networks) candidates.erase(table.network.meta.id);
+  for (const auto& id : candidates)
+    if (!is_in_use(id)) co_await remove_overlay(id);
+}
+
+Task<void> OverlayNetworks::remove_all() {
+  const Assignments none;
+  co_await remove_idle_local_networks(none);
+  for (const auto& id : std::exchange(overlays_, {})) co_await remove_overlay(id);
+}
+
+Task<void> OverlayNetworks::remove_idle_local_networks(const Assignments& assigned) {
+  std::set<std::string> candidates;
+  for (const auto& [id, network] : networks_.all())
+    if (network.scope == "swarm" && network.driver != "overlay") candidates.insert(id);
+  for (const NetworkTable& table : assigned.networks) candidates.erase(table.network.meta.id);
+  for (const auto& id : candidates)
+    if (!is_in_use(id)) (void)co_await networks_.remove(id);  // The next set of tables retries.
+}
+
+Task<void> OverlayNetworks::remove_overlay(std::string id) {
+  ClusterNetwork network;
+  network.meta.id = id;
+  if (const auto removed = co_await networks_.kernel().remove_overlay(make_plan(network)); !removed)
+    log::warn("failed to remove an overlay network", {{"error", removed.error().message}});
+  // Leftover IPsec state only protects a port that no network uses any more.
+  if (const auto encryption = encryption_.extract(id))
+    (void)co_await networks_.kernel().remove_encryption(encryption.mapped().port);
+  overlays_.erase(id);
+  co_await networks_.forget_cluster_network(id);
+}
+
+}  // namespace panal

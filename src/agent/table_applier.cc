@@ -1,0 +1,62 @@
+#include "agent/table_applier.h"
+
+#include "base/log.h"
+
+namespace panal {
+
+static constexpr Duration kApplyRetryInterval = 1s;
+static constexpr Duration kUnrouteTimeout = 5s;
+
+static std::set<std::string> routed_tasks(const Assignments& assignments, const std::string& node_id) {
+  std::set<std::string> tasks;
+  for (const auto& row : assignments.mesh_rows)
+    if (row.serving && row.node_id == node_id) tasks.insert(row.task_id);
+  for (const auto& table : assignments.networks)
+    for (const auto& row : table.rows)
+      if (row.serving && row.local) tasks.insert(row.task_id);
+  return tasks;
+}
+
+void TableApplier::submit(Assignments assignments) {
+  pending_ = std::move(assignments);
+  submitted_.notify(loop_);
+}
+
+void TableApplier::stop() {
+  stopping_ = true;
+  submitted_.notify(loop_);
+  applied_.notify(loop_);
+}
+
+Task<void> TableApplier::run() {
+  while (!stopping_) {
+    if (!pending_) {
+      (void)co_await submitted_.wait(loop_);
+      continue;
+    }
+
+    const Assignments assignments = std::move(*std::exchange(pending_, std::nullopt));
+    if (const auto applied = co_await executor_.apply_tables(assignments); !applied) {
+      log::warn("failed to apply the network tables; retrying", {{"error", applied.error().message}});
+      if (!pending_) pending_ = assignments;
+      (void)co_await submitted_.wait(loop_, kApplyRetryInterval);
+      continue;
+    }
+
+    log::debug("network tables applied", {{"index", assignments.index}});
+    if (assignments.index != 0) routed_tasks_ = routed_tasks(assignments, node_id_);
+    applied_.notify(loop_);
+    on_applied_(assignments);
+  }
+}
+
+// The leader stops waiting for a node that does not acknowledge its tables. When that node reconnects, it
+// receives the request to stop a task together with the tables that drop the task, so it must apply the
+// tables first.
+Task<void> TableApplier::wait_until_unrouted(std::string task_id) {
+  const MonoTime deadline = loop_.now() + kUnrouteTimeout;
+  while (!stopping_ && (!routed_tasks_ || routed_tasks_->contains(task_id)) && loop_.now() < deadline)
+    (void)co_await applied_.wait(loop_, deadline - loop_.now());
+}
+
+}  // namespace panal

@@ -1,0 +1,268 @@
+#include "agent/worker.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+
+namespace panal {
+
+void Worker::start() {
+  executor_.on_attachments_changed = [this] { report_attachments(); };
+}
+
+void Worker::stop() {
+  stopping_ = true;
+  executor_.on_attachments_changed = nullptr;
+  for (const auto& [id, local] : tasks_) local->changed.notify(loop_);
+  executor_.interrupt();
+}
+
+std::vector<std::pair<std::string, TaskStatus>> Worker::statuses() const {
+  std::vector<std::pair<std::string, TaskStatus>> statuses;
+  for (const auto& [id, local] : tasks_) statuses.emplace_back(id, local->status);
+  for (const auto& [id, status] : attachments_)
+    if (status.state != TaskState::kAssigned) statuses.emplace_back(id, status);
+  return statuses;
+}
+
+std::vector<std::pair<std::string, TaskUsage>> Worker::usage() {
+  std::vector<std::pair<std::string, TaskUsage>> reports;
+  for (const auto& [id, local] : tasks_) {
+    if (!local->task.reports_usage || local->status.state != TaskState::kRunning) continue;
+    auto used = executor_.usage(local->container_id);
+    if (!used) continue;
+    if (local->task.reports_requests) used->requests = executor_.request_count(local->container_id);
+    reports.emplace_back(id, *used);
+  }
+  return reports;
+}
+
+bool Worker::has_running_containers() const {
+  return std::ranges::any_of(
+      tasks_, [this](const auto& entry) { return stage_of(*entry.second) == Executor::Stage::kRunning; });
+}
+
+// ---- Assignments
+
+void Worker::assign(const std::vector<ClusterTask>& tasks) {
+  const auto containers = executor_.task_containers();
+  assign_attachments(tasks);
+
+  std::set<std::string> assigned;
+  for (const ClusterTask& task : tasks) {
+    if (is_attachment(task)) continue;
+    const std::string& id = task.meta.id;
+    assigned.insert(id);
+    const auto known = tasks_.find(id);
+    const auto container = containers.find(id);
+    const TaskPtr local = known != tasks_.end()
+                              ? known->second
+                              : add_task(task, container == containers.end() ? "" : container->second);
+    update_task(*local, task);
+  }
+
+  for (auto it = tasks_.begin(); it != tasks_.end();) {
+    if (assigned.contains(it->first)) {
+      ++it;
+      continue;
+    }
+    const TaskPtr local = it->second;
+    it = tasks_.erase(it);
+    unassign_task(local);
+  }
+
+  // Remove the containers of tasks that were unassigned while the daemon was down.
+  if (!std::exchange(orphans_removed_, true))
+    for (const auto& [task_id, container_id] : containers)
+      if (!assigned.contains(task_id)) scope_.spawn(remove_container(task_id, container_id));
+}
+
+Worker::TaskPtr Worker::add_task(const ClusterTask& task, std::string container_id) {
+  log::debug("task assigned", {{"task", task.meta.id}, {"service", task.service_name}});
+  auto local = std::make_shared<LocalTask>();
+  local->task = task;
+  local->status = task.status;
+  local->container_id = std::move(container_id);
+  tasks_.emplace(task.meta.id, local);
+
+  if (!is_terminal(task.status.state)) {
+    local->is_managed = true;
+    local->should_run = task.desired_state <= TaskState::kRunning;
+    scope_.spawn(run_task(local));
+  } else if (stage_of(*local) == Executor::Stage::kRunning) {
+    // The task has finished, but a power loss erased its container, and a leader that had not seen the exit
+    // yet made this node start it again.
+    scope_.spawn(stop_container(task.meta.id, local->container_id));
+  }
+  return local;
+}
+
+void Worker::update_task(LocalTask& local, const ClusterTask& task) {
+  local.task = task;
+  const bool should_run = task.desired_state <= TaskState::kRunning;
+  if (std::exchange(local.should_run, should_run) != should_run) local.changed.notify(loop_);
+  if (!should_run && local.is_managed) executor_.cancel_prepare(task.meta.id);
+}
+
+void Worker::unassign_task(const TaskPtr& local) {
+  const std::string& id = local->task.meta.id;
+  log::debug("task unassigned", {{"task", id}});
+  local->should_run = false;
+  local->is_unassigned = true;
+  local->changed.notify(loop_);
+  if (local->is_managed)
+    executor_.cancel_prepare(id);  // run_task() removes the container.
+  else
+    scope_.spawn(remove_container(id, local->container_id));
+}
+
+// ---- The life of a task
+
+Task<void> Worker::run_task(TaskPtr local) {
+  // After a restart of the daemon, the container may already be running or have exited.
+  const auto has_started = [&] { return stage_of(*local) != Executor::Stage::kNotStarted; };
+  if (!has_started()) co_await prepare_and_start(local);
+  if (!is_terminal(local->status.state) && has_started()) co_await wait_for_exit(local);
+  if (stopping_) co_return;
+
+  // The task was shut down before its container started.
+  if (!is_terminal(local->status.state)) set_status(*local, TaskState::kShutdown, "shutdown");
+  local->is_managed = false;
+  if (local->is_unassigned) co_await remove_container(local->task.meta.id, local->container_id);
+}
+
+Task<void> Worker::prepare_and_start(TaskPtr local) {
+  const auto is_cancelled = [&] { return !local->should_run || stopping_; };
+  set_status(*local, TaskState::kAccepted, "accepted");
+  if (is_cancelled()) co_return;
+
+  set_status(*local, TaskState::kPreparing, "preparing");
+  const auto container_id = co_await executor_.prepare(local->task);
+  if (container_id) local->container_id = *container_id;
+  if (is_cancelled()) co_return;
+  if (!container_id)
+    co_return set_status(*local, TaskState::kRejected, "preparing", container_id.error().message);
+
+  set_status(*local, TaskState::kReady, "prepared");
+  set_status(*local, TaskState::kStarting, "starting");
+  const auto started = co_await executor_.start(local->container_id);
+  if (!started && started.error().code != Code::kNotModified)
+    set_status(*local, TaskState::kFailed, "starting",
+               "starting container failed: " + started.error().message);
+}
+
+Task<void> Worker::wait_for_exit(TaskPtr local) {
+  Scope stopper;
+  stopper.spawn(stop_when_requested(local));
+  const auto report_health = [this, local](bool healthy, int pid) { on_health(*local, healthy, pid); };
+  const auto exit = co_await executor_.wait(local->container_id, report_health);
+  if (!stopping_) on_exit(*local, exit);
+  local->changed.notify(loop_);
+  co_await stopper.join();
+}
+
+void Worker::on_health(LocalTask& local, bool healthy, int pid) {
+  TaskStatus& status = local.status;
+  const bool is_running = status.state == TaskState::kRunning;
+  if (is_terminal(status.state) || (is_running && status.healthy == healthy)) return;
+  status.healthy = healthy;
+  status.pid = pid;
+  status.ports = executor_.host_ports(local.container_id);
+  status.ipv6 = executor_.serves_ipv6(local.container_id);
+  // As in SwarmKit, a task with a health check is running from its first successful check.
+  if (healthy || is_running) set_status(local, TaskState::kRunning, "started");
+}
+
+void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
+  local.status.exit_code = exit ? exit->code : -1;
+  local.status.pid = 0;
+  local.status.healthy = false;
+  local.status.ports.clear();
+
+  if (!local.should_run)
+    set_status(local, TaskState::kShutdown, "shutdown");
+  else if (!exit)
+    set_status(local, TaskState::kFailed, "started", exit.error().message);
+  else if (!exit->error.empty())
+    set_status(local, TaskState::kFailed, "started", exit->error);
+  else if (exit->code != 0)
+    set_status(local, TaskState::kFailed, "started",
+               "task: non-zero exit (" + std::to_string(exit->code) + ")");
+  else
+    set_status(local, TaskState::kComplete, "finished");
+}
+
+Task<void> Worker::stop_when_requested(TaskPtr local) {
+  const auto is_over = [&] { return stopping_ || is_terminal(local->status.state); };
+  while (local->should_run && !is_over()) (void)co_await local->changed.wait(loop_);
+  if (!is_over()) co_await stop_container(local->task.meta.id, local->container_id);
+}
+
+Task<void> Worker::stop_container(std::string task_id, std::string container_id) {
+  co_await tables_.wait_until_unrouted(task_id);
+  if (stopping_) co_return;
+  log::debug("stopping task", {{"task", task_id}, {"container", container_id}});
+  const auto stopped = co_await executor_.stop(container_id);
+  if (!stopped && stopped.error().code != Code::kNotModified)
+    log::warn("failed to stop a task", {{"task", task_id}, {"error", stopped.error().message}});
+}
+
+Task<void> Worker::remove_container(std::string task_id, std::string container_id) {
+  if (container_id.empty()) co_return;
+  if (executor_.stage(container_id) == Executor::Stage::kRunning) {
+    co_await stop_container(task_id, container_id);
+    if (stopping_) co_return;  // The next daemon start, or leaving the swarm, removes the container.
+  }
+  const auto removed = co_await executor_.remove(container_id);
+  if (!removed && removed.error().code != Code::kNotFound)
+    log::warn("failed to remove the container of a task",
+              {{"task", task_id}, {"error", removed.error().message}});
+}
+
+Executor::Stage Worker::stage_of(const LocalTask& local) const {
+  return local.container_id.empty() ? Executor::Stage::kNotStarted : executor_.stage(local.container_id);
+}
+
+void Worker::set_status(LocalTask& local, TaskState state, std::string message, std::string error) {
+  TaskStatus& status = local.status;
+  status.state = state;
+  status.message = std::move(message);
+  status.error = std::move(error);
+  status.container_id = local.container_id;
+  log::debug("reporting task status", {{"task", local.task.meta.id},
+                                       {"state", name_of(state)},
+                                       {"container", status.container_id},
+                                       {"error", status.error}});
+  on_status_(local.task.meta.id, status);
+}
+
+// ---- Attachments of standalone containers
+
+// The engine runs these containers, so the worker only mirrors their state into the attachments' tasks.
+void Worker::assign_attachments(const std::vector<ClusterTask>& tasks) {
+  const auto previous = std::exchange(attachments_, {});
+  for (const ClusterTask& task : tasks) {
+    if (!is_attachment(task)) continue;
+    const auto it = previous.find(task.meta.id);
+    attachments_[task.meta.id] =
+        it != previous.end() ? it->second : TaskStatus{.state = TaskState::kAssigned};
+  }
+  report_attachments();
+}
+
+void Worker::report_attachments() {
+  for (auto& [id, status] : attachments_) {
+    const Executor::AttachmentState attachment = executor_.attachment_state(id);
+    if (attachment == Executor::AttachmentState::kPending) continue;
+    const bool is_running = attachment == Executor::AttachmentState::kRunning;
+    const TaskState state = is_running ? TaskState::kRunning : TaskState::kShutdown;
+    if (state <= status.state) continue;
+
+    status.state = state;
+    status.healthy = is_running;
+    status.message = is_running ? "started" : "shutdown";
+    on_status_(id, status);
+  }
+}
+
+}  // namespace panal

@@ -1,0 +1,69 @@
+// Runs the tasks that the leader has assigned to this node and reports their statuses. Each task moves from
+// accepted to a terminal state exactly once: a container is never restarted, and one that exited while the
+// daemon was down is reported as it is. A container stays until its task is no longer assigned.
+#pragma once
+#include "agent/table_applier.h"
+
+namespace panal {
+
+class Worker {
+ public:
+  using StatusCallback = std::function<void(const std::string& task_id, const TaskStatus& status)>;
+  Worker(Loop& loop, Executor& executor, TableApplier& tables, StatusCallback on_status)
+      : loop_(loop), executor_(executor), tables_(tables), on_status_(std::move(on_status)) {}
+
+  void start();
+  // Stops watching the tasks. Their containers keep running.
+  void stop();
+  Task<void> join() { co_await scope_.join(); }
+
+  // `tasks` is the complete list for this node, including the attachments of standalone containers.
+  void assign(const std::vector<ClusterTask>& tasks);
+  // Returns the current status of every task, for a leader that may be new.
+  std::vector<std::pair<std::string, TaskStatus>> statuses() const;
+  // Returns the resource usage of the running tasks that are autoscaled.
+  std::vector<std::pair<std::string, TaskUsage>> usage();
+  bool has_running_containers() const;
+
+ private:
+  struct LocalTask {
+    ClusterTask task;
+    TaskStatus status;
+    std::string container_id;  // Empty until the task is prepared.
+    bool should_run = true;
+    bool is_managed = false;     // run_task() is running.
+    bool is_unassigned = false;  // The container is to be removed.
+    Event changed;
+  };
+  using TaskPtr = std::shared_ptr<LocalTask>;
+
+  TaskPtr add_task(const ClusterTask& task, std::string container_id);
+  void update_task(LocalTask& local, const ClusterTask& task);
+  void unassign_task(const TaskPtr& local);
+
+  Task<void> run_task(TaskPtr local);
+  Task<void> prepare_and_start(TaskPtr local);
+  Task<void> wait_for_exit(TaskPtr local);
+  void on_health(LocalTask& local, bool healthy, int pid);
+  void on_exit(LocalTask& local, const Result<Executor::Exit>& exit);
+  Task<void> stop_when_requested(TaskPtr local);
+  Task<void> stop_container(std::string task_id, std::string container_id);
+  Task<void> remove_container(std::string task_id, std::string container_id);
+  Executor::Stage stage_of(const LocalTask& local) const;
+  void set_status(LocalTask& local, TaskState state, std::string message, std::string error = {});
+
+  void assign_attachments(const std::vector<ClusterTask>& tasks);
+  void report_attachments();
+
+  Loop& loop_;
+  Executor& executor_;
+  TableApplier& tables_;
+  const StatusCallback on_status_;
+  std::map<std::string, TaskPtr> tasks_;
+  std::map<std::string, TaskStatus> attachments_;  // The last reported statuses.
+  bool orphans_removed_ = false;
+  bool stopping_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal

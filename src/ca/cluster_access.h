@@ -1,0 +1,22 @@
+// The interface through which certificate renewal and root rotation reach the managers, including the one
+// that may run on this node. A node can be promoted or demoted whenever a coroutine is suspended.
+#pragma once
+#include "base/task.h"
+#include "store/store.h"
+
+namespace panal {
+
+class ClusterAccess {
+ public:
+  virtual ~ClusterAccess() = default;
+  // Returns the addresses to try, the likely leader first.
+  virtual std::vector<std::string> manager_addresses() const = 0;
+  // Returns null unless this node runs a manager. The pointer is valid until the next suspension.
+  virtual const Store* local_store() const = 0;
+  virtual bool is_raft_member() const = 0;
+  virtual bool is_leader() const = 0;
+  // Commits a command through this node's manager.
+  virtual Task<Result<>> propose(Command command) = 0;
+};
+
+}  // namespace panal

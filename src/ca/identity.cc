@@ -1,0 +1,113 @@
+#include "ca/identity.h"
+
+#include "base/host_port.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "ca/config.h"
+#include "ca/join_messages.h"
+#include "ca/sealed_key.h"
+
+namespace panal {
+
+static constexpr size_t kMaxIdentityFileBytes = 16 << 20;
+
+template <class A>
+void fields(A& a, Membership& m) {
+  a("NodeID", m.node_id);
+  a("ClusterID", m.cluster_id);
+  a("Address", m.address);
+  a("Listen", m.listen);
+  a("RaftID", m.raft_id);
+  a("Role", m.role);
+  manager_list(a, "Managers", m.managers);
+  a.opt("Port", m.port);
+  a.opt("DataAddress", m.data_address);
+  a.opt("DataPort", m.data_port);
+}
+
+std::string Membership::manager_address() const { return HostPort{address, port}.text(); }
+
+void NodeIdentity::describe_trust(NodeDescription& description) const {
+  Crypto& crypto = deps_.crypto;
+  std::vector<std::string> trusted;
+  for (const auto& root : split_certificates(credentials_.ca_bundle))
+    if (const auto fingerprint = crypto.fingerprint(root)) trusted.push_back(*fingerprint);
+  description.trusted_fingerprints = join(trusted, " ");
+  if (const auto issuer = crypto.find_issuer(credentials_.certificate, credentials_.ca_bundle))
+    description.issuer_fingerprint = crypto.fingerprint(*issuer).value_or("");
+}
+
+Result<> NodeIdentity::load_membership() {
+  const auto text = deps_.files.read(deps_.dir + "/identity.json", kMaxIdentityFileBytes);
+  if (!text) return {};
+  TRY(membership_, decode_json<Membership>(*text));
+  return deps_.vault.open();
+}
+
+Result<> NodeIdentity::load_credentials() {
+  TRY(const std::string stored, deps_.files.read(deps_.dir + "/certificate.pem", kMaxIdentityFileBytes));
+  TRY(const std::string roots, deps_.files.read(deps_.dir + "/ca.pem", kMaxIdentityFileBytes));
+  TRY(const KeyPair pair, decode_certificate_file(deps_.vault, stored));
+  TRYV(use_credentials({pair.certificate, pair.key, roots}));
+
+  // The certificate decides the role. If a crash interrupted a role change, the node repeats the change
+  // later.
+  const bool is_manager = is_certified_as(NodeRole::kManager) && membership_.raft_id != 0;
+  membership_.role = is_manager ? NodeRole::kManager : NodeRole::kWorker;
+  if (!is_manager) membership_.raft_id = 0;
+
+  if (is_sealed_with_current_key(deps_.vault, stored)) return {};
+  if (const auto saved = save(); !saved)
+    log::warn("failed to encrypt the node's private key", {{"error", saved.error().message}});
+  return {};
+}
+
+Result<> NodeIdentity::use_credentials(NodeCredentials credentials) {
+  TRY(const auto subject, deps_.crypto.subject(credentials.certificate));
+  TRYV(deps_.transport.set_identity(credentials.certificate, credentials.key, credentials.ca_bundle));
+  credentials_ = std::move(credentials);
+  certified_role_ = subject.role;
+  deps_.on_certificate_changed(subject);
+  return {};
+}
+
+Result<> NodeIdentity::replace_credentials(NodeCredentials credentials, WallTime now) {
+  const NodeCredentials previous = credentials_;
+  TRY(const auto previous_subject, deps_.crypto.subject(previous.certificate));
+  TRYV(use_credentials(std::move(credentials)));
+  auto saved = save();
+  if (!saved && previous_subject.expires > now) (void)use_credentials(previous);  // They worked before.
+  return saved;
+}
+
+// Writes identity.json last, because the node counts as a member as soon as that file exists.
+Result<> NodeIdentity::save() {
+  DurableFiles& files = deps_.files;
+  TRYV(files.make_dirs(deps_.dir));
+  // The certificate and its key share a file, so that they change atomically.
+  TRY(const std::string pair,
+      encode_certificate_file(deps_.vault, {credentials_.certificate, credentials_.key}));
+  TRYV(replace_file(files, deps_.dir + "/certificate.pem", pair));
+  TRYV(replace_file(files, deps_.dir + "/ca.pem", credentials_.ca_bundle));
+  TRYV(replace_file(files, deps_.dir + "/identity.json", encode_json(membership_)));
+  deps_.on_membership_changed();
+  return files.sync_dir(deps_.dir);
+}
+
+void NodeIdentity::clear() {
+  deps_.transport.clear_identity();
+  membership_ = {};
+  credentials_ = {};
+  certified_role_.clear();
+  deps_.vault.reset();
+  deps_.on_membership_changed();
+}
+
+// Removes identity.json first, so that a crash cannot leave a membership with missing files.
+Result<> NodeIdentity::remove_files() {
+  TRYV(deps_.files.remove(deps_.dir + "/identity.json"));
+  (void)deps_.files.sync_dir(deps_.dir);  // The secrets must be removed even if the sync fails.
+  return deps_.files.remove_tree(deps_.dir);
+}
+
+}  // namespace panal

@@ -1,0 +1,129 @@
+#include "ca/root_rotation.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+
+namespace panal {
+
+static constexpr Duration kBundleUpdateDelay = 50ms;
+static constexpr Duration kRotationPollInterval = 200ms;
+static constexpr Duration kRotationBackoffStep = 500ms;
+static constexpr Duration kMaxRotationBackoff = 30s;
+
+Result<std::optional<ClusterSettings>> next_rotation_phase(const Store& store, Crypto& crypto) {
+  const ClusterSettings& current = store.cluster;
+  const bool is_distributing = !current.next_ca_certificate.empty();
+  if (!is_distributing && current.previous_ca_certificate.empty()) return std::nullopt;
+  TRY(const std::string target,
+      crypto.fingerprint(is_distributing ? current.next_ca_certificate : current.ca_certificate));
+  TRY(const std::string signer, crypto.fingerprint(current.ca_certificate));
+
+  // A node lists the root that it believes to be the signer first. A report from the time of another signer
+  // does not count: if the swarm rotates back to that signer, the old report would look current although the
+  // node may have renewed since.
+  const auto is_ready = [&](const auto& entry) {
+    const NodeDescription& node = entry.second.description;
+    if (!node.trusted_fingerprints.starts_with(signer)) return false;
+    return is_distributing ? node.trusted_fingerprints.contains(target) : node.issuer_fingerprint == target;
+  };
+  if (!std::ranges::all_of(store.nodes, is_ready)) return std::nullopt;
+
+  ClusterSettings next = current;
+  if (is_distributing)
+    promote_next_root(next);
+  else
+    next.previous_ca_certificate.clear();
+  return next;
+}
+
+void RootRotation::set_desired_bundle(const std::string& bundle) {
+  desired_bundle_ = bundle;
+  schedule();
+}
+
+void RootRotation::schedule() {
+  if (stopping_ || timer_) return;
+  const bool is_outdated = is_bundle_outdated();
+  if (!is_outdated && split_certificates(deps_.identity.credentials().ca_bundle).size() < 2) return;
+  timer_ =
+      deps_.loop.call_after((is_outdated ? kBundleUpdateDelay : kRotationPollInterval) + backoff_, [this] {
+        timer_.reset();
+        deps_.background.spawn(reconcile());
+      });
+}
+
+void RootRotation::reset() {
+  if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
+  desired_bundle_.clear();
+}
+
+void RootRotation::stop() {
+  stopping_ = true;
+  reset();
+}
+
+bool RootRotation::is_bundle_outdated() const {
+  return !desired_bundle_.empty() && desired_bundle_ != deps_.identity.credentials().ca_bundle;
+}
+
+Task<void> RootRotation::reconcile() {
+  const bool can_change_identity = !deps_.identity.lock().is_held();
+  if (can_change_identity && is_bundle_outdated()) {
+    const auto updated = update_bundle();
+    if (!updated) log::warn("failed to update trusted CAs", {{"error", updated.error().message}});
+    update_backoff(updated.has_value());
+  }
+
+  if (can_change_identity && needs_new_certificate()) {
+    const std::string previous = deps_.identity.credentials().certificate;
+    co_await deps_.renewer.renew_now();
+    update_backoff(deps_.identity.credentials().certificate != previous);
+    deps_.report_trust();
+  }
+
+  if (deps_.cluster.is_leader())
+    if (const auto advanced = co_await advance(); !advanced)
+      log::warn("failed to advance the root CA rotation", {{"error", advanced.error().message}});
+  schedule();
+}
+
+Result<> RootRotation::update_bundle() {
+  NodeCredentials credentials = deps_.identity.credentials();
+  // A bundle that does not cover the current certificate has to wait for the next renewal.
+  TRYV(deps_.crypto.find_issuer(credentials.certificate, desired_bundle_));
+  credentials.ca_bundle = desired_bundle_;
+  TRYV(deps_.identity.replace_credentials(std::move(credentials), deps_.loop.wall_now()));
+  deps_.report_trust();
+  return {};
+}
+
+// The first root of the bundle is the one that signs.
+bool RootRotation::needs_new_certificate() const {
+  const NodeCredentials& credentials = deps_.identity.credentials();
+  const auto issuer = deps_.crypto.find_issuer(credentials.certificate, credentials.ca_bundle);
+  return issuer && !credentials.ca_bundle.starts_with(*issuer);
+}
+
+Task<Result<>> RootRotation::advance() {
+  CO_TRY(auto next, next_rotation_phase(*deps_.cluster.local_store(), deps_.crypto));
+  if (!next) co_return Result<>{};
+  const bool promotes_root = next->ca_certificate != deps_.cluster.local_store()->cluster.ca_certificate;
+
+  Command command;
+  command.time = deps_.loop.wall_now();
+  const uint64_t version = next->meta.version;
+  command.put(Kind::kCluster, std::move(*next), version);
+  CO_TRYV(co_await deps_.cluster.propose(std::move(command)));
+  log::info("msg=\"{}\"", promotes_root ? "root CA rotation: the new CA now signs certificates"
+                                        : "root CA rotation complete: the old CA is no longer trusted");
+  co_return Result<>{};
+}
+
+// Without a backoff, every node would retry several times a second against a full disk or an unreachable
+// external CA.
+void RootRotation::update_backoff(bool succeeded) {
+  backoff_ = succeeded ? 0s : std::min<Duration>(backoff_ * 2 + kRotationBackoffStep, kMaxRotationBackoff);
+}
+
+}  // namespace panal

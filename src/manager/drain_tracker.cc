@@ -1,0 +1,29 @@
+#include "manager/drain_tracker.h"
+
+namespace panal {
+
+static constexpr Duration kDrainTimeout = 5s;
+
+void DrainTracker::update(const Store& store, MonoTime now) {
+  const auto previous = std::exchange(draining_since_, {});
+  for (const auto& [service_id, task_ids] : store.indexes.draining_tasks.all())
+    for (const auto& id : task_ids) {
+      const auto it = previous.find(id);
+      draining_since_[id] = it == previous.end() ? now : it->second;
+    }
+}
+
+bool DrainTracker::is_drained(const ClusterTask& task, MonoTime now) const {
+  const auto since = draining_since_.find(task.meta.id);
+  if (since != draining_since_.end() && now - since->second >= kDrainTimeout) return true;
+
+  // A node has dropped the task from its tables once it has acknowledged the write that started the drain.
+  const uint64_t index = task.meta.version;
+  return acks_.all_acknowledged(index) && (!deferred_index_ || *deferred_index_ > index);
+}
+
+void DrainTracker::defer_broadcast(uint64_t index) {
+  if (!deferred_index_) deferred_index_ = index;
+}
+
+}  // namespace panal

@@ -1,0 +1,158 @@
+#include "manager/leader_loop.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "manager/plan_log.h"
+
+namespace panal {
+
+static constexpr Duration kMaxIdleTime = 2s;
+static constexpr Duration kBatchDelay = 10ms;  // Lets updates that arrive together share an iteration.
+static constexpr Duration kCommitRetryDelay = 100ms;
+static constexpr Duration kPolicyInterval = 1s;
+
+LeaderLoop::LeaderLoop(Deps deps)
+    : deps_(std::move(deps)), prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake) {}
+
+void LeaderLoop::on_raft_progress() {
+  if (deps_.raft.is_leader() && !planner_) scope_.spawn(run());
+  deps_.wake.notify(deps_.loop);
+}
+
+void LeaderLoop::stop() {
+  prefetcher_.stop();
+  if (tag_lookup_) tag_lookup_->cancel();
+  deps_.wake.notify(deps_.loop);
+}
+
+Task<void> LeaderLoop::join() {
+  co_await scope_.join();
+  co_await prefetcher_.join();
+}
+
+Task<void> LeaderLoop::run() {
+  begin_term();
+  while (deps_.raft.is_leader()) co_await run_iteration();
+  end_term();
+}
+
+void LeaderLoop::begin_term() {
+  planner_ = std::make_unique<Planner>(store());
+  planner_->watch(deps_.raft.mutable_store());
+  term_start_ = deps_.loop.now();
+  deps_.nodes.begin_term(term_start_);
+  deps_.dispatcher.begin_term();
+  log::info("this node is now the swarm leader",
+            {{"node", deps_.node_id}, {"term", deps_.raft.replica().term()}});
+}
+
+void LeaderLoop::end_term() {
+  planner_.reset();
+  prefetcher_.clear();
+  deps_.policies = {};
+  deps_.nodes.end_term();
+  deps_.dispatcher.end_term();
+  deps_.proposer.resume_writes();
+  log::info("this node is no longer the swarm leader", {{"node", deps_.node_id}});
+}
+
+Task<void> LeaderLoop::run_iteration() {
+  co_await deps_.proposer.pause_writes();
+  if (!deps_.raft.is_leader()) co_return;
+
+  // next_command() consumes the observations, so keep a copy in case the command fails.
+  const TaskStatusBuffer statuses = deps_.statuses;
+  const NodeMonitor::Pending nodes = deps_.nodes.pending();
+  const WallTime now = deps_.loop.wall_now();
+  Command command = next_command(now);
+  deps_.proposer.resume_writes();
+
+  if (command.empty()) {
+    scope_.spawn(deps_.membership.reconcile());
+    (void)co_await deps_.wake.wait(deps_.loop, idle_timeout(now));
+    co_await deps_.loop.sleep(kBatchDelay);
+    co_return;
+  }
+
+  log_plan(store(), command);
+  command.base_index = store().index;
+  // Plans also need the reference check, because a rollback can reference secrets again.
+  const auto committed = co_await deps_.proposer.commit(std::move(command));
+  if (committed) co_return;
+
+  deps_.statuses.restore(statuses);
+  deps_.nodes.restore(nodes);
+  if (committed.error().code == Code::kConflict) {
+    log::debug("msg=\"a concurrent write invalidated the plan; planning again\"");
+    co_return;
+  }
+  log::warn("failed to commit the leader's changes; retrying", {{"error", committed.error().message}});
+  co_await deps_.loop.sleep(kCommitRetryDelay);
+}
+
+Duration LeaderLoop::idle_timeout(WallTime now) const {
+  const Duration timeout =
+      next_plan_at_ ? std::clamp<Duration>(*next_plan_at_ - now, kBatchDelay, kMaxIdleTime) : kMaxIdleTime;
+  return deps_.nodes.time_to_next_timeout(deps_.loop.now(), timeout);
+}
+
+Command LeaderLoop::next_command(WallTime now) {
+  Command observations;
+  observations.time = now;
+  deps_.statuses.drain_into(observations, store(), now);
+  deps_.nodes.add_changes(observations, deps_.loop.now(), now,
+                          [this](raft::Id id) { return raft_status(id); });
+  if (!observations.empty()) return observations;
+
+  deps_.drains.update(store(), deps_.loop.now());
+  const AgentProgress agents{
+      [this](const ClusterTask& task) { return deps_.drains.is_drained(task, deps_.loop.now()); },
+      [this](const ClusterTask& task) { return prefetcher_.poll(task); }};
+  Plan plan = planner_->plan(now, deps_.entropy, agents);
+  next_plan_at_ = plan.deadline;
+  return plan.command.empty() ? plan_policies(now, agents) : std::move(plan.command);
+}
+
+Command LeaderLoop::plan_policies(WallTime now, const AgentProgress& agents) {
+  if (deps_.loop.now() < next_policy_run_) return {};
+  next_policy_run_ = deps_.loop.now() + kPolicyInterval;
+  scope_.spawn(resolve_followed_tag());
+
+  Plan plan = planner_->plan_policies(now, deps_.entropy, [&](Draft& draft) {
+    run_policies(draft, agents, deps_.policies, deps_.loop.now());
+  });
+  if (plan.deadline) {
+    const WallTime deadline = std::max(*plan.deadline, now + kPolicyInterval);
+    next_plan_at_ = std::min(next_plan_at_.value_or(deadline), deadline);
+  }
+  return std::move(plan.command);
+}
+
+// A follower responds to every heartbeat. One that was already silent at the election gets less time, so that
+// the failed leader is reported as unreachable quickly.
+NodeMonitor::RaftStatus LeaderLoop::raft_status(raft::Id id) const {
+  const RaftNode& raft = deps_.raft;
+  const MonoTime last_seen = raft.peers().last_seen(id);
+  const Duration timeout = last_seen >= term_start_ ? 3s : 1s;
+  const bool responds = deps_.loop.now() - last_seen < timeout;
+  return {.is_member = raft.find_member(id) != nullptr,
+          .is_reachable = id == raft.id() || (responds && raft.log_error(id).empty())};
+}
+
+Task<void> LeaderLoop::resolve_followed_tag() {
+  if (tag_lookup_ || !deps_.resolve_digest) co_return;
+  TagFollower& follower = deps_.policies.tag_follower;
+  const auto lookup = follower.next_lookup(store(), deps_.loop.wall_now(), deps_.loop.now());
+  if (!lookup) co_return;
+
+  tag_lookup_ = std::make_shared<CancelToken>();
+  const auto digest = co_await deps_.resolve_digest(lookup->image, lookup->registry_auth, tag_lookup_);
+  tag_lookup_.reset();
+  follower.finish_lookup(lookup->image, digest);
+  if (!digest)
+    log::warn("failed to resolve a followed tag",
+              {{"image", lookup->image}, {"error", digest.error().message}});
+}
+
+}  // namespace panal

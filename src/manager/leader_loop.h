@@ -1,0 +1,76 @@
+// The control loop that runs while this manager is the leader. Each iteration commits at most one command,
+// from the first of these sources that has one:
+//
+// 1. Observations: the task statuses and node states that the dispatcher has collected.
+// 2. The planner, which reconciles services, allocates addresses and schedules tasks.
+// 3. The policies that service labels enable, such as autoscaling.
+//
+// The pure code in swarm/ makes every decision. A command holds only at the index that it was planned from,
+// so a concurrent write makes the loop plan again. An idle swarm writes nothing.
+#pragma once
+#include "io/entropy.h"
+#include "io/http_client.h"
+#include "manager/dispatcher.h"
+#include "manager/image_prefetcher.h"
+#include "manager/proposer.h"
+#include "manager/raft_membership.h"
+#include "swarm/planner.h"
+#include "swarm/policy/policy_runner.h"
+
+namespace panal {
+
+// Resolves an image tag to a digest of the form "sha256:...".
+using DigestResolver = std::function<Task<Result<std::string>>(std::string image, std::string registry_auth,
+                                                               std::shared_ptr<CancelToken> cancel)>;
+
+class LeaderLoop {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    Transport& transport;
+    RaftNode& raft;
+    Proposer& proposer;
+    RaftMembership& membership;
+    Dispatcher& dispatcher;
+    NodeMonitor& nodes;
+    TaskStatusBuffer& statuses;
+    DrainTracker& drains;
+    PolicyState& policies;
+    Event& wake;  // Starts the next iteration.
+    std::string node_id;
+    DigestResolver resolve_digest;  // Null if this node cannot resolve tags.
+  };
+  explicit LeaderLoop(Deps deps);
+
+  // Starts the loop if this manager has become the leader, and wakes it if it is running.
+  void on_raft_progress();
+  // Call this after RaftNode::stop().
+  void stop();
+  Task<void> join();
+
+ private:
+  Task<void> run();
+  void begin_term();
+  void end_term();
+  Task<void> run_iteration();
+  Duration idle_timeout(WallTime now) const;
+
+  Command next_command(WallTime now);
+  Command plan_policies(WallTime now, const AgentProgress& agents);
+  NodeMonitor::RaftStatus raft_status(raft::Id id) const;
+  Task<void> resolve_followed_tag();
+
+  const Store& store() const { return deps_.raft.store(); }
+
+  Deps deps_;
+  ImagePrefetcher prefetcher_;
+  std::unique_ptr<Planner> planner_;  // Null unless the loop is running.
+  MonoTime term_start_;
+  std::optional<WallTime> next_plan_at_;  // When the planner must run even without a change.
+  MonoTime next_policy_run_;
+  std::shared_ptr<CancelToken> tag_lookup_;  // Set while a registry request is in progress.
+  Scope scope_;
+};
+
+}  // namespace panal

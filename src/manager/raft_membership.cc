@@ -1,0 +1,142 @@
+#include "manager/raft_membership.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "manager/leader_redirect.h"
+
+namespace panal {
+
+static constexpr int kMaxNodeUpdateRetries = 10;
+
+Task<Result<>> RaftMembership::update_member(std::string node_id, raft::Server server, bool remove) {
+  const auto has_same_id = [&](const auto& entry) {
+    return entry.first != node_id && entry.second.raft_id == server.id;
+  };
+  if (std::ranges::any_of(raft_.store().nodes, has_same_id))
+    co_return fail(Code::kForbidden, "this Raft ID belongs to another node");
+  if (remove && !can_remove_member(raft_.member_health(), server.id))
+    co_return fail(Code::kUnavailable,
+                   "raft: member cannot be removed, because removing it may result in loss of quorum");
+
+  // A leader never removes itself; it transfers leadership first. With two voters, the remaining one would
+  // become leader without a new term, and one term could have two leaders.
+  if (remove && server.id == raft_.id()) {
+    co_await step_down();
+    co_return redirect_to_leader(raft_.leader_address());
+  }
+
+  CO_TRYV(co_await update_node(std::move(node_id), server, remove));
+  co_return co_await raft_.change_member(std::move(server), remove);
+}
+
+// Sets or clears the node's Raft ID and manager address, retrying after a concurrent write to the node.
+Task<Result<>> RaftMembership::update_node(std::string node_id, raft::Server server, bool remove) {
+  for (int attempt = 0;; ++attempt) {
+    const Node* stored = raft_.store().node(node_id);
+    if (!stored) co_return fail(Code::kForbidden, "node " + node_id + " is not part of this swarm");
+    if (!remove && stored->spec.role != NodeRole::kManager)
+      co_return fail(Code::kConflict, "node " + node_id + " is not a manager");
+
+    Node node = *stored;
+    if (!remove) {
+      node.raft_id = server.id;
+      node.manager_address = server.address;
+    } else if (node.raft_id == server.id) {
+      node.raft_id = 0;
+      node.manager_address.clear();
+    }
+    if (node.raft_id == stored->raft_id && node.manager_address == stored->manager_address)
+      co_return Result<>{};
+
+    Command command;
+    command.time = loop_.wall_now();
+    command.put(Kind::kNode, std::move(node), stored->meta.version);
+    const auto appended = co_await raft_.append(std::move(command));
+    if (!appended && (appended.error().code != Code::kInvalid || attempt == kMaxNodeUpdateRetries))
+      co_return appended;
+  }
+}
+
+// Transfers leadership to the available voter with the longest log, if there is one.
+Task<void> RaftMembership::step_down() {
+  raft::Id successor = 0;
+  raft::Index best_match = 0;
+  for (const MemberHealth& member : raft_.member_health()) {
+    if (member.id == raft_.id() || !member.is_voter || !member.is_available()) continue;
+    if (const auto match = raft_.replica().match_index(member.id); match && *match >= best_match) {
+      successor = member.id;
+      best_match = *match;
+    }
+  }
+  if (successor == 0) co_return;
+  const bool transferred = co_await raft_.transfer_leadership(successor);
+  log::debug("leadership transfer finished", {{"raft_id", successor}, {"succeeded", transferred}});
+}
+
+// A manager that has left keeps its role until a user demotes it, but it has no raft_id.
+Result<> RaftMembership::check_can_demote(const Node& node) const {
+  size_t managers = 0;
+  size_t members = 0;
+  size_t reachable = 0;
+  for (const auto& [id, other] : raft_.store().nodes) {
+    if (other.spec.role != NodeRole::kManager) continue;
+    ++managers;
+    if (other.raft_id == 0) continue;
+    ++members;
+    reachable +=
+        other.state == NodeState::kReady && id != node.meta.id && raft_.log_error(other.raft_id).empty();
+  }
+
+  if (managers <= 1)
+    return fail(
+        Code::kInvalid,
+        "rpc error: code = FailedPrecondition desc = attempting to demote the last manager of the swarm");
+  if (node.raft_id != 0 && reachable < (members - 1) / 2 + 1)
+    return fail(Code::kInvalid,
+                "rpc error: code = FailedPrecondition desc = can't remove member from the raft: this would "
+                "result in a loss of quorum");
+  return {};
+}
+
+bool RaftMembership::has_manager_node(raft::Id id) const {
+  const Store& store = raft_.store();
+  const auto is_manager = [&](const std::string& node_id) {
+    return store.node(node_id)->spec.role == NodeRole::kManager;
+  };
+  return std::ranges::any_of(store.indexes.nodes_by_raft_id(std::to_string(id)), is_manager);
+}
+
+std::optional<RaftMembership::MemberChange> RaftMembership::next_change() const {
+  for (const raft::Server& server : raft_.replica().configuration()) {
+    const bool is_obsolete = server.id != raft_.id() && !has_manager_node(server.id);
+    if (is_obsolete && can_remove_member(raft_.member_health(), server.id)) return MemberChange{server, true};
+    if (raft_.is_promotable(server)) return MemberChange{{server.id, server.address, raft::Role::kVoter}};
+  }
+
+  const Store& store = raft_.store();
+  for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())
+    for (const auto& node_id : node_ids) {
+      const Node& node = *store.node(node_id);
+      if (node.spec.role == NodeRole::kManager && node.state == NodeState::kReady &&
+          !raft_.find_member(node.raft_id))
+        return MemberChange{{node.raft_id, node.manager_address, raft::Role::kStandby}};
+    }
+  return std::nullopt;
+}
+
+Task<void> RaftMembership::reconcile() {
+  if (std::exchange(reconciling_, true)) co_return;
+  if (const auto change = next_change()) {
+    // The next call retries a failed change.
+    if (const auto changed = co_await raft_.change_member(change->server, change->remove); !changed)
+      log::debug("failed to change a Raft member",
+                 {{"raft_id", change->server.id}, {"error", changed.error().message}});
+  } else if (!has_manager_node(raft_.id())) {
+    // This leader's node was demoted or removed. The next leader removes it from the group.
+    co_await step_down();
+  }
+  reconciling_ = false;
+}
+
+}  // namespace panal

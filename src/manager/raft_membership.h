@@ -1,0 +1,36 @@
+// Keeps the Raft group consistent with the store. A node with the manager role and a raft_id belongs to the
+// group, first as a standby and, once its log has caught up, as a voter. The leader removes every member
+// without such a node, even if the member is down, unless the removal would cost the quorum.
+#pragma once
+#include "manager/raft_node.h"
+
+namespace panal {
+
+class RaftMembership {
+ public:
+  RaftMembership(Loop& loop, RaftNode& raft) : loop_(loop), raft_(raft) {}
+
+  // Adds a node to the managers or removes it, first in the store and then in the Raft group. Leader only.
+  Task<Result<>> update_member(std::string node_id, raft::Server server, bool remove);
+  // Makes at most one change to the group, and does nothing while an earlier call is running. Leader only.
+  Task<void> reconcile();
+  // Fails if the remaining managers would lose their quorum without this node.
+  Result<> check_can_demote(const Node& node) const;
+
+ private:
+  struct MemberChange {
+    raft::Server server;
+    bool remove = false;
+  };
+
+  Task<Result<>> update_node(std::string node_id, raft::Server server, bool remove);
+  Task<void> step_down();
+  bool has_manager_node(raft::Id id) const;
+  std::optional<MemberChange> next_change() const;
+
+  Loop& loop_;
+  RaftNode& raft_;
+  bool reconciling_ = false;
+};
+
+}  // namespace panal

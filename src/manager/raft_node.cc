@@ -1,0 +1,244 @@
+#include "manager/raft_node.h"
+
+#include <algorithm>
+
+#include "raft/codec.h"
+#include "store/snapshot.h"
+
+namespace panal {
+
+static constexpr Duration kCommitTimeout = 20s;
+static constexpr Duration kMemberChangeTimeout = 30s;
+static constexpr Duration kMemberChangeRetryDelay = 200ms;
+static constexpr Duration kLeadershipTransferTimeout = 2s;
+static constexpr raft::Index kMaxPromotionLag = 8;
+
+namespace {
+
+// The result of a proposal. It is shared with the replica, which may complete it after the caller's timeout.
+struct PendingProposal {
+  Event completed;
+  std::optional<Result<raft::Index>> result;
+};
+
+raft::Replica::Done completion_of(std::shared_ptr<PendingProposal> proposal, Loop& loop) {
+  return [proposal = std::move(proposal), &loop](Result<raft::Index> result) {
+    proposal->result = std::move(result);
+    proposal->completed.notify(loop);
+  };
+}
+
+}  // namespace
+
+RaftNode::RaftNode(Deps deps, Listener& listener)
+    : deps_(std::move(deps)),
+      listener_(listener),
+      peers_(deps_.loop, deps_.transport),
+      replica_(
+          std::move(deps_.core), deps_.id, *deps_.disk, *this,
+          [this](raft::Message message) {
+            const raft::Index match_index = replica_.match_index(message.to).value_or(0);
+            peers_.send(std::move(message), match_index);
+          },
+          deps_.retention),
+      snapshots_(deps_.loop, deps_.transport, replica_) {
+  replica_.on_progress = [this] { on_replica_event(); };
+  replica_.on_snapshot_offer = [this](std::shared_ptr<raft::SnapshotDownload> download) {
+    snapshots_.start_download(std::move(download));
+  };
+}
+
+Result<> RaftNode::start(RaftStartMode mode) {
+  raft::Configuration bootstrap;
+  if (mode == RaftStartMode::kBootstrap) bootstrap = {{deps_.id, deps_.address, raft::Role::kVoter}};
+  TRYV(mode == RaftStartMode::kForceNew ? replica_.start_alone(now_ms(), deps_.address)
+                                        : replica_.start(now_ms(), bootstrap));
+
+  deps_.transport.serve(kRaftMethod, {"manager"}, [this](Peer peer, std::string bytes) {
+    return on_messages(std::move(peer), std::move(bytes));
+  });
+  snapshots_.start();
+  return {};
+}
+
+void RaftNode::stop() {
+  stopping_ = true;
+  if (tick_timer_) deps_.loop.cancel(*std::exchange(tick_timer_, std::nullopt));
+  peers_.stop();
+  snapshots_.stop();
+  replica_.stop();
+  changed_.notify(deps_.loop);
+}
+
+Task<void> RaftNode::join() {
+  co_await deps_.transport.stop_serving(kRaftMethod);
+  co_await snapshots_.join();
+  co_await peers_.join();
+}
+
+// ---- Driving the replica
+
+void RaftNode::schedule_tick() {
+  if (stopping_) return;
+  if (tick_timer_) deps_.loop.cancel(*tick_timer_);
+  const uint64_t now = now_ms();
+  tick_timer_ = deps_.loop.call_after(std::chrono::milliseconds(replica_.next_tick_ms(now) - now), [this] {
+    tick_timer_.reset();
+    replica_.tick(now_ms());
+    schedule_tick();
+  });
+}
+
+void RaftNode::on_replica_event() {
+  schedule_tick();
+  const auto can_promote = [this](const raft::Server& server) { return is_promotable(server); };
+  const Progress progress{replica_.applied(), replica_.leader_id(), replica_.is_ready(),
+                          replica_.has_failed(), std::ranges::any_of(replica_.configuration(), can_promote)};
+  if (std::exchange(progress_, progress) == progress) return;  // Only a heartbeat.
+  changed_.notify(deps_.loop);
+  listener_.on_progress();
+}
+
+Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
+  CO_TRY(auto messages, raft::decode_batch(bytes));
+  for (raft::Message& message : messages) {
+    if (message.to != deps_.id) continue;
+    peers_.record_contact(message.from);
+    const raft::Server* sender = find_member(message.from);
+    message.address = sender ? sender->address : deps_.address_of(peer);
+    replica_.receive(now_ms(), message);
+    schedule_tick();
+  }
+  co_return replica_.write_error();  // Older releases send and expect an empty response.
+}
+
+// ---- Proposals
+
+Task<Result<>> RaftNode::append(Command command) {
+  Loop& loop = deps_.loop;
+  const auto proposal = std::make_shared<PendingProposal>();
+  replica_.propose(now_ms(), encode(command), completion_of(proposal, loop));
+
+  const MonoTime deadline = loop.now() + kCommitTimeout;
+  while (!proposal->result) {
+    if (loop.now() >= deadline || stopping_) co_return fail(Code::kUnavailable, no_quorum_reason());
+    (void)co_await proposal->completed.wait(loop, deadline - loop.now());
+  }
+  if (*proposal->result) co_return Result<>{};
+
+  Error& error = proposal->result->error();
+  if (error.is(raft::kLeadershipLost) && replica_.leader_id() == 0)
+    error.message = no_quorum_reason() + " The request may or may not have taken effect.";
+  co_return std::unexpected(std::move(error));
+}
+
+Task<Result<>> RaftNode::change_member(raft::Server server, bool remove) {
+  Loop& loop = deps_.loop;
+  const MonoTime deadline = loop.now() + kMemberChangeTimeout;
+  for (;;) {
+    const auto proposal = std::make_shared<PendingProposal>();
+    replica_.change(now_ms(), server, remove, completion_of(proposal, loop));
+    while (!proposal->result && loop.now() < deadline && !stopping_)
+      (void)co_await proposal->completed.wait(loop, 1s);
+
+    if (!proposal->result)
+      co_return fail(Code::kTimeout,
+                     "the managers did not confirm the membership change within 30 seconds; check them with "
+                     "docker node ls");
+    if (*proposal->result) co_return Result<>{};
+    if (proposal->result->error().code != Code::kConflict || loop.now() >= deadline)
+      co_return std::unexpected(proposal->result->error());
+    co_await loop.sleep(kMemberChangeRetryDelay);
+  }
+}
+
+Task<bool> RaftNode::transfer_leadership(raft::Id successor) {
+  replica_.transfer(now_ms(), successor);
+  const MonoTime deadline = deps_.loop.now() + kLeadershipTransferTimeout;
+  while (replica_.is_leader() && deps_.loop.now() < deadline) (void)co_await changed_.wait(deps_.loop, 100ms);
+  co_return !replica_.is_leader();
+}
+
+// ---- Members
+
+static const Node* find_node_by_raft_id(const Store& store, raft::Id id) {
+  const auto& nodes = store.indexes.nodes_by_raft_id(std::to_string(id));
+  return nodes.empty() ? nullptr : store.node(*nodes.begin());
+}
+
+// A manager that is still catching up may know its leader only from the messages that it has received.
+std::string RaftNode::leader_address() const {
+  const raft::Id leader = replica_.leader_id();
+  if (const Node* node = find_node_by_raft_id(store_, leader)) return node->manager_address;
+  if (const raft::Server* server = find_member(leader); server && leader != 0) return server->address;
+  return peers_.address(leader);
+}
+
+const raft::Server* RaftNode::find_member(raft::Id id) const {
+  const raft::Configuration& members = replica_.configuration();
+  const auto it = std::ranges::find(members, id, &raft::Server::id);
+  return it == members.end() ? nullptr : &*it;
+}
+
+bool RaftNode::is_promotable(const raft::Server& server) const {
+  const auto match = replica_.match_index(server.id);
+  return server.role == raft::Role::kStandby && match && *match + kMaxPromotionLag >= replica_.last_index();
+}
+
+std::vector<MemberHealth> RaftNode::member_health() const {
+  std::vector<MemberHealth> members;
+  for (const raft::Server& server : replica_.configuration()) {
+    const Node* node = find_node_by_raft_id(store_, server.id);
+    const bool has_hostname = node && !node->description.hostname.empty();
+    members.push_back({.id = server.id,
+                       .name = has_hostname ? node->description.hostname : server.address,
+                       .is_voter = server.role == raft::Role::kVoter,
+                       .is_responsive = server.id == deps_.id || peers_.is_responsive(server.id),
+                       .log_error = log_error(server.id)});
+  }
+  return members;
+}
+
+std::string RaftNode::log_error(raft::Id id) const {
+  return id == deps_.id ? replica_.write_error() : peers_.log_error(id);
+}
+
+std::string RaftNode::no_quorum_reason() const {
+  if (replica_.has_failed()) return "the Raft log of this manager has stopped: " + replica_.failure();
+  if (!replica_.write_error().empty())
+    return "The swarm's state cannot be written." + describe_log_errors(member_health());
+  return "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few "
+         "managers are online. Make sure more than half of the managers are online." +
+         quorum_recovery_hint(member_health());
+}
+
+// ---- raft::StateMachine
+
+Result<> RaftNode::apply(raft::Index index, const std::string& bytes) {
+  TRY(const Command command, decode_command(bytes));
+  listener_.before_command(command);
+  auto applied = store_.apply(index, command);
+  listener_.after_command(std::exchange(store_.touched, {}), applied.has_value());
+  return applied;
+}
+
+std::unique_ptr<raft::StateMachine::SnapshotSource> RaftNode::begin_snapshot() {
+  return std::make_unique<StoreSnapshotSource>(store_);
+}
+
+std::shared_ptr<raft::StateMachine::SnapshotBuilder> RaftNode::make_snapshot_builder() {
+  return std::make_shared<StoreSnapshotBuilder>();
+}
+
+void RaftNode::install_snapshot(SnapshotBuilder& builder) {
+  static_cast<StoreSnapshotBuilder&>(builder).swap_into(store_);
+  listener_.after_snapshot();
+}
+
+raft::Retention RaftNode::effective_retention(raft::Retention defaults) const {
+  const ClusterSettings& settings = store_.cluster;
+  return {settings.snapshot_interval ? settings.snapshot_interval : defaults.snapshot_every,
+          settings.trailing_entries ? settings.trailing_entries : defaults.trailing};
+}
+
+}  // namespace panal

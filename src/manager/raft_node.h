@@ -1,0 +1,121 @@
+// This manager's member of the Raft group. It owns the replicated store and connects a raft::Replica to the
+// clock, the disk and the other managers. The store changes only when a committed command is applied or a
+// snapshot is installed.
+//
+// Call start() once, then stop() and join(). Afterwards the store keeps its last state and every write fails.
+#pragma once
+#include <functional>
+
+#include "manager/quorum.h"
+#include "manager/raft_peers.h"
+#include "manager/snapshot_transfer.h"
+#include "store/store.h"
+
+namespace panal {
+
+enum class RaftStartMode {
+  kBootstrap,  // Creates a group with this manager as its only voter.
+  kJoin,       // Starts with an empty log and waits for the leader.
+  kRestart,    // Resumes from the saved log.
+  kForceNew,   // Keeps the saved log and drops all other members.
+};
+
+class RaftNode final : public raft::StateMachine {
+ public:
+  struct Deps {
+    Loop& loop;
+    Transport& transport;
+    std::shared_ptr<raft::Disk> disk;
+    std::unique_ptr<raft::Core> core;
+    raft::Id id = 0;
+    std::string address;
+    raft::Retention retention{};
+    // Returns the address of a manager that is not in the Raft configuration yet.
+    std::function<std::string(const Peer&)> address_of;
+  };
+
+  class Listener {
+   public:
+    virtual ~Listener() = default;
+    // The leader, the applied index or the set of promotable members has changed.
+    virtual void on_progress() = 0;
+    virtual void before_command(const Command& command) = 0;
+    // A command that the store has rejected touches nothing, but it advances the index.
+    virtual void after_command(decltype(Store::touched) touched, bool accepted) = 0;
+    virtual void after_snapshot() = 0;
+  };
+
+  RaftNode(Deps deps, Listener& listener);
+
+  Result<> start(RaftStartMode mode);
+  void stop();
+  Task<void> join();
+
+  const Store& store() const { return store_; }
+  // For registering a StoreObserver. All writes must go through Raft.
+  Store& mutable_store() { return store_; }
+  raft::Replica& replica() { return replica_; }
+  const raft::Replica& replica() const { return replica_; }
+  const RaftPeers& peers() const { return peers_; }
+  raft::Id id() const { return deps_.id; }
+  bool is_stopping() const { return stopping_; }
+  // Returns true if this manager is the leader and has applied all entries of earlier terms.
+  bool is_leader() const { return replica_.is_ready(); }
+  // Notified when the store or the Raft state changes.
+  Event& changed() { return changed_; }
+
+  // Appends a command to the leader's log and waits until it is applied. Users' writes go through Proposer,
+  // which also checks their references.
+  Task<Result<>> append(Command command);
+  // Adds, promotes or removes a member, retrying while another change is in progress. Leader only.
+  Task<Result<>> change_member(raft::Server server, bool remove);
+  // Returns false if this manager is still the leader after a short wait.
+  Task<bool> transfer_leadership(raft::Id successor);
+
+  // Returns an empty string if the leader is unknown.
+  std::string leader_address() const;
+  // Returns the member in the committed configuration, or null.
+  const raft::Server* find_member(raft::Id id) const;
+  // Returns true for a standby whose log is close enough to the leader's to vote.
+  bool is_promotable(const raft::Server& server) const;
+  std::vector<MemberHealth> member_health() const;
+  // Returns why a manager cannot write its Raft log. Empty if it can, or if it has not responded recently.
+  std::string log_error(raft::Id id) const;
+  // Explains to the user why writes are failing.
+  std::string no_quorum_reason() const;
+
+  // raft::StateMachine
+  Result<> apply(raft::Index index, const std::string& bytes) override;
+  std::unique_ptr<SnapshotSource> begin_snapshot() override;
+  std::shared_ptr<SnapshotBuilder> make_snapshot_builder() override;
+  void install_snapshot(SnapshotBuilder& builder) override;
+  raft::Retention effective_retention(raft::Retention defaults) const override;
+
+ private:
+  struct Progress {
+    raft::Index applied = 0;
+    raft::Id leader = 0;
+    bool is_ready = false;
+    bool has_failed = false;
+    bool has_promotable_member = false;
+    bool operator==(const Progress&) const = default;
+  };
+
+  uint64_t now_ms() const { return static_cast<uint64_t>(deps_.loop.now().time_since_epoch() / 1ms); }
+  void schedule_tick();
+  void on_replica_event();
+  Task<Result<std::string>> on_messages(Peer peer, std::string bytes);
+
+  Deps deps_;
+  Listener& listener_;
+  Store store_;
+  RaftPeers peers_;
+  raft::Replica replica_;  // Refers to the disk and the store, so it is declared after them.
+  SnapshotTransfer snapshots_;
+  Event changed_;
+  Progress progress_;
+  std::optional<TimerId> tick_timer_;
+  bool stopping_ = false;
+};
+
+}  // namespace panal

@@ -1,0 +1,61 @@
+// Sends Raft messages to the other managers, and remembers when each was last seen and whether it can write
+// its log. Delivery is best effort: if a call fails, the queued messages are dropped and Raft repeats them.
+//
+// The messages of one event form a batch, and several batches can be in flight. A large batch is sent alone,
+// because later batches would overtake it and be rejected. Only heartbeats bypass it, so that a slow link
+// does not cause an election.
+#pragma once
+#include <map>
+
+#include "io/loop.h"
+#include "io/rpc/transport.h"
+#include "raft/core.h"
+
+namespace panal {
+
+// The request is a batch of messages. The response says why the receiver cannot write its log, or is empty.
+constexpr const char* kRaftMethod = "/panal.Raft/Send";
+
+class RaftPeers {
+ public:
+  RaftPeers(Loop& loop, Transport& transport) : loop_(loop), transport_(transport) {}
+
+  void stop() { stopping_ = true; }
+  Task<void> join() { co_await scope_.join(); }
+
+  // `match_index` is the last entry that the receiver is known to have.
+  void send(raft::Message message, raft::Index match_index);
+  void record_contact(raft::Id id) { last_seen_[id] = loop_.now(); }
+
+  // Returns the epoch for a peer that has never sent a message.
+  MonoTime last_seen(raft::Id id) const;
+  bool is_responsive(raft::Id id) const;
+  // Returns why the peer cannot write its Raft log. Empty if it can, or if it is not responsive.
+  std::string log_error(raft::Id id) const;
+  // Returns the address of the last message to the peer, or an empty string.
+  std::string address(raft::Id id) const;
+
+ private:
+  struct Outbox {
+    std::vector<raft::Message> messages;
+    std::string address;
+    size_t calls_in_flight = 0;
+    bool large_batch_in_flight = false;
+    bool flush_scheduled = false;
+    std::string log_error;  // From the last response.
+
+    bool can_send() const;
+  };
+
+  Task<void> flush(raft::Id to);
+  Task<void> send_out_of_band(raft::Message message);
+
+  Loop& loop_;
+  Transport& transport_;
+  std::map<raft::Id, Outbox> outboxes_;  // Never erased, so references stay valid across a suspension.
+  std::map<raft::Id, MonoTime> last_seen_;
+  bool stopping_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal

@@ -1,0 +1,163 @@
+#include "node/bootstrap.h"
+
+#include "swarm/allocator/allocator.h"
+
+namespace panal {
+
+// The subnet avoids the routes of the first node.
+static Result<ClusterNetwork> make_ingress(const ClusterSettings& settings, const Node& self, std::string id,
+                                           WallTime now) {
+  ClusterNetwork ingress;
+  ingress.meta.id = std::move(id);
+  ingress.network.name = kIngressName;
+  ingress.network.driver = "overlay";
+  ingress.network.scope = "swarm";
+  ingress.network.ingress = true;
+  ingress.network.created = now;
+
+  Store store;
+  store.cluster = settings;
+  store.nodes[self.meta.id] = self;
+  TRYV(choose_overlay_subnet(store, ingress));
+  return ingress;
+}
+
+static Node as_worker(Node node) {
+  node.spec.role = NodeRole::kWorker;
+  node.raft_id = 0;
+  node.manager_address.clear();
+  return node;
+}
+
+Task<Result<>> SwarmBootstrap::create(InitOptions options) {
+  CO_TRYV(begin_membership(options, ""));
+  const Membership& membership = deps_.identity.membership();
+
+  // A swarm always starts with a generated root. One that the user supplies replaces it by a rotation.
+  CO_TRY(const KeyPair root, deps_.crypto.create_ca(""));
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+  options.spec.meta.id = membership.cluster_id;
+  options.spec.ca_certificate = root.certificate;
+  options.spec.ca_key = root.key;
+  CO_TRY(const std::string certificate,
+         deps_.crypto.sign(csr.certificate, root, membership.node_id, "manager", membership.cluster_id,
+                           deps_.loop.wall_now(), Duration(options.spec.cert_expiry_ns)));
+  CO_TRYV(deps_.identity.use_credentials({certificate, csr.key, root.certificate}));
+  CO_TRYV(deps_.identity.save());
+
+  CO_TRYV(deps_.host.start(RaftStartMode::kBootstrap));
+  CO_TRYV(deps_.listener.listen());
+  if (!co_await wait_for_leadership())
+    co_return fail(Code::kTimeout, "the new swarm failed to start: check the daemon log");
+  CO_TRY(Command command, co_await make_initial_objects(std::move(options)));
+  co_return co_await deps_.host.manager()->propose(std::move(command));
+}
+
+// Returns the command that creates the cluster settings, this node and the ingress network.
+Task<Result<Command>> SwarmBootstrap::make_initial_objects(InitOptions options) {
+  Command command;
+  command.time = deps_.loop.wall_now();
+
+  ClusterSettings settings = std::move(options.spec);
+  CO_TRY(const CaConfig ca_config, co_await deps_.ca.validate_config(options.ca_config, settings));
+  CO_TRYV(deps_.ca.apply_config(deps_.host.manager()->store(), ca_config, settings));
+  settings.worker_secret = deps_.entropy.swarm_id();
+  settings.manager_secret = deps_.entropy.swarm_id();
+  if (!options.default_pool.empty()) settings.default_pool = options.default_pool;
+  settings.subnet_size = options.subnet_size;
+
+  const Node self = make_own_node(options.availability);
+  CO_TRY(const ClusterNetwork ingress,
+         make_ingress(settings, self, deps_.entropy.swarm_id(), deps_.loop.wall_now()));
+  command.put(Kind::kCluster, settings);
+  command.put(Kind::kNode, self);
+  command.put(Kind::kNetwork, ingress);
+  co_return command;
+}
+
+Task<Result<>> SwarmBootstrap::force_new_cluster() {
+  CO_TRYV(deps_.host.start(RaftStartMode::kForceNew));
+  if (!co_await wait_for_leadership())
+    co_return fail(Code::kTimeout, "the new swarm failed to start: check the daemon log");
+
+  const ManagerPtr manager = deps_.host.manager();
+  Command command;
+  command.time = deps_.loop.wall_now();
+  for (const auto& [id, node] : manager->store().nodes)
+    if (id != deps_.identity.membership().node_id && node.raft_id != 0)
+      command.put(Kind::kNode, as_worker(node));
+  CO_TRYV(deps_.listener.listen());
+  co_return co_await manager->propose(std::move(command));
+}
+
+Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::string snapshot) {
+  CO_TRYV(begin_membership(options, backup.cluster.meta.id));
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+  CO_TRY(const std::string certificate,
+         co_await deps_.ca.issue(backup.cluster, csr.certificate, deps_.identity.membership().node_id,
+                                 NodeRole::kManager));
+  CO_TRYV(deps_.identity.use_credentials({certificate, csr.key, ca_bundle(backup.cluster)}));
+  CO_TRYV(deps_.identity.save());
+
+  CO_TRYV(deps_.host.write_snapshot(backup.index, std::move(snapshot)));
+  CO_TRYV(deps_.host.start(RaftStartMode::kForceNew));
+  CO_TRYV(deps_.listener.listen());
+  if (!co_await wait_for_leadership())
+    co_return fail(Code::kTimeout, "the restored swarm failed to start: check the daemon log");
+
+  const ManagerPtr manager = deps_.host.manager();
+  Command command;
+  command.time = deps_.loop.wall_now();
+  for (const auto& [id, node] : manager->store().nodes) {
+    if (node.raft_id == 0 && node.spec.role == NodeRole::kWorker) continue;
+    Node former_manager = as_worker(node);
+    former_manager.state = NodeState::kDown;
+    former_manager.message = "restored from a backup";
+    command.put(Kind::kNode, std::move(former_manager));
+  }
+  command.put(Kind::kNode, make_own_node(options.availability));
+  co_return co_await manager->propose(std::move(command));
+}
+
+// Gives this node its addresses and new IDs as a manager. An empty `cluster_id` stands for a new swarm.
+Result<> SwarmBootstrap::begin_membership(const InitOptions& options, const std::string& cluster_id) {
+  TRY(const HostAddresses host, deps_.host_addresses());
+  TRY(const HostPort listen, listen_address(host, options.listen));
+  TRY(const HostPort advertised, advertised_address(host, options.advertise, listen.port, options.bridges));
+  TRY(const std::string data_address, data_path_address(host, options.data_path));
+
+  (void)deps_.identity.remove_files();  // Usually there are none, but a crash may have left some.
+  deps_.identity.membership() = {.node_id = deps_.entropy.swarm_id(),
+                                 .cluster_id = cluster_id.empty() ? deps_.entropy.swarm_id() : cluster_id,
+                                 .role = NodeRole::kManager,
+                                 .listen = listen.text(),
+                                 .address = advertised.host,
+                                 .port = advertised.port,
+                                 .data_address = data_address,
+                                 .data_port = options.data_port};
+  deps_.host.assign_raft_id();
+  return {};
+}
+
+// A single voter becomes the leader as soon as it has written one entry.
+Task<bool> SwarmBootstrap::wait_for_leadership() {
+  const ManagerPtr manager = deps_.host.manager();
+  for (int attempt = 0; !manager->is_leader() && attempt < 100; ++attempt)
+    (void)co_await manager->changed().wait(deps_.loop, 100ms);
+  co_return manager->is_leader();
+}
+
+Node SwarmBootstrap::make_own_node(Availability availability) const {
+  const Membership& membership = deps_.identity.membership();
+  Node node;
+  node.meta.id = membership.node_id;
+  node.spec.role = NodeRole::kManager;
+  node.spec.availability = availability;
+  node.description = deps_.describe_node();
+  node.address = membership.address;
+  node.raft_id = membership.raft_id;
+  node.manager_address = membership.manager_address();
+  return node;
+}
+
+}  // namespace panal

@@ -1,0 +1,25 @@
+// Authorizes image transfers between nodes. A worker may download only the images of its own tasks, so the
+// node that has the image checks with a manager first. This class is both sides of that check.
+#pragma once
+#include "engine/images/peers.h"
+#include "node/manager_client.h"
+
+namespace panal {
+
+class ImageAuthorizer {
+ public:
+  // Registers the RPC handler.
+  ImageAuthorizer(Transport& transport, const ManagerHost& host, const ManagerClient& client);
+
+  // Succeeds if a current or planned task of the node uses the image.
+  Task<Result<>> authorize(std::string node_id, ImagePeers::ImageNames names);
+
+ private:
+  Task<Result<std::string>> on_needs_image(std::string request);
+
+  Transport& transport_;
+  const ManagerHost& host_;
+  const ManagerClient& client_;
+};
+
+}  // namespace panal

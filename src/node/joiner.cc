@@ -1,0 +1,156 @@
+#include "node/joiner.h"
+
+#include "base/log.h"
+#include "base/version.h"
+#include "ca/join_messages.h"
+#include "io/dial_error.h"
+
+namespace panal {
+
+// The first two are Docker's.
+static constexpr Duration kJoinTimeout = 20s;
+static constexpr Duration kJoinRetryInterval = 2s;
+static constexpr Duration kJoinCallTimeout = 15s;
+
+struct Joiner::Attempt {
+  JoinOptions options;
+  JoinToken token;
+  std::string key;        // The private key of the last CSR.
+  bool detached = false;  // The user's request has timed out.
+  std::optional<Result<>> result;
+  Event finished;
+};
+
+// As in Docker, a refused connection fails the join at once, unless the attempt already runs in the
+// background.
+static bool is_retryable_join_error(const Error& error, bool in_background) {
+  if (error.code == Code::kTimeout || error.is(kNoRouteToHost)) return true;
+  return in_background && error.code == Code::kUnavailable;
+}
+
+Task<Result<>> Joiner::join(JoinOptions options) {
+  CO_TRY(const AttemptPtr attempt, make_attempt(std::move(options)));
+  error_.clear();
+  attempt_ = attempt;
+  deps_.background.spawn(run(attempt));
+
+  // The timeout applies only until the node is admitted; the remaining steps have their own.
+  const MonoTime deadline = deps_.loop.now() + kJoinTimeout;
+  while (!attempt->result && (deps_.loop.now() < deadline || attempt_ != attempt))
+    (void)co_await attempt->finished.wait(deps_.loop, 1s);
+  if (attempt->result) co_return *attempt->result;
+
+  attempt->detached = true;
+  co_return fail(Code::kUnavailable,
+                 "Timeout was reached before node joined. The attempt to join the swarm will continue in the "
+                 "background. Use the \"docker info\" command to see the current swarm status of your node.");
+}
+
+// Validates the options and resolves the interface names in them.
+Result<Joiner::AttemptPtr> Joiner::make_attempt(JoinOptions options) const {
+  if (options.remotes.empty()) return fail(Code::kInvalid, "at least 1 RemoteAddr is required to join");
+  for (auto& remote : options.remotes) {
+    const auto address = parse_host_port(remote, kManagementPort);
+    if (!address || address->host.empty())
+      return fail(Code::kInvalid, "invalid remoteAddr \"" + remote + "\"");
+    remote = address->text();
+  }
+
+  auto attempt = std::make_shared<Attempt>();
+  if (!options.token.empty()) {  // Docker reports a missing token only after it has reached a manager.
+    TRY(attempt->token, parse_join_token(options.token));
+  }
+
+  TRY(const HostAddresses host, deps_.host_addresses());
+  TRY(const HostPort listen, listen_address(host, options.listen));
+  options.listen = listen.text();
+  TRY(options.data_path, data_path_address(host, options.data_path));
+  if (!options.advertise.empty())
+    TRYV(advertised_address(host, options.advertise, listen.port, options.bridges));
+  attempt->options = std::move(options);
+  return attempt;
+}
+
+Task<void> Joiner::run(AttemptPtr attempt) {
+  Result<JoinResponse> response = co_await request_admission(attempt);
+  while (!response && attempt_ == attempt && is_retryable_join_error(response.error(), attempt->detached)) {
+    log::info("no manager has responded to the join request; retrying",
+              {{"error", response.error().message}});
+    co_await deps_.loop.sleep(kJoinRetryInterval);
+    if (attempt_ == attempt) response = co_await request_admission(attempt);
+  }
+
+  Result<> result = fail(Code::kCancelled, "the attempt to join the swarm was canceled");
+  if (attempt_ == attempt) {
+    attempt_.reset();
+    if (response)
+      result = co_await complete(attempt, std::move(*response));
+    else
+      result = fail(response.error());
+    if (!result && attempt->detached) error_ = result.error().message;
+  }
+  attempt->result = std::move(result);
+  attempt->finished.notify(deps_.loop);
+}
+
+Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
+  CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
+  attempt->key = csr.key;
+  const std::string request =
+      encode_json(JoinRequest{.secret = attempt->token.secret,
+                              .csr = csr.certificate,
+                              .availability = std::string(name_of(attempt->options.availability)),
+                              .version = kVersion});
+
+  Result<std::string> body = fail(Code::kUnavailable, "no manager address was given");
+  for (const auto& remote : attempt->options.remotes) {
+    body = co_await deps_.transport.call_pinned(remote, kJoinMethod, request, attempt->token.fingerprint,
+                                                kJoinCallTimeout);
+    if (body || attempt_ != attempt) break;
+  }
+  const bool is_unreachable = !body && is_retryable_join_error(body.error(), true);
+  if (attempt->options.token.empty() && !is_unreachable) CO_TRYV(parse_join_token(""));
+  if (!body) co_return fail(body.error());
+
+  CO_TRY(auto response, decode_json<JoinResponse>(*body));
+  CO_TRY(const std::string fingerprint, deps_.crypto.fingerprint(response.ca));
+  if (fingerprint != attempt->token.fingerprint)
+    co_return fail(Code::kForbidden,
+                   "the manager's root CA does not match the join token: check that the token belongs to "
+                   "this swarm and is current");
+  co_return response;
+}
+
+Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
+  const JoinOptions& options = attempt->options;
+  CO_TRY(const HostPort advertised, choose_advertise_address(options, response.address));
+  const Membership membership{.node_id = response.node_id,
+                              .cluster_id = response.cluster_id,
+                              .role = response.role,
+                              .listen = options.listen,
+                              .address = advertised.host,
+                              .port = advertised.port,
+                              .data_address = options.data_path,
+                              .data_port = response.data_port,
+                              .managers = response.managers};
+  const NodeCredentials credentials{response.certificate, attempt->key, response.ca};
+  co_return co_await deps_.on_admitted(membership, credentials);
+}
+
+// Prefers the address that the manager observed, if it belongs to this host. Behind NAT it does not, and the
+// host's only address is the better guess.
+Result<HostPort> Joiner::choose_advertise_address(const JoinOptions& options,
+                                                  const std::string& observed) const {
+  TRY(const HostAddresses host, deps_.host_addresses());
+  TRY(const HostPort listen, listen_address(host, options.listen));
+  for (const auto& [interface, address] : host)
+    if (options.advertise.empty() && address == observed) return HostPort{observed, listen.port};
+
+  auto advertised = advertised_address(host, options.advertise, listen.port, options.bridges);
+  if (advertised || !options.advertise.empty()) return advertised;
+  if (!observed.empty()) return HostPort{observed, listen.port};
+  // The docker CLI appends this hint to a failed init, but not to a failed join.
+  return fail(advertised.error().code, advertised.error().message + " - specify one with --advertise-addr");
+}
+
+}  // namespace panal

@@ -1,0 +1,50 @@
+// The client side of `docker swarm join`, up to the point where a manager has admitted the node. It retries
+// until a manager responds or the user cancels. As in Docker, an attempt that outlasts the user's request
+// continues in the background.
+#pragma once
+#include "ca/identity.h"
+#include "ca/join_token.h"
+#include "io/loop.h"
+#include "node/options.h"
+
+namespace panal {
+
+struct JoinResponse;
+
+class Joiner {
+ public:
+  struct Deps {
+    Loop& loop;
+    Crypto& crypto;
+    Transport& transport;
+    Scope& background;
+    std::function<Result<HostAddresses>()> host_addresses;
+    // Makes the node a member once it has been admitted. The membership has no Raft ID yet.
+    std::function<Task<Result<>>(Membership, NodeCredentials)> on_admitted;
+  };
+  explicit Joiner(Deps deps) : deps_(std::move(deps)) {}
+
+  Task<Result<>> join(JoinOptions options);
+  // Returns true until a manager has admitted the node.
+  bool is_pending() const { return attempt_ != nullptr; }
+  // Returns why the last background attempt failed, or an empty string.
+  const std::string& error() const { return error_; }
+  void clear_error() { error_.clear(); }
+  void cancel() { attempt_.reset(); }
+
+ private:
+  struct Attempt;
+  using AttemptPtr = std::shared_ptr<Attempt>;
+
+  Result<AttemptPtr> make_attempt(JoinOptions options) const;
+  Task<void> run(AttemptPtr attempt);
+  Task<Result<JoinResponse>> request_admission(AttemptPtr attempt);
+  Task<Result<>> complete(AttemptPtr attempt, JoinResponse response);
+  Result<HostPort> choose_advertise_address(const JoinOptions& options, const std::string& observed) const;
+
+  Deps deps_;
+  AttemptPtr attempt_;  // A running attempt that differs from this one has been cancelled.
+  std::string error_;
+};
+
+}  // namespace panal

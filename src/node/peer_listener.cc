@@ -1,0 +1,63 @@
+#include "node/peer_listener.h"
+
+#include "base/host_port.h"
+#include "network/address.h"
+
+namespace panal {
+
+// The first check of the open connections batches changes that arrive together. It is repeated because a
+// demoted manager leaves the Raft group slightly later.
+static constexpr Duration kFirstRecheckDelay = 20ms;
+static constexpr Duration kRecheckInterval = 500ms;
+static constexpr int kRecheckCount = 10;
+
+PeerListener::PeerListener(Loop& loop, Transport& transport, const NodeIdentity& identity,
+                           const ManagerHost& host)
+    : loop_(loop),
+      transport_(transport),
+      identity_(identity),
+      roster_(std::make_shared<SwarmRoster>([&host] { return host.manager(); })) {
+  transport_.set_roster(roster_);
+}
+
+Result<> PeerListener::listen() {
+  const Membership& membership = identity_.membership();
+  if (listening_as_ == membership.role) return {};
+  transport_.stop_listening();
+  listening_as_.reset();
+
+  HostPort address =
+      parse_host_port(membership.listen, kManagementPort).value_or(HostPort{"0.0.0.0", kManagementPort});
+  const bool advertises_ipv6 = membership.address.contains(':');
+  if (advertises_ipv6 && is_unspecified_ip(address.host)) address.host = "::";  // Both address families.
+  TRYV(transport_.listen(address.host, kPeerPort));
+  if (membership.role == NodeRole::kManager) TRYV(transport_.listen(address.host, address.port));
+  listening_as_ = membership.role;
+  return {};
+}
+
+void PeerListener::update_roster(const Assignments& assignments) {
+  if (roster_->update(assignments)) schedule_recheck(kFirstRecheckDelay, kRecheckCount);
+}
+
+void PeerListener::schedule_recheck(Duration delay, int remaining) {
+  if (stopping_) return;
+  if (recheck_timer_) loop_.cancel(*recheck_timer_);
+  recheck_timer_ = loop_.call_after(delay, [this, remaining] {
+    recheck_timer_.reset();
+    transport_.recheck_peers();
+    if (remaining > 1) schedule_recheck(kRecheckInterval, remaining - 1);
+  });
+}
+
+void PeerListener::reset() {
+  listening_as_.reset();
+  roster_->clear();
+}
+
+void PeerListener::stop() {
+  stopping_ = true;
+  if (recheck_timer_) loop_.cancel(*std::exchange(recheck_timer_, std::nullopt));
+}
+
+}  // namespace panal

@@ -1,0 +1,32 @@
+// Accepts connections from other nodes on the ports that this node's role requires, and keeps the transport's
+// roster current, so that a removed or demoted node loses its access even on an open connection.
+#pragma once
+#include "node/manager_host.h"
+#include "node/roster.h"
+
+namespace panal {
+
+class PeerListener {
+ public:
+  PeerListener(Loop& loop, Transport& transport, const NodeIdentity& identity, const ManagerHost& host);
+
+  // Opens the ports for the current role. It does nothing if they are already open.
+  Result<> listen();
+  void update_roster(const Assignments& assignments);
+  // Call this when the node's identity is cleared, which closes the ports.
+  void reset();
+  void stop();
+
+ private:
+  void schedule_recheck(Duration delay, int remaining);
+
+  Loop& loop_;
+  Transport& transport_;
+  const NodeIdentity& identity_;
+  const std::shared_ptr<SwarmRoster> roster_;
+  std::optional<NodeRole> listening_as_;
+  std::optional<TimerId> recheck_timer_;
+  bool stopping_ = false;
+};
+
+}  // namespace panal
