@@ -145,7 +145,8 @@ Error Client::daemon_error(const HttpResult& response) const {
 
 Result<std::string> Client::negotiate_version() const {
   if (!version_->is_settled()) {
-    TRY(const HttpResult response, send({"HEAD", "/_ping"}));
+    // Only the daemon knows its version, so the ping bypasses an interceptor.
+    TRY(const HttpResult response, intercepted(nullptr).send({"HEAD", "/_ping"}));
     version_->settle(response.header("api-version"));
   }
   return version_->value();

@@ -4,15 +4,23 @@
 // support. A response can come from any release of Panal or Docker, so decoding never fails: unknown fields
 // are ignored, and a field that is missing, null or of another type has its default value.
 #pragma once
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "base/json_path.h"
+#include "base/time.h"
 
 namespace panal::client {
 
 using StringMap = std::map<std::string, std::string>;
+
+// Reads a time in seconds since the Unix epoch.
+inline WallTime unix_time_at(const Json& json, JsonPath path) {
+  constexpr int64_t kMaxSeconds = INT64_MAX / 1'000'000'000;
+  return WallTime(std::chrono::seconds(std::clamp(int_at(json, path), -kMaxSeconds, kMaxSeconds)));
+}
 
 // Decodes each element of a JSON array. A daemon may send null for an empty list.
 template <class T>

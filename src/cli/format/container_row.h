@@ -1,6 +1,7 @@
 // Formats a container as a row of `container ls` and `system df`.
 #pragma once
-#include "client/engine_types.h"
+
+#include "client/container_types.h"
 
 namespace panal::cli {
 

@@ -1,7 +1,7 @@
 // Formats an image as a row of `image ls` and `system df`.
 #pragma once
-#include "client/engine_types.h"
 #include "client/image_reference.h"
+#include "client/image_types.h"
 
 namespace panal::cli {
 
