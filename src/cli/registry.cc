@@ -78,7 +78,7 @@ ArgumentCount argument_count(const Command& command) {
     if (token.empty()) continue;
     if (token[0] != '[' && token != "OPTIONS]") ++out.min;
     ++out.max;
-    if (token.ends_with("...]") || token == "OPTIONS]") {
+    if (token.ends_with("...") || token.ends_with("...]") || token == "OPTIONS]") {
       out.max = std::string::npos;
       break;
     }

@@ -107,6 +107,11 @@ configs: {{c: {{content: hi}}}}
         self.assertEqual(self.ids(), before)
         self.assertFails(self.panal("--dry-run", "exec", "a", "true"), "--dry-run")
 
+    def test_scale_takes_several_services(self):
+        self.panal("scale", "a=2", "b=3").check()
+        self.assertEqual([len(self.panal("ps", "-aq", service).lines) for service in ("a", "b")], [2, 3])
+        self.assertFails(self.panal("scale"), "requires at least 1 argument")
+
     def test_completion_knows_verbs_flags_and_services(self):
         def after(*words):
             done = subprocess.run([PANAL, "__complete", *words], cwd=self.folder, env=self.environment(), stdout=subprocess.PIPE, text=True, check=True)
