@@ -334,6 +334,18 @@ uint64_t Replica::next_tick_ms(uint64_t now_ms) const {
   return std::max(due, now_ms + 1);
 }
 
+// The entry gets its term and index only when the event runs, because other events may be queued before it.
+void Replica::submit(uint64_t now_ms, EntryType type, std::string data, Done done) {
+  run(now_ms, [this, type, data = std::move(data), done = std::move(done)](Effects& out) -> Result<> {
+    const Index index = core_->last_index() + 1;
+    if (const auto submitted = core_->submit(now_ms_, {core_->term(), type, data}, out); !submitted)
+      done(std::unexpected(submitted.error()));
+    else
+      pending_[index] = {core_->term(), done};
+    return {};
+  });
+}
+
 void Replica::propose(uint64_t now_ms, std::string command, Done done) {
   if (failed_)
     return done(fail(Code::kUnavailable, "the Raft log stopped after an unrecoverable error: " + failure_));
@@ -341,31 +353,13 @@ void Replica::propose(uint64_t now_ms, std::string command, Done done) {
     return done(fail(Code::kUnavailable, "the Raft log cannot be written to disk: " + write_error_));
   if (pending_.size() >= kMaxPending)
     return done(fail(Code::kUnavailable, "too many swarm updates are pending: try again later"));
-  run(now_ms, [this, command = std::move(command), done = std::move(done)](Effects& out) -> Result<> {
-    const Index index = core_->last_index() + 1;
-    auto submitted = core_->submit(now_ms_, {core_->term(), EntryType::kCommand, command}, out);
-    if (!submitted) {
-      done(std::unexpected(submitted.error()));
-      return {};
-    }
-    pending_[index] = {core_->term(), done};
-    return {};
-  });
+  submit(now_ms, EntryType::kCommand, std::move(command), std::move(done));
 }
 
 void Replica::barrier(uint64_t now_ms, Done done) {
   if (deferred_)
     return done(fail(Code::kUnavailable, "the Raft log cannot be written to disk: " + write_error_));
-  run(now_ms, [this, done = std::move(done)](Effects& out) -> Result<> {
-    const Index index = core_->last_index() + 1;
-    auto submitted = core_->submit(now_ms_, {core_->term(), EntryType::kBarrier, std::string(8, '\0')}, out);
-    if (!submitted) {
-      done(std::unexpected(submitted.error()));
-      return {};
-    }
-    pending_[index] = {core_->term(), done};
-    return {};
-  });
+  submit(now_ms, EntryType::kBarrier, std::string(8, '\0'), std::move(done));
 }
 
 void Replica::change(uint64_t now_ms, Server server, bool remove, Done done) {
@@ -383,16 +377,7 @@ void Replica::change(uint64_t now_ms, Server server, bool remove, Done done) {
     if (*it == server) return done(Index{0});
     *it = server;
   }
-  run(now_ms, [this, next, done = std::move(done)](Effects& out) -> Result<> {
-    const Index index = core_->last_index() + 1;
-    auto submitted = core_->submit(now_ms_, {core_->term(), EntryType::kChange, core_->encode(next)}, out);
-    if (!submitted) {
-      done(std::unexpected(submitted.error()));
-      return {};
-    }
-    pending_[index] = {core_->term(), done};
-    return {};
-  });
+  submit(now_ms, EntryType::kChange, core_->encode(next), std::move(done));
 }
 
 void Replica::transfer(uint64_t now_ms, Id to) {

@@ -95,6 +95,7 @@ class Replica {
     Done done;
   };
   void run(uint64_t now_ms, const std::function<Result<>(Effects&)>& event);
+  void submit(uint64_t now_ms, EntryType type, std::string data, Done done);
   void apply_effects(uint64_t now_ms, Effects& effects);
   void send_append(Message message, uint32_t count);
   enum class NotifyMode { kIfAdvanced, kAlsoLagging };
@@ -105,6 +106,7 @@ class Replica {
   void complete_proposal(Index index, Term term, Result<> result);
   void fail_pending();
   void fail_stop(std::string reason);
+
   // Defined in replica_snapshots.cc.
   uint64_t snapshot_stagger() const;
   void maybe_start_snapshot();

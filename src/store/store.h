@@ -62,7 +62,7 @@ struct NonCopiedPointer {
   T* target = nullptr;
   NonCopiedPointer() = default;
   NonCopiedPointer(const NonCopiedPointer&) {}
-  // NOLINTNEXTLINE(bugprone-unhandled-self-assignment): it takes nothing over
+  // NOLINTNEXTLINE(bugprone-unhandled-self-assignment): it copies nothing
   NonCopiedPointer& operator=(const NonCopiedPointer&) { return *this; }
 };
 

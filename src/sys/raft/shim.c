@@ -9,7 +9,7 @@ _Static_assert(RAFT_VERSION_NUMBER == 2201, "the rules of memory ownership below
 struct praft {
   struct raft raft;
   struct praft_sink sink;
-  bool refusing; /* what comes in is of an earlier term */
+  bool refusing; /* The message being received has an earlier term. */
 };
 
 struct praft* praft_new(uint64_t id, const char* address, unsigned seed, unsigned election_ms,
@@ -21,7 +21,7 @@ struct praft* praft_new(uint64_t id, const char* address, unsigned seed, unsigne
     free(p);
     return NULL;
   }
-  raft_seed(&p->raft, seed); /* before the setters: they draw */
+  raft_seed(&p->raft, seed); /* First, because the setters draw random numbers. */
   raft_set_election_timeout(&p->raft, election_ms);
   raft_set_heartbeat_timeout(&p->raft, heartbeat_ms);
   raft_set_pre_vote(&p->raft, true);
@@ -35,7 +35,7 @@ void praft_free(struct praft* p) {
   free(p);
 }
 
-/* One malloc'ed batch holds the data of all entries: libraft frees it, or hands it back, as one. */
+/* One allocation holds the data of all entries, because libraft frees or returns a batch as a whole. */
 static int make_entries(const struct praft_entry* in, unsigned n, struct raft_entry** out) {
   size_t total = 1;
   for (unsigned i = 0; i < n; i++) total += (in[i].size + 7) / 8 * 8;
@@ -78,8 +78,8 @@ static void emit_message(struct praft* p, const struct raft_message* m) {
     case RAFT_APPEND_ENTRIES_RESULT:
       out.term = m->append_entries_result.term;
       out.rejected = m->append_entries_result.rejected;
-      /* libraft 0.22.1 leaves it unset in a refusal (its commit 9d911c1d); that of a snapshot looks like
-       * success */
+      /* libraft 0.22.1 leaves the last index uninitialized in a rejection (fixed by its commit 9d911c1d). The
+       * rejection of a snapshot looks like a success, so it must report index 0. */
       out.last_index = !p->refusing   ? m->append_entries_result.last_log_index
                        : out.rejected ? raft_last_index(&p->raft)
                                       : 0;
@@ -126,7 +126,7 @@ static int step(struct praft* p, struct raft_event* event) {
     }
     p->sink.entries(p->sink.context, update.entries.index, entries, n);
     free(entries);
-    if (n > 0) raft_free(update.entries.batch[0].batch); /* the data is ours now, once for the batch */
+    if (n > 0) raft_free(update.entries.batch[0].batch); /* The caller now owns the batch. */
   }
   if (update.flags & RAFT_UPDATE_SNAPSHOT) {
     struct praft_snapshot s = {.index = update.snapshot.metadata.index,
@@ -154,7 +154,7 @@ int praft_start(struct praft* p, uint64_t now, uint64_t term, uint64_t vote,
                                                .configuration_index = snapshot->configuration_index};
     const int rv = decode(snapshot->configuration, snapshot->configuration_size, &metadata.configuration);
     if (rv != 0) return rv;
-    event.start.metadata = &metadata; /* its configuration moves into raft */
+    event.start.metadata = &metadata; /* libraft takes over its configuration. */
   }
   if (n > 0) {
     const int rv = make_entries(in, n, &entries);
@@ -163,7 +163,7 @@ int praft_start(struct praft* p, uint64_t now, uint64_t term, uint64_t vote,
   event.start.entries = entries;
   event.start.n_entries = n;
   const int rv = step(p, &event);
-  if (rv == 0 && entries) { /* on success the data stays ours; raft keeps terms and configurations only */
+  if (rv == 0 && entries) { /* libraft keeps only terms and configurations. */
     raft_free(entries[0].batch);
     raft_free(entries);
   }
@@ -174,12 +174,11 @@ static bool is_bystander(struct praft* p) {
   return raft_state(&p->raft) == RAFT_FOLLOWER && raft_role(&p->raft) != RAFT_VOTER;
 }
 
-/* Who counts a vote is the candidate's to know: its log may make this server a voter, in an entry that is yet
-   to come here (Raft's dissertation, section 4.1: requests are taken without a look at one's own
-   configuration). libraft 0.22.1 refuses; a manager that crashed while it made the second one a voter would
-   need that one's vote for ever. All else that a vote takes stays libraft's: one in a term, durable before it
-   is told, none for a log that is behind. So for this one event the server's own configuration names it
-   alone. */
+/* Lets a server vote although it is not a voter in its own configuration. The candidate's log may promote it
+ * in an entry that has not arrived yet; see section 4.1 of the Raft dissertation. libraft 0.22.1 refuses, so
+ * a leader that crashed while promoting the second manager could never be elected again. For this one event,
+ * the configuration lists only this server. All other rules stay libraft's: one durable vote per term, and
+ * none for a shorter log. */
 static int vote_as_voter(struct praft* p, struct raft_event* event) {
   struct raft_server self = {.id = p->raft.id, .address = p->raft.address, .role = RAFT_VOTER};
   const struct raft_configuration own = p->raft.configuration;
@@ -191,7 +190,7 @@ static int vote_as_voter(struct praft* p, struct raft_event* event) {
 
 int praft_receive(struct praft* p, uint64_t now, const struct praft_message* in) {
   if (in->type == RAFT_REQUEST_VOTE_RESULT && raft_state(&p->raft) != RAFT_CANDIDATE)
-    return 0; /* it would read another state's union */
+    return 0; /* libraft would read the union member of another state. */
   struct raft_message m = {
       .type = (enum raft_message_type)in->type, .server_id = in->peer, .server_address = in->address};
   struct raft_entry* entries = NULL;
@@ -199,9 +198,8 @@ int praft_receive(struct praft* p, uint64_t now, const struct praft_message* in)
   unsigned n = in->n_entries, known = 0;
   switch (m.type) {
     case RAFT_APPEND_ENTRIES:
-      /* Entries that a snapshot has cut off look new to libraft, which would write them again at the log's
-         end when a message from the log's beginning comes late. What the snapshot covers is committed: every
-         leader has it, so the log is compared behind it. */
+      /* libraft treats compacted entries as new, and would append them again when an old message arrives
+       * late. Everything in the snapshot is committed, so compare the logs only after it. */
       if (prev_index < p->raft.trail.snapshot.index) {
         const uint64_t covered = p->raft.trail.snapshot.index - prev_index;
         known = covered < n ? (unsigned)covered : n;
@@ -238,7 +236,7 @@ int praft_receive(struct praft* p, uint64_t now, const struct praft_message* in)
           .version = 2, .term = in->term, .vote_granted = in->granted, .pre_vote = in->pre_vote};
       break;
     case RAFT_INSTALL_SNAPSHOT:
-      /* raft only hands configuration and data back: the caller keeps the real ones. */
+      /* libraft only passes the configuration and data through, so the caller keeps them. */
       m.install_snapshot = (struct raft_install_snapshot){.term = in->term,
                                                           .last_index = in->snapshot.index,
                                                           .last_term = in->snapshot.term,
@@ -256,13 +254,13 @@ int praft_receive(struct praft* p, uint64_t now, const struct praft_message* in)
   p->refusing = in->term < raft_current_term(&p->raft);
   const int rv = m.type == RAFT_REQUEST_VOTE && is_bystander(p) ? vote_as_voter(p, &event) : step(p, &event);
   p->refusing = false;
-  raft_free(entries); /* the array is ours; its batch went with the update or was freed inside */
+  raft_free(entries); /* libraft has returned or freed the batch, but not the array. */
   return rv;
 }
 
 int praft_timeout(struct praft* p, uint64_t now) {
-  /* Who hears a leader does not vote. A voter that hears it no more becomes a candidate; who is none would
-   * believe in it for ever. */
+  /* A server that has a leader does not vote. A voter forgets a silent leader by becoming a candidate, but
+   * a non-voter would keep it forever. */
   if (is_bystander(p) && now >= raft_timeout(&p->raft)) p->raft.follower_state.current_leader.id = 0;
   struct raft_event event = {.time = now, .type = RAFT_TIMEOUT};
   return step(p, &event);

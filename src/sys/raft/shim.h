@@ -1,5 +1,5 @@
-/* libraft 0.22.1 behind plain C types: its header does not compile as C++, and its rules of memory ownership
- * (who frees an entry, a configuration, a message) stay in shim.c. Every call is one raft_step(). */
+/* Wraps libraft 0.22.1 in plain C types, because its header does not compile as C++. Its rules of memory
+ * ownership are confined to shim.c. Each event function is one call of raft_step(). */
 #ifndef PANAL_RAFT_SHIM_H
 #define PANAL_RAFT_SHIM_H
 #include <stdbool.h>
@@ -31,7 +31,7 @@ struct praft_message {
   const char* address;
   uint64_t term, prev_index, prev_term, commit, rejected, last_index;
   bool granted, pre_vote, disrupt;
-  const struct praft_entry* entries; /* incoming only */
+  const struct praft_entry* entries; /* Only in a received message. */
   unsigned n_entries;
   struct praft_snapshot snapshot;
 };
@@ -48,7 +48,7 @@ struct praft* praft_new(uint64_t id, const char* address, unsigned seed, unsigne
                         unsigned heartbeat_ms, struct praft_sink sink);
 void praft_free(struct praft* p);
 
-/* All return 0 or one of libraft's error codes. */
+/* These return 0 or one of libraft's error codes. */
 int praft_start(struct praft* p, uint64_t now, uint64_t term, uint64_t vote,
                 const struct praft_snapshot* snapshot, uint64_t log_start, const struct praft_entry* entries,
                 unsigned n);
@@ -72,7 +72,7 @@ uint64_t praft_next_timeout(struct praft* p);
 bool praft_match_index(struct praft* p, uint64_t id, uint64_t* index);
 const char* praft_error(int code);
 
-/* Configuration bytes: encode writes a malloc'ed buffer; decode calls `each` per server. */
+/* praft_encode() allocates a buffer, which praft_release() frees. praft_decode() calls `each` per server. */
 struct praft_server {
   uint64_t id;
   const char* address;
