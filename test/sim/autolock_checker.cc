@@ -24,7 +24,7 @@ void AutolockChecker::check_manager(SimNode& n, const ClusterSettings& settings,
     for (const auto& [key_version, key] : known_keys())
       if (key_version > valid.version && key_version <= version) valid.keys.insert(key);
     if (n.files->errors == 0 && !n.files->is_frozen())
-      world_.violate(name(n) + " knows another unlock key, and its files open with the one before");
+      world_.violate(name(n) + " has received a new unlock key, but its files still use the old one");
   } else if (is_locked_with(vault, settings.unlock_key)) {
     valid = {{settings.unlock_key}, version};
   }  // Otherwise, the manager is replaying older entries.
@@ -33,10 +33,9 @@ void AutolockChecker::check_manager(SimNode& n, const ClusterSettings& settings,
 void AutolockChecker::check_start(SimNode& n) {
   const std::set<std::string>& keys = valid_keys_[n.index].keys;
   const bool locked = n.process->vault->locked(), may_be_open = keys.contains("");
-  if (!locked && !may_be_open)
-    world_.violate(name(n) + " begins without the unlock key that it should ask for");
+  if (!locked && !may_be_open) world_.violate(name(n) + " started without requiring the unlock key");
   if (locked && may_be_open && keys.size() == 1)
-    world_.violate(name(n) + " asks for an unlock key, and the swarm has none");
+    world_.violate(name(n) + " requires an unlock key, but autolock is off");
 }
 
 std::string AutolockChecker::find_problem() const {
@@ -45,10 +44,10 @@ std::string AutolockChecker::find_problem() const {
     if (!n->is_member() || !n->process) continue;
     const Vault& vault = *n->process->vault;
     if (n->role() == NodeRole::kManager ? !is_locked_with(vault, key) : vault.requires_unlock_key())
-      return name(*n) + " has another unlock key than the swarm";
+      return name(*n) + " has a different unlock key than the swarm";
     for (const char* secret : {"SWMKEY-1-", "BEGIN PRIVATE KEY"})
       if (n->files->contains_text(secret))
-        return name(*n) + " has a secret on its disk for all to read: " + secret;
+        return name(*n) + " has an unencrypted secret on its disk: " + secret;
   }
   return {};
 }

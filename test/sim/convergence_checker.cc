@@ -42,14 +42,13 @@ std::string ConvergenceChecker::check_members() {
     if (object->spec.role != n->role() || (n->role() == NodeRole::kManager) != (n->manager() != nullptr))
       return name(*n) + " should be a " + std::string(name_of(object->spec.role));
     if (n->role() == NodeRole::kManager) managers.insert(n->raft_id());
-    if (object->raft_id != n->raft_id())
-      return name(*n) + " has another place in the Raft group than the tables say";
+    if (object->raft_id != n->raft_id()) return name(*n) + " has a different Raft ID than the store";
   }
   std::set<raft::Id> voters;
   for (const auto& s : world_.leader()->manager()->replica().configuration()) {
     voters.insert(s.id);
     if (s.role != raft::Role::kVoter) return s.address + " has no vote yet";
-    if (!managers.contains(s.id)) return s.address + " is in the Raft group and no manager";
+    if (!managers.contains(s.id)) return s.address + " is in the Raft group but is not a manager";
   }
   return voters.size() == managers.size() ? "" : "a manager is not in the Raft group";
 }
@@ -62,8 +61,8 @@ std::string ConvergenceChecker::check_certificates() {
     std::string nodes;
     for (const auto& [id, n] : raft_.store_checker().store().nodes)
       nodes += "; " + n.description.hostname + " trusts " + n.description.trusted_fingerprints +
-               ", has one of " + n.description.issuer_fingerprint;
-    return "the swarm is still changing its authority" + nodes;
+               ", has a certificate from " + n.description.issuer_fingerprint;
+    return "the root CA rotation has not finished" + nodes;
   }
   const auto root = SimCertificate::read(cluster.ca_certificate);
   for (const auto& n : world_.nodes) {
@@ -71,8 +70,8 @@ std::string ConvergenceChecker::check_certificates() {
     if (!n->process) return name(*n) + " is down";
     const auto& identity = n->process->transport.identity();
     if (!identity || identity->own.issuer != root->key || identity->trusted_cas.size() != 1)
-      return name(*n) + " holds to another authority";
-    if (identity->own.expires <= n->process->loop.wall_now()) return name(*n) + "'s certificate has ended";
+      return name(*n) + " does not use only the current root CA";
+    if (identity->own.expires <= n->process->loop.wall_now()) return name(*n) + "'s certificate has expired";
     if (identity->own.role != name_of(n->role())) return name(*n) + " has a certificate for another role";
   }
   return {};
@@ -93,7 +92,7 @@ static std::string check_job(const Store& store, const Service& job) {
   if (spec.mode == ServiceMode::kGlobalJob) expected = nodes;
   const uint64_t done = job_progress(store, job).completed;
   return nodes == 0 || done >= expected ? ""
-                                        : "job " + spec.name + " has ended " + std::to_string(done) +
+                                        : "job " + spec.name + " has completed " + std::to_string(done) +
                                               " times of " + std::to_string(expected);
 }
 
@@ -154,7 +153,7 @@ static std::string check_containers(SimWorld& world, const Store& store) {
     for (const auto& [id, c] : n->machine->containers) {
       const ClusterTask* t = store.task(c.task_id);
       if (!t)
-        return "container " + id + " on " + name(*n) + " is left of a task that is gone" +
+        return "container " + id + " on " + name(*n) + " belongs to a removed task" +
                (c.running ? ", and runs" : "");
       if (t->node_id != n->node_id()) return "container " + id + " is on the wrong node";
       const Service* s = store.service(t->service_id);
@@ -177,7 +176,7 @@ static std::string check_containers(SimWorld& world, const Store& store) {
         if (auto it = n->machine->containers.find("c-" + id); it != n->machine->containers.end())
           found = it->second.running;
     if (!found)
-      return "task " + id + " of " + t.service_name + " is said to run and has no running container";
+      return "task " + id + " of " + t.service_name + " is reported as running but has no running container";
   }
   return {};
 }
@@ -192,7 +191,7 @@ std::string ConvergenceChecker::find_problem() {
     if (auto reason = check_service(store, s); !reason.empty()) return reason;
   for (const auto& [id, t] : store.tasks)
     if (!store.service(t.service_id))
-      return "task " + id + " is left of service " + t.service_name + ", which is gone";
+      return "task " + id + " belongs to service " + t.service_name + ", which is gone";
   if (auto reason = check_containers(world, store); !reason.empty()) return reason;
   bool has_unstable_service = false;
   for (const auto& [id, s] : store.services) has_unstable_service |= !runs_indefinitely(s.spec);

@@ -92,7 +92,7 @@ void Faults::inject_one() {
 
 void Faults::block_external_ca() {
   if (!world_.external_ca.is_reachable) return;
-  world_.note("the authority outside does not answer");
+  world_.note("the external CA is unreachable");
   world_.external_ca.is_reachable = false;
   world_.loop.call_after(random_.between(Duration(1s), Duration(15s)),
                          [this] { world_.external_ca.is_reachable = true; });

@@ -132,7 +132,7 @@ std::string Scenario::converge() {
     done = world.run_until(has_converged, kMaxBackoff);
   raft.compare_logs();
   raft.compare_stores();
-  return done ? "" : "not settled: " + reason;
+  return done ? "" : "not converged: " + reason;
 }
 
 std::string Scenario::quiesce() {
@@ -141,13 +141,13 @@ std::string Scenario::quiesce() {
   const auto is_quiet = [&] {
     reason = "services are not removed";
     if (!workload.remove_unstable_services()) return false;
-    reason = "it writes on and on:" + checker.quiescence().last_writes();
+    reason = "the leader keeps writing:" + checker.quiescence().last_writes();
     if (checker.quiescence().idle_time() < kQuietPeriod) return false;
     reason = convergence.find_problem();
     if (reason.empty()) reason = explain_unmet_policies(world, checker.store());
     return reason.empty();
   };
-  return world.run_until(is_quiet, kQuiesceTimeout) ? "" : "not at rest: " + reason;
+  return world.run_until(is_quiet, kQuiesceTimeout) ? "" : "not quiescent: " + reason;
 }
 
 std::string Scenario::hang_leader() {
@@ -166,7 +166,7 @@ std::string Scenario::hang_leader() {
     return !reason.empty();
   };
   world.run_until(any_marked_down, kLeaderHangDuration + 5s);
-  return reason.empty() ? "" : "the last leader hung, and node " + reason + " was given up";
+  return reason.empty() ? "" : "the last leader hung, and node " + reason + " was marked down";
 }
 
 Outcome run(uint64_t seed, bool verbose) {
@@ -182,9 +182,9 @@ Outcome run(uint64_t seed, bool verbose) {
   }
   world.note("seed " + std::to_string(seed) + ": " + std::to_string(shape.managers) + " managers, " +
              std::to_string(shape.workers) + " workers; faults: " + plan.text() +
-             (short_certificates ? "; brief certificates" : ""));
+             (short_certificates ? "; short-lived certificates" : ""));
   Scenario scenario(world, plan);
-  std::string reason = "the cluster does not come up";
+  std::string reason = "the cluster failed to start";
   Outcome out;
   if (world.bootstrap()) {
     scenario.inject_faults(plans.between(10, 40));

@@ -103,7 +103,7 @@ namespace {
 Task<Result<std::optional<std::string>>> read_from(std::shared_ptr<SimStream> s, int side) {
   auto& end = s->ends[side];
   for (;;) {
-    if (end.read_closed) co_return fail(Code::kCancelled, "no more is read");
+    if (end.read_closed) co_return fail(Code::kCancelled, "reading was stopped");
     if (!end.inbox.empty()) {
       std::string message = std::move(end.inbox.front());
       end.inbox.pop_front();
@@ -345,7 +345,7 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connection_to(std::st
   if (connection && (!identity_ || identity_->own.text() != name)) {
     (*connection)->close(kClient);
     (*connection)->close_later(kServer, network_.latency());
-    connection = fail(Code::kUnavailable, "this node has become another");
+    connection = fail(Code::kUnavailable, "the identity of this node changed while connecting");
   }
   if (connection) connected_[address] = *connection;
   co_return connection;

@@ -67,11 +67,11 @@ void RaftChecker::check_entry(SimNode& node, raft::Index index, const raft::Entr
   }
   if (index != history_.size() + 1)
     return world_.violate(node_label(node) + " applied index " + std::to_string(index) +
-                          " before anyone knew the one before");
+                          " before any node had applied the previous one");
   history_.push_back({entry.term, hash, entry.type});
   if (entry.type != raft::EntryType::kCommand) return;
   const auto command = decode_command(entry.data);
-  if (!command) return world_.violate("a command in the log is not understood: " + command.error().message);
+  if (!command) return world_.violate("a command in the log cannot be decoded: " + command.error().message);
   const bool is_plan = command->base_index.has_value();  // The leader's plans are never acknowledged.
   // A repeated request may be acknowledged on the strength of the first.
   if (store_checker_.apply(index, *command) && !is_plan) accepted_.try_emplace(request_hash(*command), index);
@@ -109,7 +109,7 @@ void RaftChecker::compare_stores() {
     const auto [it, fresh] = at.try_emplace(m->store().index, hash, node_label(*n));
     if (it->second.first != hash)
       return world_.violate(node_label(*n) + " and " + it->second.second +
-                            " have different tables at index " + std::to_string(m->store().index));
+                            " have different stores at index " + std::to_string(m->store().index));
   }
 }
 

@@ -48,14 +48,14 @@ void StoreChecker::check_task_update(const ClusterTask& old, const ClusterTask& 
   const std::string prefix =
       "task " + next.meta.id + " of " + next.service_name + "." + std::to_string(next.slot) + ": ";
   if (next.status.state < old.status.state)
-    world_.violate(prefix + "state moved back from " + std::string(name_of(old.status.state)) + " to " +
+    world_.violate(prefix + "state moved backwards from " + std::string(name_of(old.status.state)) + " to " +
                    std::string(name_of(next.status.state)));
   if (is_terminal(old.status.state) && next.status.state != old.status.state)
-    world_.violate(prefix + "was over as " + std::string(name_of(old.status.state)) + " and is now " +
+    world_.violate(prefix + "had finished as " + std::string(name_of(old.status.state)) + " and is now " +
                    std::string(name_of(next.status.state)));
   if (!old.node_id.empty() && old.node_id != next.node_id) world_.violate(prefix + "moved to another node");
   if (old.desired_state > TaskState::kRunning && next.desired_state < old.desired_state)
-    world_.violate(prefix + "wanted again after it was told to stop");
+    world_.violate(prefix + "its desired state moved backwards after a shutdown");
   if (old.slot != next.slot || old.service_id != next.service_id || next.spec_version < old.spec_version)
     world_.violate(prefix + "changed its slot or service, or its version went back");
   check_drain(old, next);
@@ -76,7 +76,7 @@ void StoreChecker::check_placement(const ClusterTask& old, const ClusterTask& ne
     if (id != next.meta.id && t.service_id == next.service_id && t.status.state >= TaskState::kAssigned &&
         !is_terminal(t.status.state) && n &&
         (n->state != NodeState::kDown || is_in_restart_grace(*n, command.time)))
-      world_.violate("task " + next.meta.id + " of " + next.service_name + " got a node while " + id +
+      world_.violate("task " + next.meta.id + " of " + next.service_name + " was assigned while " + id +
                      " is still alive");
   }
 }
@@ -110,8 +110,8 @@ void StoreChecker::check_drain(const ClusterTask& old, const ClusterTask& next) 
         n->process && (!n->process->swarm.is_connected() || n->machine->tables->index == 0);
     const bool just_restarted = uses_saved_tables && now - n->booted < kDrainTimeout;
     if (object && object->state == NodeState::kReady && !just_restarted && routes_to(*n->machine->tables, id))
-      world_.violate("task " + id + " of " + next.service_name + " was told to stop while n" +
-                     std::to_string(n->index + 1) + " still sends to it");
+      world_.violate("task " + id + " of " + next.service_name + " was shut down while n" +
+                     std::to_string(n->index + 1) + " still routes to it");
   }
 }
 
@@ -139,8 +139,8 @@ void StoreChecker::check_timing(const ClusterTask& old, const ClusterTask& next,
   if (last && is_terminal(last->status.state) && last->attempt + 1 == next.attempt &&
       now - last->status.time < Duration(next.spec.restart.delay))
     world_.violate("task " + next.meta.id + " of " + next.service_name + "." + std::to_string(next.slot) +
-                   " began " + std::to_string((now - last->status.time) / 1ms) +
-                   " ms after the end of the one before it");
+                   " started " + std::to_string((now - last->status.time) / 1ms) +
+                   " ms after its predecessor exited");
 }
 
 void StoreChecker::check_after_write(const Command& command) {
@@ -171,8 +171,8 @@ void StoreChecker::check_new_task(const ClusterTask& task) {
     const auto since = available_since_.find(t.node_id);
     if (since != available_since_.end() && since->second + 20 > store_.index) continue;
     if (t.node_id.empty() || fits)
-      world_.violate("task " + task.meta.id + " was made for slot " + std::to_string(task.slot) + " of " +
-                     task.service_name + " where " + id + " stands well");
+      world_.violate("task " + task.meta.id + " was created for slot " + std::to_string(task.slot) + " of " +
+                     task.service_name + " where " + id + " is healthy");
   }
 }
 
@@ -181,7 +181,7 @@ void StoreChecker::check_addresses() {
   const auto claim = [&](const std::string& network, std::string address, const std::string& prefix) {
     address = address.substr(0, address.find('/'));
     if (!address.empty() && !allocated.emplace(network, address).second)
-      world_.violate("address " + address + " was given twice, now to " + prefix);
+      world_.violate("address " + address + " was allocated twice, now to " + prefix);
   };
   std::string ingress;
   for (const auto& [id, n] : store_.networks) {
@@ -192,14 +192,14 @@ void StoreChecker::check_addresses() {
   for (const auto& [id, n] : store_.nodes) {
     claim(ingress, n.mesh_address, "node " + id);
     if (n.mesh_index && !indices.insert(n.mesh_index).second)
-      world_.violate("mesh index " + std::to_string(n.mesh_index) + " was given twice");
+      world_.violate("mesh index " + std::to_string(n.mesh_index) + " was allocated twice");
   }
   std::set<std::pair<std::string, uint32_t>> ports;
   for (const auto& [id, s] : store_.services) {
     for (const auto& v : s.vips) claim(v.network_id, v.address, "service " + s.spec.name);
     for (const auto& p : s.ports)
       if (p.mode == "ingress" && p.published && !ports.emplace(p.protocol, p.published).second)
-        world_.violate("port " + std::to_string(p.published) + " was given twice");
+        world_.violate("port " + std::to_string(p.published) + " was allocated twice");
   }
   for (const auto& [id, t] : store_.tasks)
     if (!is_terminal(t.status.state))

@@ -39,14 +39,14 @@ Task<void> Unlocker::unlock_node(SimNode* n) {
     if (n->process->dying) co_return;
     if (unlocked) {
       world_.note(label + " is unlocked");
-      if (!valid_keys.contains(key)) world_.violate(label + " opens with a key that it should not know");
+      if (!valid_keys.contains(key)) world_.violate(label + " accepts a key that should be invalid");
       co_return;
     }
     // Any other error is temporary.
     if (unlocked.error().code != Code::kInvalid)
       co_return world_.note(label + ": " + unlocked.error().message);
   }
-  world_.violate(label + " opens with none of the unlock keys that it was told");
+  world_.violate(label + " accepts none of the unlock keys that it has applied");
 }
 
 }  // namespace panal::sim

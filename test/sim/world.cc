@@ -161,9 +161,9 @@ Task<void> SimWorld::resume(SimNode* n) {
   if (idle && n->files->errors == errors) violate(swarm.not_manager_error().message);
   if (resumed && n->is_member() && on_resumed) on_resumed(*n);
   if (resumed) co_return;
-  note("n" + std::to_string(n->index + 1) + " does not start: " + resumed.error().message);
+  note("n" + std::to_string(n->index + 1) + " failed to start: " + resumed.error().message);
   if (!n->files->is_frozen() && n->files->errors == errors)
-    co_return violate("a node does not take up its part: " + resumed.error().message);
+    co_return violate("a node failed to resume its membership: " + resumed.error().message);
   loop.call_after(2s, [this, index = n->index] { restart(index); });
   n->files->freeze();
 }
@@ -211,7 +211,7 @@ void SimWorld::crash(int index, Crash kind) {
 
 void SimWorld::stop(int index) {
   SimNode& n = node(index);
-  note("n" + std::to_string(index + 1) + "'s daemon ends in order");
+  note("n" + std::to_string(index + 1) + "'s daemon shuts down gracefully");
   n.process->swarm.shutdown();
   loop.call_after(300ms, [this, index, boot = n.boots] {
     if (is_up(index) && node(index).boots == boot) crash(index, Crash::kProcess);
@@ -269,7 +269,7 @@ Task<void> SimWorld::init_swarm(SimNode* n) {
   InitOptions options;
   options.spec.cert_expiry_ns = shape.certificate_validity.count();
   auto done = co_await n->process->swarm.init(std::move(options));
-  if (!done) co_return violate("no swarm begins: " + done.error().message);
+  if (!done) co_return violate("swarm init failed: " + done.error().message);
   initialized_ = true;
 }
 
@@ -287,7 +287,7 @@ Task<void> SimWorld::run_join(SimNode* n, JoinOptions options, bool must_succeed
   if (n->process->dying) co_return;
   joined_ += joined.has_value();
   if (!joined) log::info("not joined: {}", joined.error().message);
-  if (!joined && must_succeed) violate("a node does not join: " + joined.error().message);
+  if (!joined && must_succeed) violate("a node failed to join: " + joined.error().message);
 }
 
 void SimWorld::leave(SimNode& n, bool force) {
