@@ -85,7 +85,7 @@ class Agent {
   Event wake_;
 
   bool stopping_ = false;
-  bool announce_restart_ = false;  // The final message tells the leader that the containers keep running.
+  bool announce_restart_ = false;  // The final message reports that the containers keep running.
   Scope scope_;
 };
 

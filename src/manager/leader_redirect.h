@@ -10,7 +10,7 @@
 namespace panal {
 
 std::unexpected<Error> not_leader();
-// Also tells the caller where to retry. `leader_address` is empty if there is no known leader.
+// Also names the address at which to retry. `leader_address` is empty if there is no known leader.
 std::unexpected<Error> redirect_to_leader(const std::string& leader_address);
 
 // Returns true if the manager rejected the request without acting on it, because it is not the leader.

@@ -35,7 +35,7 @@ class NodeMonitor {
 
   void on_connected(const std::string& node_id, AgentMessage hello, MonoTime now);
   void on_heartbeat(const std::string& node_id, MonoTime now);
-  // The node has been told to multiply its heartbeat interval by `scale`.
+  // The dispatcher has instructed the node to multiply its heartbeat interval by `scale`.
   void on_heartbeat_scaled(const std::string& node_id, uint32_t scale);
   void on_disconnected(const std::string& node_id);
   // The node's daemon is shutting down gracefully, and its containers keep running.

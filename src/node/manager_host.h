@@ -34,7 +34,7 @@ class ManagerHost {
 
   // Returns null unless a manager is running.
   const ManagerPtr& manager() const { return manager_; }
-  // Returns the manager, or the error that tells a user why there is none.
+  // Returns the manager, or an error for the user that explains why there is none.
   Result<ManagerPtr> require_manager() const;
   Error not_manager_error() const;
 

@@ -1,5 +1,6 @@
 // Tests the validation of CA configurations and the steps of a root rotation, with real certificates.
 #include "ca/config.h"
+#include "ca/root_rotation.h"
 #include "sys/tls/openssl_crypto.h"
 
 #undef CHECK
@@ -93,6 +94,36 @@ TEST_CASE("promoting the next root keeps the old root trusted") {
   CHECK((c.ca_certificate == custom.certificate && c.ca_key == custom.key &&
          c.previous_ca_certificate == first));
   CHECK(c.next_ca_certificate.empty());
+}
+
+TEST_CASE("a root rotation advances only when every node has reported the current phase") {
+  Store store;
+  store.cluster = make_settings();
+  const KeyPair custom = make_root();
+  const std::string old_root = kCrypto->fingerprint(store.cluster.ca_certificate).value();
+  const std::string new_root = kCrypto->fingerprint(custom.certificate).value();
+  NodeDescription& node = store.nodes["a"].description;
+  node.trusted_fingerprints = old_root;
+  node.issuer_fingerprint = old_root;
+  const auto advance = [&] {
+    const auto next = next_rotation_phase(store, *kCrypto).value();
+    if (next) store.cluster = *next;
+    return next.has_value();
+  };
+  CHECK(!advance());
+
+  REQUIRE(update_ca_settings(*kCrypto, {custom, {}, false}, "2", store.cluster).has_value());
+  CHECK(!advance());
+  node.trusted_fingerprints = old_root + " " + new_root;
+  CHECK(advance());
+  CHECK(store.cluster.ca_certificate == custom.certificate);
+
+  node.trusted_fingerprints = new_root + " " + old_root;
+  CHECK(!advance());
+  node.issuer_fingerprint = new_root;
+  CHECK(advance());
+  CHECK(store.cluster.previous_ca_certificate.empty());
+  CHECK(!advance());
 }
 
 TEST_CASE("a CA rotation can start during another one") {

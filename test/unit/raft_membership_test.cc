@@ -63,7 +63,7 @@ TEST_CASE("a leader that crashes while promoting the second manager is elected a
 }
 
 TEST_CASE(
-    "who has no vote of its own votes as any other: once in a term, also across a restart, and not against "
+    "a non-voter grants votes by the usual rules: once per term, also across a restart, and not against "
     "its log or its leader") {
   for (const Id voter : {Id{2}, Id{3}}) {  // A standby, and a server outside the configuration.
     CAPTURE(voter);

@@ -1,0 +1,99 @@
+#include "manager/node_monitor.h"
+
+#include <doctest/doctest.h>
+
+namespace panal {
+namespace {
+
+// A leader whose store has the worker "a". The heartbeat timeout is 15 seconds.
+struct MonitorFixture {
+  Store store;
+  NodeMonitor monitor{store, 60};
+  MonoTime now{1000s};
+
+  MonitorFixture() {
+    store.cluster.heartbeat_ns = Duration(5s).count();
+    Node node;
+    node.meta.id = "a";
+    node.state = NodeState::kReady;
+    Command command;
+    command.put(Kind::kNode, node);
+    REQUIRE(store.apply(1, command).has_value());
+    monitor.begin_term(now);
+  }
+
+  Command plan() {
+    Command command;
+    monitor.add_changes(command, now, WallTime(now.time_since_epoch()),
+                        [](uint64_t) { return NodeMonitor::RaftStatus{}; });
+    return command;
+  }
+
+  // Advances the time, commits the monitor's changes and returns the node.
+  const Node& after(Duration elapsed) {
+    now += elapsed;
+    REQUIRE(store.apply(store.index + 1, plan()).has_value());
+    return store.nodes.at("a");
+  }
+};
+
+}  // namespace
+
+TEST_CASE("node monitor: a node that never connects to a new leader is down after the grace period") {
+  MonitorFixture f;
+  CHECK((f.after(0s).state == NodeState::kReady));
+  CHECK((f.monitor.time_to_next_timeout(f.now, 1h) == kLeaderGrace));
+  CHECK((f.after(kLeaderGrace - 1s).state == NodeState::kReady));
+  CHECK((f.after(1s).state == NodeState::kDown));
+  CHECK(f.after(0s).message == "heartbeat failure");
+}
+
+TEST_CASE("node monitor: a silent session times out, and the next heartbeat makes the node ready again") {
+  MonitorFixture f;
+  f.monitor.on_connected("a", {}, f.now);
+  CHECK((f.after(14s).state == NodeState::kReady));
+  CHECK((f.after(1s).state == NodeState::kDown));
+  f.monitor.on_heartbeat("a", f.now);
+  CHECK((f.after(0s).state == NodeState::kReady));
+  CHECK(f.plan().empty());
+}
+
+TEST_CASE("node monitor: a larger heartbeat scale extends the timeout of a session") {
+  MonitorFixture f;
+  f.monitor.on_connected("a", {}, f.now);
+  f.monitor.on_heartbeat_scaled("a", 10);
+  CHECK((f.after(kMinHeartbeatTimeout * 10 - 1s).state == NodeState::kReady));
+  CHECK((f.after(1s).state == NodeState::kDown));
+}
+
+TEST_CASE("node monitor: a node that has left is down at once") {
+  MonitorFixture f;
+  f.monitor.on_connected("a", {}, f.now);
+  f.monitor.on_left("a");
+  CHECK((f.after(0s).state == NodeState::kDown));
+  CHECK(f.after(0s).message == "left the swarm");
+}
+
+TEST_CASE("node monitor: the restart grace of a daemon ends when it reconnects") {
+  MonitorFixture f;
+  f.monitor.on_connected("a", {}, f.now);
+  f.monitor.on_restarting("a");
+  f.monitor.on_disconnected("a");
+  CHECK((f.after(0s).restart_grace_until != WallTime{}));
+  f.monitor.on_connected("a", {}, f.now);
+  CHECK((f.after(0s).restart_grace_until == WallTime{}));
+}
+
+TEST_CASE("node monitor: a hello survives a command that fails") {
+  MonitorFixture f;
+  AgentMessage hello;
+  hello.address = "192.0.2.7";
+  f.monitor.on_connected("a", hello, f.now);
+  const NodeMonitor::Pending pending = f.monitor.pending();
+  CHECK(!f.plan().empty());
+  CHECK(f.plan().empty());
+  f.monitor.restore(pending);
+  CHECK(f.after(0s).address == "192.0.2.7");
+}
+
+}  // namespace panal
