@@ -7,10 +7,11 @@ namespace panal {
 static constexpr Duration kDependencyTimeout = 30s;
 
 void RestartScheduler::schedule(const LivePtr& live, Duration delay) {
-  cancel(live->record.id);
-  timers_[live->record.id] = loop_.call_after(delay, [this, live] {
-    timers_.erase(live->record.id);
-    scope_.spawn(restart_when_ready(live));
+  const std::string& id = live->record.id;
+  cancel(id);
+  timers_[id] = loop_.call_after(delay, [this, id] {
+    timers_.erase(id);
+    if (LivePtr due = records_.get(id)) scope_.spawn(restart_when_ready(std::move(due)));
   });
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/host_port.h"
-#include "base/json_codec.h"
+#include "base/json.h"
 #include "image/reference.h"
 #include "node/image_references.h"
 #include "node/swarm_node.h"
