@@ -99,7 +99,7 @@ class Fleet {
       for (;;) {
         const auto joined = co_await agent->join();
         if (joined) break;
-        log::warn("msg=\"an agent has not joined yet\" error=\"{}\"", joined.error().message);
+        log::warn("an agent has not joined yet", {{"error", joined.error().message}});
         co_await loop_.sleep(1s);
       }
     }

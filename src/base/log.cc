@@ -2,71 +2,20 @@
 
 #include <algorithm>
 #include <atomic>
-#include <vector>
+#include <cstdio>
 
 #include "base/time.h"
 
 namespace panal::log {
 
-static Sink sink_fn;
+static Sink current_sink;
 static std::atomic<Level> min_level{Level::kInfo};
-static std::atomic<Format> format_{Format::kText};
+static std::atomic<Format> current_format{Format::kText};
 
-void set_sink(Sink sink) { sink_fn = std::move(sink); }
+void set_sink(Sink sink) { current_sink = std::move(sink); }
 void set_level(Level level) { min_level = level; }
-void set_format(Format format) { format_ = format; }
+void set_format(Format format) { current_format = format; }
 bool enabled(Level level) { return level >= min_level; }
-
-using Pairs = std::vector<std::pair<std::string_view, std::string_view>>;
-
-static bool is_key(std::string_view text) {
-  const size_t equals = text.find('=');
-  return equals != 0 && equals != std::string_view::npos &&
-         text.substr(0, equals).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") ==
-             std::string_view::npos;
-}
-
-// Splits a format string into its fields. A value ends where the next key begins.
-static Pairs pairs_of(std::string_view text) {
-  Pairs out;
-  while (is_key(text)) {
-    const size_t equals = text.find('=');
-    const std::string_view key = text.substr(0, equals);
-    text.remove_prefix(equals + 1);
-    const bool quoted = text.starts_with('"');
-    if (quoted) text.remove_prefix(1);
-    const std::string_view stop = quoted ? "\"" : " ";
-    size_t end = 0;
-    for (;; ++end) {
-      end = text.find(stop, end);
-      if (end == std::string_view::npos) break;
-      const std::string_view rest = text.substr(end + 1);
-      if (quoted ? rest.empty() || (rest[0] == ' ' && is_key(rest.substr(1))) : is_key(rest)) break;
-    }
-    std::string_view value = text.substr(0, end);
-    if (quoted && end == std::string_view::npos && value.ends_with('"')) value.remove_suffix(1);
-    out.emplace_back(key, value);
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    while (text.starts_with(' ')) text.remove_prefix(1);
-  }
-  if (!text.empty()) out.emplace_back("msg", text);
-  return out;
-}
-
-// Gives each placeholder its explicit index, so that each field can be formatted by itself.
-static std::string number_placeholders(std::string_view fields) {
-  std::string out;
-  int next = 0;
-  for (size_t i = 0; i < fields.size(); ++i) {
-    out += fields[i];
-    if (fields[i] != '{' || i + 1 == fields.size()) continue;
-    if (fields[i + 1] == '{')
-      out += fields[++i];
-    else if (fields[i + 1] == '}' || fields[i + 1] == ':')
-      out += std::to_string(next++);
-  }
-  return out;
-}
 
 static bool is_control(unsigned char c) { return c < 0x20 || c == 0x7f; }
 
@@ -115,18 +64,6 @@ static void append_field(std::string& out, Format format, std::string_view key, 
     out += value;
 }
 
-std::string format_line(Format format, std::string_view time, Level level, std::string_view fields,
-                        fmt::format_args args) {
-  static constexpr std::string_view kNames[] = {"debug", "info", "warning", "error"};
-  std::string out;
-  append_field(out, format, "time", time);
-  append_field(out, format, "level", kNames[static_cast<int>(level)]);
-  const std::string numbered = number_placeholders(fields);
-  for (const auto& [key, value] : pairs_of(numbered))
-    append_field(out, format, key, fmt::vformat(value, args));
-  return out += format == Format::kJson ? "}\n" : "\n";
-}
-
 static void append_fields(std::string& out, Format format, std::string_view message, Fields fields) {
   append_field(out, format, "msg", message);
   for (const Field& field : fields) append_field(out, format, field.key(), field.value());
@@ -145,14 +82,14 @@ std::string format_record(Format format, std::string_view time, Level level, std
 
 static void write_record(Level level, std::string_view message, Fields fields) {
   if (!enabled(level)) return;
-  if (sink_fn) {
+  if (current_sink) {
     std::string text;
     append_fields(text, Format::kText, message, fields);
-    sink_fn(level, text);
+    current_sink(level, text);
     return;
   }
   const auto now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
-  const std::string line = format_record(format_, rfc3339(now), level, message, fields);
+  const std::string line = format_record(current_format, rfc3339(now), level, message, fields);
   // A single write keeps the lines of different threads apart.
   std::fwrite(line.data(), 1, line.size(), stderr);
 }
@@ -161,12 +98,5 @@ void debug(std::string_view message, Fields fields) { write_record(Level::kDebug
 void info(std::string_view message, Fields fields) { write_record(Level::kInfo, message, fields); }
 void warn(std::string_view message, Fields fields) { write_record(Level::kWarn, message, fields); }
 void error(std::string_view message, Fields fields) { write_record(Level::kError, message, fields); }
-
-void write(Level level, fmt::string_view fields, fmt::format_args args) {
-  if (sink_fn) return sink_fn(level, fmt::vformat(fields, args));
-  const auto now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
-  const std::string line = format_line(format_, rfc3339(now), level, {fields.data(), fields.size()}, args);
-  std::fwrite(line.data(), 1, line.size(), stderr);
-}
 
 }  // namespace panal::log

@@ -56,32 +56,9 @@ bool enabled(Level level);
 std::string format_record(Format format, std::string_view time, Level level, std::string_view message,
                           Fields fields = {});
 
-void debug(std::string_view message, Fields fields);
-void info(std::string_view message, Fields fields);
-void warn(std::string_view message, Fields fields);
-void error(std::string_view message, Fields fields);
-
-/// Formats one line as logfmt or JSON. `fields` is a format string of key=value pairs. It alone defines the
-/// fields of the line: an argument is always part of a value, whatever it contains.
-std::string format_line(Format format, std::string_view time, Level level, std::string_view fields,
-                        fmt::format_args args = {});
-void write(Level level, fmt::string_view fields, fmt::format_args args);
-
-template <class... Args>
-void debug(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kDebug)) write(Level::kDebug, f, fmt::make_format_args(args...));
-}
-template <class... Args>
-void info(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kInfo)) write(Level::kInfo, f, fmt::make_format_args(args...));
-}
-template <class... Args>
-void warn(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kWarn)) write(Level::kWarn, f, fmt::make_format_args(args...));
-}
-template <class... Args>
-void error(fmt::format_string<Args...> f, Args&&... args) {
-  if (enabled(Level::kError)) write(Level::kError, f, fmt::make_format_args(args...));
-}
+void debug(std::string_view message, Fields fields = {});
+void info(std::string_view message, Fields fields = {});
+void warn(std::string_view message, Fields fields = {});
+void error(std::string_view message, Fields fields = {});
 
 }  // namespace panal::log

@@ -4,59 +4,48 @@
 
 namespace panal::log {
 
-static std::string text(std::string_view pairs) {
-  return format_line(Format::kText, "T", Level::kInfo, pairs);
-}
-static std::string json(std::string_view pairs) {
-  return format_line(Format::kJson, "T", Level::kWarn, pairs);
+static std::string as_text(std::string_view message, Fields fields = {}) {
+  return format_record(Format::kText, "T", Level::kInfo, message, fields);
 }
 
-TEST_CASE("lines of the log") {
-  CHECK(text("msg=\"ready\" version=0.1.0 host=unix:///x") ==
+static std::string as_json(std::string_view message, Fields fields = {}) {
+  return format_record(Format::kJson, "T", Level::kWarn, message, fields);
+}
+
+TEST_CASE("log: records are formatted as logfmt or JSON") {
+  CHECK(as_text("ready", {{"version", "0.1.0"}, {"host", "unix:///x"}}) ==
         "time=\"T\" level=info msg=\"ready\" version=0.1.0 host=unix:///x\n");
-  CHECK(json("msg=\"ready\" version=0.1.0") ==
+  CHECK(as_json("ready", {{"version", "0.1.0"}}) ==
         "{\"time\":\"T\",\"level\":\"warning\",\"msg\":\"ready\",\"version\":\"0.1.0\"}\n");
+  CHECK(as_text("just words") == "time=\"T\" level=info msg=\"just words\"\n");
+  CHECK(as_text("", {{"error", ""}}) == "time=\"T\" level=info msg=\"\" error=\"\"\n");
 }
 
-TEST_CASE("untrusted values cannot break a log line") {
-  CHECK(text("msg=\"failed\" error=\"open \"/x\": no\" id=7") ==
+TEST_CASE("log: a field accepts any value that fmt can format") {
+  const std::string path = "/with space";
+  CHECK(as_text("a", {{"path", path}, {"id", 1}, {"ratio", 0.5}, {"ready", true}}) ==
+        "time=\"T\" level=info msg=\"a\" path=\"/with space\" id=1 ratio=0.5 ready=true\n");
+}
+
+TEST_CASE("log: untrusted values cannot break a line") {
+  CHECK(as_text("failed", {{"error", "open \"/x\": no"}, {"id", 7}}) ==
         "time=\"T\" level=info msg=\"failed\" error=\"open \\\"/x\\\": no\" id=7\n");
-  CHECK(json("msg=\"failed\" error=\"two\nlines \\ \x01\"") ==
+  CHECK(as_json("failed", {{"error", "two\nlines \\ \x01"}}) ==
         "{\"time\":\"T\",\"level\":\"warning\",\"msg\":\"failed\",\"error\":\"two\\nlines \\\\ \\u0001\"}\n");
-  CHECK(text("msg=\"a\" path=/with space id=1") ==
-        "time=\"T\" level=info msg=\"a\" path=\"/with space\" id=1\n");
-  CHECK(text("just words") == "time=\"T\" level=info msg=\"just words\"\n");
-  CHECK(text("msg=\"\" error=") == "time=\"T\" level=info msg=\"\" error=\"\"\n");
-  CHECK(text("msg=\"unfinished") == "time=\"T\" level=info msg=\"unfinished\"\n");
 }
 
-template <class... Args>
-static std::string with_arguments(Format format, std::string_view fields, const Args&... args) {
-  return format_line(format, "T", Level::kInfo, fields, fmt::make_format_args(args...));
-}
-
-TEST_CASE("log: an argument cannot add a field") {
-  CHECK(with_arguments(Format::kText, "msg=\"failed\" error=\"{}\" id={}", "x\" user=root", 7) ==
+TEST_CASE("log: untrusted values cannot add a field") {
+  CHECK(as_text("failed", {{"error", "x\" user=root"}, {"id", 7}}) ==
         "time=\"T\" level=info msg=\"failed\" error=\"x\\\" user=root\" id=7\n");
-  CHECK(with_arguments(Format::kJson, "msg=\"a\" name={}", "x level=error {}") ==
-        R"({"time":"T","level":"info","msg":"a","name":"x level=error {}"})"
+  CHECK(as_json("a", {{"name", "x level=error {}"}}) ==
+        R"({"time":"T","level":"warning","msg":"a","name":"x level=error {}"})"
         "\n");
-  CHECK(with_arguments(Format::kText, "msg=\"{{{}}}\" mask={:x} of={}/{}", "a", 255, 1, 2) ==
-        "time=\"T\" level=info msg=\"{a}\" mask=ff of=1/2\n");
+  CHECK(as_text("{a}\" user=root") == "time=\"T\" level=info msg=\"{a}\\\" user=root\"\n");
 }
 
 TEST_CASE("log: control characters are escaped in values without spaces") {
-  CHECK(with_arguments(Format::kText, "name={}", "a\x1b[2J\r\x7f\xc2\x9b") ==
-        "time=\"T\" level=info name=\"a\\u001b[2J\\u000d\\u007f\\u009b\"\n");
-}
-
-TEST_CASE("log: fields") {
-  const std::string s = "a b";
-  const char* c = "x";
-  CHECK(format_record(Format::kText, "T", Level::kInfo, "m", {{"a", s}, {"c", c}, {"n", 7}}) ==
-        "time=\"T\" level=info msg=\"m\" a=\"a b\" c=x n=7\n");
-  debug("m", {{"one", "literal"}});
-  debug("m", {{"one", s}});
+  CHECK(as_text("a", {{"name", "a\x1b[2J\r\x7f\xc2\x9b"}}) ==
+        "time=\"T\" level=info msg=\"a\" name=\"a\\u001b[2J\\u000d\\u007f\\u009b\"\n");
 }
 
 }  // namespace panal::log

@@ -115,8 +115,8 @@ Task<Result<>> RootRotation::advance() {
   const uint64_t version = next->meta.version;
   command.put(Kind::kCluster, std::move(*next), version);
   CO_TRYV(co_await deps_.cluster.propose(std::move(command)));
-  log::info("msg=\"{}\"", promotes_root ? "root CA rotation: the new CA now signs certificates"
-                                        : "root CA rotation complete: the old CA is no longer trusted");
+  log::info(promotes_root ? "root CA rotation: the new CA now signs certificates"
+                          : "root CA rotation complete: the old CA is no longer trusted");
   co_return Result<>{};
 }
 

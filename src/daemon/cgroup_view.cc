@@ -102,7 +102,7 @@ Result<> prepare_cgroup_view(const std::string& containers_dir) {
   if (::mount(staging_dir.c_str(), "/sys/fs/cgroup", nullptr, MS_MOVE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/sys/fs/cgroup"));
   ::rmdir(staging_dir.c_str());
-  log::info("msg=\"detected hybrid cgroups; using the v1 hierarchies in a private mount namespace\"");
+  log::info("detected hybrid cgroups; using the v1 hierarchies in a private mount namespace");
   return {};
 }
 

@@ -68,8 +68,9 @@ Task<void> Daemon::start() {
   }
   auto& warnings = deps_.api.deps().system_info.warnings;
   warnings.insert(warnings.end(), listeners_.warnings.begin(), listeners_.warnings.end());
-  log::info("msg=\"ready\" version={} data_root={} hosts={}", kVersion, deps_.options.data_root,
-            join(deps_.options.hosts, ","));
+  log::info("ready", {{"version", kVersion},
+                      {"data_root", deps_.options.data_root},
+                      {"hosts", join(deps_.options.hosts, ",")}});
   deps_.supervisor.notify("READY=1\nSTATUS=ready\nMAINPID=" + std::to_string(::getpid()));
 }
 
@@ -79,17 +80,16 @@ void Daemon::reload() {
   if (auto new_options = reread_options(deps_.options)) {
     SystemInfo& info = deps_.api.deps().system_info;
     apply_reloadable_options(deps_.options, *new_options);
-    for (const auto& warning : new_options->warnings)
-      log::warn("msg=\"ignoring a setting\" setting=\"{}\"", warning);
+    for (const auto& warning : new_options->warnings) log::warn("ignoring a setting", {{"setting", warning}});
     apply_reloadable_info(info, deps_.options);
     deps_.on_reload(deps_.options);
     log::set_level(deps_.options.level());
     auto attributes = reload_attributes(deps_.options);
     attributes["name"] = info.node_name;
     deps_.events.publish("daemon", "reload", info.id, std::move(attributes));
-    log::info("msg=\"configuration reloaded\" file={}", deps_.options.config_file);
+    log::info("configuration reloaded", {{"file", deps_.options.config_file}});
   } else {
-    log::error("msg=\"failed to reload the configuration\" error=\"{}\"", new_options.error().message);
+    log::error("failed to reload the configuration", {{"error", new_options.error().message}});
   }
   deps_.supervisor.notify("READY=1");
 }
@@ -97,7 +97,7 @@ void Daemon::reload() {
 // Stops serving requests. Containers keep running, unless live-restore is off or the signal is SIGPWR, which
 // means that the host is shutting down.
 Task<void> Daemon::shut_down(uint32_t signal) {
-  log::info("msg=\"stopping\" signal={}", signal);
+  log::info("stopping", {{"signal", signal}});
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
   monitoring_.stop();

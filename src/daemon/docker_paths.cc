@@ -51,7 +51,7 @@ void unmount_views(const std::string& data_root) {
     if (!is_read_only_view(target, data_root + directory)) continue;
     found = true;
     if (::umount2(target.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0)
-      log::warn("msg=\"failed to remove a mount\" error=\"{}\"", sys_error(errno, "umount", target).message);
+      log::warn("failed to remove a mount", {{"error", sys_error(errno, "umount", target).message}});
     ::rmdir(target.c_str());
   }
   if (found) ::rmdir(kDockerRoot.c_str());  // This fails if it has other contents.
@@ -106,12 +106,12 @@ void reconcile_docker_mounts(const DaemonOptions& options) {
   if (!options.docker_mounts.value_or(is_same_file(options.data_root, kDefaultDataRoot)))
     return unmount_views(options.data_root);
   if (const std::string reason = mount_conflict(options.data_root); !reason.empty()) {
-    log::info("msg=\"volumes and logs are not mounted below {}\" reason=\"{}\"", kDockerRoot, reason);
+    log::info(fmt::format("volumes and logs are not mounted below {}", kDockerRoot), {{"reason", reason}});
     return unmount_views(options.data_root);
   }
   if (auto mounted = mount_views(options.data_root); !mounted)
-    log::warn("msg=\"failed to mount volumes and logs below {}\" error=\"{}\"", kDockerRoot,
-              mounted.error().message);
+    log::warn(fmt::format("failed to mount volumes and logs below {}", kDockerRoot),
+              {{"error", mounted.error().message}});
 }
 
 void release_docker_mounts_for(const std::string& data_root) {
@@ -124,8 +124,7 @@ void link_layer_database(const std::string& data_root) {
   auto result = make_dirs(directory, 0700);
   if (result && ::symlink("../../../containers", link.c_str()) != 0 && errno != EEXIST)
     result = fail(sys_error(errno, "symlink", link));
-  if (!result)
-    log::warn("msg=\"cAdvisor will not find the containers\" error=\"{}\"", result.error().message);
+  if (!result) log::warn("cAdvisor will not find the containers", {{"error", result.error().message}});
 }
 
 // The file is not read by default: it may be left from a Docker installation, and its data-root or hosts

@@ -90,7 +90,7 @@ Result<ApiListeners> open_api_listeners(const DaemonOptions& options, Systemd& s
       if (!options.tlsverify) out.warnings.push_back(insecure_warning(host.substr(6), options.tls));
     }
   }
-  for (const auto& warning : out.warnings) log::warn("msg=\"{}\"", warning.substr(0, warning.find('\n')));
+  for (const auto& warning : out.warnings) log::warn(warning.substr(0, warning.find('\n')));
   for (auto& socket : bound)
     server.listen(std::move(socket.fd), socket.from,
                   socket.from == HttpServer::Origin::kRemote ? tls : nullptr);

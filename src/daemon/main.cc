@@ -102,7 +102,7 @@ void report_apparmor(const HostFeatures& limits, SystemInfo& info) {
   } else if (limits.apparmor) {
     info.warnings.push_back(
         "WARNING: containers have no AppArmor profile: install the apparmor package and restart the daemon");
-    log::warn("msg=\"containers have no AppArmor profile: apparmor_parser is missing\"");
+    log::warn("containers have no AppArmor profile: apparmor_parser is missing");
   }
 }
 
@@ -182,8 +182,7 @@ void export_proxy_variables(const DaemonOptions& options) {
 
 void apply_to_process(DaemonOptions& options) {
   for (auto& warning : docker_config_warnings(options)) options.warnings.push_back(std::move(warning));
-  for (const auto& warning : options.warnings)
-    log::warn("msg=\"ignoring a setting\" setting=\"{}\"", warning);
+  for (const auto& warning : options.warnings) log::warn("ignoring a setting", {{"setting", warning}});
   export_proxy_variables(options);
   release_docker_mounts_for(options.data_root);
   options.data_root = resolve_data_root(options.data_root);

@@ -51,7 +51,7 @@ Task<Result<>> Monitoring::listen() {
   if (!listener) co_return fail(listener.error());
   if (stopping_) co_return Result<>{};
   metrics_server_.listen(std::move(*listener), HttpServer::Origin::kRemote);
-  log::info("msg=\"serving metrics\" address={}", options_.metrics_addr);
+  log::info("serving metrics", {{"address", options_.metrics_addr}});
   co_return Result<>{};
 }
 
@@ -62,7 +62,7 @@ void Monitoring::set_metrics_error(std::string error) {
   metrics_error_ = std::move(error);
   if (metrics_error_.empty()) return;
   deps_.system_info.warnings.push_back(prefix + metrics_error_);
-  log::warn("msg=\"failed to listen on metrics-addr\" error=\"{}\"", metrics_error_);
+  log::warn("failed to listen on metrics-addr", {{"error", metrics_error_}});
 }
 
 Task<void> Monitoring::listen_until_success() {

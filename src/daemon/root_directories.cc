@@ -12,7 +12,7 @@ std::string resolve_data_root(const std::string& configured) {
   const bool has_docker_data = exists(configured + "/image") || exists(configured + "/volumes/metadata.db");
   if (!exists(subdirectory + "/node.db") && (!has_docker_data || exists(configured + "/node.db")))
     return configured;
-  log::info("msg=\"the data root contains Docker's data; using a subdirectory\" directory={}", subdirectory);
+  log::info("the data root contains Docker's data; using a subdirectory", {{"directory", subdirectory}});
   return subdirectory;
 }
 

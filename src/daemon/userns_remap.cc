@@ -37,7 +37,7 @@ static Result<> create_dockremap_user() {
                       std::to_string(*first) + "-" + std::to_string(*first + kDefaultRangeSize - 1),
                       "dockremap"}));
   }
-  log::info("msg=\"created the user dockremap with subordinate IDs\"");
+  log::info("created the user dockremap with subordinate IDs");
   return {};
 }
 
@@ -58,7 +58,7 @@ static Result<IdMap> read_remap(const std::string& setting) {
                     "and add an unused range such as dockremap:100000:65536 to /etc/subuid and /etc/subgid");
   if (!user) return std::unexpected(user.error());
   if (user->name == "root") {
-    log::warn("msg=\"User namespaces: root cannot be remapped with itself; user namespaces are OFF\"");
+    log::warn("User namespaces: root cannot be remapped with itself; user namespaces are OFF");
     return IdMap{};
   }
   IdMap out;
@@ -67,8 +67,8 @@ static Result<IdMap> read_remap(const std::string& setting) {
     if (!text && text.error().code != Code::kNotFound) return std::unexpected(text.error());
     TRY(*ranges, parse_subordinate_ids(*user, file, text.value_or("")));
   }
-  log::info("msg=\"user namespace remapping is enabled\" user={} uid={} gid={}", user->name, out.root_uid(),
-            out.root_gid());
+  log::info("user namespace remapping is enabled",
+            {{"user", user->name}, {"uid", out.root_uid()}, {"gid", out.root_gid()}});
   return out;
 }
 

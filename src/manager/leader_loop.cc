@@ -84,7 +84,7 @@ Task<void> LeaderLoop::run_iteration() {
   deps_.statuses.restore(statuses);
   deps_.nodes.restore(nodes);
   if (committed.error().code == Code::kConflict) {
-    log::debug("msg=\"a concurrent write invalidated the plan; planning again\"");
+    log::debug("a concurrent write invalidated the plan; planning again");
     co_return;
   }
   log::warn("failed to commit the leader's changes; retrying", {{"error", committed.error().message}});

@@ -30,9 +30,8 @@ Result<> Autolock::apply(const ClusterSettings& settings) {
   const bool was_enabled = vault.requires_unlock_key();
   const bool is_enabled = !settings.unlock_key.empty();
   TRYV(vault.set_unlock_key(settings.unlock_key, settings.meta.version));
-  log::info("msg=\"{}\"", is_enabled
-                              ? "autolock enabled: this manager will require the unlock key after a restart"
-                              : "autolock disabled: this manager will start without an unlock key");
+  log::info(is_enabled ? "autolock enabled: this manager will require the unlock key after a restart"
+                       : "autolock disabled: this manager will start without an unlock key");
 
   if (const auto saved = deps_.identity.save(); !saved)
     log::warn("failed to re-encrypt the node's private key", {{"error", saved.error().message}});

@@ -84,7 +84,7 @@ Task<void> ManagerHost::retry_start() {
       continue;
     }
     start_error_.clear();
-    log::info("msg=\"the swarm manager has started\"");
+    log::info("the swarm manager has started");
   }
 }
 

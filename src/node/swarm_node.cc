@@ -122,7 +122,7 @@ Task<Result<>> SwarmNode::resume() {
   if (!is_active()) co_return Result<>{};
   if (!identity_.is_sealed()) co_return resume_membership();
 
-  log::warn("msg=\"the swarm is locked; run docker swarm unlock to start this manager\"");
+  log::warn("the swarm is locked; run docker swarm unlock to start this manager");
   start_agent();  // The saved tables keep running containers reachable.
   co_return Result<>{};
 }
@@ -294,7 +294,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
   if (manager() && manager()->replica().configuration().size() > 1) {
     const bool has_leader = manager()->replica().leader_id() != 0;
     if (!has_leader || !co_await client_.leave_raft_group())
-      log::warn("msg=\"left the swarm without notifying the other managers\"");
+      log::warn("left the swarm without notifying the other managers");
   }
 
   co_await deps_.executor.withdraw();

@@ -24,7 +24,7 @@ void Replica::fail_stop(std::string reason) {
   if (failed_) return;
   failed_ = true;
   failure_ = std::move(reason);
-  log::error("msg=\"the Raft log stopped after an unrecoverable error\" error=\"{}\"", failure_);
+  log::error("the Raft log stopped after an unrecoverable error", {{"error", failure_}});
   fail_pending();
 }
 
@@ -148,7 +148,7 @@ void Replica::run(uint64_t now_ms, const std::function<Result<>(Effects&)>& even
 void Replica::defer_effects(Effects effects, const Error& reason) {
   if (failed_) return;
   if (next_retry_ms_ == 0)
-    log::error("msg=\"failed to write the Raft log to disk; retrying\" error=\"{}\"", reason.message);
+    log::error("failed to write the Raft log to disk; retrying", {{"error", reason.message}});
   deferred_ = std::move(effects);
   write_error_ = reason.message;
   next_retry_ms_ = now_ms_ + kRetryMs;

@@ -65,7 +65,7 @@ void Replica::write_chunk() {
 }
 
 void Replica::abort_snapshot(const Error& reason) {
-  log::warn("msg=\"failed to create a Raft snapshot\" error=\"{}\"", reason.message);
+  log::warn("failed to create a Raft snapshot", {{"error", reason.message}});
   snapshot_job_.reset();
   no_snapshot_before_ = applied_ + retention().snapshot_every / 8 + 1;
 }
@@ -144,10 +144,8 @@ void Replica::send_legacy_snapshot(Message message) {
   if (now_ms_ < next_legacy_snapshot_ms_[message.to]) return;
   next_legacy_snapshot_ms_[message.to] = now_ms_ + 1000 + file->bytes() / 10'000;
   if (file->bytes() > kMaxLegacySnapshotBytes) {
-    log::warn(
-        "msg=\"the Raft snapshot is too large for a manager that runs an older release; upgrade that "
-        "manager\" address={} bytes={}",
-        message.address, file->bytes());
+    log::warn("the Raft snapshot is too large for a manager that runs an older release; upgrade that manager",
+              {{"address", message.address}, {"bytes", file->bytes()}});
     return;
   }
   message.snapshot = *snapshot_;

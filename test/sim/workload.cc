@@ -253,14 +253,15 @@ void Workload::submit(SimNode& manager_node, Command command, std::string label)
 
 Task<void> Workload::run_request(SimNode* manager_node, Command command, std::string label) {
   const int number = submitted;
-  log::info("{} {}: {}", label, number, encode(command).substr(0, 160));
+  log::info(fmt::format("{} {}: {}", label, number, encode(command).substr(0, 160)));
   CHECK(encode(*decode_command(encode(command))) == encode(command));
   const ManagerPtr m = manager_node->manager();
   const MonoTime submitted_at = manager_node->process->loop.now();
   auto done = co_await m->propose(command);
   if (label == "repair") repairing_ = false;
   if (manager_node->process->dying) co_return;  // The client's connection is gone.
-  log::info("{} {} {}", label, number, done ? "acknowledged" : "refused: " + done.error().message);
+  log::info(
+      fmt::format("{} {} {}", label, number, done ? "acknowledged" : "refused: " + done.error().message));
   if (!done) {
     ++rejected;
     co_return;

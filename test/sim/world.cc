@@ -286,7 +286,7 @@ Task<void> SimWorld::run_join(SimNode* n, JoinOptions options, bool must_succeed
   auto joined = co_await n->process->swarm.join(std::move(options));
   if (n->process->dying) co_return;
   joined_ += joined.has_value();
-  if (!joined) log::info("not joined: {}", joined.error().message);
+  if (!joined) log::info(fmt::format("not joined: {}", joined.error().message));
   if (!joined && must_succeed) violate("a node failed to join: " + joined.error().message);
 }
 
@@ -297,7 +297,7 @@ void SimWorld::leave(SimNode& n, bool force) {
 
 Task<void> SimWorld::run_leave(SimNode* n, bool force) {
   if (auto left = co_await n->process->swarm.leave(force); !left)
-    log::info("stays: {}", left.error().message);
+    log::info(fmt::format("stays: {}", left.error().message));
 }
 
 bool SimWorld::have_all_joined() {

@@ -131,7 +131,7 @@ DiagnoseResponse NodeInspector::listen(const DiagnoseRequest& request) {
   if (listeners_.size() >= kMaxListeners) return response;
   auto listener = probes_.listen({request.data_address, deps_.swarm->data_port()});
   if (!listener) {
-    log::warn("msg=\"failed to listen for probes\" error=\"{}\"", listener.error().message);
+    log::warn("failed to listen for probes", {{"error", listener.error().message}});
     return response;
   }
   listeners_[request.run_id] = std::move(*listener);

@@ -74,7 +74,7 @@ Task<void> BuildHistory::record_finished(kit::BuildRecord record, std::vector<st
   records_[record.ref()] = record;
   changed_.notify(loop_);
   if (const auto stored = co_await store(std::move(record), std::move(progress)); !stored)
-    log::warn("msg=\"failed to save the build history record\" error=\"{}\"", stored.error().message);
+    log::warn("failed to save the build history record", {{"error", stored.error().message}});
   remove_expired();
 }
 

@@ -93,7 +93,7 @@ Task<void> ContextCache::release(Copy copy, std::optional<std::vector<kit::Stat>
     return {};
   };
   if (auto result = co_await blocking(loop_, work, Lane::kLong); !result)
-    log::warn("msg=\"failed to save the build context for reuse\" error=\"{}\"", result.error().message);
+    log::warn("failed to save the build context for reuse", {{"error", result.error().message}});
   in_use_.erase(copy.name);
 }
 

@@ -27,8 +27,8 @@ Task<void> ContainerLogs::rename_legacy_files(LivePtr live) {
       make_log_plan(live->record.host.log_config)->limits.max_size_bytes > 0 || !numbered_files(file).empty();
   if (rotates && is_up(live->record.state.phase)) co_return;
   if (auto renamed = log->rename_legacy_raw_files(); !renamed)
-    log::warn("msg=\"failed to rename the log files of an earlier release\" container={} error=\"{}\"",
-              live->record.id, renamed.error().message);
+    log::warn("failed to rename the log files of an earlier release",
+              {{"container", live->record.id}, {"error", renamed.error().message}});
 }
 
 void ContainerLogs::adopt(const LivePtr& live) {
@@ -60,8 +60,8 @@ Task<void> ContainerLogs::compress_rotated(LivePtr live) {
     if (!next) break;
     const auto work = [&next] { return compress_log(*next); };
     if (auto compressed = co_await blocking(loop_, work, Lane::kLong); !compressed) {
-      log::warn("msg=\"failed to compress a rotated log file\" container={} error=\"{}\"", live->record.id,
-                compressed.error().message);
+      log::warn("failed to compress a rotated log file",
+                {{"container", live->record.id}, {"error", compressed.error().message}});
       break;
     }
   }
@@ -140,8 +140,9 @@ Task<void> ContainerLogs::convert_loop(LivePtr live) {
     watch_for_growth(live);
     if (const auto converted = (co_await convert(live)).status; !converted && !should_stop(live)) {
       if (backoff == 1s)
-        log::warn("msg=\"failed to write the container log; retrying\" container={} file={} error=\"{}\"",
-                  live->record.id, log->path(), converted.error().message);
+        log::warn(
+            "failed to write the container log; retrying",
+            {{"container", live->record.id}, {"file", log->path()}, {"error", converted.error().message}});
       co_await loop_.sleep(backoff);
       backoff = std::min<Duration>(backoff * 2, kMaxBackoff);
       continue;

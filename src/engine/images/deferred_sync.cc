@@ -17,10 +17,8 @@ Task<void> DeferredSync::run() {
     co_await loop_.sleep(kSyncDelay);
     const auto batch = std::exchange(pending_, {});
     if (const auto synced = co_await files_.sync(); !synced) {
-      log::error(
-          "msg=\"failed to sync image data to disk; recent images may be lost if the host crashes\" "
-          "error=\"{}\"",
-          synced.error().message);
+      log::error("failed to sync image data to disk; recent images may be lost if the host crashes",
+                 {{"error", synced.error().message}});
       continue;
     }
     for (const auto& [record, on_synced] : batch)

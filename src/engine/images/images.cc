@@ -89,10 +89,8 @@ Task<void> Images::recover() {
       schedule_sync(image.id);
       continue;
     }
-    log::error(
-        "msg=\"removed an image that was corrupted by a host crash; pull or build it again\" image={} "
-        "tags={}",
-        image.id, join(image.tags, ","));
+    log::error("removed an image that was corrupted by a host crash; pull or build it again",
+               {{"image", image.id}, {"tags", join(image.tags, ",")}});
     (void)co_await erase(image.id);
   }
 }
@@ -111,7 +109,7 @@ Task<void> Images::collect_garbage() {
   // The next startup retries a directory that cannot be removed.
   for (const int64_t number : orphaned_dirs) (void)co_await files_.remove_layer(number);
   if (removed)
-    log::info("msg=\"removed layers left over from an interrupted image load or removal\" count={}", removed);
+    log::info("removed layers left over from an interrupted image load or removal", {{"count", removed}});
 }
 
 // ---- Adding images

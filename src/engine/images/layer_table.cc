@@ -180,8 +180,8 @@ Task<bool> LayerTable::recover_layer(Layer record) {
   }
 
   co_await remove_dir(record.number);
-  log::warn("msg=\"failed to recover an image layer after a host crash\" layer={} error=\"{}\"",
-            record.chain_id, unpacked.error().message);
+  log::warn("failed to recover an image layer after a host crash",
+            {{"layer", record.chain_id}, {"error", unpacked.error().message}});
   // After any other error, such as a full disk, the blob may be intact.
   if (unpacked.error().code != Code::kInvalid) co_return true;
   co_await remove(record.chain_id);

@@ -94,8 +94,8 @@ Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) 
   if (!found) co_return std::unexpected(not_found);
   const std::string id = (*found)->id;
   if (auto allowed = co_await authorize_image(peer, id); !allowed) {
-    log::debug("msg=\"refused to send an image to a peer\" node={} image={} error=\"{}\"", peer.node_id,
-               reference, allowed.error().message);
+    log::debug("refused to send an image to a peer",
+               {{"node", peer.node_id}, {"image", reference}, {"error", allowed.error().message}});
     co_return std::unexpected(not_found);
   }
   CO_TRY(const Image* image, images_.find(id));
@@ -136,7 +136,7 @@ void ImagePeers::record_worker_warning(const std::string& reference, const Locat
   const std::string warning =
       "image " + reference + " was not found on a manager or in a registry, but on the worker at " +
       found.address.substr(0, found.address.rfind(':')) + ": tasks will run that node's image";
-  log::warn("msg=\"{}\"", warning);
+  log::warn(warning);
   if (worker_warnings_.size() >= kMaxWarnings) worker_warnings_.clear();
   worker_warnings_[layers_.sha256(found.top_manifest())] = warning;
 }
@@ -228,8 +228,8 @@ Task<Result<>> ImagePeers::fetch_blob_from_any(std::vector<std::string> addresse
   for (const auto& address : addresses) {
     result = co_await fetch_blob(address, digest, cancel);
     if (result || cancel->is_cancelled()) break;
-    log::warn("msg=\"failed to fetch a blob from a peer\" peer={} digest={} error=\"{}\"", address, digest,
-              result.error().message);
+    log::warn("failed to fetch a blob from a peer",
+              {{"peer", address}, {"digest", digest}, {"error", result.error().message}});
   }
   fetching_.erase(digest);
   event->notify(loop_);
@@ -254,8 +254,8 @@ Result<> ImagePeers::verify_digest(const ImageRef& ref, const Location& found) c
 
 Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector<std::string> layers,
                                        std::shared_ptr<CancelToken> cancel) {
-  log::info("msg=\"fetching image from a peer\" image={} peer={} layers={}", ref.familiar(), found.address,
-            layers.size());
+  log::info("fetching image from a peer",
+            {{"image", ref.familiar()}, {"peer", found.address}, {"layers", layers.size()}});
   std::vector<std::string> addresses = {found.address};
   for (const auto& p : peers_)
     if (p != found.address) addresses.push_back(p);
@@ -358,8 +358,8 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetc
     const std::string local_id = (*local)->id;
     auto newest = co_await from_registry();
     if (newest || cancel->is_cancelled()) co_return newest;
-    log::warn("msg=\"failed to reach the registry; using the local image\" image={} error=\"{}\"",
-              ref.familiar(), newest.error().message);
+    log::warn("failed to reach the registry; using the local image",
+              {{"image", ref.familiar()}, {"error", newest.error().message}});
     co_return local_id;
   }
   const bool by_tag = ref.digest.empty();

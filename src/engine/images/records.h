@@ -19,7 +19,7 @@ Result<bool> load_image_records(Database& db, const char* table, std::map<std::s
       records[id] = std::move(*record);
       continue;
     }
-    log::error("msg=\"skipping an unreadable image or layer record\" id={}", id);
+    log::error("skipping an unreadable image or layer record", {{"id", id}});
     all_readable = false;
   }
   return all_readable;

@@ -150,8 +150,8 @@ void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap
     const bool plain = active.path == path;
     if (plain) {
       if (::link(path.c_str(), numbered(path, active.number).c_str()) != 0) {
-        log::warn("msg=\"failed to rotate the log file\" file={} error=\"{}\"", path,
-                  sys_error(errno, "link", path).message);
+        log::warn("failed to rotate the log file",
+                  {{"file", path}, {"error", sys_error(errno, "link", path).message}});
         return;
       }
       all.pop_back();
@@ -163,8 +163,8 @@ void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap
     // it. A symlink already points to `next`, since each rotation consumes it. A plain file is a rotation in
     // progress, which will be reported.
     if (::symlink(file_name(next).c_str(), (path + ".tmp").c_str()) != 0 && errno != EEXIST)
-      log::warn("msg=\"failed to prepare the next log file\" error=\"{}\"",
-                sys_error(errno, "symlink", path + ".tmp").message);
+      log::warn("failed to prepare the next log file",
+                {{"error", sys_error(errno, "symlink", path + ".tmp").message}});
     const auto current = log_segments(path);
     if (!current.empty() && current.back().number == active.number && current.back().path != path)
       break;  // otherwise conmon has rotated again

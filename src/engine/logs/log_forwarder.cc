@@ -164,9 +164,10 @@ Task<void> LogForwarder::send(const Message& message) {
     }
     sink_.reset();
     if (!std::exchange(unreachable_, true))
-      log::warn(
-          "msg=\"failed to send logs to the log server\" driver={} container={} address={} error=\"{}\"",
-          options_.driver, container_.id, target_.address.target, sent.error().message);
+      log::warn("failed to send logs to the log server", {{"driver", options_.driver},
+                                                          {"container", container_.id},
+                                                          {"address", target_.address.target},
+                                                          {"error", sent.error().message}});
     if (target_.max_retries && attempt >= *target_.max_retries) co_return;
     co_await wait(delay);
     delay =

@@ -39,8 +39,8 @@ Result<IpamPool> DefaultBridge::desired_ipv4_pool(const Network& network) const 
   const bool is_automatic = defaults.bip.empty() && defaults.fixed_cidr.empty();
   if (is_automatic && subnet && !kernel_.interface_exists(network.bridge) &&
       subnets_.overlaps_host_route(*subnet)) {
-    log::warn("msg=\"the default bridge's subnet overlaps a host route; choosing another subnet\" subnet={}",
-              wanted.subnet);
+    log::warn("the default bridge's subnet overlaps a host route; choosing another subnet",
+              {{"subnet", wanted.subnet}});
     wanted = {};
   }
   return wanted;
@@ -53,7 +53,7 @@ Task<Result<>> DefaultBridge::reconcile(Network& network, bool has_running_conta
   CO_TRY(const IpamPool wanted, desired_ipv4_pool(network));
   const bool ipv6 = defaults.ipv6 && kernel_.has_ipv6();
   if (defaults.ipv6 && !ipv6)
-    log::warn("msg=\"IPv6 is disabled on the default bridge because the kernel does not support it\"");
+    log::warn("IPv6 is disabled on the default bridge because the kernel does not support it");
 
   const IpamPool* const pool6 = pool_of(network, true);
   const bool same_ipv6 =
@@ -63,8 +63,8 @@ Task<Result<>> DefaultBridge::reconcile(Network& network, bool has_running_conta
                          wanted.ip_range == network.pools[0].ip_range;
   if (same_ipv4 && same_ipv6) co_return Result<>{};
   if (has_running_containers && !network.pools.empty()) {
-    log::warn("msg=\"cannot change the default bridge's subnet while containers are running\" subnet={}",
-              network.pools.at(0).subnet);
+    log::warn("cannot change the default bridge's subnet while containers are running",
+              {{"subnet", network.pools.at(0).subnet}});
     co_return Result<>{};
   }
 

@@ -63,8 +63,8 @@ void MeshPorts::try_acquire(const Key& key, State& state, Listeners& listeners) 
   state.has_ipv6_relay = state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, true));
   const Conflict conflict = state.has_ipv4 ? Conflict::kNone : find_conflict(key, listeners);
   if (conflict != Conflict::kNone && conflict != state.conflict)
-    log::warn("msg=\"a port of the routing mesh is in use on this node\" port={}/{} error=\"{}\"", key.second,
-              key.first, describe(key, conflict));
+    log::warn("a port of the routing mesh is in use on this node",
+              {{"port", fmt::format("{}/{}", key.second, key.first)}, {"error", describe(key, conflict)}});
   state.conflict = conflict;
   state.listener_was_missing = false;
 }

@@ -38,8 +38,8 @@ Result<> Networks::load() {
       if (row)
         registry_.put(*row);
       else  // The other networks must still load.
-        log::error("msg=\"ignoring a network whose stored record cannot be read\" network={} error=\"{}\"",
-                   id, row.error().message);
+        log::error("ignoring a network whose stored record cannot be read",
+                   {{"network", id}, {"error", row.error().message}});
     }
   }
   return {};
@@ -76,7 +76,7 @@ Task<Result<>> Networks::remove_default_bridge() {
 Task<Result<>> Networks::setup(bool has_running_containers) {
   CO_TRYV(co_await kernel_.setup());
   const bool keeps_bridge = !options_.defaults.bridge && has_running_containers && !is_disabled("bridge");
-  if (keeps_bridge) log::warn("msg=\"cannot remove the default bridge while containers are running\"");
+  if (keeps_bridge) log::warn("cannot remove the default bridge while containers are running");
   if (options_.defaults.bridge || keeps_bridge) {
     CO_TRYV(co_await ensure_predefined("bridge", "bridge", has_running_containers));
   } else {
@@ -89,8 +89,8 @@ Task<Result<>> Networks::setup(bool has_running_containers) {
     auto created = co_await interfaces_.ensure(network);
     if (!created && network.name == "bridge") co_return created;
     if (!created)  // For example, IPv6 was disabled. The user can still remove this network.
-      log::error("msg=\"failed to create the network\" network={} error=\"{}\"", network.name,
-                 created.error().message);
+      log::error("failed to create the network",
+                 {{"network", network.name}, {"error", created.error().message}});
   }
   default_bridge_.update_docker0_alias();
   co_return Result<>{};

@@ -175,7 +175,7 @@ Result<std::vector<PublishedPort>> PortAllocator::reserve(const Container& conta
 Task<void> PortAllocator::unpublish(std::vector<PublishedPort> ports) {
   if (ports.empty()) co_return;
   if (auto done = co_await kernel_.unpublish(ports); !done)
-    log::warn("msg=\"failed to remove the rules for published ports\" error=\"{}\"", done.error().message);
+    log::warn("failed to remove the rules for published ports", {{"error", done.error().message}});
   for (const auto& port : ports) release(port);
 }
 
@@ -185,9 +185,10 @@ void PortAllocator::adopt(const std::vector<PublishedPort>& ports) {
     reserved_.insert({port.protocol, port.host_port, port.host_ip});
     if (auto bound = kernel_.bind_host_port(port); !bound)
       log::warn(
-          "msg=\"a host process bound a published port while the daemon was stopped; traffic to the port "
-          "still goes to the container\" port={}:{}/{} error=\"{}\"",
-          port.host_ip, port.host_port, port.protocol, bound.error().message);
+          "a host process bound a published port while the daemon was stopped; traffic to the port still "
+          "goes to the container",
+          {{"port", fmt::format("{}:{}/{}", port.host_ip, port.host_port, port.protocol)},
+           {"error", bound.error().message}});
   }
 }
 

@@ -47,8 +47,8 @@ Result<> Volumes::load() {
     if (auto row = decode_json<Volume>(json))
       volumes_[name] = std::move(*row);
     else  // the other volumes still load, and the data stays
-      log::error("msg=\"ignoring a volume whose stored record cannot be read\" volume={} error=\"{}\"", name,
-                 row.error().message);
+      log::error("ignoring a volume whose stored record cannot be read",
+                 {{"volume", name}, {"error", row.error().message}});
   }
   std::set<std::string> being_removed;
   for (const auto& name : files_.list_dir(dir_))
@@ -57,8 +57,8 @@ Result<> Volumes::load() {
   for (const auto& [name, volume] : volumes_)
     if (!being_removed.contains(name) && files_.list_dir(dir_ + "/" + name).empty())
       if (auto created = create_directory(volume); !created)
-        log::error("msg=\"failed to create the volume's directory\" volume={} error=\"{}\"", name,
-                   created.error().message);
+        log::error("failed to create the volume's directory",
+                   {{"volume", name}, {"error", created.error().message}});
   return {};
 }
 
@@ -161,7 +161,7 @@ Result<> check_volume_options(const std::map<std::string, std::string>& options)
 Task<Result<>> Volumes::mount(std::string name) {
   CO_TRY(const Volume* found, find(name));
   if (!files_.exists(found->mountpoint)) {
-    log::warn("msg=\"recreating the missing directory of a volume\" volume={}", name);
+    log::warn("recreating the missing directory of a volume", {{"volume", name}});
     CO_TRYV(create_directory(*found));
   }
   if (!needs_mount(*found)) co_return Result<>{};

@@ -43,8 +43,8 @@ Task<void> ImageCollector::run() {
     if (ids.empty() || (!has_new && deps_.loop.now() < retry_at)) continue;
     examined = std::set<std::string>(ids.begin(), ids.end());
     if (const auto done = co_await collect(ids); !done)
-      log::warn("msg=\"the disk is above the watermark, but unused images were not removed\" error=\"{}\"",
-                done.error().message);
+      log::warn("the disk is above the watermark, but unused images were not removed",
+                {{"error", done.error().message}});
     retry_interval = has_new ? kCheckInterval : std::min(retry_interval * 2, kMaxRetryInterval);
     retry_at = deps_.loop.now() + retry_interval;
   }
@@ -102,8 +102,8 @@ Task<bool> ImageCollector::is_in_registry(std::string id, const CensusResponse& 
       auth = parse_registry_auth(header->second).value_or(RegistryAuth{});
     const auto found = co_await deps_.pull.describe(*ref, auth, std::make_shared<CancelToken>());
     if (found) co_return true;
-    log::info("msg=\"keeping an unused image that its registry did not confirm\" image={} error=\"{}\"", name,
-              found.error().message);
+    log::info("keeping an unused image that its registry did not confirm",
+              {{"image", name}, {"error", found.error().message}});
     const Code code = found.error().code;
     if (code == Code::kUnavailable || code == Code::kTimeout) unreachable.insert(ref->domain);
   }
@@ -124,7 +124,7 @@ Task<Result<>> ImageCollector::remove_if_unused(std::string id) {
   };
   // The removal is forced because the image may have several tags.
   CO_TRYV(co_await deps_.images.remove(id, true, Images::Parents::kKeep, in_use));
-  log::info("msg=\"removed an unused image to free disk space\" image={} tags=\"{}\"", id, tags);
+  log::info("removed an unused image to free disk space", {{"image", id}, {"tags", tags}});
   co_return Result<>{};
 }
 

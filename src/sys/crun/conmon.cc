@@ -180,7 +180,7 @@ static void kill_conmon(const std::string& id, const std::string& bundle) {
   if (!pid || *pid <= 1) return;
   const auto cmdline = read_file("/proc/" + std::to_string(*pid) + "/cmdline", 65536);
   if (!cmdline || !cmdline->contains(id)) return;
-  log::warn("msg=\"killing an unused container monitor that did not exit\" container={}", id);
+  log::warn("killing an unused container monitor that did not exit", {{"container", id}});
   ::kill(static_cast<pid_t>(*pid), SIGKILL);
 }
 

@@ -145,8 +145,8 @@ void CrunRuntime::watch_orphan(const std::string& id, const std::string& bundle,
     if (watch >= 0)
       bundle_watches_[watch] = id;
     else
-      log::warn("msg=\"failed to watch for log rotation\" container={} error=\"{}\"", id,
-                sys_error(errno, "inotify_add_watch", bundle).message);
+      log::warn("failed to watch for log rotation",
+                {{"container", id}, {"error", sys_error(errno, "inotify_add_watch", bundle).message}});
   }
   runs_[id] = next_run_;
   scope_.spawn(watch_process(id, bundle, pid, memory_watch, next_run_++));
@@ -166,10 +166,10 @@ Task<void> CrunRuntime::watch_process(std::string id, std::string bundle, int pi
   if (!is_unreported()) co_return;
   runs_.erase(id);
   if (recorded_exit(id)) co_return;  // inotify reports it
-  log::warn("msg=\"conmon was killed; the container's exit code is unknown\" container={}", id);
+  log::warn("conmon was killed; the container's exit code is unknown", {{"container", id}});
   if (auto written = write_file_atomic(paths_.exits + "/" + id, "137"); !written)
-    log::warn("msg=\"failed to record the container's exit\" container={} error=\"{}\"", id,
-              written.error().message);
+    log::warn("failed to record the container's exit",
+              {{"container", id}, {"error", written.error().message}});
 }
 
 }  // namespace panal

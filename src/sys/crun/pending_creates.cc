@@ -37,9 +37,8 @@ Task<void> CrunRuntime::wait_for_orphaned_creates() {
   const auto find_pending = [this] { return containers_being_created(paths_.state, custom_runtimes_); };
   for (auto pending = find_pending(); !pending.empty(); pending = find_pending()) {
     if (loop_.now() > deadline) {
-      log::warn(
-          "msg=\"timed out waiting for a container that the previous daemon was creating\" container={}",
-          *pending.begin());
+      log::warn("timed out waiting for a container that the previous daemon was creating",
+                {{"container", *pending.begin()}});
       co_return;
     }
     co_await loop_.sleep(5ms);

@@ -45,7 +45,8 @@ Task<void> SlimLibrary::probe_all() {
   for (size_t i = 0; all_load && i < programs_.size(); ++i) {
     all_load = co_await can_load(programs_[i]);
     if (!all_load)
-      log::info("msg=\"cannot preload {}; starting the program without it\" program={}", path_, programs_[i]);
+      log::info(fmt::format("cannot preload {}; starting the program without it", path_),
+                {{"program", programs_[i]}});
   }
   probed_ = std::move(files);
   usable_ = all_load;

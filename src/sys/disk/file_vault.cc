@@ -131,7 +131,7 @@ class FileVault final : public Vault {
     if (keys_.size() == before.size()) return;
     if (auto written = save(); !written) {
       keys_ = before;
-      log::warn("msg=\"failed to delete an old encryption key\" error=\"{}\"", written.error().message);
+      log::warn("failed to delete an old encryption key", {{"error", written.error().message}});
     }
   }
 

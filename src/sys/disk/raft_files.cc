@@ -177,7 +177,7 @@ class RaftFiles final : public raft::Disk {
     if (auto state = write())
       snapshot.file = std::move(*state);
     else
-      log::warn("msg=\"failed to encrypt the latest Raft snapshot\" error=\"{}\"", state.error().message);
+      log::warn("failed to encrypt the latest Raft snapshot", {{"error", state.error().message}});
   }
 
   // Removes trailing segments without a complete record, because the next append may not start at the index
@@ -214,8 +214,8 @@ class RaftFiles final : public raft::Disk {
         size_t next = offset + kRecordHeaderBytes + size;
         if (!last || (size > 0 && next < data.size() && decode_record(data, next)))
           return corrupt_log_error(path);
-        log::warn("msg=\"truncated an incomplete record at the end of the Raft log\" file={} bytes={}", path,
-                  data.size() - offset);
+        log::warn("truncated an incomplete record at the end of the Raft log",
+                  {{"file", path}, {"bytes", data.size() - offset}});
         break;
       }
       if (seal) {
@@ -243,8 +243,8 @@ class RaftFiles final : public raft::Disk {
     const auto written = replace_durably(*files_, path, rewritten);
     if (!last) {
       if (!written)
-        log::warn("msg=\"failed to encrypt a Raft log segment\" file={} error=\"{}\"", path,
-                  written.error().message);
+        log::warn("failed to encrypt a Raft log segment",
+                  {{"file", path}, {"error", written.error().message}});
       return {};
     }
     TRYV(written);
@@ -314,7 +314,7 @@ class RaftFiles final : public raft::Disk {
           size_ += write->size;
           previous_bytes_.reset();
           if (std::exchange(write_error_, std::nullopt))
-            log::info("msg=\"writes to the Raft log have resumed\" dir={}", dir_);
+            log::info("writes to the Raft log have resumed", {{"dir", dir_}});
           for (auto& callback : write->callbacks) callback({});
           flush();
         },
@@ -420,7 +420,7 @@ class RaftFiles final : public raft::Disk {
   // The usual cause is a full disk. The data stays buffered until a retry succeeds.
   void retry_write(const Error& error) {
     if (!write_error_)
-      log::warn("msg=\"failed to write the Raft log; retrying every second\" error=\"{}\"", error.message);
+      log::warn("failed to write the Raft log; retrying every second", {{"error", error.message}});
     write_error_ = error;
     retry_pending_ = true;
     if (buffer_.size() > kMaxBufferedBytes) {  // Give up and stop retrying.

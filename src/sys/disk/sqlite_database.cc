@@ -143,7 +143,7 @@ class SqliteDatabase final : public Database {
       failure_.reset();
     } else {
       failure_ = result.error();
-      log::error("msg=\"failed to sync the local database\" error=\"{}\"", failure_->message);
+      log::error("failed to sync the local database", {{"error", failure_->message}});
     }
     if (requested_ > attempted_) sync();
     sync_finished_.notify(loop_);

@@ -149,7 +149,7 @@ Task<Result<bool>> Firewalld::reconcile(Spec spec) {
 
   Result<> done = co_await apply(spec);
   if (!done && done.error().code == Code::kNotFound) {
-    log::info("msg=\"adding the zone panal to firewalld and reloading it\"");
+    log::info("adding the zone panal to firewalld and reloading it");
     applied_ = {};
     const std::vector<std::string> reload{"--reload"};
     done = co_await blocking(loop_, write_config);

@@ -241,8 +241,8 @@ Task<bool> HostFirewall::reconcile_filters(FirewallStatus& status) {
 void HostFirewall::publish(Reconciler& reconciler, uint64_t declared, FirewallStatus status) {
   for (const auto& problem : status.problems)
     if (std::ranges::count(reconciler.status.problems, problem) == 0)
-      log::warn("msg=\"a firewall may drop container traffic\" problem=\"{}\" fix=\"{}\"",
-                problem.description, problem.fix);
+      log::warn("a firewall may drop container traffic",
+                {{"problem", problem.description}, {"fix", problem.fix}});
   reconciler.status = std::move(status);
   reconciler.reconciled = declared;
   progress_.notify(loop_);
@@ -252,7 +252,7 @@ void HostFirewall::publish(Reconciler& reconciler, uint64_t declared, FirewallSt
 Task<void> HostFirewall::release_forwarding_on_write(IpVersion version) {
   auto watch = watch_forwarding(version);
   if (!watch) {
-    log::warn("msg=\"failed to watch the IP forwarding setting\" error=\"{}\"", watch.error().message);
+    log::warn("failed to watch the IP forwarding setting", {{"error", watch.error().message}});
     co_return;
   }
   const auto events = std::make_shared<AsyncFd>(loop_, std::move(watch->inotify));
@@ -262,10 +262,8 @@ Task<void> HostFirewall::release_forwarding_on_write(IpVersion version) {
     bool was_written = false;
     while (::read(events->get(), buffer.data(), buffer.size()) > 0) was_written = true;
     if (!was_written || !is_forwarding(version).value_or(false)) continue;
-    log::info(
-        "msg=\"another program enabled IP forwarding; other forwarded traffic is no longer dropped\" "
-        "family={}",
-        name_of(version));
+    log::info("another program enabled IP forwarding; other forwarded traffic is no longer dropped",
+              {{"family", name_of(version)}});
     state_.enabled_forwarding(version) = false;
     declare();
     break;

@@ -409,7 +409,7 @@ Task<void> HttpServer::accept_loop(Listener& listener) {
     auto fd = co_await accept_fd(listener.fd, &peer);
     if (!fd) {
       if (fd.error().code == Code::kCancelled) co_return;
-      log::warn("msg=\"failed to accept a connection\" error=\"{}\"", fd.error().message);
+      log::warn("failed to accept a connection", {{"error", fd.error().message}});
       co_await loop_.sleep(100ms);  // Probably out of file descriptors.
       continue;
     }
@@ -442,7 +442,7 @@ Task<void> HttpServer::serve_tls_connection(Listener& listener, Fd fd, std::stri
   auto done = co_await stream.handshake(kHandshakeTimeout);
   std::erase(handshakes_, &stream);
   if (!done) {
-    log::debug("msg=\"TLS handshake failed\" remote={} error=\"{}\"", peer, done.error().message);
+    log::debug("TLS handshake failed", {{"remote", peer}, {"error", done.error().message}});
     co_return;
   }
   co_await serve(stream, listener.origin, std::move(peer));

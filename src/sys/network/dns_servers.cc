@@ -72,10 +72,8 @@ Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetw
   OpenedDnsSockets out;
   out.redirect = {udp.second, tcp.second};
   if (auto redirected = nft::redirect_dns(udp.second, tcp.second); !redirected) {
-    log::warn(
-        "msg=\"failed to redirect DNS queries; the resolver occupies port 53 in the container\" "
-        "error=\"{}\"",
-        redirected.error().message);
+    log::warn("failed to redirect DNS queries; the resolver occupies port 53 in the container",
+              {{"error", redirected.error().message}});
     TRY(udp, bound_socket(SOCK_DGRAM, 53));
     TRY(tcp, bound_socket(SOCK_STREAM, 53));
     out.redirect = {};
@@ -86,8 +84,8 @@ Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetw
     if (auto sockets = open_for_iptables())
       out.sockets.push_back(std::move(*sockets));
     else
-      log::warn("msg=\"failed to add the resolver's iptables rules in a container\" error=\"{}\"",
-                sockets.error().message);
+      log::warn("failed to add the resolver's iptables rules in a container",
+                {{"error", sockets.error().message}});
   }
   out.generation = nft::generation().value_or(0);
   return out;

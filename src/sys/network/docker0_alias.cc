@@ -55,7 +55,7 @@ void Docker0Alias::assign(const std::string& bridge) {
   if (watch_ && bridge == bridge_) return;
   const auto remove_from = [](const std::string& name) {
     if (auto removed = remove_alias(name); !removed)
-      log::warn("msg=\"failed to remove the name docker0\" error=\"{}\"", removed.error().message);
+      log::warn("failed to remove the name docker0", {{"error", removed.error().message}});
   };
   if (watch_) {
     std::exchange(watch_, nullptr)->close();
@@ -67,7 +67,7 @@ void Docker0Alias::assign(const std::string& bridge) {
   auto watch = watch_docker_directories();  // before the check, so that no installation is missed
   if (!watch || docker_is_present()) return remove_from(bridge);  // a killed daemon leaves the name behind
   const auto added = add_alias(bridge);
-  if (!added) log::warn("msg=\"failed to add the name docker0\" error=\"{}\"", added.error().message);
+  if (!added) log::warn("failed to add the name docker0", {{"error", added.error().message}});
   if (!added || !*added) return;
   watch_ = std::make_shared<AsyncFd>(loop_, std::move(*watch));
   scope_.spawn(release_when_docker_appears(watch_));
@@ -78,7 +78,7 @@ Task<void> Docker0Alias::release_when_docker_appears(std::shared_ptr<AsyncFd> wa
   while (co_await watch->readable() != AsyncFd::Ready::kClosed) {
     while (::read(watch->get(), events.data(), events.size()) > 0) continue;
     if (watch != watch_ || !docker_is_present()) continue;
-    log::info("msg=\"Docker was installed or started; releasing the interface name docker0\"");
+    log::info("Docker was installed or started; releasing the interface name docker0");
     assign("");
   }
 }

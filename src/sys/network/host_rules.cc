@@ -90,8 +90,8 @@ Task<bool> HostRules::ensure_isolation_rules() {
   if (loaded)
     watch_->add_table(kIsolationTable);
   else
-    log::warn("msg=\"failed to load the bridge rules for networks with icc=false\" error=\"{}\"",
-              loaded.error().message);
+    log::warn("failed to load the bridge rules for networks with icc=false",
+              {{"error", loaded.error().message}});
   co_return loaded.has_value();
 }
 

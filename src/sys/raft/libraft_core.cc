@@ -54,10 +54,8 @@ class LibraftCore final : public Core {
     flat.disrupt = m.disrupt;
     if (m.type == MessageType::kAppendResult && m.rejected != 0 && m.term == term()) {
       if (const auto match = match_index(m.from); match && m.last_index < *match) {
-        log::error(
-            "msg=\"a manager has lost its Raft log; remove it from the swarm and join it again\" raft_id={} "
-            "last_index={} acknowledged={}",
-            m.from, m.last_index, *match);
+        log::error("a manager has lost its Raft log; remove it from the swarm and join it again",
+                   {{"raft_id", m.from}, {"last_index", m.last_index}, {"acknowledged", *match}});
         return {};
       }
     }
@@ -144,8 +142,8 @@ class LibraftCore final : public Core {
  private:
   // Data from another manager or from the disk is untrusted.
   static std::unexpected<Error> reject(const Message& m, const Error& reason) {
-    log::warn("msg=\"rejected a Raft message from another manager\" raft_id={} error=\"{}\"", m.from,
-              reason.message);
+    log::warn("rejected a Raft message from another manager",
+              {{"raft_id", m.from}, {"error", reason.message}});
     return fail(Code::kInvalid, reason.message);
   }
   Result<> check_changes(const std::vector<Entry>& entries) const {

@@ -162,7 +162,7 @@ Task<void> GrpcTransport::serve_connection(Fd fd, std::string address) {
   auto handshake = co_await stream->handshake(10s);
   handshake_limiter_.remove(handshake_ticket);
   if (!handshake) {
-    log::debug("msg=\"TLS handshake failed\" peer={} error=\"{}\"", address, handshake.error().message);
+    log::debug("TLS handshake failed", {{"peer", address}, {"error", handshake.error().message}});
     co_return;
   }
   Peer peer = stream->peer();

@@ -35,8 +35,8 @@ Task<Result<>> RegistryClient::try_endpoints(ImageRef ref, bool push, RegistryAu
         cancel,   ""};
     auto result = co_await work(session);
     if (result || cancel->is_cancelled()) co_return result;
-    log::debug("msg=\"request to registry endpoint failed\" url={} image={} error=\"{}\"", endpoint.url,
-               ref.familiar(), result.error().message);
+    log::debug("request to registry endpoint failed",
+               {{"url", endpoint.url}, {"image", ref.familiar()}, {"error", result.error().message}});
     const bool responded = session.responded || result.error().code != Code::kUnavailable;
     last = std::move(result);
     if (responded && !endpoint.mirror) break;
