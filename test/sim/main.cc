@@ -4,12 +4,15 @@
 //
 // A failing seed prints the violation and the end of its trace. To test determinism, every tenth seed runs
 // twice and must produce the same trace; with 100 or more seeds, every hundredth does.
+//
+// With --engine, the program runs the engine simulator instead (engine/scenario.h).
 #include <unistd.h>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
 
+#include "sim/engine/scenario.h"
 #include "sim/unlocker.h"
 #include "sim/workload.h"
 #include "swarm/spec/restart_policy.h"
@@ -222,7 +225,7 @@ uint64_t number(const char* text) { return std::strtoull(text, nullptr, 10); }
 int main(int argc, char** argv) {
   uint64_t first = 1, count = 1;
   double minutes = 0;
-  bool verbose = false, print_stats = false;
+  bool verbose = false, print_stats = false, engine = false;
   for (int i = 1; i < argc; ++i) {
     const std::string arg = argv[i];
     const bool more = i + 1 < argc;
@@ -235,10 +238,13 @@ int main(int argc, char** argv) {
       count = count == 1 ? UINT64_MAX : count;
     } else if (arg == "--verbose")
       verbose = true;
+    else if (arg == "--engine")
+      engine = true;
     else if (arg == "--stats")
       print_stats = true;
     else {
-      std::fprintf(stderr, "usage: sim [--seed N] [--seeds COUNT] [--minutes M] [--verbose] [--stats]\n");
+      std::fprintf(stderr,
+                   "usage: sim [--engine] [--seed N] [--seeds COUNT] [--minutes M] [--verbose] [--stats]\n");
       return 2;
     }
   }
@@ -251,11 +257,12 @@ int main(int argc, char** argv) {
         std::chrono::steady_clock::now() - start_time > std::chrono::duration<double>(minutes * 60))
       break;
     const uint64_t seed = first + i;
-    Outcome outcome = run(seed, verbose);
-    if (outcome.violation.empty() && seed % repeat_every == 0 && run(seed, false).hash != outcome.hash)
+    Outcome outcome = engine ? Outcome{engine_sim::run_seed(seed, verbose)} : run(seed, verbose);
+    if (!engine && outcome.violation.empty() && seed % repeat_every == 0 &&
+        run(seed, false).hash != outcome.hash)
       outcome.violation = "two runs of this seed differ";
     g_world = nullptr;
-    if (print_stats)
+    if (print_stats && !engine)
       std::printf(
           "seed %llu: %s, %llu events, %llu entries, %llu leaders, %d installs, %d starts from a snapshot, "
           "%d acknowledged, %d refused, settled in %.1f s\n",

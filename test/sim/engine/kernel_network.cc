@@ -1,0 +1,77 @@
+#include "sim/engine/kernel_network.h"
+
+namespace panal::engine_sim {
+
+Task<Result<>> SimKernelNetwork::create_namespace(std::string path, std::optional<NamespaceOwner>) {
+  CO_TRYV(co_await io_.slow_call("create namespace", path, IoGate::Kind::kAcquire));
+  machine_.namespaces.insert(path);
+  co_return Result<>{};
+}
+
+Task<Result<>> SimKernelNetwork::remove_namespace(std::string path) {
+  CO_TRYV(io_.call("remove namespace", path));
+  machine_.namespaces.erase(path);
+  std::erase_if(machine_.interfaces, [&](const auto& entry) { return entry.second.ns_path == path; });
+  co_return Result<>{};
+}
+
+Task<Result<>> SimKernelNetwork::ensure_bridge(BridgePlan plan) {
+  CO_TRYV(co_await io_.slow_call("create bridge", plan.name));
+  machine_.bridges[plan.name] = plan;
+  co_return Result<>{};
+}
+
+Result<SimKernelNetwork::Names> SimKernelNetwork::bridge_addresses(const std::string& name) {
+  const auto it = machine_.bridges.find(name);
+  return it == machine_.bridges.end() ? Names{} : it->second.gateways;
+}
+
+Task<Result<>> SimKernelNetwork::attach(AttachPlan plan) {
+  CO_TRYV(co_await io_.slow_call("create interface", plan.host_name, IoGate::Kind::kAcquire));
+  if (!machine_.namespaces.contains(plan.ns_path)) co_return fail(sys_error(ENOENT, "open", plan.ns_path));
+  for (const auto& [name, other] : machine_.interfaces)
+    if (name != plan.host_name && (other.addresses == plan.addresses || other.mac == plan.mac))
+      machine_.violate("interfaces " + name + " and " + plan.host_name + " have the same address");
+  machine_.interfaces[plan.host_name] = plan;
+  co_return Result<>{};
+}
+
+Task<Result<>> SimKernelNetwork::detach(std::string ns_path, std::string name) {
+  for (const auto& [host_name, plan] : machine_.interfaces)
+    if (plan.ns_path == ns_path && plan.name == name) co_return co_await remove_interface(host_name);
+  co_return Result<>{};
+}
+
+Task<Result<>> SimKernelNetwork::remove_interface(std::string name) {
+  CO_TRYV(io_.call("remove interface", name));
+  machine_.interfaces.erase(name);
+  co_return Result<>{};
+}
+
+bool SimKernelNetwork::interface_exists(const std::string& name) {
+  return machine_.interfaces.contains(name) || machine_.bridges.contains(name);
+}
+
+Result<SimKernelNetwork::Names> SimKernelNetwork::list_interfaces(const std::string& prefix) {
+  Names names;
+  for (const auto& [name, plan] : machine_.interfaces)
+    if (name.starts_with(prefix)) names.push_back(name);
+  return names;
+}
+
+Task<Result<>> SimKernelNetwork::publish(std::vector<PublishedPort> ports) {
+  CO_TRYV(co_await io_.slow_call("publish", std::to_string(ports.at(0).host_port)));
+  for (const auto& port : ports)
+    if (machine_.port_rules.try_emplace(port.host_port, port.container_ip).first->second != port.container_ip)
+      machine_.violate("port " + std::to_string(port.host_port) + " is published twice");
+  co_return Result<>{};
+}
+
+Task<Result<>> SimKernelNetwork::unpublish(std::vector<PublishedPort> ports) {
+  if (ports.empty()) co_return Result<>{};
+  CO_TRYV(co_await io_.slow_call("unpublish", std::to_string(ports[0].host_port)));
+  for (const auto& port : ports) machine_.port_rules.erase(port.host_port);
+  co_return Result<>{};
+}
+
+}  // namespace panal::engine_sim

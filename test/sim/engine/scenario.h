@@ -1,0 +1,18 @@
+// The engine simulator runs the real container, network, volume and image code on a simulated host:
+//
+//     sim --engine --seed N [--seeds COUNT] [--verbose]
+//
+// Each seed sends random commands while calls fail, processes exit, the disk fills, the daemon crashes and
+// the power fails. Every tenth seed also checks determinism and the cost of `docker run --rm`, and repeats a
+// short workload once for each of its I/O calls, with a daemon crash at that call. Every run ends with the
+// checks of checker.h.
+#pragma once
+#include <cstdint>
+#include <string>
+
+namespace panal::engine_sim {
+
+// Returns the first violation after printing its trace, or an empty string.
+std::string run_seed(uint64_t seed, bool verbose);
+
+}  // namespace panal::engine_sim
