@@ -1,15 +1,14 @@
-/* panal-slim.so, preloaded into conmon and the runtime that it starts (sys/crun/slim_library.h says when).
+/* panal-slim.so is preloaded into conmon and the runtime that it starts (sys/crun/slim_library.h). It saves
+   load time and memory in two ways, and must never change what either program does:
 
-   It owns two savings, and must never change what either program does:
+   1. It replaces libsystemd, whose soname it has. Both programs link to that for the journal, for readiness
+      messages and for systemd's cgroup driver. Panal uses none of these, and libsystemd brings six more
+      libraries, which account for a third of conmon's load time and memory. Its functions fail with ENOSYS
+   here.
+   2. An idle conmon releases the code pages that it has touched. They are shared with every other conmon and
+      with the page cache, and are mapped again when they are used.
 
-   1. It stands in for libsystemd, as whose name it is known to the dynamic loader. Both programs are linked
-   to that for the journal, for readiness messages and for systemd's control group driver. Panal uses none of
-   these, and with libsystemd come six more libraries: a third of what loading takes and of a monitor's
-   memory. A program that calls one of its functions all the same is told that the system lacks it.
-   2. A conmon that has had nothing to do for a while gives back the pages of code it was started with. They
-   are shared with every other conmon and with the page cache, and come back when they are used.
-
-   No state, no descriptors, no output. Must be usable from any thread. */
+   The library has no state, opens no descriptors, writes no output, and is thread-safe. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <link.h>
@@ -19,30 +18,30 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LACKING(name) \
-  int name(void);     \
+#define UNSUPPORTED(name) \
+  int name(void);         \
   int name(void) { return -ENOSYS; }
-LACKING(sd_bus_call)
-LACKING(sd_bus_default_system)
-LACKING(sd_bus_default_user)
-LACKING(sd_bus_error_get_errno)
-LACKING(sd_bus_match_signal_async)
-LACKING(sd_bus_message_append)
-LACKING(sd_bus_message_append_array)
-LACKING(sd_bus_message_append_basic)
-LACKING(sd_bus_message_append_strv)
-LACKING(sd_bus_message_close_container)
-LACKING(sd_bus_message_new_method_call)
-LACKING(sd_bus_message_open_container)
-LACKING(sd_bus_message_read)
-LACKING(sd_bus_process)
-LACKING(sd_bus_wait)
-LACKING(sd_journal_send_with_location)
-LACKING(sd_journal_sendv_with_location)
-LACKING(sd_notify)
-LACKING(sd_notify_barrier)
+UNSUPPORTED(sd_bus_call)
+UNSUPPORTED(sd_bus_default_system)
+UNSUPPORTED(sd_bus_default_user)
+UNSUPPORTED(sd_bus_error_get_errno)
+UNSUPPORTED(sd_bus_match_signal_async)
+UNSUPPORTED(sd_bus_message_append)
+UNSUPPORTED(sd_bus_message_append_array)
+UNSUPPORTED(sd_bus_message_append_basic)
+UNSUPPORTED(sd_bus_message_append_strv)
+UNSUPPORTED(sd_bus_message_close_container)
+UNSUPPORTED(sd_bus_message_new_method_call)
+UNSUPPORTED(sd_bus_message_open_container)
+UNSUPPORTED(sd_bus_message_read)
+UNSUPPORTED(sd_bus_process)
+UNSUPPORTED(sd_bus_wait)
+UNSUPPORTED(sd_journal_send_with_location)
+UNSUPPORTED(sd_journal_sendv_with_location)
+UNSUPPORTED(sd_notify)
+UNSUPPORTED(sd_notify_barrier)
 
-/* These release what the ones above never gave. */
+/* The functions above allocate nothing, so these have nothing to free. */
 void sd_bus_error_free(void* error);
 void sd_bus_error_free(void* error) { (void)error; }
 void* sd_bus_message_unref(void* message);
@@ -56,9 +55,9 @@ void* sd_bus_unref(void* bus) {
   return NULL;
 }
 
-/* Segments that nobody may write to hold what the file holds. (What the loader has relocated and then made
-   read-only belongs to a segment with PF_W.) */
-static int give_back(struct dl_phdr_info* object, size_t size, void* page) {
+/* A segment without PF_W equals its file, so its pages can be dropped. Data that the loader has relocated and
+   then made read-only belongs to a segment with PF_W. */
+static int release_code_pages(struct dl_phdr_info* object, size_t size, void* page) {
   (void)size;
   for (int i = 0; i < object->dlpi_phnum; ++i) {
     const ElfW(Phdr)* segment = &object->dlpi_phdr[i];
@@ -83,8 +82,8 @@ int poll(struct pollfd* fds, nfds_t count, int timeout_ms) {
   const int ready = wait_ms(fds, count, kIdleMs);
   if (ready != 0) return ready;
   size_t page = (size_t)sysconf(_SC_PAGESIZE);
-  const int before = errno;
-  dl_iterate_phdr(give_back, &page);
-  errno = before;
+  const int saved_errno = errno;
+  dl_iterate_phdr(release_code_pages, &page);
+  errno = saved_errno;
   return wait_ms(fds, count, timeout_ms < 0 ? -1 : timeout_ms - kIdleMs);
 }
