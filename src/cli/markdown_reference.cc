@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/command/examples.h"
 #include "cli/command/help.h"
+#include "cli/compose/commands/commands.h"
 #include "cli/compose/compose.h"
 #include "cli/format/values.h"
 
