@@ -28,7 +28,7 @@ FLOORS = {
     "network": _LOW,
     "swarm": _LOW + _MIDDLE,
     "dockerfile": _LOW + _MIDDLE,
-    "engine": _LOW + ["container", "image", "network", "dockerfile"],
+    "engine": _LOW + ["container", "image", "network", "dockerfile", "swarm"],
     "ca": _LOW + _MIDDLE + ["swarm"],
     "manager": _LOW + _MIDDLE + ["swarm", "ca"],
     "agent": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager"],
