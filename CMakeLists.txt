@@ -53,6 +53,9 @@ add_executable(panal src/cli/main.cc)
 target_link_libraries(panal PRIVATE panal_cli panal_lab)
 add_executable(panal-unpack src/unpack/main.cc)
 target_link_libraries(panal-unpack PRIVATE panal_unpack)
+foreach(program panald panal panal-unpack)
+  target_precompile_headers(${program} REUSE_FROM pch)
+endforeach()
 
 if(NOT PANAL_SANITIZE)
   # Both programs are short-lived, and loading shared libraries would take half of their run time.
