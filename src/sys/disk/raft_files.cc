@@ -149,12 +149,7 @@ class RaftFiles final : public raft::Disk {
   }
 
  private:
-  // All valid entries of older segments have an index below `number`.
-  std::string segment_path(Index number) const {
-    char name[32];
-    std::snprintf(name, sizeof name, "/log-%016llx", static_cast<unsigned long long>(number));
-    return dir_ + name;
-  }
+  std::string segment_path(Index number) const { return raft_segment_path(dir_, number); }
 
   // This cannot fail, because load() has opened the vault.
   SealPtr new_seal() {

@@ -1,8 +1,14 @@
 #include "sys/disk/raft_segment.h"
 
+#include <fmt/format.h>
+
 #include "raft/codec.h"
 
 namespace panal {
+
+std::string raft_segment_path(const std::string& dir, uint64_t number) {
+  return fmt::format("{}/log-{:016x}", dir, number);
+}
 
 std::unexpected<Error> corrupt_log_error(const std::string& path) {
   return fail(Code::kInternal, "raft: " + path + " is damaged in the middle of the log");

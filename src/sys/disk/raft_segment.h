@@ -4,6 +4,8 @@
 
 namespace panal {
 
+// All valid entries of older segments have an index below `number`.
+std::string raft_segment_path(const std::string& dir, uint64_t number);
 std::unexpected<Error> corrupt_log_error(const std::string& path);
 // Returns how many bytes of the preceding segment are valid, if the segment at `path` records that.
 Result<std::optional<uint64_t>> valid_bytes_of_previous_segment(DurableFiles& files, Vault* vault,
