@@ -74,6 +74,8 @@ class JsonReader {
   void reject_if_nonempty(std::string_view key, std::string_view reason = {});
   void ignore(std::string_view) {}
 
+  template <std::integral T>
+  void decode_integer(const Json& v, T& value, const std::string& path);
   void set_type_error(const std::string& path, std::string_view expected);
   void set_unsupported_error(std::string_view key, std::string_view reason);
 
@@ -143,6 +145,20 @@ void JsonReader::operator()(std::string_view key, T& value) {
   if (const Json* v = find_field(in_, key); v && !v->is_null())
     decode(*v, value, path_.empty() ? std::string(key) : path_ + "." + std::string(key));
 }
+template <std::integral T>
+void JsonReader::decode_integer(const Json& v, T& value, const std::string& path) {
+  int64_t n = 0;
+  if (v.is_int64())
+    n = v.get_int64();
+  else if (v.is_uint64() && std::same_as<T, uint64_t>)
+    return void(value = static_cast<T>(v.get_uint64()));
+  else if (v.is_double() && std::abs(v.get_double()) < 0x1p63 && v.get_double() == std::trunc(v.get_double()))
+    n = static_cast<int64_t>(v.get_double());
+  else
+    return set_type_error(path, "an integer");
+  if (!std::in_range<T>(n)) return set_type_error(path, "an integer in range");
+  value = static_cast<T>(n);
+}
 template <class T>
 void JsonReader::decode(const Json& v, T& value, const std::string& path) {
   if (error_ || v.is_null()) return;
@@ -154,18 +170,7 @@ void JsonReader::decode(const Json& v, T& value, const std::string& path) {
     else
       set_type_error(path, "a boolean");
   } else if constexpr (std::integral<T>) {
-    int64_t n = 0;
-    if (v.is_int64())
-      n = v.get_int64();
-    else if (v.is_uint64() && std::same_as<T, uint64_t>)
-      return void(value = static_cast<T>(v.get_uint64()));
-    else if (v.is_double() && std::abs(v.get_double()) < 0x1p63 &&
-             v.get_double() == std::trunc(v.get_double()))
-      n = static_cast<int64_t>(v.get_double());
-    else
-      return set_type_error(path, "an integer");
-    if (!std::in_range<T>(n)) return set_type_error(path, "an integer in range");
-    value = static_cast<T>(n);
+    decode_integer(v, value, path);
   } else if constexpr (std::floating_point<T>) {
     if (v.is_double())
       value = v.get_double();

@@ -306,9 +306,7 @@ Result<> run(DaemonOptions options) {
   TRY(SeccompProfiles seccomp, prepare_seccomp(options, info));
   report_namespaces(ids, defaults, info);
   const WatchFile watcher = [&loop](const std::string& path) { return watch_file(loop, path); };
-  const OpenLogSink open_sink = [&loop](LogAddress address) {
-    return open_log_sink(loop, std::move(address));
-  };
+  const OpenLogSink open_sink = std::bind_front(open_log_sink, std::ref(loop));
   Containers containers(
       {loop, entropy, runtime, host_files, layers, files, *db, events, images, networks, volumes},
       {.containers_dir = options.data_root + "/containers",

@@ -1,6 +1,7 @@
 // The secondary indexes of the store, which let lookups avoid scanning a table. They are derived from the
 // tables: Store::apply() maintains them, and they are never persisted.
 #pragma once
+#include <functional>
 #include <map>
 #include <set>
 #include <string>

@@ -38,7 +38,8 @@ def include_graph(sources: dict[str, str]) -> dict[str, dict[str, str]]:
 
 
 def cycle_errors(sources: dict[str, str]) -> list[str]:
-    graph, errors = include_graph(sources), []
+    graph = include_graph(sources)
+    errors: list[str] = []
     while True:
         try:
             graphlib.TopologicalSorter(graph).prepare()

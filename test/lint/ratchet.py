@@ -29,7 +29,10 @@ LISTS = "src/model/"  # the specification's fields, one after the other: as long
 # A manager is a node role, so ManagerStatus and Manager are good names; VolumeManager is not.
 FORBIDDEN_ANYWHERE = {"Helper", "Helpers", "Util", "Utils", "Handler", "Handlers", "Impl"}
 FORBIDDEN_LAST = {"Manager", "Managers"}
-ALLOWED_TYPES = set()  # full names, each with its reason beside it
+ALLOWED_TYPES = {  # full names, each with its reason beside it
+    "LabHandler", "LabHandlerOptions", "LabUiHandler", "StackHandler",  # HTTP request handlers
+    "RoleManager",  # SwarmKit's name for the same component
+}
 
 
 # ---- functions -------------------------------------------------------------------------------------------------

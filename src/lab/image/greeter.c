@@ -58,7 +58,7 @@ static int open_listener(void) {
   setsockopt(server, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
   if (is_dual_stack) setsockopt(server, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
   const int bound = is_dual_stack ? bind(server, (const struct sockaddr*)&address, sizeof address)
-                            : bind(server, (const struct sockaddr*)&address_v4, sizeof address_v4);
+                                  : bind(server, (const struct sockaddr*)&address_v4, sizeof address_v4);
   if (bound || listen(server, 128)) {
     perror("saludos: listen");
     exit(1);
