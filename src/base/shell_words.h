@@ -24,7 +24,7 @@ enum class ShellSyntax : uint8_t {
 // Returns nullopt for invalid input, such as an unterminated quote.
 std::optional<std::vector<std::string>> split_shell_words(std::string_view text, ShellSyntax syntax);
 
-/// Quotes `text` for a POSIX shell, unless that is unnecessary.
+// Quotes `text` for a POSIX shell, unless that is unnecessary.
 std::string shell_quote(std::string_view text);
 
 }  // namespace panal

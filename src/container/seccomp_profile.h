@@ -4,7 +4,7 @@
 
 namespace panal {
 
-/// The profile in Docker's JSON format, for seccomp_config().
+// The profile in Docker's JSON format, for seccomp_config().
 std::string builtin_seccomp_profile();
 
 }  // namespace panal

@@ -28,8 +28,8 @@ struct SeccompHost {
   std::string architecture = "amd64";  // Docker's name for it
   int kernel_major = 0, kernel_minor = 0;
 };
-/// Translates a profile in Docker's format into the "linux.seccomp" value of the OCI configuration, for a
-/// container with these capabilities.
+// Translates a profile in Docker's format into the "linux.seccomp" value of the OCI configuration, for a
+// container with these capabilities.
 Result<std::string> seccomp_config(const std::string& profile, const std::vector<std::string>& capabilities,
                                    const SeccompHost& machine);
 
@@ -37,12 +37,12 @@ Result<std::string> seccomp_config(const std::string& profile, const std::vector
 // capability set.
 class SeccompProfiles {
  public:
-  /// `setting` is "builtin", "unconfined", or the path that `text` was read from.
+  // `setting` is "builtin", "unconfined", or the path that `text` was read from.
   SeccompProfiles(std::string setting, std::string text, SeccompHost machine);
   SeccompProfiles(std::string setting, const Result<std::string>&, std::string text, SeccompHost machine)
       : SeccompProfiles(std::move(setting), std::move(text), std::move(machine)) {}
   SeccompProfiles() : SeccompProfiles("unconfined", std::string(), {}) {}
-  /// Validates the profile that was read from a file.
+  // Validates the profile that was read from a file.
   Result<> check() const;
   // Returns the "linux.seccomp" value for a container, or an empty string for no filter.
   Result<std::string> config(const SecurityOptions& options, bool privileged,

@@ -12,16 +12,16 @@
 
 namespace panal {
 
-/// Creates or removes the mounts below /var/lib/docker, as the settings and the presence of Docker require.
+// Creates or removes the mounts below /var/lib/docker, as the settings and the presence of Docker require.
 void reconcile_docker_mounts(const DaemonOptions& options);
 
-/// Removes the mounts of a daemon with the default data root if `data_root` is /var/lib/docker or below it.
+// Removes the mounts of a daemon with the default data root if `data_root` is /var/lib/docker or below it.
 void release_docker_mounts_for(const std::string& data_root);
 
-/// Links the directory in which cAdvisor looks for ID/mount-id to the containers' directories.
+// Links the directory in which cAdvisor looks for ID/mount-id to the containers' directories.
 void link_layer_database(const std::string& data_root);
 
-/// Returns a warning if /etc/docker/daemon.json holds settings that no daemon on this machine reads.
+// Returns a warning if /etc/docker/daemon.json holds settings that no daemon on this machine reads.
 std::vector<std::string> docker_config_warnings(const DaemonOptions& options);
 
 }  // namespace panal

@@ -12,8 +12,8 @@ class Monitoring {
  public:
   Monitoring(AsioLoop& loop, const DaemonOptions& options, Api& api);
 
-  /// Listens on `metrics-addr`, if it is set. A failure does not stop the daemon: it warns and retries, since
-  /// the address may belong to an interface that does not exist yet.
+  // Listens on `metrics-addr`, if it is set. A failure does not stop the daemon: it warns and retries, since
+  // the address may belong to an interface that does not exist yet.
   void start();
   void stop();
 

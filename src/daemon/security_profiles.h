@@ -6,7 +6,7 @@
 
 namespace panal {
 
-/// `setting` is --seccomp-profile. Fails if it names a file that cannot be read or is not a valid profile.
+// `setting` is --seccomp-profile. Fails if it names a file that cannot be read or is not a valid profile.
 Result<SeccompProfiles> read_seccomp_default(const std::string& setting, const std::string& architecture,
                                              const std::string& kernel_version);
 

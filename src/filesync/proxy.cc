@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "buildkit.pb.h"
 #include "io/loop.h"
 #include "io/rpc/transport.h"
-#include "kit.pb.h"
 
 struct stat;
 

@@ -6,7 +6,7 @@
 
 #include "base/file_mode.h"
 #include "base/result.h"
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal {
 

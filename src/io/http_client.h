@@ -35,7 +35,7 @@ struct HttpClientRequest {
   // In PEM: the only CAs to trust, which replace the system's and those in certs_dir, and the client's
   // certificate and key.
   std::string ca_bundle, certificate, key;
-  /// A second directory like certs_dir, of which only the CAs are used.
+  // A second directory like certs_dir, of which only the CAs are used.
   std::string host_certs_dir;
 };
 

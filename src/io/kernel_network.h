@@ -50,8 +50,8 @@ class KernelNetwork {
   virtual Task<Result<>> remove_bridge(std::string name) = 0;
   // Undoes ensure_bridge() on an external bridge. The bridge and its addresses remain.
   virtual Task<Result<>> release_bridge(std::string name) = 0;
-  /// Gives the bridge the alternative name docker0 for as long as Docker is not installed and the name is
-  /// free. An empty name removes the alternative name.
+  // Gives the bridge the alternative name docker0 for as long as Docker is not installed and the name is
+  // free. An empty name removes the alternative name.
   virtual void alias_as_docker0(const std::string& bridge) = 0;
   // Returns the bridge's IPv4 and IPv6 addresses in CIDR form, or none if it does not exist. Fails if the
   // interface is not a bridge.
@@ -84,15 +84,15 @@ class KernelNetwork {
   virtual bool has_ipv6() = 0;
   // Describes whatever may block container traffic on this node.
   virtual std::vector<std::string> warnings() = 0;
-  /// The state of the host's firewall. warnings() reports the same problems as text.
+  // The state of the host's firewall. warnings() reports the same problems as text.
   virtual FirewallStatus firewall_status() = 0;
-  /// Waits until the host's firewall allows the interfaces and ports that exist now, or until that fails.
+  // Waits until the host's firewall allows the interfaces and ports that exist now, or until that fails.
   virtual Task<void> sync_firewall() = 0;
   // Returns the host's {interface, address} pairs for IPv4 and IPv6, without loopback and link-local
   // addresses.
   virtual Result<std::vector<std::pair<std::string, std::string>>> host_addresses() = 0;
 
-  /// Opens the VXLAN port in the host's firewall and drops packets to it from all other addresses.
+  // Opens the VXLAN port in the host's firewall and drops packets to it from all other addresses.
   virtual Task<Result<>> set_vxlan_peers(VxlanPeers peers) = 0;
   // Returns true if the overlay already existed, for example from an earlier daemon process.
   virtual Task<Result<bool>> ensure_overlay(OverlayPlan plan) = 0;
@@ -132,7 +132,7 @@ class KernelNetwork {
   // packet that fits the transport.
   enum class DnsTransport { kUdp, kTcp };
   using DnsHandler = std::function<Task<std::string>(std::string query, DnsTransport transport)>;
-  /// kVisible also installs iptables rules for the resolver, for programs that rewrite Docker's rules.
+  // kVisible also installs iptables rules for the resolver, for programs that rewrite Docker's rules.
   enum class DnsIptables { kNone, kVisible };
   virtual Task<Result<>> serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) = 0;
   virtual void stop_dns(const std::string& ns_path) = 0;
@@ -140,7 +140,7 @@ class KernelNetwork {
     std::string address;
     std::string ns_path;  // The namespace that sends the query; empty for the host's.
   };
-  /// Sends a query to the servers in turn and returns the first usable response.
+  // Sends a query to the servers in turn and returns the first usable response.
   virtual Task<Result<std::string>> forward_dns(std::string query, std::vector<DnsUpstream> servers,
                                                 DnsTransport transport) = 0;
 };

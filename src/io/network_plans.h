@@ -116,7 +116,7 @@ struct MeshTable {
   bool operator==(const MeshTable&) const = default;
 };
 
-/// The hosts that may send VXLAN packets to this node.
+// The hosts that may send VXLAN packets to this node.
 struct VxlanPeers {
   uint16_t port = 0;  // 0 if this node is not in a swarm.
   std::vector<std::string> addresses;

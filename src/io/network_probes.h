@@ -14,7 +14,7 @@ namespace panal {
 class ProbeListener {
  public:
   virtual ~ProbeListener() = default;
-  /// The tags of the probes that have arrived since the last call. Does not wait.
+  // The tags of the probes that have arrived since the last call. Does not wait.
   virtual std::set<std::string> drain() = 0;
 };
 
@@ -23,11 +23,11 @@ enum class ProbeSize { kSmall, kFullMtu };
 class NetworkProbes {
  public:
   virtual ~NetworkProbes() = default;
-  /// Opens a TCP connection to an IP address and closes it.
+  // Opens a TCP connection to an IP address and closes it.
   virtual Task<Result<>> connect(HostPort address, Duration timeout) = 0;
-  /// Listens on a UDP port, in the family of the address.
+  // Listens on a UDP port, in the family of the address.
   virtual Result<std::unique_ptr<ProbeListener>> listen(const HostPort& address) = 0;
-  /// Sends one UDP datagram that a VXLAN socket discards.
+  // Sends one UDP datagram that a VXLAN socket discards.
   virtual Result<> send(const std::string& source, const HostPort& destination, const std::string& tag,
                         ProbeSize size) = 0;
 };

@@ -83,7 +83,7 @@ class RunningExec {
   virtual void resize(int rows, int columns) = 0;
 };
 
-/// One counter of a block device.
+// One counter of a block device.
 struct BlkioCounter {
   uint64_t major = 0, minor = 0;
   std::string op;  // read, write, ...

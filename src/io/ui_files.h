@@ -18,9 +18,9 @@ struct UiFile {
 };
 std::span<const UiFile> ui_files();
 
-/// The uncompressed content of a file.
+// The uncompressed content of a file.
 Result<std::string> read_ui_file(const std::string& name);
-/// Responds with a file, compressed if the client accepts that. Sends nothing if it fails.
+// Responds with a file, compressed if the client accepts that. Sends nothing if it fails.
 Task<Result<>> send_ui_file(HttpExchange& http, std::string name);
 
 }  // namespace panal

@@ -128,7 +128,7 @@ Result<Snapshot> decode_snapshot(const std::string& bytes) {
   return from_proto(in);
 }
 std::string encode_chunk(uint64_t number, const std::optional<std::string>& data) {
-  RaftPiece out;
+  RaftChunk out;
   out.set_number(number);
   if (data)
     out.set_data(*data);
@@ -137,7 +137,7 @@ std::string encode_chunk(uint64_t number, const std::optional<std::string>& data
   return out.SerializeAsString();
 }
 Result<std::optional<std::string>> decode_chunk(uint64_t number, const std::string& bytes) {
-  RaftPiece in;
+  RaftChunk in;
   if (!in.ParseFromString(bytes) || in.number() != number)
     return fail(Code::kInvalid, "raft: malformed snapshot chunk");
   if (in.last()) return std::nullopt;

@@ -110,7 +110,7 @@ class SimWorld {
   void note(const std::string& text);
   // Describes each node in one line, for the report of a failed run.
   std::string describe() const;
-  /// The first violation stops the run.
+  // The first violation stops the run.
   void violate(const std::string& what);
   const std::string& violation() const { return violation_; }
   uint64_t trace_hash() const { return hash_; }

@@ -29,9 +29,9 @@ void fields(A& a, CreateBody& b) {
 // Moves the container-wide MAC address, which clients before API 1.44 send, to the endpoint of the primary
 // network.
 Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::string, Endpoint>& endpoints);
-/// Removes limits that Docker accepts on Linux without applying them. Returns a warning for each.
+// Removes limits that Docker accepts on Linux without applying them. Returns a warning for each.
 std::vector<std::string> discard_unused_limits(Json& body);
-/// Applies the defaults of API version 1.`minor`, and drops or rejects the options that it does not have.
+// Applies the defaults of API version 1.`minor`, and drops or rejects the options that it does not have.
 Result<> apply_api_version(CreateBody& body, int minor, bool cgroup_v2);
 // Rejects a mount that has the options of another mount type.
 Result<> check_mount_options(const Json& body, int minor);

@@ -1,6 +1,6 @@
 // The features that the builder announces in its response to LLBBridge.Ping.
 #pragma once
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal {
 

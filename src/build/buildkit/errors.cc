@@ -2,7 +2,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal {
 

@@ -12,6 +12,7 @@ namespace panal {
 static constexpr size_t kMaxHistoryRecords = 50;  // as many as the client lists
 static constexpr int64_t kMaxAgeSeconds = 48 * 3600;
 static constexpr size_t kMaxRecordBytes = 16 << 20;  // build arguments can be large
+static constexpr const char* kProgressSuffix = ".told";
 static constexpr size_t kMaxProgressBytes = 64 << 20;
 
 // The client chooses the reference, so it is hex-encoded to make a safe file name.
@@ -41,7 +42,7 @@ void BuildHistory::record_started(kit::BuildRecord record) {
 
 void BuildHistory::remove_files(const std::string& ref) {
   (void)::unlink(record_path(ref).c_str());
-  (void)::unlink((record_path(ref) + ".told").c_str());
+  (void)::unlink((record_path(ref) + kProgressSuffix).c_str());
   records_.erase(ref);
 }
 
@@ -59,9 +60,9 @@ Task<Result<>> BuildHistory::store(kit::BuildRecord record, std::vector<std::str
   const std::string file = record_path(record.ref());
   const auto work = [&]() -> Result<> {
     TRYV(make_dirs(dir_, 0700));
-    kit::Pieces chunks;
-    for (auto& chunk : progress) chunks.add_pieces(std::move(chunk));
-    if (!progress.empty()) TRYV(write_file(file + ".told", chunks.SerializeAsString()));
+    kit::Chunks chunks;
+    for (auto& chunk : progress) chunks.add_chunks(std::move(chunk));
+    if (!progress.empty()) TRYV(write_file(file + kProgressSuffix, chunks.SerializeAsString()));
     TRYV(write_file(file + ".new", record.SerializeAsString()));
     if (::rename((file + ".new").c_str(), file.c_str()) != 0) return fail(sys_error(errno, "rename", file));
     return {};
@@ -84,11 +85,13 @@ static std::unexpected<Error> record_not_found(const std::string& ref) {
 
 Task<Result<std::vector<std::string>>> BuildHistory::read_progress(std::string ref) {
   if (!records().contains(ref)) co_return record_not_found(ref);
-  const auto work = [file = record_path(ref) + ".told"] { return read_file(file, kMaxProgressBytes); };
+  const auto work = [file = record_path(ref) + kProgressSuffix] {
+    return read_file(file, kMaxProgressBytes);
+  };
   const auto text = co_await blocking(loop_, work, Lane::kLong);
-  kit::Pieces chunks;
+  kit::Chunks chunks;
   if (!text || !chunks.ParseFromString(*text)) co_return record_not_found(ref);
-  co_return std::vector<std::string>(chunks.pieces().begin(), chunks.pieces().end());
+  co_return std::vector<std::string>(chunks.chunks().begin(), chunks.chunks().end());
 }
 
 Task<Result<>> BuildHistory::set_pinned(std::string ref, bool pinned) {

@@ -6,8 +6,8 @@
 
 #include "base/result.h"
 #include "base/task.h"
+#include "buildkit.pb.h"
 #include "io/loop.h"
-#include "kit.pb.h"
 
 namespace panal {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal {
 

@@ -6,9 +6,9 @@
 
 #include "base/task.h"
 #include "build/buildkit/subrequests.h"
+#include "buildkit.pb.h"
 #include "image/progress.h"
 #include "io/loop.h"
-#include "kit.pb.h"
 
 namespace panal {
 

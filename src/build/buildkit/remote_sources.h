@@ -3,8 +3,8 @@
 // LLB definitions that the builder evaluates.
 #pragma once
 #include "build/builder.h"
+#include "buildkit.pb.h"
 #include "io/async_mutex.h"
-#include "kit.pb.h"
 
 namespace panal {
 

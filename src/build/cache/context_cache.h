@@ -5,7 +5,7 @@
 #include <set>
 
 #include "build/cache/mounts.h"
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal {
 

@@ -45,7 +45,7 @@ class JsonLog {
   // Starts a new JSON file and deletes the oldest.
   Result<> rotate();
 
-  /// Renames conmon's files with rename_legacy_log(), and continues with the new names.
+  // Renames conmon's files with rename_legacy_log(), and continues with the new names.
   Result<> rename_legacy_raw_files();
 
   struct RawPosition {

@@ -11,7 +11,7 @@ namespace panal {
 // A host process keeps its port until it is missing at two checks in a row, so that it survives a restart.
 static constexpr Duration kListenerCheckInterval = 5s;
 
-/// The host's listening sockets. Each table is read at most once, and only if it is needed.
+// The host's listening sockets. Each table is read at most once, and only if it is needed.
 class MeshPorts::Listeners {
  public:
   bool has(const Key& key, ListenScope at) {

@@ -32,11 +32,11 @@ class MeshPorts {
   bool retry(MonoTime now);
 
   Conflict conflict(const Key& key) const;
-  /// Whether another program has the port on IPv6 only.
+  // Whether another program has the port on IPv6 only.
   bool has_ipv6_conflict(const Key& key) const;
-  /// One sentence for each port that this node leaves to another user.
+  // One sentence for each port that this node leaves to another user.
   std::vector<std::string> warnings() const;
-  /// One sentence for each of these ports that the mesh could not take on this node.
+  // One sentence for each of these ports that the mesh could not take on this node.
   std::vector<std::string> warnings_for(const std::set<Key>& keys) const;
 
  private:

@@ -12,7 +12,7 @@ namespace panal {
 
 // The bridge through which containers on overlay networks reach external hosts.
 constexpr const char* kEgressBridge = "docker_gwbridge";
-/// Whether the engine, and not the user, connected the container to `network` to give it a default route.
+// Whether the engine, and not the user, connected the container to `network` to give it a default route.
 inline bool is_egress_endpoint(const Container& container, const std::string& network) {
   return network == kEgressBridge &&
          (container.managed_by_swarm || container.host.network_mode != kEgressBridge);

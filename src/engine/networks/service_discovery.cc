@@ -17,7 +17,7 @@ constexpr std::string_view kTasksPrefix = "tasks.";
 
 bool is_standalone_container(const EndpointRow& row) { return row.service_id.empty(); }
 
-/// One query against one table.
+// One query against one table.
 class Lookup {
  public:
   Lookup(const NetworkTable& table, const NameQuery& query, const std::set<std::string>& silent_nodes)

@@ -22,12 +22,12 @@ struct NameQuery {
   std::string client_address;  // On the queried network.
 };
 
-/// Addresses of both families. Returns nullopt if nothing has the name, and an empty list if the name exists
-/// without an address. Tasks on `silent_nodes` are returned only if there are no others.
+// Addresses of both families. Returns nullopt if nothing has the name, and an empty list if the name exists
+// without an address. Tasks on `silent_nodes` are returned only if there are no others.
 std::optional<std::vector<std::string>> resolve_name(const NetworkTable& table, const NameQuery& query,
                                                      const std::set<std::string>& silent_nodes);
 
-/// The name of the container with this address, without the network's suffix.
+// The name of the container with this address, without the network's suffix.
 std::optional<std::string> resolve_address(const NetworkTable& table, const std::string& address);
 
 }  // namespace panal

@@ -47,7 +47,7 @@ class Grpc {
   virtual ~Grpc() = default;
   // Returns when the connection has closed and all of its calls have finished.
   virtual Task<void> serve(Stream& stream, Handler handler) = 0;
-  /// `stream` must outlive run().
+  // `stream` must outlive run().
   virtual std::shared_ptr<GrpcClient> create_client(Stream& stream) = 0;
 };
 

@@ -36,7 +36,7 @@ inline bool is_manager_method(std::string_view method) {
          method.starts_with("/panal.Dispatcher/") || method.starts_with("/panal.Join/");
 }
 
-/// One bidirectional stream.
+// One bidirectional stream.
 class RpcStream {
  public:
   virtual ~RpcStream() = default;

@@ -26,7 +26,7 @@ Task<Result<Fd>> connect_attach(AsioLoop& loop, std::string path);
 // Resizes the terminal of the container or exec whose conmon works in `dir`.
 void resize_terminal(const std::string& dir, int rows, int columns);
 
-/// Reads newline-terminated JSON lines from a conmon pipe.
+// Reads newline-terminated JSON lines from a conmon pipe.
 class LineReader {
  public:
   LineReader(AsioLoop& loop, Fd fd) : stream_(loop, std::move(fd)) {}

@@ -14,8 +14,8 @@ struct RuntimeWrapper {
   bool empty() const { return before.empty() && after.empty(); }
 };
 
-/// Whether the daemon has an oom_score_adj other than 0. Some conmon versions pass it on to the runtime, so
-/// the shell resets it: a container must not inherit the daemon's protection from the OOM killer.
+// Whether the daemon has an oom_score_adj other than 0. Some conmon versions pass it on to the runtime, so
+// the shell resets it: a container must not inherit the daemon's protection from the OOM killer.
 enum class DaemonOomScore { kDefault, kAdjusted };
 DaemonOomScore daemon_oom_score();
 

@@ -6,8 +6,8 @@
 
 namespace panal {
 
-/// Returns those of "overlay", "nf_tables" and the interface kinds that the kernel reports as unsupported.
-/// Interfaces are created in a temporary network namespace. Without privileges, it returns nothing. Blocks.
+// Returns those of "overlay", "nf_tables" and the interface kinds that the kernel reports as unsupported.
+// Interfaces are created in a temporary network namespace. Without privileges, it returns nothing. Blocks.
 std::set<std::string> missing_kernel_features(const std::vector<std::string>& interface_kinds);
 
 }  // namespace panal

@@ -8,7 +8,7 @@ namespace panal {
 std::unique_ptr<NetworkProbes> make_socket_probes(AsioLoop& loop);
 
 enum class DnsProbe { kResponds, kSilent, kNoRoute };
-/// Queries the server for the root zone's name servers, which reveals no name. Any response counts.
+// Queries the server for the root zone's name servers, which reveals no name. Any response counts.
 Task<DnsProbe> probe_dns_server(AsioLoop& loop, std::string address);
 
 }  // namespace panal

@@ -28,7 +28,7 @@ bool drops_all(const FilterRule& rule) {
   return rule.is_unconditional() && (rule.target == "DROP" || rule.target == "REJECT");
 }
 
-/// Whether no packet gets past the rule. `visited` keeps the search linear.
+// Whether no packet gets past the rule. `visited` keeps the search linear.
 bool is_catch_all(const FilterTable& table, const FilterRule& rule, std::set<std::string>& visited) {
   if (!rule.is_unconditional() || rule.target == kUserChain || is_own_chain(rule.target)) return false;
   if (drops_all(rule)) return true;
@@ -47,7 +47,7 @@ size_t first_catch_all(const FilterTable& table, const Rules& rules) {
   return index;
 }
 
-/// Where a firewall's default handling begins, including the rules that log what it is about to drop.
+// Where a firewall's default handling begins, including the rules that log what it is about to drop.
 size_t start_of_default(const FilterTable& table, const Rules& rules) {
   size_t index = first_catch_all(table, rules);
   for (size_t i = 0; i < index; ++i)
@@ -64,7 +64,7 @@ size_t drop_slot(const FilterTable& table, const Rules& rules) {
   return index;
 }
 
-/// Bridges whose owner decides what may reach them. Panal's containers get no exception there.
+// Bridges whose owner decides what may reach them. Panal's containers get no exception there.
 std::set<std::string> protected_bridges(const FilterTable& table, const FilterSpec& spec) {
   std::set<std::string> out;
   for (const auto& [name, chain] : table) {
@@ -101,7 +101,7 @@ Rules drop_rules(const FilterTable& table, const FilterSpec& spec) {
   return out;
 }
 
-/// The ports that the administrator's own INPUT rules accept, perhaps from some addresses only.
+// The ports that the administrator's own INPUT rules accept, perhaps from some addresses only.
 std::set<std::pair<uint8_t, uint16_t>> accepted_ports(const FilterTable& table) {
   std::set<std::pair<uint8_t, uint16_t>> out;
   std::set<std::string> visited{kInputChain};
@@ -131,7 +131,7 @@ Rules input_rules(const FilterTable& table, const FilterSpec& spec) {
   return out;
 }
 
-/// The edits from `current` to `desired`, in which the rules that stay have their IDs.
+// The edits from `current` to `desired`, in which the rules that stay have their IDs.
 void add_edits(const std::string& chain, const Rules& current, const Rules& desired, Edits& edits) {
   std::set<uint64_t> kept;
   for (const auto& rule : desired) kept.insert(rule.id);
@@ -158,7 +158,7 @@ void reconcile_own_chain(const FilterTable& table, const std::string& chain, Rul
   add_edits(chain, current, desired, edits);
 }
 
-/// The jumps that Panal maintains in one built-in chain. A slot is the number of other rules before a jump.
+// The jumps that Panal maintains in one built-in chain. A slot is the number of other rules before a jump.
 class Jumps {
  public:
   Jumps(const FilterTable& table, std::string chain, bool with_user_chain)
@@ -177,7 +177,7 @@ class Jumps {
     const auto found = slots_.find(target);
     return found == slots_.end() ? 0 : found->second;
   }
-  /// Jumps with the same slot keep the order of these calls.
+  // Jumps with the same slot keep the order of these calls.
   void place(const std::string& target, size_t slot) { desired_.emplace(slot, target); }
 
   void add_edits_to(Edits& edits) const {

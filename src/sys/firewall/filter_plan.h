@@ -21,17 +21,17 @@ struct FilterSpec {
   bool esp = false;
   bool drop_others = false;                  // Drop forwarded packets that no other program accepts.
   std::set<std::string> other_bridges = {};  // Needed with drop_others.
-  /// Docker sets the FORWARD policy to DROP only if it enables forwarding itself. If this is set, Panal does
-  /// that for Docker when it stops dropping.
+  // Docker sets the FORWARD policy to DROP only if it enables forwarding itself. If this is set, Panal does
+  // that for Docker when it stops dropping.
   bool hand_over_to_docker = false;
 };
 
 std::vector<FilterEdit> reconcile_filter(const FilterTable& table, const FilterSpec& spec);
 
-/// The position from 1 of a FORWARD rule that drops all packets before they reach Panal's chain, or 0.
+// The position from 1 of a FORWARD rule that drops all packets before they reach Panal's chain, or 0.
 size_t blocking_rule(const FilterTable& table);
 
-/// Whether the name is that of a bridge that a container or VM manager creates and routes for.
+// Whether the name is that of a bridge that a container or VM manager creates and routes for.
 bool is_managed_bridge(std::string_view name);
 
 }  // namespace panal::firewall

@@ -9,7 +9,7 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-/// Applies the plan as the kernel would, and checks that a second plan is empty.
+// Applies the plan as the kernel would, and checks that a second plan is empty.
 FilterTable reconciled(FilterTable table, const FilterSpec& spec) {
   uint64_t next_id = 1000;
   for (const auto& edit : reconcile_filter(table, spec)) {
@@ -33,7 +33,7 @@ FilterTable reconciled(FilterTable table, const FilterSpec& spec) {
   return table;
 }
 
-/// Each rule as "IN>OUT :PORT TARGET", without the parts that it does not have.
+// Each rule as "IN>OUT :PORT TARGET", without the parts that it does not have.
 Names describe(const FilterTable& table, const std::string& chain) {
   Names out;
   for (const auto& rule : table.at(chain).rules) {

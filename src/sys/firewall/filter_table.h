@@ -34,7 +34,7 @@ struct FilterChain {
 
 using FilterTable = std::map<std::string, FilterChain>;
 
-/// Edits are applied in order, as one transaction.
+// Edits are applied in order, as one transaction.
 struct FilterEdit {
   enum class Kind { kAddChain, kRemoveChain, kInsert, kDelete, kSetDropPolicy };
   Kind kind;

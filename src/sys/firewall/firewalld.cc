@@ -83,7 +83,7 @@ Result<> write_config() {
   return {};
 }
 
-/// Returns whether there was anything to remove.
+// Returns whether there was anything to remove.
 Result<bool> remove_config() {
   bool removed = false;
   for (const auto& file : kConfigFiles) {
@@ -96,7 +96,7 @@ Result<bool> remove_config() {
   return removed;
 }
 
-/// Adds the commands that turn `from` into `to`. firewall-cmd takes only one kind of change in a command.
+// Adds the commands that turn `from` into `to`. firewall-cmd takes only one kind of change in a command.
 void add_commands(std::vector<std::vector<std::string>>& commands, const std::string& scope,
                   const std::string& noun, const std::set<std::string>& from,
                   const std::set<std::string>& to) {

@@ -21,13 +21,13 @@ class Firewalld {
   };
 
   explicit Firewalld(AsioLoop& loop) : loop_(loop) {}
-  /// Returns whether firewalld runs. After a failure, it repeats the error until the backoff has passed.
+  // Returns whether firewalld runs. After a failure, it repeats the error until the backoff has passed.
   Task<Result<bool>> reconcile(Spec spec);
-  /// Removes the zone and the policies, if they exist.
+  // Removes the zone and the policies, if they exist.
   Task<Result<>> uninstall();
 
  private:
-  /// The handles of firewalld's table and of a chain in it, which change with each reload. 0: not running.
+  // The handles of firewalld's table and of a chain in it, which change with each reload. 0: not running.
   using Instance = std::pair<uint64_t, uint64_t>;
 
   Task<Result<>> apply(Spec spec);

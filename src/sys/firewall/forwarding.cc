@@ -7,7 +7,7 @@
 
 namespace panal::firewall {
 
-/// The files that hold the setting. They all have the same value.
+// The files that hold the setting. They all have the same value.
 static std::vector<std::string> paths_of(IpVersion version) {
   if (version == IpVersion::k6) return {"/proc/sys/net/ipv6/conf/all/forwarding"};
   return {"/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv4/conf/all/forwarding"};

@@ -19,7 +19,7 @@ static constexpr Duration kSyncTimeout = 30s;
 
 static const char* name_of(IpVersion version) { return version == IpVersion::k4 ? "IPv4" : "IPv6"; }
 
-/// Returns whether the item is new.
+// Returns whether the item is new.
 template <class T>
 static bool add_once(std::vector<T>& items, const T& item) {
   if (std::ranges::count(items, item) > 0) return false;

@@ -22,7 +22,7 @@ class HostFirewall {
   Result<> start();
   void stop();
 
-  /// kShared: the bridge may carry the host's own traffic, so it keeps its firewalld zone.
+  // kShared: the bridge may carry the host's own traffic, so it keeps its firewalld zone.
   enum class Ownership { kOwn, kShared };
   void add_interface(const std::string& name, Ownership ownership);
   void remove_interface(const std::string& name);
@@ -31,10 +31,10 @@ class HostFirewall {
   void add_encrypted_port(uint16_t port);
   void remove_encrypted_port(uint16_t port);
   void require_forwarding(IpVersion version);
-  /// Waits until everything declared so far has been applied, or has failed.
+  // Waits until everything declared so far has been applied, or has failed.
   Task<void> sync();
 
-  /// Another program has changed its rules.
+  // Another program has changed its rules.
   void recheck();
   FirewallStatus status() const;
 
@@ -51,7 +51,7 @@ class HostFirewall {
   bool is_idle(const Reconciler& reconciler) const;
   Task<void> run_iptables();
   Task<void> run_firewalld();
-  /// Returns false if a step failed.
+  // Returns false if a step failed.
   Task<bool> reconcile_filters(FirewallStatus& status);
   Task<Result<>> reconcile_version(IpVersion version, FirewallStatus& status);
   Task<Result<>> reconcile_firewalld(FirewallStatus& status);

@@ -65,7 +65,7 @@ Task<Result<>> apply_edits(AsioLoop& loop, IpVersion version, Backend backend,
   co_return Result<>{};
 }
 
-/// Returns the table once it matches `spec`.
+// Returns the table once it matches `spec`.
 Task<Result<FilterTable>> reconcile_backend(AsioLoop& loop, IpVersion version, Backend backend,
                                             FilterSpec spec) {
   const bool is_default = backend == default_backend();

@@ -16,8 +16,8 @@ struct IptablesState {
 
 Task<Result<IptablesState>> reconcile_iptables(AsioLoop& loop, IpVersion version, FilterSpec spec);
 
-/// The legacy backend sends no notifications. This value changes when a rule is added or removed there. It is
-/// std::nullopt if the backend is not installed.
+// The legacy backend sends no notifications. This value changes when a rule is added or removed there. It is
+// std::nullopt if the backend is not installed.
 std::optional<std::string> legacy_fingerprint();
 
 }  // namespace panal::firewall

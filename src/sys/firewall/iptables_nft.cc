@@ -50,7 +50,7 @@ std::optional<T> struct_of(const nlattr* a) {
   return out;
 }
 
-/// Reads the expressions of one rule in order.
+// Reads the expressions of one rule in order.
 class RuleReader {
  public:
   RuleReader(IpVersion version, FilterRule& rule)

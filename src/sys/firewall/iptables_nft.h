@@ -7,10 +7,10 @@
 
 namespace panal::firewall {
 
-/// Empty if there is no such table.
+// Empty if there is no such table.
 Result<FilterTable> read_nft_filter(IpVersion version);
 Result<> apply_nft_edits(IpVersion version, const std::vector<FilterEdit>& edits);
-/// Removes the table if all it has is an empty FORWARD chain that accepts.
+// Removes the table if all it has is an empty FORWARD chain that accepts.
 Result<> remove_unused_nft_filter(IpVersion version);
 
 }  // namespace panal::firewall

@@ -32,7 +32,7 @@ uint8_t protocol_number(std::string_view name) {
   return name == "esp" || name == "50" ? IPPROTO_ESP : 0;
 }
 
-/// Returns false if the option is a condition that `rule` cannot express in full.
+// Returns false if the option is a condition that `rule` cannot express in full.
 bool read_option(const std::string& option, const std::string& value, FilterRule& rule) {
   if (option == "-m") return value == "tcp" || value == "udp" || value == "comment";
   if (option == "-i" || option == "-o") {

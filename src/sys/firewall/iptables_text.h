@@ -6,9 +6,9 @@
 
 namespace panal::firewall {
 
-/// Options that it does not know count as conditions, and lines that it does not know are skipped.
+// Options that it does not know count as conditions, and lines that it does not know are skipped.
 FilterTable parse_iptables_save(std::string_view text);
-/// The input for `iptables-restore --noflush`.
+// The input for `iptables-restore --noflush`.
 std::string format_iptables_restore(const std::vector<FilterEdit>& edits);
 
 }  // namespace panal::firewall

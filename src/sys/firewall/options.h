@@ -13,8 +13,8 @@ struct FirewallOptions {
   bool ip_forward_no_drop = false;  // after enabling it, forward other traffic too
 };
 
-/// Removes Panal's rules from iptables and firewalld, and disables IP forwarding if Panal enabled it and no
-/// other program needs it. The daemon must be stopped. Blocks, and runs an event loop of its own.
+// Removes Panal's rules from iptables and firewalld, and disables IP forwarding if Panal enabled it and no
+// other program needs it. The daemon must be stopped. Blocks, and runs an event loop of its own.
 Result<> remove_firewall_rules(const std::string& exec_root);
 
 }  // namespace panal

@@ -45,7 +45,7 @@ void OtherBridges::stop() {
   if (notifications_) notifications_->close();
 }
 
-/// Returns whether the list may have changed.
+// Returns whether the list may have changed.
 bool OtherBridges::read_notifications() {
   bool changed = false;
   alignas(8) std::array<char, 16384> buffer;

@@ -11,7 +11,7 @@ class OtherBridges {
   OtherBridges(AsioLoop& loop, Scope& scope, std::function<void()> on_change)
       : loop_(loop), scope_(scope), on_change_(std::move(on_change)) {}
 
-  /// From the first call on, `on_change` is called when a bridge is created or removed.
+  // From the first call on, `on_change` is called when a bridge is created or removed.
   Task<Result<std::set<std::string>>> list();
   void stop();
 
@@ -27,7 +27,7 @@ class OtherBridges {
   bool is_stale_ = true;
 };
 
-/// Blocking.
+// Blocking.
 Result<std::set<std::string>> list_other_bridges();
 
 }  // namespace panal::firewall

@@ -23,7 +23,7 @@ struct FirewallState {
   bool operator==(const FirewallState&) const = default;
 };
 
-/// Returns the empty state if there is none from this boot.
+// Returns the empty state if there is none from this boot.
 Result<FirewallState> load_state(const std::string& exec_root);
 Result<> save_state(const std::string& exec_root, const FirewallState& state);
 

@@ -10,7 +10,7 @@
 namespace panal {
 namespace {
 
-/// IPv4 addresses are stored in their IPv4-mapped form, so that both spellings compare equal.
+// IPv4 addresses are stored in their IPv4-mapped form, so that both spellings compare equal.
 using IpBytes = std::array<uint8_t, 16>;
 constexpr int kMappedPrefixBits = 96;
 constexpr IpBytes kMappedPrefix = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};

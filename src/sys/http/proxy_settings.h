@@ -17,7 +17,7 @@ struct ProxySettings {
   std::string no_proxy;
 };
 
-/// `variable` returns the value of an environment variable, or "". Uppercase names take precedence.
+// `variable` returns the value of an environment variable, or "". Uppercase names take precedence.
 ProxySettings proxy_settings(const std::function<std::string(const std::string& name)>& variable);
 
 struct ProxyServer {
@@ -27,20 +27,20 @@ struct ProxyServer {
   std::string password;
 
   bool has_credentials() const { return !username.empty() || !password.empty(); }
-  /// With an explicit port and with the credentials, so it must not be logged.
+  // With an explicit port and with the credentials, so it must not be logged.
   std::string url() const;
 };
 
-/// Parses a URL or HOST[:PORT]. An error never contains the text, which may hold a password.
+// Parses a URL or HOST[:PORT]. An error never contains the text, which may hold a password.
 Result<ProxyServer> parse_proxy(std::string_view text);
 
-/// Whether `no_proxy` excludes the target. Loopback addresses and "localhost" are always excluded.
+// Whether `no_proxy` excludes the target. Loopback addresses and "localhost" are always excluded.
 bool bypasses_proxy(std::string_view no_proxy, const HostPort& target);
 
 enum class TargetScheme { kHttp, kHttps };
 
-/// Returns nullopt for a direct connection. Unlike Go, an invalid setting is an error, so that traffic does
-/// not bypass the proxy unnoticed.
+// Returns nullopt for a direct connection. Unlike Go, an invalid setting is an error, so that traffic does
+// not bypass the proxy unnoticed.
 Result<std::optional<ProxyServer>> select_proxy(const ProxySettings& settings, TargetScheme scheme,
                                                 const HostPort& target);
 

@@ -12,7 +12,7 @@ namespace panal {
 
 class AsyncFd {
  public:
-  /// Takes ownership of `fd` and makes it non-blocking.
+  // Takes ownership of `fd` and makes it non-blocking.
   AsyncFd(AsioLoop& loop, Fd fd);
   ~AsyncFd();
   AsyncFd(const AsyncFd&) = delete;

@@ -24,7 +24,7 @@ class NamespaceGuard {
 bool is_namespace(const std::string& path);
 // Sets a key such as "net/ipv4/ip_forward" in the calling thread's namespace.
 Result<> sysctl(const std::string& key, const std::string& value);
-/// Sets net.ipv6.conf.INTERFACE.KEY. Does nothing if the kernel or the interface has no IPv6.
+// Sets net.ipv6.conf.INTERFACE.KEY. Does nothing if the kernel or the interface has no IPv6.
 Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const std::string& value);
 Result<> create_net_namespace(const std::string& path);
 Result<> remove_net_namespace(const std::string& path);

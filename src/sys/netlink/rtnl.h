@@ -38,7 +38,7 @@ struct LinkInfo {
   uint32_t index = 0, master = 0, group = 0;
   bool is_isolated = false;  // As a bridge port.
 };
-/// Reads an RTM_NEWLINK or RTM_DELLINK message.
+// Reads an RTM_NEWLINK or RTM_DELLINK message.
 LinkInfo parse_link(const nlmsghdr* message);
 
 class Rtnl {
@@ -53,7 +53,7 @@ class Rtnl {
   // The interface must be down.
   Result<> rename(const std::string& name, const std::string& new_name);
   Result<> remove(const std::string& name);
-  /// An alternative name works wherever the kernel looks an interface up by name.
+  // An alternative name works wherever the kernel looks an interface up by name.
   Result<> add_altname(const std::string& name, const std::string& altname);
   Result<> remove_altname(const std::string& name, const std::string& altname);
   Result<> set_up(const std::string& name);
@@ -62,7 +62,7 @@ class Rtnl {
   Result<> set_mtu(const std::string& name, int mtu);
   Result<> set_mac(const std::string& name, const std::string& mac);
   Result<> set_isolated(const std::string& name);
-  /// Lets frames leave through the bridge port on which they arrived.
+  // Lets frames leave through the bridge port on which they arrived.
   Result<> set_hairpin(const std::string& name);
   Result<> set_group(const std::string& name, uint32_t group);
   Result<> add_address(const std::string& name, const std::string& cidr);

@@ -10,13 +10,13 @@
 
 namespace panal {
 
-/// The kernel isolates two ports if both have the flag. A port without it relies on nft::isolation_table().
+// The kernel isolates two ports if both have the flag. A port without it relies on nft::isolation_table().
 enum class PortIsolation { kFlag, kRules };
 
 Result<> configure_bridge_port(Rtnl& rtnl, const AttachPlan& plan, PortIsolation isolation);
 
-/// Adds the isolated ports of earlier releases to the group that the rules match. Returns whether any port
-/// relies on the rules.
+// Adds the isolated ports of earlier releases to the group that the rules match. Returns whether any port
+// relies on the rules.
 Result<bool> adopt_isolated_ports();
 
 }  // namespace panal

@@ -13,7 +13,7 @@ namespace panal {
 class Docker0Alias {
  public:
   Docker0Alias(AsioLoop& loop, Scope& scope) : loop_(loop), scope_(scope) {}
-  /// Moves the name to `bridge` if it is available. An empty `bridge` only removes it.
+  // Moves the name to `bridge` if it is available. An empty `bridge` only removes it.
   void assign(const std::string& bridge);
 
  private:

@@ -23,13 +23,13 @@ inline const nlattr* find_attribute(const nlmsghdr* message, int type) {
   return out;
 }
 
-/// The handle of a table, chain or rule; 0 if the message has none.
+// The handle of a table, chain or rule; 0 if the message has none.
 inline uint64_t handle_of(const nlmsghdr* message, int type) {
   const nlattr* handle = find_attribute(message, type);
   return handle ? be64toh(mnl_attr_get_u64(handle)) : 0;
 }
 
-/// Calls `each(name, content)` for the expressions of a rule.
+// Calls `each(name, content)` for the expressions of a rule.
 template <class F>
 void each_expression(const nlattr* expressions, const F& each) {
   if (!expressions) return;

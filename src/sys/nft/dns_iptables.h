@@ -10,11 +10,11 @@
 
 namespace panal::nft {
 
-/// The rules' target on 127.0.0.11. It is fixed, so that rewritten rules still work after a daemon restart,
-/// and it lies above the default range of ephemeral ports.
+// The rules' target on 127.0.0.11. It is fixed, so that rewritten rules still work after a daemon restart,
+// and it lies above the default range of ephemeral ports.
 constexpr uint16_t kIptablesDnsPort = 61053;
 
-/// In the calling thread's namespace. Does nothing if the table "ip nat" already exists there.
+// In the calling thread's namespace. Does nothing if the table "ip nat" already exists there.
 Result<> add_dns_iptables_rules();
 
 }  // namespace panal::nft

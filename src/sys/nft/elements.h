@@ -39,7 +39,7 @@ class Transaction {
  public:
   void add(Family family, std::string table, std::string set, std::string key, std::string data = {});
   void add_goto(Family family, std::string table, std::string map, std::string key, std::string chain);
-  /// Adds the keys from `first` up to, but not including, `end` to a set with the flag "interval".
+  // Adds the keys from `first` up to, but not including, `end` to a set with the flag "interval".
   void add_range(Family family, const std::string& table, const std::string& set, std::string first,
                  std::string end);
   void remove(Family family, std::string table, std::string set, std::string key);

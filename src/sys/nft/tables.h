@@ -8,9 +8,9 @@
 
 namespace panal::nft {
 
-/// The interface group of Panal's bridges and of panal-gw. The rules recognize them by it.
+// The interface group of Panal's bridges and of panal-gw. The rules recognize them by it.
 constexpr unsigned kBridgeGroup = 0x4443;
-/// The interface group of the bridge ports in networks with icc=false.
+// The interface group of the bridge ports in networks with icc=false.
 constexpr unsigned kIsolatedGroup = 0x4444;
 // Each endpoint count up to this has its own chain. Larger services use the next larger of the wide chains.
 constexpr int kExactChains = 64;
@@ -18,7 +18,7 @@ constexpr int kExactChains = 64;
 constexpr std::string_view kCommentPrefix = "panal-";
 // The host's table for bridges, published ports and the filtering of forwarded traffic.
 std::string engine_table();
-/// Drops frames between isolated bridge ports, except those that were sent to the gateway.
+// Drops frames between isolated bridge ports, except those that were sent to the gateway.
 std::string isolation_table();
 // Returns the comment in a table's text, which identifies its version.
 std::string version_comment_of(const std::string& text);

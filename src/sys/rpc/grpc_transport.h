@@ -37,7 +37,7 @@ class GrpcTransport final : public Transport {
   void recheck_peers() override;
   Result<> listen(const std::string& address, uint16_t port) override;
   void stop_listening() override;
-  /// Receives all listening ports whenever they change.
+  // Receives all listening ports whenever they change.
   std::function<void(std::set<uint16_t>)> on_listening;
   void stop();
   // Call it after stop() to wait for all coroutines.

@@ -25,7 +25,7 @@ class Registry {
   void push(const std::string& image);
   // Pins the image of a service that follows its tag, as the docker CLI does.
   void pin(ServiceSpec& spec);
-  /// Reports a plan that moves a service to an image that was pushed before the one that it has.
+  // Reports a plan that moves a service to an image that was pushed before the one that it has.
   void check_no_downgrade(const Store& store, const Command& command) const;
   Task<Result<std::string>> look_up(SimNode* caller, std::string image, std::shared_ptr<CancelToken> cancel);
   // Describes how the service lags behind its tag, or returns an empty string.

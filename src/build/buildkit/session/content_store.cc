@@ -1,6 +1,6 @@
 #include "build/buildkit/session/content_store.h"
 
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal {
 
@@ -60,7 +60,7 @@ Source ClientContentStore::read_blob(std::string digest) const {
       CO_TRYV(co_await (*stream)->write(request.SerializeAsString()));
       (*stream)->finish();
     }
-    co_return co_await read_data_chunk<kit::BlobPiece>(**stream, "blob");
+    co_return co_await read_data_chunk<kit::BlobChunk>(**stream, "blob");
   };
 }
 

@@ -1,7 +1,7 @@
 #include "build/buildkit/session/services.h"
 
+#include "buildkit.pb.h"
 #include "filesync/proxy.h"
-#include "kit.pb.h"
 
 namespace panal {
 

@@ -3,9 +3,9 @@
 #pragma once
 #include <algorithm>
 
+#include "buildkit.pb.h"
 #include "io/rpc/grpc.h"
 #include "io/stream.h"
-#include "kit.pb.h"
 
 namespace panal {
 

@@ -1,7 +1,7 @@
 // Converts BuildKit status messages to the JSON that buildx prints for --progress=rawjson.
 #pragma once
 #include "base/json.h"
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal::cli {
 

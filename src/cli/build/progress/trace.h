@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "kit.pb.h"
+#include "buildkit.pb.h"
 
 namespace panal::cli {
 

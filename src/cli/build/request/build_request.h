@@ -2,10 +2,10 @@
 // offers. A BuildRequest owns the temporary directories and SSH agents that the build needs.
 #pragma once
 #include "base/archive_magic.h"
+#include "buildkit.pb.h"
 #include "cli/build/session/session_server.h"
 #include "cli/build/session/ssh_key_agent.h"
 #include "cli/command/session.h"
-#include "kit.pb.h"
 
 namespace panal::cli {
 

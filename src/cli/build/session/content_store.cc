@@ -8,8 +8,8 @@
 #include "base/fd.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "buildkit.pb.h"
 #include "client/client.h"
-#include "kit.pb.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::cli {
@@ -93,7 +93,7 @@ Task<Result<>> ContentStore::serve_read(RpcStream& stream) const {
     const ssize_t n = ::pread(file.get(), data.data(), max_bytes, offset);
     if (n < 0) co_return fail(sys_error(errno, "read", path));
     if (n == 0) break;
-    kit::BlobPiece chunk;
+    kit::BlobChunk chunk;
     chunk.set_offset(offset);
     chunk.set_data(data.substr(0, static_cast<size_t>(n)));
     CO_TRYV(co_await stream.write(chunk.SerializeAsString()));
