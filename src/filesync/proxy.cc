@@ -11,7 +11,7 @@ Task<void> copy_to_rpc_stream(Stream& from, RpcStream& to) {
   for (;;) {
     const auto n = co_await from.read(buffer);
     if (!n || *n == 0) break;
-    kit::Bytes data_message;
+    buildkit::Bytes data_message;
     data_message.set_data(std::string(buffer.data(), *n));
     if (!co_await to.write(data_message.SerializeAsString())) break;
   }
@@ -20,7 +20,7 @@ Task<void> copy_to_rpc_stream(Stream& from, RpcStream& to) {
 Task<void> copy_from_rpc_stream(RpcStream& from, Stream& to) {
   for (;;) {
     const auto message = co_await from.read();
-    kit::Bytes data_message;
+    buildkit::Bytes data_message;
     if (!message || !*message || !data_message.ParseFromString(**message)) break;
     if (!co_await to.write(data_message.data())) break;
   }

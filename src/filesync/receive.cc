@@ -28,11 +28,11 @@ class FileReceiver {
   FileReceiver(RpcStream& stream, ReceiveProgress on_progress)
       : stream_(stream), on_progress_(std::move(on_progress)) {}
 
-  Task<Result<std::vector<kit::Stat>>> read_file_list() {
-    std::vector<kit::Stat> out;
+  Task<Result<std::vector<buildkit::Stat>>> read_file_list() {
+    std::vector<buildkit::Stat> out;
     for (;;) {
-      CO_TRY(kit::Packet packet, co_await read_packet());
-      if (packet.type() != kit::Packet::STAT)
+      CO_TRY(buildkit::Packet packet, co_await read_packet());
+      if (packet.type() != buildkit::Packet::STAT)
         co_return fail(Code::kInvalid, "file transfer failed: the client did not send a file list");
       if (!packet.has_stat()) break;
       if (out.size() >= kMaxFileListEntries)
@@ -54,8 +54,8 @@ class FileReceiver {
     // them.
     const auto send_requests = [&]() -> Task<void> {
       for (const uint32_t id : ids) {
-        kit::Packet request;
-        request.set_type(kit::Packet::REQUEST);
+        buildkit::Packet request;
+        request.set_type(buildkit::Packet::REQUEST);
         request.set_id(id);
         if (!co_await stream_.write(request.SerializeAsString())) co_return;
       }
@@ -65,8 +65,8 @@ class FileReceiver {
     if (!result) stream_.cancel();
     co_await requests.join();
     CO_TRYV(result);
-    kit::Packet end;
-    end.set_type(kit::Packet::END);
+    buildkit::Packet end;
+    end.set_type(buildkit::Packet::END);
     CO_TRYV(co_await stream_.write(end.SerializeAsString()));
     stream_.finish();
     for (;;) {
@@ -78,8 +78,8 @@ class FileReceiver {
  private:
   Task<Result<>> read_files(std::set<uint32_t> pending, const ChunkHandler& on_chunk) {
     while (!pending.empty()) {
-      CO_TRY(kit::Packet packet, co_await read_packet());
-      if (packet.type() != kit::Packet::DATA || !pending.contains(packet.id()))
+      CO_TRY(buildkit::Packet packet, co_await read_packet());
+      if (packet.type() != buildkit::Packet::DATA || !pending.contains(packet.id()))
         co_return fail(Code::kInvalid, "file transfer failed: the client sent a file that was not requested");
       if (packet.data().empty()) pending.erase(packet.id());
       CO_TRYV(co_await on_chunk(packet.id(), std::move(*packet.mutable_data())));
@@ -87,13 +87,13 @@ class FileReceiver {
     co_return Result<>{};
   }
 
-  Task<Result<kit::Packet>> read_packet() {
+  Task<Result<buildkit::Packet>> read_packet() {
     CO_TRY(const auto message, co_await stream_.read());
     if (!message) co_return fail(Code::kInvalid, "file transfer failed: the stream ended unexpectedly");
-    kit::Packet packet;
+    buildkit::Packet packet;
     if (!packet.ParseFromString(*message))
       co_return fail(Code::kInvalid, "file transfer failed: malformed packet");
-    if (packet.type() == kit::Packet::ERROR)
+    if (packet.type() == buildkit::Packet::ERROR)
       co_return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
     if (on_progress_) on_progress_(bytes_ += static_cast<int64_t>(message->size()));
     co_return packet;
@@ -107,12 +107,12 @@ class FileReceiver {
 // ---- File system
 
 struct FileChunk {
-  const kit::Stat* stat;
+  const buildkit::Stat* stat;
   std::string data;
   bool first, last;
 };
 
-timespec modification_time(const kit::Stat& info) {
+timespec modification_time(const buildkit::Stat& info) {
   return {static_cast<time_t>(info.modified() / 1'000'000'000),
           static_cast<long>(info.modified() % 1'000'000'000)};
 }
@@ -177,12 +177,12 @@ class BatchWriter {
   Result<> result_;
 };
 
-bool has_same_metadata(const kit::Stat& a, const kit::Stat& b) {
+bool has_same_metadata(const buildkit::Stat& a, const buildkit::Stat& b) {
   return a.mode() == b.mode() && a.size() == b.size() && a.modified() == b.modified() &&
          a.link() == b.link() && a.device_major() == b.device_major() && a.device_minor() == b.device_minor();
 }
 
-Result<> create_special_file(const std::string& path, const kit::Stat& info, uint32_t mode) {
+Result<> create_special_file(const std::string& path, const buildkit::Stat& info, uint32_t mode) {
   (void)::unlink(path.c_str());
   if (S_ISSOCK(mode)) return {};
   const timespec times[] = {modification_time(info), modification_time(info)};
@@ -212,20 +212,20 @@ Result<> remove_conflicting_entry(const std::string& path, bool for_dir) {
 // Removes deleted entries and creates those that have no content. Returns the indexes of the files to
 // request.
 Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
-                                                     const std::vector<kit::Stat>& entries,
-                                                     const std::vector<kit::Stat>& known, bool shared) {
-  std::unordered_map<std::string_view, const kit::Stat*> old_entries, new_entries;
+                                                     const std::vector<buildkit::Stat>& entries,
+                                                     const std::vector<buildkit::Stat>& known, bool shared) {
+  std::unordered_map<std::string_view, const buildkit::Stat*> old_entries, new_entries;
   old_entries.reserve(known.size());
   new_entries.reserve(entries.size());
   for (const auto& entry : known) old_entries[entry.path()] = &entry;
   for (const auto& entry : entries) new_entries[entry.path()] = &entry;
-  const auto kind = [](const kit::Stat& info) { return unix_mode(info.mode()) & S_IFMT; };
+  const auto kind = [](const buildkit::Stat& info) { return unix_mode(info.mode()) & S_IFMT; };
   for (const auto& [path, old] : old_entries)
     if (const auto it = new_entries.find(path); it == new_entries.end() || kind(*it->second) != kind(*old))
       TRYV(remove_tree(root + "/" + std::string(path)));
   std::vector<uint32_t> missing;
   for (uint32_t i = 0; i < entries.size(); ++i) {
-    const kit::Stat& entry = entries[i];
+    const buildkit::Stat& entry = entries[i];
     const uint32_t mode = unix_mode(entry.mode());
     const std::string path = root + "/" + entry.path();
     if (shared) TRYV(remove_conflicting_entry(path, S_ISDIR(mode)));
@@ -244,7 +244,7 @@ Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
 
 // Creates hard links, whose targets must exist first. Then sets the modes and times of directories, which
 // creating their entries has changed.
-Result<> apply_links_and_times(const std::string& root, const std::vector<kit::Stat>& entries) {
+Result<> apply_links_and_times(const std::string& root, const std::vector<buildkit::Stat>& entries) {
   for (const auto& entry : entries) {
     if (!S_ISREG(unix_mode(entry.mode())) || entry.link().empty()) continue;
     const std::string path = root + "/" + entry.path();
@@ -263,8 +263,8 @@ Result<> apply_links_and_times(const std::string& root, const std::vector<kit::S
   return {};
 }
 
-Result<> validate_hard_links(const std::vector<kit::Stat>& entries) {
-  const auto is_link = [](const kit::Stat& entry) {
+Result<> validate_hard_links(const std::vector<buildkit::Stat>& entries) {
+  const auto is_link = [](const buildkit::Stat& entry) {
     return S_ISREG(unix_mode(entry.mode())) && !entry.link().empty();
   };
   if (std::ranges::none_of(entries, is_link)) return {};
@@ -308,15 +308,15 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
 }
 
 Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
-                                                  std::optional<std::vector<kit::Stat>> existing_entries,
+                                                  std::optional<std::vector<buildkit::Stat>> existing_entries,
                                                   ReceiveProgress on_progress) {
   const bool shared = !existing_entries;
-  const std::vector<kit::Stat> known =
-      existing_entries ? std::move(*existing_entries) : std::vector<kit::Stat>{};
+  const std::vector<buildkit::Stat> known =
+      existing_entries ? std::move(*existing_entries) : std::vector<buildkit::Stat>{};
   FileReceiver receiver(stream, std::move(on_progress));
   CO_TRY(auto entries, co_await receiver.read_file_list());
   CO_TRYV(validate_hard_links(entries));
-  const auto equal = [](const kit::Stat& a, const kit::Stat& b) {
+  const auto equal = [](const buildkit::Stat& a, const buildkit::Stat& b) {
     return a.path() == b.path() && has_same_metadata(a, b);
   };
   const bool unchanged = std::ranges::equal(entries, known, equal);

@@ -19,7 +19,7 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
                                                                      ReceiveProgress on_progress);
 
 struct ReceivedDirectory {
-  std::vector<kit::Stat> entries;
+  std::vector<buildkit::Stat> entries;
   bool changed = false;  // whether `entries` differ from the previous content
 };
 
@@ -27,7 +27,7 @@ struct ReceivedDirectory {
 // current content of `root`. Pass nullopt for a directory that others also write to: their files are kept
 // unless they conflict.
 Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
-                                                  std::optional<std::vector<kit::Stat>> existing_entries,
+                                                  std::optional<std::vector<buildkit::Stat>> existing_entries,
                                                   ReceiveProgress on_progress);
 
 }  // namespace panal

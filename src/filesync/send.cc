@@ -11,8 +11,8 @@
 
 namespace panal {
 
-Result<kit::Stat> make_stat_entry(const std::string& file, const struct stat& info) {
-  kit::Stat out;
+Result<buildkit::Stat> make_stat_entry(const std::string& file, const struct stat& info) {
+  buildkit::Stat out;
   out.set_mode(go_mode(info.st_mode));
   out.set_modified(info.st_mtim.tv_sec * 1'000'000'000 + info.st_mtim.tv_nsec);
   if (S_ISREG(info.st_mode)) out.set_size(info.st_size);
@@ -31,8 +31,8 @@ static Task<Result<>> send_file(Loop& loop, RpcStream& stream, const std::string
                                 int64_t& bytes) {
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
   if (!file) co_return fail(sys_error(errno, "open", path));
-  kit::Packet packet;
-  packet.set_type(kit::Packet::DATA);
+  buildkit::Packet packet;
+  packet.set_type(buildkit::Packet::DATA);
   packet.set_id(id);
   for (;;) {
     const auto work = [&file]() -> Result<std::string> {
@@ -56,29 +56,29 @@ static Task<Result<>> send_file(Loop& loop, RpcStream& stream, const std::string
 
 Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, SendProgress on_progress) {
   for (const auto& entry : list.entries) {
-    kit::Packet packet;
+    buildkit::Packet packet;
     *packet.mutable_stat() = entry;
     CO_TRYV(co_await stream.write(packet.SerializeAsString()));
   }
-  CO_TRYV(co_await stream.write(kit::Packet().SerializeAsString()));
+  CO_TRYV(co_await stream.write(buildkit::Packet().SerializeAsString()));
   int64_t bytes = 0;
   for (;;) {
     CO_TRY(const auto message, co_await stream.read());
-    kit::Packet packet;
+    buildkit::Packet packet;
     if (!message || !packet.ParseFromString(*message))
       co_return fail(Code::kInvalid,
                      "file transfer failed: the receiver did not confirm that it received the files");
-    if (packet.type() == kit::Packet::ERROR)
+    if (packet.type() == buildkit::Packet::ERROR)
       co_return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
-    if (packet.type() == kit::Packet::END) break;
-    if (packet.type() != kit::Packet::REQUEST || packet.id() >= list.entries.size() ||
+    if (packet.type() == buildkit::Packet::END) break;
+    if (packet.type() != buildkit::Packet::REQUEST || packet.id() >= list.entries.size() ||
         !S_ISREG(unix_mode(list.entries[packet.id()].mode())))
       co_return fail(Code::kInvalid, "file transfer failed: the receiver requested an unknown file");
     CO_TRYV(co_await send_file(loop, stream, list.local_paths[packet.id()], packet.id(), bytes));
     if (on_progress) on_progress(bytes);
   }
-  kit::Packet end;
-  end.set_type(kit::Packet::END);
+  buildkit::Packet end;
+  end.set_type(buildkit::Packet::END);
   co_return co_await stream.write(end.SerializeAsString());
 }
 

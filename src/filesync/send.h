@@ -17,12 +17,12 @@ inline constexpr size_t kFileSyncChunkBytes = 32 << 10;  // the protocol's limit
 
 // The entries are in depth-first order with sorted names, and each directory precedes its content.
 struct FileList {
-  std::vector<kit::Stat> entries;        // as the receiver sees them
+  std::vector<buildkit::Stat> entries;   // as the receiver sees them
   std::vector<std::string> local_paths;  // one for each entry
 };
 
 // Describes the file at the path `file`. The caller sets the entry's path and owner.
-Result<kit::Stat> make_stat_entry(const std::string& file, const struct stat& info);
+Result<buildkit::Stat> make_stat_entry(const std::string& file, const struct stat& info);
 
 using SendProgress = std::function<void(int64_t total)>;
 // Returns when the receiver confirms the end of the transfer.

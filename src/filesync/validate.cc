@@ -8,7 +8,7 @@
 
 namespace panal {
 
-Result<> validate_file_list(const std::vector<kit::Stat>& entries) {
+Result<> validate_file_list(const std::vector<buildkit::Stat>& entries) {
   std::unordered_set<std::string_view> dirs, seen;
   seen.reserve(entries.size());
   for (const auto& entry : entries) {

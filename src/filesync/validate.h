@@ -12,6 +12,6 @@ namespace panal {
 
 // Rejects a path that escapes the root, is listed twice, or does not follow its parent directory. Each entry
 // of a valid list can be created without following a symlink.
-Result<> validate_file_list(const std::vector<kit::Stat>& entries);
+Result<> validate_file_list(const std::vector<buildkit::Stat>& entries);
 
 }  // namespace panal

@@ -8,10 +8,10 @@ namespace panal {
 
 static constexpr uint32_t kGoModeDir = 1u << 31, kGoModeSymlink = 1u << 27;
 
-static std::vector<kit::Stat> make_file_list(std::vector<std::pair<std::string, uint32_t>> entries) {
-  std::vector<kit::Stat> out;
+static std::vector<buildkit::Stat> make_file_list(std::vector<std::pair<std::string, uint32_t>> entries) {
+  std::vector<buildkit::Stat> out;
   for (const auto& [path, mode] : entries) {
-    kit::Stat& entry = out.emplace_back();
+    buildkit::Stat& entry = out.emplace_back();
     entry.set_path(path);
     entry.set_mode(mode);
   }

@@ -6,9 +6,9 @@
 using namespace panal;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  kit::ContextList list;
+  buildkit::ContextList list;
   if (!list.ParseFromArray(data, static_cast<int>(size))) return 0;
-  const std::vector<kit::Stat> entries(list.entries().begin(), list.entries().end());
+  const std::vector<buildkit::Stat> entries(list.entries().begin(), list.entries().end());
   for (const auto& entry : entries)
     MUST((unix_mode(go_mode(unix_mode(entry.mode()))) == unix_mode(entry.mode())));
   if (!validate_file_list(entries)) return 0;

@@ -26,7 +26,7 @@ void fields(A& a, Output& output) {
 }
 
 Result<> add_exporter(const HttpRequest& request, const std::vector<std::string>& tags,
-                      kit::SolveRequest& out) {
+                      buildkit::SolveRequest& out) {
   std::vector<Output> outputs;
   if (const std::string text = request.param("outputs"); !text.empty() && text != "null") {
     auto parsed = decode_json<std::vector<Output>>(text);
@@ -40,14 +40,14 @@ Result<> add_exporter(const HttpRequest& request, const std::vector<std::string>
   if (output.type == "cacheonly") return {};
   if ((output.type == "moby" || output.type == "image") && !tags.empty())
     output.attributes["name"] = join(tags, ",");
-  kit::Typed& exporter = *out.add_exporters();
+  buildkit::Typed& exporter = *out.add_exporters();
   exporter.set_type(output.type);
   exporter.mutable_attributes()->insert(output.attributes.begin(), output.attributes.end());
   return {};
 }
 
 // Adds the options that the linter and the build history read. The others stay in the BuildRequest.
-void add_options(const BuildRequest& request, kit::SolveRequest& out) {
+void add_options(const BuildRequest& request, buildkit::SolveRequest& out) {
   auto& options = *out.mutable_attributes();
   const bool has_body = request.remote.empty() || request.remote == "upload-request";
   if (request.remote != "client-session")
@@ -105,7 +105,7 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
   const std::string id = http_request.param("buildid");
   if (id.starts_with(kUploadPrefix)) co_return co_await offer_upload(call, id.substr(kUploadPrefix.size()));
 
-  kit::SolveRequest solve_request;
+  buildkit::SolveRequest solve_request;
   solve_request.set_ref(hex(deps_.entropy.bytes(12)));
   solve_request.set_frontend("dockerfile.v0");
   solve_request.set_session(http_request.param("session"));
@@ -155,7 +155,7 @@ Task<Result<>> BuildKitBuilds::respond(Call& call, BuildKitServer::SolvePtr solv
   };
   Scope scope;
   scope.spawn(send_progress());
-  kit::SolveResponse response;
+  buildkit::SolveResponse response;
   const RpcStatus status = co_await deps_.buildkit.complete_solve(solve, response);
   co_await scope.join();
   CO_TRYV(written);

@@ -9,14 +9,14 @@
 namespace panal {
 
 Task<RpcStatus> serve_disk_usage(BuildCache& cache, IncomingCall& call) {
-  const auto request = co_await read_message<kit::UsageFilter>(call);
+  const auto request = co_await read_message<buildkit::UsageFilter>(call);
   if (!request) co_return to_rpc_error(request.error());
   const auto filter = parse_cache_filter({request->filter().begin(), request->filter().end()});
   if (!filter) co_return to_rpc_error(filter.error());
-  kit::Usages out;
+  buildkit::Usages out;
   for (const auto& usage : co_await cache.list_usage()) {
     if (*filter && !(*filter)(usage)) continue;
-    kit::Usage& record = *out.add_records();
+    buildkit::Usage& record = *out.add_records();
     record.set_id(usage.id);
     record.set_type(usage.type);
     record.set_is_mutable(usage.type != "regular");
@@ -33,7 +33,7 @@ Task<RpcStatus> serve_disk_usage(BuildCache& cache, IncomingCall& call) {
 }
 
 Task<RpcStatus> serve_prune(BuildCache& cache, WallTime now, IncomingCall& call) {
-  const auto request = co_await read_message<kit::PruneRequest>(call);
+  const auto request = co_await read_message<buildkit::PruneRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   const auto filter = parse_cache_filter({request->filter().begin(), request->filter().end()});
   if (!filter) co_return to_rpc_error(filter.error());
@@ -51,7 +51,7 @@ Task<RpcStatus> serve_prune(BuildCache& cache, WallTime now, IncomingCall& call)
   const auto pruned = co_await cache.prune(std::move(options));
   if (!pruned) co_return to_rpc_error(pruned.error());
   for (const auto& [id, usage] : pruned->entries) {
-    kit::Usage record;
+    buildkit::Usage record;
     record.set_id(usage.id);
     record.set_size(usage.size_bytes);
     if (!co_await call.stream.write(record.SerializeAsString())) break;

@@ -4,9 +4,9 @@
 
 namespace panal {
 
-inline kit::Pong builder_capabilities() {
-  kit::Pong out;
-  const auto enable = [](kit::Capability& capability, const char* name) {
+inline buildkit::Pong builder_capabilities() {
+  buildkit::Pong out;
+  const auto enable = [](buildkit::Capability& capability, const char* name) {
     capability.set_id(name);
     capability.set_enabled(true);
   };

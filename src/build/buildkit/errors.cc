@@ -56,10 +56,10 @@ RpcStatus build_failure_status(const BuildFailure& failure, const DockerfileText
   const JsonObject range{{"start", JsonObject{{"line", failure.line}}},
                          {"end", JsonObject{{"line", last_line}}}};
   const JsonObject info{{"filename", source.name}, {"data", base64_encode(excerpt)}};
-  kit::Failure details;
+  buildkit::Failure details;
   details.set_code(status.status);
   details.set_message(status.message);
-  kit::Any& location = *details.add_details();
+  buildkit::Any& location = *details.add_details();
   location.set_type_url("github.com/moby/buildkit/errdefs.Source+json");
   location.set_value(dump(JsonObject{{"info", info}, {"ranges", JsonArray{range}}}));
   status.details = details.SerializeAsString();

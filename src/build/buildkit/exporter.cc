@@ -27,12 +27,12 @@ Result<> ResultExporter::annotate(const std::vector<BuildOutput>& outputs) {
   return {};
 }
 
-Task<Result<kit::SolveResponse>> ResultExporter::export_all(const std::vector<BuildOutput>& outputs) {
+Task<Result<buildkit::SolveResponse>> ResultExporter::export_all(const std::vector<BuildOutput>& outputs) {
   const bool exports_files_only = std::ranges::all_of(outputs, [](const BuildOutput& output) {
     return output.kind == BuildOutput::Kind::kDirectory || output.kind == BuildOutput::Kind::kTar;
   });
   if (!exports_files_only) CO_TRYV(annotate(outputs));
-  kit::SolveResponse response;
+  buildkit::SolveResponse response;
   for (size_t i = 0; i < outputs.size(); ++i) CO_TRYV(co_await export_output(outputs[i], i, response));
   co_return response;
 }
@@ -45,7 +45,7 @@ static std::string platform_dir_name(const ImagePlatform& platform) {
 }
 
 Task<Result<>> ResultExporter::export_output(const BuildOutput& output, size_t exporter_index,
-                                             kit::SolveResponse& out) {
+                                             buildkit::SolveResponse& out) {
   switch (output.kind) {
     case BuildOutput::Kind::kDirectory:
     case BuildOutput::Kind::kTar:
@@ -62,7 +62,7 @@ Task<Result<>> ResultExporter::export_output(const BuildOutput& output, size_t e
   co_return Result<>{};
 }
 
-Result<> ResultExporter::report_image_export(const BuildOutput& output, kit::SolveResponse& out) {
+Result<> ResultExporter::report_image_export(const BuildOutput& output, buildkit::SolveResponse& out) {
   const std::string vertex = progress_.start_vertex("exporting to image");
   progress_.report_status(vertex, "exporting layers", 0, 0, true);
   for (const auto& image : images_) progress_.report_status(vertex, "writing image " + image.id, 0, 0, true);
@@ -94,7 +94,7 @@ Task<Result<std::string>> ResultExporter::push_as(const BuildOutput& output, con
                                            output.index_annotations);
 }
 
-Task<Result<>> ResultExporter::push_names(const BuildOutput& output, kit::SolveResponse& out) {
+Task<Result<>> ResultExporter::push_names(const BuildOutput& output, buildkit::SolveResponse& out) {
   for (const auto& name : output.names) {
     CO_TRY(ImageRef ref, parse_tagged_reference(name));
     if (output.by_digest) ref.tag.clear();
@@ -158,7 +158,7 @@ Task<Result<>> ResultExporter::export_archive(const BuildOutput& output, size_t 
 }
 
 // The client adds the descriptor to the directory's index.json, under the image's names.
-Task<Result<>> ResultExporter::export_layout(const BuildOutput& output, kit::SolveResponse& out) {
+Task<Result<>> ResultExporter::export_layout(const BuildOutput& output, buildkit::SolveResponse& out) {
   const std::string vertex = progress_.start_vertex("exporting to oci image format");
   ClientOciLayout layout(deps_.loop, deps_.images, deps_.layers, ClientContentStore(session_, "export"));
   std::vector<std::string> ids;

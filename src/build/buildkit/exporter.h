@@ -22,20 +22,21 @@ class ResultExporter {
         images_(std::move(images)),
         split_platforms_(split_platforms) {}
 
-  Task<Result<kit::SolveResponse>> export_all(const std::vector<BuildOutput>& outputs);
+  Task<Result<buildkit::SolveResponse>> export_all(const std::vector<BuildOutput>& outputs);
 
  private:
   bool is_multi_platform() const { return images_.size() > 1; }
   Result<> annotate(const std::vector<BuildOutput>& outputs);
-  Task<Result<>> export_output(const BuildOutput& output, size_t exporter_index, kit::SolveResponse& out);
-  Result<> report_image_export(const BuildOutput& output, kit::SolveResponse& out);
+  Task<Result<>> export_output(const BuildOutput& output, size_t exporter_index,
+                               buildkit::SolveResponse& out);
+  Result<> report_image_export(const BuildOutput& output, buildkit::SolveResponse& out);
   // Returns the manifest as the registry stores it.
   Task<Result<std::string>> push_as(const BuildOutput& output, const ImageRef& ref,
                                     const std::string& vertex);
-  Task<Result<>> push_names(const BuildOutput& output, kit::SolveResponse& out);
+  Task<Result<>> push_names(const BuildOutput& output, buildkit::SolveResponse& out);
   Task<Result<>> export_files(const BuildOutput& output, size_t exporter_index);
   Task<Result<>> export_archive(const BuildOutput& output, size_t exporter_index);
-  Task<Result<>> export_layout(const BuildOutput& output, kit::SolveResponse& out);
+  Task<Result<>> export_layout(const BuildOutput& output, buildkit::SolveResponse& out);
 
   BuildKitDeps& deps_;
   std::shared_ptr<BuildKitSession> session_;

@@ -20,11 +20,11 @@ std::string BuildHistory::record_path(const std::string& ref) const {
   return dir_ + "/" + hex(ref.substr(0, 64));
 }
 
-const std::map<std::string, kit::BuildRecord>& BuildHistory::records() {
+const std::map<std::string, buildkit::BuildRecord>& BuildHistory::records() {
   if (std::exchange(loaded_, true)) return records_;
   for (const auto& name : list_dir(dir_)) {
     if (name.contains('.')) continue;
-    kit::BuildRecord record;
+    buildkit::BuildRecord record;
     const auto text = read_file(dir_ + "/" + name, kMaxRecordBytes);
     if (!text || !record.ParseFromString(*text)) continue;
     const std::string ref = record.ref();
@@ -33,7 +33,7 @@ const std::map<std::string, kit::BuildRecord>& BuildHistory::records() {
   return records_;
 }
 
-void BuildHistory::record_started(kit::BuildRecord record) {
+void BuildHistory::record_started(buildkit::BuildRecord record) {
   (void)records();
   const std::string ref = record.ref();
   records_[ref] = std::move(record);
@@ -56,11 +56,11 @@ void BuildHistory::remove_expired() {
     if (i >= kMaxHistoryRecords || now + by_age[i].first > kMaxAgeSeconds) remove_files(by_age[i].second);
 }
 
-Task<Result<>> BuildHistory::store(kit::BuildRecord record, std::vector<std::string> progress) {
+Task<Result<>> BuildHistory::store(buildkit::BuildRecord record, std::vector<std::string> progress) {
   const std::string file = record_path(record.ref());
   const auto work = [&]() -> Result<> {
     TRYV(make_dirs(dir_, 0700));
-    kit::Chunks chunks;
+    buildkit::Chunks chunks;
     for (auto& chunk : progress) chunks.add_chunks(std::move(chunk));
     if (!progress.empty()) TRYV(write_file(file + kProgressSuffix, chunks.SerializeAsString()));
     TRYV(write_file(file + ".new", record.SerializeAsString()));
@@ -70,7 +70,7 @@ Task<Result<>> BuildHistory::store(kit::BuildRecord record, std::vector<std::str
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
-Task<void> BuildHistory::record_finished(kit::BuildRecord record, std::vector<std::string> progress) {
+Task<void> BuildHistory::record_finished(buildkit::BuildRecord record, std::vector<std::string> progress) {
   record.set_pinned(records_[record.ref()].pinned());
   records_[record.ref()] = record;
   changed_.notify(loop_);
@@ -89,7 +89,7 @@ Task<Result<std::vector<std::string>>> BuildHistory::read_progress(std::string r
     return read_file(file, kMaxProgressBytes);
   };
   const auto text = co_await blocking(loop_, work, Lane::kLong);
-  kit::Chunks chunks;
+  buildkit::Chunks chunks;
   if (!text || !chunks.ParseFromString(*text)) co_return record_not_found(ref);
   co_return std::vector<std::string>(chunks.chunks().begin(), chunks.chunks().end());
 }
@@ -97,7 +97,7 @@ Task<Result<std::vector<std::string>>> BuildHistory::read_progress(std::string r
 Task<Result<>> BuildHistory::set_pinned(std::string ref, bool pinned) {
   const auto it = records().find(ref);
   if (it == records().end()) co_return record_not_found(ref);
-  kit::BuildRecord record = it->second;
+  buildkit::BuildRecord record = it->second;
   record.set_pinned(pinned);
   record.set_generation(record.generation() + 1);
   records_[ref] = record;

@@ -16,9 +16,9 @@ class BuildHistory {
   BuildHistory(Loop& loop, std::string dir) : loop_(loop), dir_(std::move(dir)) {}
 
   // Returns all records by build reference, including running builds.
-  const std::map<std::string, kit::BuildRecord>& records();
-  void record_started(kit::BuildRecord record);
-  Task<void> record_finished(kit::BuildRecord record, std::vector<std::string> progress);
+  const std::map<std::string, buildkit::BuildRecord>& records();
+  void record_started(buildkit::BuildRecord record);
+  Task<void> record_finished(buildkit::BuildRecord record, std::vector<std::string> progress);
   // Returns the recorded progress of a finished build, or kNotFound.
   Task<Result<std::vector<std::string>>> read_progress(std::string ref);
   Task<Result<>> set_pinned(std::string ref, bool pinned);
@@ -27,7 +27,7 @@ class BuildHistory {
   Event& changed() { return changed_; }
 
  private:
-  Task<Result<>> store(kit::BuildRecord record, std::vector<std::string> progress);
+  Task<Result<>> store(buildkit::BuildRecord record, std::vector<std::string> progress);
   void remove_expired();
   void remove_files(const std::string& ref);
   std::string record_path(const std::string& ref) const;
@@ -35,7 +35,7 @@ class BuildHistory {
   Loop& loop_;
   std::string dir_;
   bool loaded_ = false;
-  std::map<std::string, kit::BuildRecord> records_;
+  std::map<std::string, buildkit::BuildRecord> records_;
   Event changed_;
 };
 

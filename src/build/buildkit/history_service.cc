@@ -5,15 +5,15 @@
 
 namespace panal {
 
-static kit::HistoryEvent make_history_event(const kit::BuildRecord& record) {
-  kit::HistoryEvent out;
-  out.set_type(record.has_completed() ? kit::HistoryEvent::COMPLETE : kit::HistoryEvent::STARTED);
+static buildkit::HistoryEvent make_history_event(const buildkit::BuildRecord& record) {
+  buildkit::HistoryEvent out;
+  out.set_type(record.has_completed() ? buildkit::HistoryEvent::COMPLETE : buildkit::HistoryEvent::STARTED);
   *out.mutable_record() = record;
   return out;
 }
 
 Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCall& call) {
-  const auto request = co_await read_message<kit::HistoryRequest>(call);
+  const auto request = co_await read_message<buildkit::HistoryRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   const auto cancelled = std::make_shared<bool>(false);
   call.cancel->on_cancel(cancelled.get(), [&loop, &history, cancelled] {
@@ -36,8 +36,8 @@ Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCa
         ++it;
         continue;
       }
-      kit::HistoryEvent deleted_event;
-      deleted_event.set_type(kit::HistoryEvent::DELETED);
+      buildkit::HistoryEvent deleted_event;
+      deleted_event.set_type(buildkit::HistoryEvent::DELETED);
       deleted_event.mutable_record()->set_ref(it->first);
       it = sent_events.erase(it);
       if (!co_await call.stream.write(deleted_event.SerializeAsString())) *cancelled = true;
@@ -49,7 +49,7 @@ Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCa
 }
 
 Task<RpcStatus> serve_update_history(BuildHistory& history, IncomingCall& call) {
-  const auto request = co_await read_message<kit::HistoryUpdate>(call);
+  const auto request = co_await read_message<buildkit::HistoryUpdate>(call);
   if (!request) co_return to_rpc_error(request.error());
   Result<> updated;
   if (request->remove())

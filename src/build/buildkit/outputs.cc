@@ -98,7 +98,7 @@ Result<> apply_output_option(BuildOutput& out, const std::string& name, const st
   return {};
 }
 
-Result<> check_request(const kit::SolveRequest& request) {
+Result<> check_request(const buildkit::SolveRequest& request) {
   for (const auto& entitlement : request.entitlements())
     if (entitlement != "network.host") return unsupported("--allow " + entitlement);
   if (request.source_policy().rules_size() > 0) return unsupported("a source policy");
@@ -108,10 +108,10 @@ Result<> check_request(const kit::SolveRequest& request) {
 
 }  // namespace
 
-Result<std::vector<BuildOutput>> parse_outputs(const kit::SolveRequest& request) {
+Result<std::vector<BuildOutput>> parse_outputs(const buildkit::SolveRequest& request) {
   TRYV(check_request(request));
   std::vector<BuildOutput> out;
-  std::vector<kit::Typed> exporters(request.exporters().begin(), request.exporters().end());
+  std::vector<buildkit::Typed> exporters(request.exporters().begin(), request.exporters().end());
   if (exporters.empty() && !request.first_exporter().empty()) {
     exporters.emplace_back().set_type(request.first_exporter());
     *exporters.back().mutable_attributes() = request.first_attributes();

@@ -35,6 +35,6 @@ struct BuildOutput {
 // Docker does not fail a build over exporter options. Unknown options, and those that select another encoding
 // of the same result, are listed in `ignored`. An unsupported option that would change the content is
 // rejected by name.
-Result<std::vector<BuildOutput>> parse_outputs(const kit::SolveRequest& request);
+Result<std::vector<BuildOutput>> parse_outputs(const buildkit::SolveRequest& request);
 
 }  // namespace panal

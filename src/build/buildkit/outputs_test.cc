@@ -7,8 +7,8 @@ namespace panal {
 
 static Result<BuildOutput> parse_output(const std::string& type,
                                         const std::map<std::string, std::string>& options) {
-  kit::SolveRequest request;
-  kit::Typed& exporter = *request.add_exporters();
+  buildkit::SolveRequest request;
+  buildkit::Typed& exporter = *request.add_exporters();
   exporter.set_type(type);
   for (const auto& [name, value] : options) (*exporter.mutable_attributes())[name] = value;
   TRY(const auto outputs, parse_outputs(request));

@@ -46,26 +46,26 @@ Task<void> BuildKitProgress::close() {
 
 // ---- Vertexes
 
-kit::Time to_proto_time(WallTime time) {
+buildkit::Time to_proto_time(WallTime time) {
   const auto nanoseconds = time.time_since_epoch().count();
-  kit::Time out;
+  buildkit::Time out;
   out.set_seconds(nanoseconds / 1'000'000'000);
   out.set_nanos(static_cast<int32_t>(nanoseconds % 1'000'000'000));
   return out;
 }
 
 // Each update of a vertex carries its complete state.
-kit::Vertex& BuildKitProgress::queue_vertex_update(const std::string& id) {
+buildkit::Vertex& BuildKitProgress::queue_vertex_update(const std::string& id) {
   pending_bytes_ += 64;
   changed_.notify(loop_);
-  kit::Vertex& update = *pending_.add_vertexes();
+  buildkit::Vertex& update = *pending_.add_vertexes();
   update = running_[id];
   return update;
 }
 
 std::string BuildKitProgress::start_vertex(const std::string& name) {
   const std::string id = ref_ + "-" + std::to_string(++vertex_count_);
-  kit::Vertex& vertex = running_[id];
+  buildkit::Vertex& vertex = running_[id];
   vertex.set_digest(id);
   vertex.set_name(to_utf8(name));
   ++counts.started;
@@ -77,7 +77,7 @@ std::string BuildKitProgress::start_vertex(const std::string& name) {
 void BuildKitProgress::report_status(const std::string& vertex, const std::string& id, int64_t current,
                                      int64_t total, bool completed) {
   const auto [started, fresh] = status_start_times_.try_emplace(vertex + " " + id, now());
-  kit::VertexStatus& s = *pending_.add_statuses();
+  buildkit::VertexStatus& s = *pending_.add_statuses();
   s.set_id(to_utf8(id));
   s.set_vertex(vertex);
   s.set_current(current);
@@ -110,7 +110,7 @@ void BuildKitProgress::finish_vertex(const std::string& id, const std::string& e
 
 void BuildKitProgress::warn(const std::vector<LintWarning>& warnings, const DockerfileText& source) {
   for (const auto& w : warnings) {
-    kit::VertexWarning& warning = *pending_.add_warnings();
+    buildkit::VertexWarning& warning = *pending_.add_warnings();
     warning.set_vertex(ref_ + "-1");
     warning.set_level(1);
     warning.set_text(to_utf8(w.rule + ": " + w.text + " (line " + std::to_string(w.line) + ")"));
@@ -118,7 +118,7 @@ void BuildKitProgress::warn(const std::vector<LintWarning>& warnings, const Dock
     warning.set_url(w.url());
     warning.mutable_source()->set_filename(source.name);
     warning.mutable_source()->set_data(source.text);
-    kit::Range& range = *warning.add_ranges();
+    buildkit::Range& range = *warning.add_ranges();
     range.mutable_start()->set_line(w.line);
     range.mutable_end()->set_line(source.last_line_of(w.line));
     ++counts.warnings;
@@ -128,7 +128,7 @@ void BuildKitProgress::warn(const std::vector<LintWarning>& warnings, const Dock
 }
 
 void BuildKitProgress::warn(const std::string& vertex, const std::string& text) {
-  kit::VertexWarning& w = *pending_.add_warnings();
+  buildkit::VertexWarning& w = *pending_.add_warnings();
   w.set_vertex(vertex);
   w.set_level(1);
   w.set_text(to_utf8(text));
@@ -144,7 +144,7 @@ void BuildKitProgress::mark_cached(const std::string& vertex) {
 Task<void> BuildKitProgress::log(const std::string& vertex, int stream, std::string data) {
   while (has_reader_ && !reader_finished_ && is_full()) (void)co_await changed_.wait(loop_);
   if (is_full()) co_return;  // there is no reader
-  kit::VertexLog& log = *pending_.add_logs();
+  buildkit::VertexLog& log = *pending_.add_logs();
   log.set_vertex(vertex);
   *log.mutable_time() = now();
   log.set_stream(stream);

@@ -12,7 +12,7 @@
 
 namespace panal {
 
-kit::Time to_proto_time(WallTime time);
+buildkit::Time to_proto_time(WallTime time);
 
 class BuildKitProgress {
  public:
@@ -52,15 +52,15 @@ class BuildKitProgress {
 
  private:
   static constexpr size_t kMaxPendingBytes = 1 << 20;
-  kit::Time now() const { return to_proto_time(loop_.wall_now()); }
-  kit::Vertex& queue_vertex_update(const std::string& id);
+  buildkit::Time now() const { return to_proto_time(loop_.wall_now()); }
+  buildkit::Vertex& queue_vertex_update(const std::string& id);
   std::string take_pending();
 
   Loop& loop_;
   std::string ref_;
-  std::map<std::string, kit::Vertex> running_;
-  std::map<std::string, kit::Time> status_start_times_;  // statuses in progress
-  kit::Status pending_;
+  std::map<std::string, buildkit::Vertex> running_;
+  std::map<std::string, buildkit::Time> status_start_times_;  // statuses in progress
+  buildkit::Status pending_;
   size_t pending_bytes_ = 0, recorded_bytes_ = 0;
   int vertex_count_ = 0;
   bool closed_ = false, has_reader_ = false, reader_finished_ = false;

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kMaxCacheImages = 256;  // one for each stage
 
 // The other options choose an encoding or are the client's own. None of them changes which steps are cached.
-Result<RemoteCacheOptions> parse_cache_options(const kit::Typed& entry) {
+Result<RemoteCacheOptions> parse_cache_options(const buildkit::Typed& entry) {
   RemoteCacheOptions out;
   out.local = entry.type() == "local";
   if (!out.local && entry.type() != "registry") {
@@ -35,7 +35,7 @@ Result<RemoteCacheOptions> parse_cache_options(const kit::Typed& entry) {
 
 }  // namespace
 
-Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const kit::SolveRequest& request) {
+Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const buildkit::SolveRequest& request) {
   std::vector<RemoteCacheOptions> out;
   for (const auto& entry : request.caches().exports()) {
     if (entry.type() == "inline") continue;
@@ -48,7 +48,7 @@ Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const kit::SolveRequ
   return out;
 }
 
-Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const kit::SolveRequest& request,
+Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const buildkit::SolveRequest& request,
                                                             const std::string& cache_from) {
   std::vector<RemoteCacheOptions> out;
   for (const auto& entry : request.caches().imports()) {
@@ -126,7 +126,7 @@ Task<Result<std::vector<CacheImage>>> RemoteCaches::import_from_directory(const 
 // ---- Export
 
 Task<Result<>> RemoteCaches::export_cache(RemoteCacheOptions cache, std::vector<std::string> result_ids,
-                                          std::vector<std::string> stage_ids, kit::SolveResponse& out) {
+                                          std::vector<std::string> stage_ids, buildkit::SolveResponse& out) {
   const std::string vertex = progress_.start_vertex(cache.local ? "exporting cache to client directory"
                                                                 : "exporting cache to registry");
   std::vector<std::string> ids = std::move(result_ids);
@@ -159,7 +159,7 @@ Task<Result<>> RemoteCaches::export_to_registry(const RemoteCacheOptions& cache,
 
 Task<Result<>> RemoteCaches::export_to_directory(const RemoteCacheOptions& cache,
                                                  const std::vector<std::string>& ids,
-                                                 kit::SolveResponse& out) {
+                                                 buildkit::SolveResponse& out) {
   ClientOciLayout directory = open_layout(cache);
   CO_TRY(const IndexEntry index, co_await directory.write_index(ids, {}));
   (*out.mutable_exported())["cache.manifest"] = descriptor_json(index);

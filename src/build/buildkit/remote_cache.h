@@ -22,9 +22,9 @@ struct RemoteCacheOptions {
   std::string unknown_type;  // set if this builder cannot read the type
 };
 // An export of an unknown type is rejected. "inline" needs no entry: every image records its steps.
-Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const kit::SolveRequest& request);
+Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const buildkit::SolveRequest& request);
 // `cache_from` is the frontend option of that name: image names separated by commas.
-Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const kit::SolveRequest& request,
+Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const buildkit::SolveRequest& request,
                                                             const std::string& cache_from);
 
 struct RemoteCacheDeps {
@@ -44,7 +44,7 @@ class RemoteCaches {
   Task<std::vector<CacheImage>> import_all(std::vector<RemoteCacheOptions> caches);
   // `result_ids` has one image for each platform. `stage_ids` are exported too with mode=max.
   Task<Result<>> export_cache(RemoteCacheOptions cache, std::vector<std::string> result_ids,
-                              std::vector<std::string> stage_ids, kit::SolveResponse& out);
+                              std::vector<std::string> stage_ids, buildkit::SolveResponse& out);
 
  private:
   Task<Result<std::vector<CacheImage>>> import_from_registry(const RemoteCacheOptions& cache);
@@ -53,7 +53,7 @@ class RemoteCaches {
   Task<Result<>> export_to_registry(const RemoteCacheOptions& cache, const std::vector<std::string>& ids,
                                     const std::string& vertex);
   Task<Result<>> export_to_directory(const RemoteCacheOptions& cache, const std::vector<std::string>& ids,
-                                     kit::SolveResponse& out);
+                                     buildkit::SolveResponse& out);
 
   RemoteCacheDeps deps_;
   BuildKitProgress& progress_;

@@ -8,11 +8,11 @@ Error unsupported_definition() {
 
 // A definition is accepted if it has one remote source and runs no command. buildx adds a file operation
 // that unpacks an archive, which the download does by itself.
-static Result<std::string> remote_source_url(const kit::Definition& definition) {
+static Result<std::string> remote_source_url(const buildkit::Definition& definition) {
   constexpr int kMaxOperations = 3;
-  std::vector<kit::OpSource> sources;
+  std::vector<buildkit::OpSource> sources;
   for (const auto& bytes : definition.ops()) {
-    kit::Op op;
+    buildkit::Op op;
     if (!op.ParseFromString(bytes) || !op.exec().empty()) return fail(unsupported_definition());
     if (op.has_source()) sources.push_back(op.source());
   }
@@ -26,7 +26,7 @@ static Result<std::string> remote_source_url(const kit::Definition& definition) 
   return url->second + identifier.substr(std::min(identifier.find('#'), identifier.size()));
 }
 
-Task<Result<std::string>> RemoteSources::fetch(kit::Definition definition, BuildClient& client) {
+Task<Result<std::string>> RemoteSources::fetch(buildkit::Definition definition, BuildClient& client) {
   CO_TRY(const std::string url, remote_source_url(definition));
   auto lock = co_await fetch_mutex_.lock(loop_);
   if (cancelled_) co_return fail(Code::kCancelled, "context canceled");

@@ -14,7 +14,7 @@ class RemoteSources {
       : loop_(loop), builder_(builder), layers_(layers) {}
 
   // Downloads the source and returns the reference by which its files are read.
-  Task<Result<std::string>> fetch(kit::Definition definition, BuildClient& client);
+  Task<Result<std::string>> fetch(buildkit::Definition definition, BuildClient& client);
   Result<std::string> read(const std::string& ref, const std::string& path) const;
   void cancel();
   // Waits for a download in progress and removes the files.

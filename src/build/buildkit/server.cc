@@ -19,20 +19,20 @@ constexpr Duration kSolveRetention = 30s;  // A finished solve is kept this long
 // Prefixes a build reference where the client expects an LLB source.
 constexpr const char* kResultScheme = "panal://";
 
-void set_builder_version(kit::Version& out) {
+void set_builder_version(buildkit::Version& out) {
   out.set_package("panal");
   out.set_version(std::string("panal-") + kVersion);
 }
 
 // Returns a placeholder LLB definition for a build's result. The client passes it unchanged to builds that
 // use the result as an input. It requires two operations, of which the second refers to the first.
-kit::Definition make_result_definition(LayerStore& layers, const std::string& ref) {
-  kit::Op source, terminal;
+buildkit::Definition make_result_definition(LayerStore& layers, const std::string& ref) {
+  buildkit::Op source, terminal;
   source.mutable_source()->set_identifier(kResultScheme + ref);
   const std::string first = source.SerializeAsString();
   terminal.add_inputs()->set_digest(layers.sha256(first));
   const std::string second = terminal.SerializeAsString();
-  kit::Definition out;
+  buildkit::Definition out;
   for (const auto& op : {first, second}) {
     out.add_ops(op);
     (*out.mutable_metadata())[layers.sha256(op)] = {};
@@ -81,8 +81,8 @@ Task<RpcStatus> BuildKitServer::dispatch_call(IncomingCall& call) {
 // ---- Control
 
 Task<RpcStatus> BuildKitServer::list_workers(IncomingCall& call) {
-  kit::Workers out;
-  kit::Worker& worker = *out.add_records();
+  buildkit::Workers out;
+  buildkit::Worker& worker = *out.add_records();
   worker.set_id("panal");
   std::string gateways;
   for (const auto& address : deps_.host_gateways()) gateways += (gateways.empty() ? "" : ",") + address;
@@ -91,7 +91,7 @@ Task<RpcStatus> BuildKitServer::list_workers(IncomingCall& call) {
   // builder.
   (*worker.mutable_labels())["org.mobyproject.buildkit.worker.snapshotter"] = "overlay";
   const ImagePlatform host = host_platform();
-  kit::Platform& platform = *worker.add_platforms();
+  buildkit::Platform& platform = *worker.add_platforms();
   platform.set_architecture(host.architecture);
   platform.set_os(host.os);
   platform.set_variant(host.variant);
@@ -100,15 +100,15 @@ Task<RpcStatus> BuildKitServer::list_workers(IncomingCall& call) {
 }
 
 Task<RpcStatus> BuildKitServer::get_info(IncomingCall& call) {
-  kit::Info out;
+  buildkit::Info out;
   set_builder_version(*out.mutable_version());
   co_return co_await send_response(call, out);
 }
 
 // ---- Solves
 
-kit::BuildRecord BuildKitServer::make_history_record(const kit::SolveRequest& request) const {
-  kit::BuildRecord out;
+buildkit::BuildRecord BuildKitServer::make_history_record(const buildkit::SolveRequest& request) const {
+  buildkit::BuildRecord out;
   out.set_ref(request.ref());
   out.set_frontend("dockerfile.v0");
   *out.mutable_attributes() = request.attributes();
@@ -126,7 +126,7 @@ BuildKitServer::SolvePtr BuildKitServer::find_or_create_solve(const std::string&
   return out;
 }
 
-Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(kit::SolveRequest request) {
+Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(buildkit::SolveRequest request) {
   const SolvePtr solve = find_or_create_solve(request.ref());
   if (solve->request) return fail(Code::kConflict, "build " + request.ref() + " has already started");
   solve->request = std::move(request);
@@ -139,7 +139,7 @@ Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(kit::SolveReques
 // The daemon performs the steps that a client would request with LLBBridge.Solve and Return. An empty
 // definition, which is how LLB represents `scratch`, has an empty result.
 Task<void> BuildKitServer::open_solve(SolvePtr solve) {
-  const kit::SolveRequest& request = *solve->request;
+  const buildkit::SolveRequest& request = *solve->request;
   const FrontendOptions options(request.attributes().begin(), request.attributes().end());
   Result<> opened = check_frontend(request.frontend(), options);
   if (request.frontend().empty()) {
@@ -148,7 +148,7 @@ Task<void> BuildKitServer::open_solve(SolvePtr solve) {
   } else if (opened) {
     opened = co_await solve->open(options, {});
   }
-  kit::Return& returned = solve->returned.emplace();
+  buildkit::Return& returned = solve->returned.emplace();
   if (opened) co_return;
   const RpcStatus status = solve->to_rpc_status(opened.error());
   (void)returned.mutable_failure()->ParseFromString(status.details);  // to_rpc_status() has serialized them
@@ -157,27 +157,27 @@ Task<void> BuildKitServer::open_solve(SolvePtr solve) {
 }
 
 Task<RpcStatus> BuildKitServer::handle_solve(IncomingCall& call) {
-  auto request = co_await read_message<kit::SolveRequest>(call);
+  auto request = co_await read_message<buildkit::SolveRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   const bool has_no_gateway = !request->frontend().empty() || request->has_definition();
   const auto solve = register_solve(std::move(*request));
   if (!solve) co_return to_rpc_error(solve.error());
   call.cancel->on_cancel(this, [solve] { (*solve)->cancel(); });
   if (has_no_gateway) co_await open_solve(*solve);
-  kit::SolveResponse response;
+  buildkit::SolveResponse response;
   const RpcStatus status = co_await complete_solve(*solve, response);
   call.cancel->remove_callback(this);
   if (status.status != 0) co_return status;
   co_return co_await send_response(call, response);
 }
 
-Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, kit::SolveResponse& response) {
+Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, buildkit::SolveResponse& response) {
   while (!solve->returned && !solve->is_cancelled()) (void)co_await solve->changed.wait(deps_.loop);
   RpcStatus status;
   if (solve->is_cancelled()) {
     status = cancelled_rpc_status();
   } else if (solve->returned->has_failure()) {
-    const kit::Failure& failure = solve->returned->failure();
+    const buildkit::Failure& failure = solve->returned->failure();
     status = {kBuildKitErrorCode, failure.message(), failure.SerializeAsString()};
   } else if (solve->has_build() && solve->subrequest_result().empty()) {
     auto result = co_await solve->run();
@@ -190,7 +190,7 @@ Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, kit::SolveRespons
   co_await solve->close();
   co_await solve->progress.close();
   if (!solve->request->internal()) {
-    kit::BuildRecord record = solve->record;
+    buildkit::BuildRecord record = solve->record;
     *record.mutable_completed() = to_proto_time(deps_.loop.wall_now());
     if (status.status != 0) {
       record.mutable_failure()->set_code(status.status);
@@ -211,7 +211,7 @@ Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, kit::SolveRespons
 }
 
 Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
-  const auto request = co_await read_message<kit::StatusRequest>(call);
+  const auto request = co_await read_message<buildkit::StatusRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   if (const auto it = history_.records().find(request->ref());
       it != history_.records().end() && it->second.has_completed())
@@ -254,11 +254,11 @@ Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const Inco
   co_return solve;
 }
 
-SolveInputs BuildKitServer::resolve_inputs(const kit::FrontendRequest& request) {
+SolveInputs BuildKitServer::resolve_inputs(const buildkit::FrontendRequest& request) {
   SolveInputs out;
   for (const auto& [name, definition] : request.inputs())
     for (const auto& bytes : definition.ops()) {
-      kit::Op op;
+      buildkit::Op op;
       if (!op.ParseFromString(bytes) || !op.source().identifier().starts_with(kResultScheme)) continue;
       const auto it = outcomes_.find(op.source().identifier().substr(std::string(kResultScheme).size()));
       if (it != outcomes_.end())
@@ -268,11 +268,11 @@ SolveInputs BuildKitServer::resolve_inputs(const kit::FrontendRequest& request) 
 }
 
 Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
-  const auto request = co_await read_message<kit::FrontendRequest>(call);
+  const auto request = co_await read_message<buildkit::FrontendRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   const auto solve = co_await wait_for_solve(call);
   if (!solve) co_return to_rpc_error(solve.error());
-  kit::FrontendResponse out;
+  buildkit::FrontendResponse out;
   if (request->has_definition()) {
     const auto source = co_await (*solve)->fetch_source(request->definition());
     if (!source) co_return to_rpc_error(source.error());
@@ -304,14 +304,14 @@ Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
 
 // Handles ReadFile and StatFile on a remote source.
 Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call) {
-  const auto request = co_await read_message<kit::FileRequest>(call);
+  const auto request = co_await read_message<buildkit::FileRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   const auto solve = co_await wait_for_solve(call);
   if (!solve) co_return to_rpc_error(solve.error());
   const auto content = (*solve)->sources.read(request->ref(), request->path());
   if (!content) co_return to_rpc_error(content.error());
   if (call.method.ends_with("/StatFile")) {
-    kit::StatResponse out;
+    buildkit::StatResponse out;
     out.mutable_stat()->set_path(request->path());
     out.mutable_stat()->set_mode(0644);
     out.mutable_stat()->set_size(std::ssize(*content));
@@ -320,13 +320,13 @@ Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call) {
   const size_t offset = std::min(static_cast<size_t>(request->range().offset()), content->size());
   const size_t length =
       request->has_range() ? static_cast<size_t>(request->range().length()) : content->size();
-  kit::Bytes out;
+  buildkit::Bytes out;
   out.set_data(content->substr(offset, length));
   co_return co_await send_response(call, out);
 }
 
 Task<RpcStatus> BuildKitServer::handle_return(IncomingCall& call) {
-  auto returned = co_await read_message<kit::Return>(call);
+  auto returned = co_await read_message<buildkit::Return>(call);
   if (!returned) co_return to_rpc_error(returned.error());
   const auto solve = co_await wait_for_solve(call);
   if (!solve) co_return to_rpc_error(solve.error());

@@ -33,11 +33,11 @@ class BuildKitServer {
   // A request that names its frontend needs no LLBBridge calls. It goes through register_solve(),
   // open_solve() and complete_solve().
   using SolvePtr = std::shared_ptr<BuildKitSolve>;
-  Result<SolvePtr> register_solve(kit::SolveRequest request);
+  Result<SolvePtr> register_solve(buildkit::SolveRequest request);
   // Parses the Dockerfile. A failure is reported later, by complete_solve().
   Task<void> open_solve(SolvePtr solve);
   // Builds, cleans up and writes the history record. It must follow every successful register_solve().
-  Task<RpcStatus> complete_solve(SolvePtr solve, kit::SolveResponse& response);
+  Task<RpcStatus> complete_solve(SolvePtr solve, buildkit::SolveResponse& response);
 
  private:
   Task<RpcStatus> dispatch_call(IncomingCall& call);
@@ -51,10 +51,10 @@ class BuildKitServer {
   Task<RpcStatus> read_file(IncomingCall& call);
   Task<RpcStatus> handle_return(IncomingCall& call);
   SolvePtr find_or_create_solve(const std::string& ref);
-  kit::BuildRecord make_history_record(const kit::SolveRequest& request) const;
+  buildkit::BuildRecord make_history_record(const buildkit::SolveRequest& request) const;
   // Returns the solve that an LLBBridge call belongs to. The call may arrive before Control.Solve.
   Task<Result<SolvePtr>> wait_for_solve(const IncomingCall& call);
-  SolveInputs resolve_inputs(const kit::FrontendRequest& request);
+  SolveInputs resolve_inputs(const buildkit::FrontendRequest& request);
 
   BuildKitDeps deps_;
   BuildKitSessions sessions_;

@@ -93,7 +93,7 @@ Task<Result<>> BuildKitSolve::open(FrontendOptions options, SolveInputs inputs) 
   co_return co_await inspect_dockerfile();
 }
 
-Task<Result<std::string>> BuildKitSolve::fetch_source(kit::Definition definition) {
+Task<Result<std::string>> BuildKitSolve::fetch_source(buildkit::Definition definition) {
   CO_TRYV(co_await connect());
   co_return co_await sources.fetch(std::move(definition), *source_client_);
 }
@@ -103,7 +103,7 @@ void BuildKitSolve::finish_outcome() {
   outcome->changed.notify(deps_.loop);
 }
 
-Task<Result<kit::SolveResponse>> BuildKitSolve::run() {
+Task<Result<buildkit::SolveResponse>> BuildKitSolve::run() {
   for (const auto& text : spec_.warnings) co_await targets_[0].reporter->on_warning(text);
 
   // The platforms are built one after the other, because they share the copy of the context.
@@ -123,7 +123,7 @@ Task<Result<kit::SolveResponse>> BuildKitSolve::run() {
 
   const bool split_platforms = spec_.is_multi_platform() || parse_bool(option("multi-platform")) == true;
   ResultExporter exporter(deps_, session_, progress, targets_[0].build->workspace(), images, split_platforms);
-  CO_TRY(kit::SolveResponse response, co_await exporter.export_all(spec_.outputs));
+  CO_TRY(buildkit::SolveResponse response, co_await exporter.export_all(spec_.outputs));
   for (const auto& cache : spec_.cache_exports)
     CO_TRYV(co_await caches_->export_cache(cache, result_ids, stage_ids, response));
   co_return response;

@@ -23,9 +23,9 @@ class BuildKitSolve {
   // Loads and parses the Dockerfile. `inputs` are the other builds that it may refer to.
   Task<Result<>> open(FrontendOptions options, SolveInputs inputs);
   // Downloads a remote source with the client's credentials, and returns its reference in `sources`.
-  Task<Result<std::string>> fetch_source(kit::Definition definition);
+  Task<Result<std::string>> fetch_source(buildkit::Definition definition);
   // Runs the build and exports the result as `request` specifies.
-  Task<Result<kit::SolveResponse>> run();
+  Task<Result<buildkit::SolveResponse>> run();
   Task<void> close();
   void cancel();
 
@@ -37,9 +37,9 @@ class BuildKitSolve {
   RpcStatus to_rpc_status(const Error& error) const;
 
   // The server sets these as the client's calls arrive, and then notifies `changed`.
-  std::optional<kit::SolveRequest> request;  // from Control.Solve
-  std::optional<kit::Return> returned;       // from LLBBridge.Return
-  kit::BuildRecord record;                   // for the build history
+  std::optional<buildkit::SolveRequest> request;  // from Control.Solve
+  std::optional<buildkit::Return> returned;       // from LLBBridge.Return
+  buildkit::BuildRecord record;                   // for the build history
   Event changed;
 
   // POST /build sets these before open(): its parameters, and the context in its body.

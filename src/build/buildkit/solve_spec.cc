@@ -34,7 +34,7 @@ static Result<> check_platforms(const std::vector<BuildOutput>& outputs, bool mu
   return {};
 }
 
-Result<SolveSpec> parse_solve_spec(const kit::SolveRequest& request, const FrontendOptions& options,
+Result<SolveSpec> parse_solve_spec(const buildkit::SolveRequest& request, const FrontendOptions& options,
                                    BuildRequest defaults) {
   SolveSpec spec;
   TRY(spec.outputs, parse_outputs(request));

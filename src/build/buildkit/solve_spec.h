@@ -17,7 +17,7 @@ struct SolveSpec {
 };
 
 // `defaults` holds the parameters that the frontend options do not replace.
-Result<SolveSpec> parse_solve_spec(const kit::SolveRequest& request, const FrontendOptions& options,
+Result<SolveSpec> parse_solve_spec(const buildkit::SolveRequest& request, const FrontendOptions& options,
                                    BuildRequest defaults);
 
 }  // namespace panal

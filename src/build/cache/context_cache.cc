@@ -20,7 +20,7 @@ static Result<> remove_cached_context(const std::string& path) {
 // buildx identifies a directory by its last path element only, so two projects can share a copy. Their files
 // can have the same size and mtime when an archive, a package or `touch` set the mtime, which then has no
 // fraction of a second. Such files are transferred again, up to a budget that keeps large trees incremental.
-static void distrust_coarse_times(std::vector<kit::Stat>& entries) {
+static void distrust_coarse_times(std::vector<buildkit::Stat>& entries) {
   constexpr int64_t kMinCostBytes = 8 << 10;
   int64_t budget_bytes = 16 << 20;
   for (auto& entry : entries) {
@@ -40,7 +40,7 @@ Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reu
   in_use_.insert(out.name);
   const auto work = [this, &out]() -> Result<> {
     const std::string file = out.path + ".list";
-    kit::ContextList list;
+    buildkit::ContextList list;
     const auto text = read_file(file, kMaxListBytes);
     const bool is_valid = text && list.ParseFromString(*text) && list.boot() == boot_id_;
     (void)::unlink(file.c_str());  // the copy is invalid until release()
@@ -69,11 +69,11 @@ std::string ContextCache::identity(const Copy& copy) {
   return "context " + std::to_string(it->second);
 }
 
-Task<void> ContextCache::release(Copy copy, std::optional<std::vector<kit::Stat>> entries) {
+Task<void> ContextCache::release(Copy copy, std::optional<std::vector<buildkit::Stat>> entries) {
   const auto used = in_use_;
   const auto work = [&]() -> Result<> {
     if (!copy.reusable || !entries) return remove_tree(copy.path);
-    kit::ContextList list;
+    buildkit::ContextList list;
     list.set_boot(boot_id_);
     for (auto& entry : *entries) *list.add_entries() = std::move(entry);
     const std::string file = copy.path + ".list";

@@ -133,7 +133,7 @@ class Solver {
                                                  request_.solve_request.SerializeAsString(), &solve_stream_);
     solve_stream_.reset();
     if (frontend_stream_) control_->cancel(*frontend_stream_);  // The frontend's result is no longer needed.
-    kit::SolveResponse response;
+    buildkit::SolveResponse response;
     if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
       result.exported = {response.exported().begin(), response.exported().end()};
       co_return;
@@ -149,7 +149,7 @@ class Solver {
   }
 
   void read_error_location(const std::string& details) {
-    kit::Failure failure;
+    buildkit::Failure failure;
     if (!failure.ParseFromString(details)) return;
     for (const auto& detail : failure.details()) {
       if (!detail.type_url().ends_with("errdefs.Source+json")) continue;
@@ -166,7 +166,7 @@ class Solver {
   // The builder waits until the client returns the frontend's result, so a frontend error must be returned
   // too.
   Task<void> run_frontend() {
-    kit::FrontendRequest frontend_request;
+    buildkit::FrontendRequest frontend_request;
     frontend_request.set_frontend("dockerfile.v0");
     *frontend_request.mutable_options() = request_.solve_request.attributes();
     frontend_request.set_takes_results(true);
@@ -175,8 +175,8 @@ class Solver {
                                                  frontend_request.SerializeAsString(), &frontend_stream_);
     frontend_stream_.reset();
     if (build_finished_ || cancelled_ || call_result.status < 0) co_return;
-    kit::FrontendResponse response;
-    kit::Return return_request;
+    buildkit::FrontendResponse response;
+    buildkit::Return return_request;
     if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
       for (const auto& [name, value] : response.result().metadata()) result.frontend_metadata[name] = value;
       *return_request.mutable_result() = response.result();
@@ -189,7 +189,7 @@ class Solver {
   }
 
   Task<void> stream_status() {
-    kit::StatusRequest status_request;
+    buildkit::StatusRequest status_request;
     status_request.set_ref(request_.solve_request.ref());
     const auto stream = control_->open("localhost", std::string(kControlService) + "Status");
     if (!stream) co_return;
@@ -197,7 +197,7 @@ class Solver {
     control_->finish(**stream);
     for (;;) {
       const auto message = co_await control_->read(*stream);
-      kit::Status status;
+      buildkit::Status status;
       if (!message || !*message) break;
       if (!status.ParseFromString(**message)) continue;
       display_.on_status(status);

@@ -14,14 +14,14 @@ Result<std::unique_ptr<RpcStream>> ClientContentStore::open_stream(const char* m
 
 Task<Result<>> ClientContentStore::write_blob(std::string digest, int64_t size_bytes, Source data) {
   CO_TRY(const auto stream, open_stream("Write"));
-  kit::BlobWrite request;
+  buildkit::BlobWrite request;
   request.set_name("panal-" + digest);
   request.set_total(size_bytes);
   request.set_expected(digest);
-  const auto send = [&]() -> Task<Result<kit::BlobWritten>> {
+  const auto send = [&]() -> Task<Result<buildkit::BlobWritten>> {
     CO_TRYV(co_await stream->write(request.SerializeAsString()));
     CO_TRY(const auto response, co_await stream->read());
-    kit::BlobWritten written;
+    buildkit::BlobWritten written;
     if (!response || !written.ParseFromString(*response))
       co_return fail(Code::kInvalid, "the client did not accept blob " + digest);
     co_return written;
@@ -29,7 +29,7 @@ Task<Result<>> ClientContentStore::write_blob(std::string digest, int64_t size_b
   const auto started = co_await send();  // an interrupted write restarts at offset 0
   if (!started && started.error().code == Code::kConflict) co_return Result<>{};
   CO_TRYV(started);
-  request.set_action(kit::BlobWrite::WRITE);
+  request.set_action(buildkit::BlobWrite::WRITE);
   int64_t offset = 0;
   for (;;) {
     CO_TRY(const std::string chunk, co_await data());
@@ -41,7 +41,7 @@ Task<Result<>> ClientContentStore::write_blob(std::string digest, int64_t size_b
       offset += static_cast<int64_t>(request.data().size());
     }
   }
-  request.set_action(kit::BlobWrite::COMMIT);
+  request.set_action(buildkit::BlobWrite::COMMIT);
   request.set_offset(offset);
   request.clear_data();
   const auto committed = co_await send();
@@ -55,12 +55,12 @@ Source ClientContentStore::read_blob(std::string digest) const {
   return [*this, stream, digest]() -> Task<Result<std::string>> {
     if (!*stream) {
       CO_TRY(*stream, open_stream("Read"));
-      kit::BlobRead request;
+      buildkit::BlobRead request;
       request.set_digest(digest);
       CO_TRYV(co_await (*stream)->write(request.SerializeAsString()));
       (*stream)->finish();
     }
-    co_return co_await read_data_chunk<kit::BlobChunk>(**stream, "blob");
+    co_return co_await read_data_chunk<buildkit::BlobChunk>(**stream, "blob");
   };
 }
 

@@ -22,7 +22,7 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(BuildKitSes
 // content of `root`.
 Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, BuildKitSession& session,
                                                   DirectoryRequest request, std::string root,
-                                                  std::vector<kit::Stat> known_entries,
+                                                  std::vector<buildkit::Stat> known_entries,
                                                   ReceiveProgress on_progress);
 
 }  // namespace panal

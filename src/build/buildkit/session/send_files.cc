@@ -26,7 +26,7 @@ Task<Result<>> send_archive(BuildKitSession& session, size_t exporter_index,
   int64_t bytes = 0;
   const Sink sink = [&](std::string_view data) -> Task<Result<>> {
     for (size_t pos = 0; pos < data.size(); pos += kFileSyncChunkBytes) {
-      kit::Bytes chunk;
+      buildkit::Bytes chunk;
       chunk.set_data(std::string(data.substr(pos, kFileSyncChunkBytes)));
       CO_TRYV(co_await stream->write(chunk.SerializeAsString()));
     }
@@ -40,12 +40,12 @@ Task<Result<>> send_archive(BuildKitSession& session, size_t exporter_index,
 
 // Lists depth first with sorted names, which is the order that the client requires.
 static Result<> list_recursively(const std::string& root, const std::string& dir,
-                                 std::vector<kit::Stat>& out) {
+                                 std::vector<buildkit::Stat>& out) {
   for (const auto& name : list_dir(root + "/" + dir)) {
     const std::string path = dir.empty() ? name : dir + "/" + name, full_path = root + "/" + path;
     struct stat info{};
     if (::lstat(full_path.c_str(), &info) != 0) return fail(sys_error(errno, "lstat", full_path));
-    TRY(kit::Stat entry, make_stat_entry(full_path, info));
+    TRY(buildkit::Stat entry, make_stat_entry(full_path, info));
     entry.set_path(path);
     entry.set_uid(info.st_uid);
     entry.set_gid(info.st_gid);
@@ -58,10 +58,10 @@ static Result<> list_recursively(const std::string& root, const std::string& dir
 static Result<FileList> list_roots(const std::map<std::string, std::string>& roots) {
   FileList out;
   for (const auto& [dir, root] : roots) {
-    std::vector<kit::Stat> entries;
+    std::vector<buildkit::Stat> entries;
     TRYV(list_recursively(root, "", entries));
     if (!dir.empty()) {
-      kit::Stat& top = out.entries.emplace_back();
+      buildkit::Stat& top = out.entries.emplace_back();
       top.set_path(dir);
       top.set_mode(go_mode(S_IFDIR | 0755));
       out.local_paths.push_back(root);

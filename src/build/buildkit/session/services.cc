@@ -6,23 +6,23 @@
 namespace panal {
 
 Task<Result<std::optional<std::string>>> get_session_secret(BuildKitSession& session, std::string id) {
-  kit::SecretRequest request;
+  buildkit::SecretRequest request;
   request.set_id(id);
   auto response =
       co_await session.call("/moby.buildkit.secrets.v1.Secrets/GetSecret", request.SerializeAsString());
   if (!response && response.error().code == Code::kNotFound) co_return std::nullopt;
   CO_TRYV(response);
-  kit::Bytes data;
+  buildkit::Bytes data;
   if (!data.ParseFromString(*response)) co_return fail(Code::kInvalid, "the client sent a malformed secret");
   co_return std::move(*data.mutable_data());
 }
 
 Task<Result<RegistryAuth>> get_session_credentials(BuildKitSession& session, std::string registry) {
-  kit::CredentialsRequest request;
+  buildkit::CredentialsRequest request;
   request.set_host(registry == "docker.io" ? "registry-1.docker.io" : registry);
   CO_TRY(const std::string response,
          co_await session.call("/moby.filesync.v1.Auth/Credentials", request.SerializeAsString()));
-  kit::Credentials credentials;
+  buildkit::Credentials credentials;
   if (!credentials.ParseFromString(response))
     co_return fail(Code::kInvalid, "the client sent malformed registry credentials");
   RegistryAuth out;
@@ -51,7 +51,7 @@ static Task<void> forward_agent_connection(BuildKitSession& session, Stream& loc
 Task<Result<std::unique_ptr<LocalListener>>> forward_session_agent(std::shared_ptr<BuildKitSession> session,
                                                                    ListenLocal listen, std::string id,
                                                                    std::string path) {
-  kit::SecretRequest request;  // CheckAgentRequest has the same fields
+  buildkit::SecretRequest request;  // CheckAgentRequest has the same fields
   request.set_id(id);
   const auto check =
       co_await session->call("/moby.sshforward.v1.SSH/CheckAgent", request.SerializeAsString());
@@ -68,7 +68,7 @@ Source open_session_upload(std::shared_ptr<BuildKitSession> session, const std::
       CO_TRY(*stream, session->open("/moby.upload.v1.Upload/Pull",
                                     {{"urlpath", path}, {"urlhost", "buildkit-session"}}));
     }
-    co_return co_await read_data_chunk<kit::Bytes>(**stream, "upload");
+    co_return co_await read_data_chunk<buildkit::Bytes>(**stream, "upload");
   };
 }
 

@@ -15,7 +15,7 @@ class GrpcTunnel final : public Stream {
   Task<Result<size_t>> read(std::span<char> into) override {
     while (buffer_.empty()) {
       CO_TRY(const auto message, co_await stream_.read());
-      kit::Bytes chunk;
+      buildkit::Bytes chunk;
       if (!message || !chunk.ParseFromString(*message)) co_return size_t{0};
       buffer_ = std::move(*chunk.mutable_data());
     }
@@ -25,7 +25,7 @@ class GrpcTunnel final : public Stream {
     co_return n;
   }
   Task<Result<>> write(std::string_view data) override {
-    kit::Bytes chunk;
+    buildkit::Bytes chunk;
     chunk.set_data(std::string(data));
     return stream_.write(chunk.SerializeAsString());
   }

@@ -22,7 +22,7 @@ class QuietDisplay final : public BuildDisplay {
 };
 
 class RawJsonDisplay final : public BuildDisplay {
-  void on_status(const kit::Status& status) override {
+  void on_status(const buildkit::Status& status) override {
     std::fprintf(stderr, "%s\n", dump(status_to_json(status)).c_str());
   }
   void refresh(bool) override { std::fflush(stderr); }
@@ -81,7 +81,7 @@ std::string format_source_excerpt(const std::string& name, const std::string& te
   return out + std::string(kRule);
 }
 
-static void print_warning_details(const kit::VertexWarning& warning) {
+static void print_warning_details(const buildkit::VertexWarning& warning) {
   std::string out;
   for (const auto& line : warning.detail()) out += line + "\n";
   if (!warning.url().empty()) out += "More info: " + warning.url() + "\n";

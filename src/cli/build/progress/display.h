@@ -13,7 +13,7 @@ class BuildDisplay {
  public:
   virtual ~BuildDisplay() = default;
   // Receives each status message before the trace does.
-  virtual void on_status(const kit::Status&) {}
+  virtual void on_status(const buildkit::Status&) {}
   // Called several times per second, and once with `is_final` set after the build has finished.
   virtual void refresh(bool is_final) = 0;
 };

@@ -9,11 +9,11 @@ static void set_string(JsonObject& out, const char* name, const std::string& tex
   if (!text.empty()) out[name] = to_utf8(text);
 }
 
-static void set_time(JsonObject& out, const char* name, bool is_set, const kit::Time& time) {
+static void set_time(JsonObject& out, const char* name, bool is_set, const buildkit::Time& time) {
   if (is_set) out[name] = rfc3339(WallTime(Duration(time.seconds() * 1'000'000'000 + time.nanos())));
 }
 
-static JsonObject vertex_to_json(const kit::Vertex& vertex) {
+static JsonObject vertex_to_json(const buildkit::Vertex& vertex) {
   JsonObject out{{"digest", vertex.digest()}};
   if (vertex.inputs_size() > 0) out["inputs"] = JsonArray(vertex.inputs().begin(), vertex.inputs().end());
   set_string(out, "name", vertex.name());
@@ -24,7 +24,7 @@ static JsonObject vertex_to_json(const kit::Vertex& vertex) {
   return out;
 }
 
-static JsonObject vertex_status_to_json(const kit::VertexStatus& vertex_status) {
+static JsonObject vertex_status_to_json(const buildkit::VertexStatus& vertex_status) {
   JsonObject out{{"id", vertex_status.id()}, {"vertex", vertex_status.vertex()}};
   set_string(out, "name", vertex_status.name());
   if (vertex_status.total() != 0) out["total"] = vertex_status.total();
@@ -35,7 +35,7 @@ static JsonObject vertex_status_to_json(const kit::VertexStatus& vertex_status) 
   return out;
 }
 
-static JsonObject warning_to_json(const kit::VertexWarning& warning) {
+static JsonObject warning_to_json(const buildkit::VertexWarning& warning) {
   JsonObject out{
       {"vertex", warning.vertex()}, {"level", warning.level()}, {"short", base64_encode(warning.text())}};
   JsonArray detail;
@@ -45,7 +45,7 @@ static JsonObject warning_to_json(const kit::VertexWarning& warning) {
   return out;
 }
 
-JsonObject status_to_json(const kit::Status& status) {
+JsonObject status_to_json(const buildkit::Status& status) {
   JsonArray vertexes, statuses, logs, warnings;
   for (const auto& vertex : status.vertexes()) vertexes.push_back(vertex_to_json(vertex));
   for (const auto& vertex_status : status.statuses())

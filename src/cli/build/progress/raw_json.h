@@ -5,6 +5,6 @@
 
 namespace panal::cli {
 
-JsonObject status_to_json(const kit::Status& status);
+JsonObject status_to_json(const buildkit::Status& status);
 
 }  // namespace panal::cli

@@ -12,7 +12,9 @@ namespace panal::cli {
 static constexpr size_t kMaxLogLines = 5000;  // per step, kept for the failure report
 static constexpr size_t kMaxLineBytes = 64 << 10;
 
-static int64_t to_nanoseconds(const kit::Time& time) { return time.seconds() * 1'000'000'000 + time.nanos(); }
+static int64_t to_nanoseconds(const buildkit::Time& time) {
+  return time.seconds() * 1'000'000'000 + time.nanos();
+}
 
 double Step::seconds(int64_t now) const {
   int64_t sum = 0, covered_until = 0;
@@ -32,7 +34,7 @@ Step* Trace::find_step(const std::string& digest) const {
 
 // The builder can announce a step several times before it starts. A step can also start again after it has
 // completed, because the cache lookup and the execution are separate intervals.
-void Trace::update_vertex(const kit::Vertex& vertex) {
+void Trace::update_vertex(const buildkit::Vertex& vertex) {
   auto& step = steps_[vertex.digest()];
   if (!step) step = std::make_unique<Step>();
   const bool has_started = vertex.has_started();
@@ -50,7 +52,7 @@ void Trace::update_vertex(const kit::Vertex& vertex) {
   step->is_dirty = true;
 }
 
-void Trace::update_transfer(const kit::VertexStatus& status) {
+void Trace::update_transfer(const buildkit::VertexStatus& status) {
   Step* step = find_step(status.vertex());
   if (!step) return;
   auto transfer = std::ranges::find(step->transfers, status.id(), &Transfer::id);
@@ -70,7 +72,7 @@ static std::string format_elapsed(int64_t elapsed_ns) {
   return fmt::format("{:.{}f} ", seconds, seconds < 10 ? 3 : seconds < 100 ? 2 : 1);
 }
 
-void Trace::append_log(const kit::VertexLog& log) {
+void Trace::append_log(const buildkit::VertexLog& log) {
   Step* step = find_step(log.vertex());
   if (!step) return;
   step->is_dirty = true;
@@ -89,7 +91,7 @@ void Trace::append_log(const kit::VertexLog& log) {
   }
 }
 
-void Trace::update(const kit::Status& status) {
+void Trace::update(const buildkit::Status& status) {
   for (const auto& vertex : status.vertexes()) update_vertex(vertex);
   for (const auto& transfer : status.statuses()) update_transfer(transfer);
   for (const auto& warning : status.warnings()) {

@@ -41,25 +41,25 @@ struct Step {
 
 class Trace {
  public:
-  void update(const kit::Status& status);
+  void update(const buildkit::Status& status);
   // Returns the steps in the order in which they started.
   const std::vector<Step*>& started_steps() const { return started_; }
   size_t step_count() const { return steps_.size(); }
-  const std::vector<kit::VertexWarning>& warnings() const { return warnings_; }
+  const std::vector<buildkit::VertexWarning>& warnings() const { return warnings_; }
   // Returns the start of the first step, by the builder's clock.
   int64_t start_ns() const { return start_ns_; }
   // Returns the first step that failed, ignoring steps that were cancelled. Returns null if there is none.
   const Step* failed_step() const;
 
  private:
-  void update_vertex(const kit::Vertex& vertex);
-  void update_transfer(const kit::VertexStatus& status);
-  void append_log(const kit::VertexLog& log);
+  void update_vertex(const buildkit::Vertex& vertex);
+  void update_transfer(const buildkit::VertexStatus& status);
+  void append_log(const buildkit::VertexLog& log);
   Step* find_step(const std::string& digest) const;
 
   std::map<std::string, std::unique_ptr<Step>> steps_;
   std::vector<Step*> started_;
-  std::vector<kit::VertexWarning> warnings_;
+  std::vector<buildkit::VertexWarning> warnings_;
   int64_t start_ns_ = 0;
 };
 

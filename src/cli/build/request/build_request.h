@@ -14,7 +14,7 @@ struct BuildRequest {
   ~BuildRequest();
   BuildRequest(BuildRequest&&) = default;
 
-  kit::SolveRequest solve_request;  // run_build() adds the build and session IDs.
+  buildkit::SolveRequest solve_request;  // run_build() adds the build and session IDs.
   SessionResources resources;
   std::string dockerfile;                         // the path to show to the user
   std::vector<std::string> temp_dirs;             // removed by the destructor

@@ -88,7 +88,7 @@ static Result<> add_output(Attributes output, const std::string& tags, const Att
     TRYV(validate_destination(type, dest));
     (type == "local" ? destination.dir : destination.file) = dest.empty() ? "-" : dest;
   }
-  kit::Typed& exporter = *build.solve_request.add_exporters();
+  buildkit::Typed& exporter = *build.solve_request.add_exporters();
   exporter.set_type(type);
   for (const auto& [name, value] : output) (*exporter.mutable_attributes())[name] = value;
   return {};
@@ -143,8 +143,8 @@ static Result<> add_caches(const Args& args, BuildRequest& build) {
         }
         TRYV(added);
       }
-      kit::Typed& cache = *(is_import ? build.solve_request.mutable_caches()->add_imports()
-                                      : build.solve_request.mutable_caches()->add_exports());
+      buildkit::Typed& cache = *(is_import ? build.solve_request.mutable_caches()->add_imports()
+                                           : build.solve_request.mutable_caches()->add_exports());
       cache.set_type(type);
       JsonObject import_attributes;
       for (const auto& [name, value] : attributes) {

@@ -71,18 +71,18 @@ Result<std::string> ContentStore::blob_path(const std::string& digest) const {
 }
 
 Task<Result<>> ContentStore::serve_info(RpcStream& stream) const {
-  CO_TRY(const auto request, co_await read_request<kit::BlobName>(stream));
+  CO_TRY(const auto request, co_await read_request<buildkit::BlobName>(stream));
   CO_TRY(const std::string path, blob_path(request.digest()));
   struct stat info{};
   if (::stat(path.c_str(), &info) != 0) co_return fail(sys_error(errno, "stat", path));
-  kit::BlobFound response;
+  buildkit::BlobFound response;
   response.mutable_facts()->set_digest(request.digest());
   response.mutable_facts()->set_size(info.st_size);
   co_return co_await stream.write(response.SerializeAsString());
 }
 
 Task<Result<>> ContentStore::serve_read(RpcStream& stream) const {
-  CO_TRY(const auto request, co_await read_request<kit::BlobRead>(stream));
+  CO_TRY(const auto request, co_await read_request<buildkit::BlobRead>(stream));
   CO_TRY(const std::string path, blob_path(request.digest()));
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) co_return fail(sys_error(errno, "open", path));
@@ -93,7 +93,7 @@ Task<Result<>> ContentStore::serve_read(RpcStream& stream) const {
     const ssize_t n = ::pread(file.get(), data.data(), max_bytes, offset);
     if (n < 0) co_return fail(sys_error(errno, "read", path));
     if (n == 0) break;
-    kit::BlobChunk chunk;
+    buildkit::BlobChunk chunk;
     chunk.set_offset(offset);
     chunk.set_data(data.substr(0, static_cast<size_t>(n)));
     CO_TRYV(co_await stream.write(chunk.SerializeAsString()));
@@ -111,7 +111,7 @@ Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
   for (;;) {
     CO_TRY(const auto message, co_await stream.read());
     if (!message) co_return Result<>{};
-    kit::BlobWrite request;
+    buildkit::BlobWrite request;
     if (!request.ParseFromString(*message)) co_return fail(Code::kInvalid, kInvalidRequest);
     if (!pending) {
       const auto path = blob_path(request.expected());
@@ -124,11 +124,11 @@ Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
         co_return fail(Code::kInvalid, "failed to receive a blob from the builder: a chunk is missing");
       CO_TRYV(pending->append(request.data()));
     }
-    kit::BlobWritten response;
+    buildkit::BlobWritten response;
     response.set_action(request.action());
     response.set_offset(pending->size());
     response.set_total(request.total());
-    if (request.action() == kit::BlobWrite::COMMIT) {
+    if (request.action() == buildkit::BlobWrite::COMMIT) {
       CO_TRY(const std::string digest, pending->commit(blobs_dir, request.expected()));
       response.set_digest(digest);
     }

@@ -130,7 +130,7 @@ class DirectoryWalker {
   }
 
   Result<> add_entry(const std::string& path, const std::string& file, const struct stat& info) {
-    TRY(kit::Stat entry, make_stat_entry(file, info));
+    TRY(buildkit::Stat entry, make_stat_entry(file, info));
     entry.set_path(path);
     if (S_ISDIR(info.st_mode)) listed_dirs_.insert(path);
     if (S_ISREG(info.st_mode)) {

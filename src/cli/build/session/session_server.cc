@@ -75,7 +75,7 @@ static Task<Result<M>> read_request(IncomingCall& call) {
 }
 
 Task<RpcStatus> SessionServer::serve_health(IncomingCall& call) {
-  kit::Health response;
+  buildkit::Health response;
   response.set_status(1);
   co_return to_rpc_status(co_await call.stream.write(response.SerializeAsString()));
 }
@@ -108,7 +108,7 @@ Task<Result<>> SessionServer::receive_file(IncomingCall& call, const std::string
   if (!out) co_return fail(sys_error(errno, "open", file));
   for (;;) {
     CO_TRY(const auto message, co_await call.stream.read());
-    kit::Bytes chunk;
+    buildkit::Bytes chunk;
     if (!message) co_return Result<>{};
     if (!chunk.ParseFromString(*message))
       co_return fail(Code::kInvalid, "the builder sent an invalid chunk of the build result");
@@ -134,7 +134,7 @@ Task<RpcStatus> SessionServer::receive_output(IncomingCall& call) {
 Task<RpcStatus> SessionServer::serve_upload(IncomingCall& call) {
   if (resources_.upload_path.empty() || call.header("urlpath") != "/" + resources_.upload_path)
     co_return rpc_error(Code::kNotFound, "the builder requested an unknown build context upload");
-  kit::Bytes chunk;
+  buildkit::Bytes chunk;
   chunk.set_data(resources_.upload_prefix);
   bool at_eof = false;
   while (!at_eof) {
@@ -178,28 +178,28 @@ static Result<std::string> read_secret(const std::string& id, const SecretSource
 }
 
 Task<RpcStatus> SessionServer::serve_secret(IncomingCall& call) {
-  const auto request = co_await read_request<kit::SecretRequest>(call);
+  const auto request = co_await read_request<buildkit::SecretRequest>(call);
   if (!request) co_return to_rpc_status(std::unexpected(request.error()));
   const auto source = resources_.secrets.find(request->id());
   if (source == resources_.secrets.end())
     co_return rpc_error(Code::kNotFound, "secret " + request->id() + " not found");
   auto text = read_secret(request->id(), source->second);
   if (!text) co_return RpcStatus{2, text.error().message, ""};
-  kit::Bytes out;
+  buildkit::Bytes out;
   out.set_data(std::move(*text));
   co_return to_rpc_status(co_await call.stream.write(out.SerializeAsString()));
 }
 
 // A credential helper can be slow, so it runs on a worker thread.
 Task<RpcStatus> SessionServer::serve_credentials(IncomingCall& call) {
-  const auto request = co_await read_request<kit::CredentialsRequest>(call);
+  const auto request = co_await read_request<buildkit::CredentialsRequest>(call);
   if (!request) co_return to_rpc_status(std::unexpected(request.error()));
   const auto work = [&] {
     return client::load_credentials(resources_.config, client::registry_key(request->host()));
   };
   const auto login = co_await blocking(loop_, work);
   if (!login) co_return to_rpc_status(std::unexpected(login.error()));
-  kit::Credentials out;
+  buildkit::Credentials out;
   out.set_username(login->token.empty() ? login->user : "");
   out.set_secret(login->token.empty() ? login->password : login->token);
   co_return to_rpc_status(co_await call.stream.write(out.SerializeAsString()));
@@ -207,7 +207,7 @@ Task<RpcStatus> SessionServer::serve_credentials(IncomingCall& call) {
 
 Task<RpcStatus> SessionServer::check_ssh_agent(IncomingCall& call) {
   // Both requests have the same wire format.
-  const auto request = co_await read_request<kit::SecretRequest>(call);
+  const auto request = co_await read_request<buildkit::SecretRequest>(call);
   if (!request) co_return to_rpc_status(std::unexpected(request.error()));
   const std::string id = request->id().empty() ? "default" : request->id();
   if (!resources_.ssh_sockets.contains(id))
