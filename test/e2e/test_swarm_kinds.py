@@ -57,7 +57,8 @@ class TaskKindsTest(_Kinds):
             self.assertEqual(self.docker("ps", "-aq", "--no-trunc", "--filter", "is-task=" + wanted).check().lines, [found])
         changes = ["--dns-add", "192.0.2.4", "--dns-search-add", "hive.test", "--dns-option-add", "timeout:3", "--stop-signal", "SIGHUP", "--limit-pids", "0", "--tty=false", "--group-rm", "wheel"]
         self.docker("service", "update", "-d", *changes, "box").check()
-        until(lambda: self.cluster.tasks("box") and self.container()["Id"] != box["Id"], "the next task runs")
+        until(lambda: any(identity != box["Id"] for _, identity in self.cluster.containers("box")), "the next container runs")
+        self.cluster.wait_tasks("box", 1)
         box = self.container()
         self.assertEqual((box["Config"]["Tty"], box["Config"]["StopSignal"], box["HostConfig"]["PidsLimit"]), (False, "SIGHUP", None))
         self.assertRegex(self.run_in("cat", "/etc/resolv.conf"), r"search hive\.test\n(.*\n)*options .*timeout:3")
