@@ -24,8 +24,12 @@ def diverges_by_design(side, command):
     if words[0] != "network":
         return False
     stopped = {item["Names"][0][1:]: item["NetworkSettings"]["Networks"] for item in side.get("/containers/json?all=1") if item["State"] not in ("running", "paused")}
-    if words[1] == "connect":  # "connect-missing-network"
-        return words[-1] in stopped and words[-2] not in (network["Name"] for network in side.get("/networks"))
+    if words[1] == "connect":
+        existing = {"default", *(network["Name"] for network in side.get("/networks"))}
+        if words[-1] in stopped:
+            return words[-2] not in existing  # "connect-missing-network"
+        running = {item["Names"][0][1:]: item["HostConfig"]["NetworkMode"] for item in side.get("/containers/json")}
+        return running.get(words[-1], "default") not in existing  # "connect-without-first-network"
     affected = {"prune": engine_commands.NETWORKS, "rm": words[-1:]}.get(words[1], ())  # "network-of-stopped-container"
     return any(name in networks for name in affected for networks in stopped.values())
 

@@ -40,6 +40,15 @@ class DifferencesTest(EngineCase):
         self.docker("run", "-d", "--name", "running", "--expose", "81", *IDLE).check()
         self.assertEqual(self.docker("ps", "-a", "-f", "expose=81", "--format", "{{.Names}}").check().lines, ["running"])
 
+    def test_connect_after_the_first_network_is_removed(self):
+        self.docker("network", "create", "first").check()
+        self.docker("run", "-d", "--name", "app", "--network", "first", "alpine", "sleep", "600").check()
+        self.docker("network", "disconnect", "first", "app").check()
+        self.docker("network", "rm", "first").check()
+        self.docker("network", "connect", "bridge", "app").check()
+        self.assertEqual(list(self.host.inspect("app")["NetworkSettings"]["Networks"]), ["bridge"])
+        self.assertIn("default via", self.host.exec("app", "ip", "route").out)
+
     def test_connect_to_a_missing_network(self):
         self.docker("create", "--name", "stopped", *IDLE).check()
         self.docker("run", "-d", "--name", "isolated", "--network", "none", *IDLE).check()
