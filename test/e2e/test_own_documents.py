@@ -188,6 +188,8 @@ class OwnDocumentsTest(EngineCase):
         return typed.answer(line)
 
     def follow(self, document: str) -> None:
+        if STOCK_ONLY:  # Docker Compose sends bind mounts in the random order of a map.
+            document = document.replace(r'"Source": "\S+/images"', r'"Source": "\S+/(images|output)"')
         for line in lines_of(document):
             with self.subTest(line.command):
                 self.assertRegex(self.type(line), line.expected)
