@@ -78,6 +78,8 @@ def service_view(service):
         task.get("ContainerSpec", {}).get("Env", []).sort()
         task.get("Networks", []).sort(key=lambda network: network["Target"])
     endpoint = {**service["Endpoint"], "VirtualIPs": in_any_order(service["Endpoint"].get("VirtualIPs", []))}
+    if "Ports" in endpoint:
+        endpoint["Ports"] = in_any_order(endpoint["Ports"])  # See "endpoint-port-order" in differences.toml.
     return {**{key: value for key, value in service.items() if key != "UpdateStatus"}, "Endpoint": endpoint}
 
 

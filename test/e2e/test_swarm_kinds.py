@@ -64,6 +64,12 @@ class TaskKindsTest(_Kinds):
         self.assertRegex(self.run_in("cat", "/etc/resolv.conf"), r"search hive\.test\n(.*\n)*options .*timeout:3")
         self.assertEqual(self.run_in("id").strip(), "uid=0(root) gid=0(root) groups=0(root),777")
 
+    def test_published_ports_keep_the_order_of_the_spec(self):
+        self.create("ports", "--replicas", "0", "--publish", "81", "--publish", "8082:82", image="alpine")
+        service = until(lambda: (found := self.api("GET", "/services/ports").json)["Endpoint"].get("Ports") and found, "the ports are allocated")
+        self.assertEqual([port["TargetPort"] for port in service["Spec"]["EndpointSpec"]["Ports"]], [81, 82])
+        self.assertEqual([port["TargetPort"] for port in service["Endpoint"]["Ports"]], [81, 82])
+
     def test_files(self):
         """Secrets and configs where people want them, the same one twice, and templates that name others."""
         for kind in ("secret", "config"):
