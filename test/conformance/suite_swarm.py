@@ -106,6 +106,8 @@ class Swarm(EngineSuite):
         def scenario(side):
             side.write("content", "content\n")
             for command in commands:
+                if swarm_commands.rolls_back_to_removed_object(side, command):
+                    continue
                 side.attempt(command, sorted)
                 swarm_commands.wait_for_allocation(side)
             for name in swarm_commands.SERVICES:

@@ -67,6 +67,18 @@ def generate(rng):
     return [line for line in first if rng.random() < 0.8] + [create_service(rng, SERVICES[0])] + [command(rng) for _ in range(COMMAND_COUNT)]
 
 
+def rolls_back_to_removed_object(side, line):
+    """Panal rejects such a rollback by design, which changes all later results. See "rollback-to-removed-object" in differences.toml."""
+    if not line.startswith("service rollback"):
+        return False
+    task = (side.get(f"/services/{line.split()[-1]}").get("PreviousSpec") or {}).get("TaskTemplate", {})
+    container = task.get("ContainerSpec", {})
+    needed = {network["Target"] for network in task.get("Networks", [])}
+    needed |= {reference[kind + "ID"] for kind in ("Secret", "Config") for reference in container.get(kind + "s", [])}
+    existing = {item.get("ID") or item["Id"] for kind in ("networks", "secrets", "configs") for item in side.get("/" + kind)}
+    return not needed <= existing
+
+
 def wait_for_allocation(side):
     """Both engines write a service again after they have allocated its addresses and ports. A client that updates it meanwhile gets a version conflict."""
     versions = []

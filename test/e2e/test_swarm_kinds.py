@@ -70,6 +70,14 @@ class TaskKindsTest(_Kinds):
         self.assertEqual([port["TargetPort"] for port in service["Spec"]["EndpointSpec"]["Ports"]], [81, 82])
         self.assertEqual([port["TargetPort"] for port in service["Endpoint"]["Ports"]], [81, 82])
 
+    def test_rollback_needs_the_objects_of_the_previous_spec(self):
+        self.docker("secret", "create", "gone", "-", input="content").check()
+        self.create("back", "--replicas", "0", "--secret", "gone", image="alpine")
+        self.docker("service", "update", "-d", "--secret-rm", "gone", "back").check()
+        self.docker("secret", "rm", "gone").check()
+        self.assertIn("secret gone not found", self.docker("service", "rollback", "-d", "back").err)
+        self.assertFalse(self.api("GET", "/services/back").json["Spec"]["TaskTemplate"]["ContainerSpec"].get("Secrets"))
+
     def test_files(self):
         """Secrets and configs where people want them, the same one twice, and templates that name others."""
         for kind in ("secret", "config"):
