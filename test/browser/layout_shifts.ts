@@ -13,7 +13,10 @@ interface Shift extends PerformanceEntry {
   sources: { node?: Node | null }[];
 }
 
-/** Starts measuring. Shifts within half a second of user input are not counted. */
+/**
+ * Starts measuring. Responses to user input are not counted: shifts within half a second of it, and the opening or resizing of an
+ * action dialog, which can take longer than that on a busy machine.
+ */
 export async function watchShifts(page: Page): Promise<() => Promise<Shifts>> {
   await page.evaluate(() => {
     const seen: Shifts = { sum: 0, what: [] };
@@ -21,7 +24,8 @@ export async function watchShifts(page: Page): Promise<() => Promise<Shifts>> {
     const nameOf = (node: Node | null | undefined) => (node instanceof Element ? `${node.tagName.toLowerCase()}.${node.className}` : node?.textContent ?? 'gone');
     new PerformanceObserver((list) => {
       for (const entry of list.getEntries() as Shift[]) {
-        if (entry.hadRecentInput) continue;
+        const isDialog = entry.sources.length > 0 && entry.sources.every(({ node }) => node instanceof Element && node.matches('.action-dialog'));
+        if (entry.hadRecentInput || isDialog) continue;
         seen.sum += entry.value;
         seen.what.push(`${entry.value.toFixed(4)} ${entry.sources.map(({ node }) => nameOf(node)).join(', ')}`);
       }
