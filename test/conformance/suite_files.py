@@ -118,7 +118,8 @@ class ComposeFiles(FileSuite):
     def take_over(self, check: Check, label: str, project: Project) -> bool:
         """Checks that Panal changes nothing after Compose 5 has created the project. Returns whether Compose 5 accepted it."""
         self.write(project)
-        docker = self.run_on_empty_engine([os.path.join(current_clients(), lab.PLUGINS, "docker-compose"), *self.arguments(project)])
+        # If Compose creates replicas in parallel, `pid: service:db` refers to whichever is ready first.
+        docker = self.run_on_empty_engine([os.path.join(current_clients(), lab.PLUGINS, "docker-compose"), "--parallel=1", *self.arguments(project)])
         if docker.code != 0:
             return False
         panal = self.run(self.commands(project)[1])
