@@ -140,7 +140,12 @@ Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft) {
       requests.push_back({port.host_ip, port.protocol, port.port, port.host_port, port.host_port});
     if (requests.empty()) requests = requested_ports(draft);
     co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
-    CO_TRYV(co_await publish_ports(live, draft, std::move(requests)));
+    if (!requests.empty() && target.has_address()) {
+      CO_TRY(draft.ports, networks.ports().reserve(draft, target, requests));
+      // The old rules are already gone, so a full disk must not prevent the new ones.
+      store_best_effort(live, draft);
+      CO_TRYV(co_await networks.kernel().publish(draft.ports));
+    }
   }
   co_return deps_.etc_files.write(draft);
 }
