@@ -266,6 +266,9 @@ class ProjectGenerator:
                     holder[name] = [request for request in holder[name] if is_new(name + request_identity(request), requests)]
             if "devices" in layer:
                 layer["devices"] = list({device_target(device): device for device in layer["devices"]}.values())
+        if isinstance(first.get("group_add"), list) and isinstance(second.get("group_add"), list):
+            groups = {SchemaWalker.expanded(str(group)) for group in first["group_add"]}
+            second["group_add"] = [group for group in second["group_add"] if SchemaWalker.expanded(str(group)) not in groups]
         if "ports" in first and "ports" in second:
             for port in first["ports"] + second["ports"]:
                 if isinstance(port, dict) and "published" in port:
