@@ -264,6 +264,9 @@ class ProjectGenerator:
                     requests.add(name + request_identity({}))
                 elif name in holder:
                     holder[name] = [request for request in holder[name] if is_new(name + request_identity(request), requests)]
+            for name in ("post_start", "pre_stop"):
+                if isinstance(layer.get(name), list):
+                    layer[name] = list({repr({key: value for key, value in hook.items() if value}): hook for hook in layer[name]}.values())
             if "devices" in layer:
                 layer["devices"] = list({device_target(device): device for device in layer["devices"]}.values())
         if isinstance(first.get("group_add"), list) and isinstance(second.get("group_add"), list):
