@@ -139,6 +139,13 @@ class ComposeFiles(FileSuite):
         self.compare_accepted(check, "overrides", project_of(*cases.OVERRIDES))
         self.compare_accepted(check, "empty override", project_of(cases.MINIMAL, "# Nothing yet.\n"))
 
+    def case_repeated_env_file(self, check: Check) -> None:
+        files = {"common.yaml": "services: {web: {image: alpine, env_file: [./a.env, b.env]}}\n", "a.env": "A=1\n", "b.env": "A=2\n"}
+        project = project_of("services: {web: {extends: {file: common.yaml, service: web}, env_file: ./a.env}}\n", **files)
+        self.compare_accepted(check, "repeated env file", project)
+        project = project_of("services: {web: {extends: {file: common.yaml, service: web}, env_file: a.env}}\n", **files)
+        self.compare_accepted(check, "respelled env file", project)
+
     def case_env_files(self, check: Check) -> None:
         self.compare_accepted(check, ".env directory", project_of(cases.MINIMAL, **{".env/pyvenv.cfg": ""}))
         latin1 = "# caf\udce9\nA=1\nCOLOR=#ff0000\n"

@@ -269,6 +269,8 @@ class ProjectGenerator:
                     layer[name] = list({repr({key: value for key, value in hook.items() if value}): hook for hook in layer[name]}.values())
             if "devices" in layer:
                 layer["devices"] = list({device_target(device): device for device in layer["devices"]}.values())
+        if "./" in str(first.get("env_file")) and "./" in str(second.get("env_file")):  # `extends` respells such a path.
+            del second["env_file"]
         if isinstance(first.get("group_add"), list) and isinstance(second.get("group_add"), list):
             groups = {SchemaWalker.expanded(str(group)) for group in first["group_add"]}
             second["group_add"] = [group for group in second["group_add"] if SchemaWalker.expanded(str(group)) not in groups]
