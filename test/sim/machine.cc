@@ -182,7 +182,7 @@ std::optional<TaskUsage> FakeExecutor::usage(const std::string& id) {
 Task<Result<>> FakeExecutor::apply_tables(const Assignments& a) {
   if (dead_) co_return process_gone_error();
   auto& random = machine_.random_;
-  const Assignments copy = a;
+  Assignments copy = a;
   const bool slow = random.chance(0.02);
   if (slow) route_check_paused_until_ = loop_.now() + kRouteCheckPause;
   co_await loop_.sleep(slow ? random.between(Duration(100ms), Duration(3s))
@@ -192,7 +192,7 @@ Task<Result<>> FakeExecutor::apply_tables(const Assignments& a) {
     route_check_paused_until_ = loop_.now() + kRouteCheckPause;
     co_return fail(Code::kInternal, "netlink: device or resource busy");
   }
-  machine_.tables = copy;
+  machine_.tables = std::move(copy);
   co_return Result<>{};
 }
 

@@ -1,283 +1,168 @@
-// The cluster simulator runs one whole cluster per seed on virtual time:
+// Runs the cluster simulator (scenario.h) or, with --engine, the engine simulator (engine/scenario.h) for a
+// range of seeds.
 //
-//     sim --seed N [--seeds COUNT] [--minutes M] [--verbose] [--stats]
-//
-// A failing seed prints the violation and the end of its trace. To test determinism, every tenth seed runs
-// twice and must produce the same trace; with 100 or more seeds, every hundredth does.
-//
-// With --engine, the program runs the engine simulator instead (engine/scenario.h).
+// A failing seed prints the violation and the end of its trace. A seed that crashes the simulator also ends
+// the run, unless --keep-going is given. To test determinism, every tenth cluster seed runs twice; with 100
+// or more seeds, every hundredth does.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/wait.h>
 #include <unistd.h>
+
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
-#include <cstring>
-#include <ctime>
+#include <functional>
+#include <optional>
+#include <vector>
 
+#include "base/check.h"
 #include "sim/engine/scenario.h"
-#include "sim/unlocker.h"
-#include "sim/workload.h"
-#include "swarm/spec/restart_policy.h"
-
-using namespace panal;
-using namespace panal::sim;
+#include "sim/scenario.h"
 
 namespace {
 
-constexpr Duration kConvergeTimeout = 120s;
-constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // Every periodic policy has run once.
-constexpr Duration kQuiesceTimeout = 400s;     // Rebalancing avoids a node for 5 minutes after a failure.
-constexpr Duration kLeaderHangDuration = 70s;  // The longest time that agents need to detect it.
-const SimWorld* g_world = nullptr;
-int g_passed = 0, g_failed = 0;
+using Clock = std::chrono::steady_clock;
 
-struct Outcome {
-  std::string violation;
-  uint64_t hash = 0, events = 0;
-  double converge_seconds = 0;
-  int acknowledged = 0, refused = 0;
-  uint64_t entries = 0, leaders = 0;
-  int installs = 0, snapshot_starts = 0;
+constexpr const char* kUsage =
+    "usage: sim [--engine] [--seed N] [--seeds COUNT] [--minutes M] [--keep-going] [--verbose] [--stats]\n";
+
+struct Options {
+  uint64_t first = 1, count = 1;
+  Clock::time_point deadline = Clock::time_point::max();
+  bool engine = false, keep_going = false, verbose = false, print_stats = false;
 };
 
-void print_trace(const SimWorld& world) {
-  for (const auto& line : world.trace()) std::fprintf(stderr, "%s\n", line.c_str());
+// The results of the seeds that have finished, which are always the first ones of the range.
+struct Results {
+  uint64_t passed = 0;
+  std::vector<uint64_t> failed;
+
+  uint64_t finished() const { return passed + failed.size(); }
+  void add(uint64_t seed, bool has_passed) {
+    if (has_passed)
+      ++passed;
+    else
+      failed.push_back(seed);
+  }
+};
+
+uint64_t g_seed = 0;
+Results g_results;
+
+std::optional<Options> parse_options(int argc, char** argv) {
+  Options options;
+  for (int i = 1; i < argc; ++i) {
+    const std::string arg = argv[i];
+    const bool has_value = i + 1 < argc;
+    if (arg == "--seed" && has_value) {
+      options.first = std::strtoull(argv[++i], nullptr, 10);
+    } else if (arg == "--seeds" && has_value) {
+      options.count = std::strtoull(argv[++i], nullptr, 10);
+    } else if (arg == "--minutes" && has_value) {
+      const std::chrono::duration<double> limit(std::strtod(argv[++i], nullptr) * 60);
+      options.deadline = Clock::now() + std::chrono::duration_cast<Clock::duration>(limit);
+      if (options.count == 1) options.count = UINT64_MAX;
+    } else if (arg == "--engine") {
+      options.engine = true;
+    } else if (arg == "--keep-going") {
+      options.keep_going = true;
+    } else if (arg == "--verbose") {
+      options.verbose = true;
+    } else if (arg == "--stats") {
+      options.print_stats = true;
+    } else {
+      return std::nullopt;
+    }
+  }
+  return options;
 }
 
-void on_crash(int signal) {
-  if (g_world) {
-    print_trace(*g_world);
-    std::fprintf(stderr, "seed %llu: the program ended by signal %d\n%d passed, %d failed\n",
-                 static_cast<unsigned long long>(g_world->seed), signal, g_passed, g_failed + 1);
-  }
+void print_failure(uint64_t seed, const std::string& reason) {
+  fmt::print("seed {} FAILED: {}\n", seed, reason);
+  std::fflush(stdout);
+}
+
+void print_summary() {
+  if (!g_results.failed.empty()) fmt::print("failed seeds: {}\n", fmt::join(g_results.failed, " "));
+  fmt::print("{} passed, {} failed\n", g_results.passed, g_results.failed.size());
+  std::fflush(stdout);
+}
+
+void end_run_on_crash(int signal) {
+  panal::sim::print_current_trace();
+  print_failure(g_seed, fmt::format("the simulator crashed with signal {}", signal));
+  g_results.add(g_seed, false);
+  print_summary();
   _exit(1);
 }
 
-ClusterShape draw_shape(Random random) {
-  ClusterShape shape;
-  shape.managers = random.chance(0.6) ? 3 : random.chance(0.8) ? 5 : 1;
-  shape.workers = random.between(2, 4);
-  shape.spares = random.between(0, 2);
-  const bool short_log = random.chance(0.7);
-  shape.retention.snapshot_every =
-      static_cast<uint32_t>(short_log ? random.between(20, 60) : random.between(60, 200));
-  shape.retention.trailing = static_cast<uint32_t>(random.between(10, 40));
-  if (random.chance(0.25)) shape.certificate_validity = random.between(Duration(30s), Duration(90s));
-  if (random.chance(0.3)) shape.heartbeat_scale_nodes = 1;
-  return shape;
+void end_worker_on_crash(int) {
+  panal::sim::print_current_trace();
+  _exit(1);
 }
 
-// The workload, faults and checkers of one run.
-struct Scenario {
-  Scenario(SimWorld& world, const FaultPlan& plan)
-      : world(world),
-        plan(plan),
-        raft(world),
-        convergence(world, raft),
-        locks(world, raft.store_checker()),
-        workload(world, raft, plan),
-        faults(world, plan),
-        unlocker(world, locks) {
-    world.on_event = [this](SimNode& n) {
-      raft.check_node(n);
-      locks.check_node(n);
-    };
-    world.on_resumed = [this](SimNode& n) { locks.check_start(n); };
+void on_crash(void (*handler)(int)) {
+  std::signal(SIGABRT, handler);
+  std::signal(SIGSEGV, handler);
+}
+
+// Runs the seeds that have no result yet.
+void run_seeds(const Options& options, const std::function<void(bool passed)>& report) {
+  const uint64_t repeat_every = options.count < 100 ? 10 : 100;
+  for (uint64_t i = g_results.finished(); i < options.count && Clock::now() < options.deadline; ++i) {
+    g_seed = options.first + i;
+    const std::string violation = options.engine
+                                      ? panal::engine_sim::run_seed(g_seed, options.verbose)
+                                      : panal::sim::run_seed(g_seed, {.verbose = options.verbose,
+                                                                      .print_stats = options.print_stats,
+                                                                      .repeat = g_seed % repeat_every == 0});
+    if (!violation.empty()) print_failure(g_seed, violation);
+    std::fflush(stdout);
+    report(violation.empty());
   }
+}
 
-  void inject_faults(int rounds);
-  // Waits for convergence after the faults have stopped. Returns the problem, or an empty string.
-  std::string converge();
-  // Waits until the swarm stops writing once there are no more requests. Returns the problem, or an empty
-  // string.
-  std::string quiesce();
-  // Hangs the leader's daemon while its machine stays up. The next leader must not mark any other node down.
-  std::string hang_leader();
-
-  SimWorld& world;
-  const FaultPlan plan;
-  RaftChecker raft;
-  ConvergenceChecker convergence;
-  AutolockChecker locks;
-  Workload workload;
-  Faults faults;
-  Unlocker unlocker;
-};
-
-void Scenario::inject_faults(int rounds) {
-  workload.begin();
-  faults.begin();
-  unlocker.begin();
-  for (int i = 0; i < rounds && world.violation().empty(); ++i) {
-    world.run_for(2s);
-    raft.compare_logs();
-    if (i % 5 == 0) raft.compare_stores();
+// Runs the seeds in a child process, which reports each result as one byte. Returns false if it crashed.
+bool run_seeds_in_worker(const Options& options, const std::function<void(bool passed)>& report) {
+  int results[2];
+  CHECK(::pipe(results) == 0);
+  const pid_t worker = ::fork();
+  CHECK(worker >= 0);
+  if (worker == 0) {
+    ::close(results[0]);
+    on_crash(end_worker_on_crash);
+    run_seeds(options, [&](bool passed) { CHECK(::write(results[1], &passed, 1) == 1); });
+    std::exit(0);
   }
-  faults.stop_new_faults();
-  world.run_until([this] { return faults.is_done(); }, plan.manager_loss ? 120s : 60s);
-  workload.stop();
-  faults.heal();
-  unlocker.stop_delaying();
+  ::close(results[1]);
+  for (bool passed = false; ::read(results[0], &passed, 1) == 1;) report(passed);
+  ::close(results[0]);
+  int status = 0;
+  CHECK(::waitpid(worker, &status, 0) == worker);
+  return status == 0;
 }
-
-std::string Scenario::converge() {
-  std::string reason;
-  const auto has_converged = [&] {
-    reason = "no leader";
-    if (!workload.repair()) return false;
-    reason = convergence.find_problem();
-    if (reason.empty()) reason = locks.find_problem();
-    return reason.empty();
-  };
-  const auto backs_off = [](const auto& entry) {
-    return restart_backoff(entry.second.spec.restart, entry.second.failures) > 0s;
-  };
-  bool done = world.run_until(has_converged, kConvergeTimeout);
-  if (!done && std::ranges::any_of(raft.store_checker().store().tasks, backs_off))
-    done = world.run_until(has_converged, kMaxBackoff);
-  raft.compare_logs();
-  raft.compare_stores();
-  return done ? "" : "not converged: " + reason;
-}
-
-std::string Scenario::quiesce() {
-  const StoreChecker& checker = raft.store_checker();
-  std::string reason;
-  const auto is_quiet = [&] {
-    reason = "services are not removed";
-    if (!workload.remove_unstable_services()) return false;
-    reason = "the leader keeps writing:" + checker.quiescence().last_writes();
-    if (checker.quiescence().idle_time() < kQuietPeriod) return false;
-    reason = convergence.find_problem();
-    if (reason.empty()) reason = explain_unmet_policies(world, checker.store());
-    return reason.empty();
-  };
-  return world.run_until(is_quiet, kQuiesceTimeout) ? "" : "not quiescent: " + reason;
-}
-
-std::string Scenario::hang_leader() {
-  SimNode* leader = world.leader();
-  if (!leader || world.shape.managers < 3) return "";
-  const Store& store = raft.store_checker().store();
-  std::set<std::string> ready_nodes;
-  for (const auto& [id, n] : store.nodes)
-    if (n.state == NodeState::kReady && id != leader->node_id()) ready_nodes.insert(id);
-  world.note("the leader hangs");
-  leader->process->loop.stall(world.timeline.now + kLeaderHangDuration);
-  std::string reason;
-  const auto any_marked_down = [&] {
-    for (const auto& id : ready_nodes)
-      if (const Node* n = store.node(id); n && n->state != NodeState::kReady) reason = id;
-    return !reason.empty();
-  };
-  world.run_until(any_marked_down, kLeaderHangDuration + 5s);
-  return reason.empty() ? "" : "the last leader hung, and node " + reason + " was marked down";
-}
-
-Outcome run(uint64_t seed, bool verbose) {
-  const ClusterShape shape = draw_shape(Random(seed));
-  SimWorld world(seed, shape, verbose);
-  g_world = &world;
-  Random plans = world.random.fork(10);
-  FaultPlan plan = plans.chance(0.1) ? FaultPlan{} : FaultPlan::draw(plans);
-  const bool short_certificates = shape.certificate_validity < 1h;
-  if (short_certificates) {  // A short-lived certificate is never valid on a clock that is hours off.
-    plan.clock_steps = false;
-    plan.clock_skew = false;
-  }
-  world.note("seed " + std::to_string(seed) + ": " + std::to_string(shape.managers) + " managers, " +
-             std::to_string(shape.workers) + " workers; faults: " + plan.text() +
-             (short_certificates ? "; short-lived certificates" : ""));
-  Scenario scenario(world, plan);
-  std::string reason = "the cluster failed to start";
-  Outcome out;
-  if (world.bootstrap()) {
-    scenario.inject_faults(plans.between(10, 40));
-    const MonoTime healed = world.timeline.now;
-    reason = scenario.converge();
-    if (reason.empty()) reason = scenario.quiesce();
-    // Real certificates last at least an hour. A short-lived one would expire while its renewal waits for the
-    // leader.
-    if (reason.empty() && shape.heartbeat_scale_nodes == 1 && !short_certificates)
-      reason = scenario.hang_leader();
-    out.converge_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
-  }
-  if (!reason.empty()) world.violate(reason);
-  out.violation = world.violation();
-  out.hash = world.trace_hash();
-  out.events = world.timeline.events;
-  out.acknowledged = scenario.workload.acknowledged;
-  out.refused = scenario.workload.rejected;
-  out.entries = scenario.raft.last_index();
-  out.leaders = scenario.raft.leader_count();
-  out.snapshot_starts = world.snapshot_starts;
-  out.installs = world.installs;
-  if (!out.violation.empty()) {
-    if (!verbose) print_trace(world);
-    std::fprintf(stderr, "%s%s", world.describe().c_str(),
-                 describe(world, scenario.raft.store_checker().store()).c_str());
-  }
-  return out;
-}
-
-uint64_t number(const char* text) { return std::strtoull(text, nullptr, 10); }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  uint64_t first = 1, count = 1;
-  double minutes = 0;
-  bool verbose = false, print_stats = false, engine = false;
-  for (int i = 1; i < argc; ++i) {
-    const std::string arg = argv[i];
-    const bool more = i + 1 < argc;
-    if (arg == "--seed" && more)
-      first = number(argv[++i]);
-    else if (arg == "--seeds" && more)
-      count = number(argv[++i]);
-    else if (arg == "--minutes" && more) {
-      minutes = std::atof(argv[++i]);
-      count = count == 1 ? UINT64_MAX : count;
-    } else if (arg == "--verbose")
-      verbose = true;
-    else if (arg == "--engine")
-      engine = true;
-    else if (arg == "--stats")
-      print_stats = true;
-    else {
-      std::fprintf(stderr,
-                   "usage: sim [--engine] [--seed N] [--seeds COUNT] [--minutes M] [--verbose] [--stats]\n");
-      return 2;
-    }
+  const std::optional<Options> options = parse_options(argc, argv);
+  if (!options) {
+    std::fputs(kUsage, stderr);
+    return 2;
   }
-  std::signal(SIGABRT, on_crash);
-  std::signal(SIGSEGV, on_crash);
-  const uint64_t repeat_every = count < 100 ? 10 : 100;
-  const auto start_time = std::chrono::steady_clock::now();
-  for (uint64_t i = 0; i < count; ++i) {
-    if (minutes > 0 &&
-        std::chrono::steady_clock::now() - start_time > std::chrono::duration<double>(minutes * 60))
-      break;
-    const uint64_t seed = first + i;
-    Outcome outcome = engine ? Outcome{engine_sim::run_seed(seed, verbose)} : run(seed, verbose);
-    if (!engine && outcome.violation.empty() && seed % repeat_every == 0 &&
-        run(seed, false).hash != outcome.hash)
-      outcome.violation = "two runs of this seed differ";
-    g_world = nullptr;
-    if (print_stats && !engine)
-      std::printf(
-          "seed %llu: %s, %llu events, %llu entries, %llu leaders, %d installs, %d starts from a snapshot, "
-          "%d acknowledged, %d refused, settled in %.1f s\n",
-          static_cast<unsigned long long>(seed), outcome.violation.empty() ? "passed" : "FAILED",
-          static_cast<unsigned long long>(outcome.events), static_cast<unsigned long long>(outcome.entries),
-          static_cast<unsigned long long>(outcome.leaders), outcome.installs, outcome.snapshot_starts,
-          outcome.acknowledged, outcome.refused, outcome.converge_seconds);
-    if (outcome.violation.empty()) {
-      ++g_passed;
-      continue;
+  const auto next_seed = [&] { return options->first + g_results.finished(); };
+  const auto record = [&](bool passed) { g_results.add(next_seed(), passed); };
+  if (options->keep_going) {
+    while (!run_seeds_in_worker(*options, record)) {
+      print_failure(next_seed(), "the simulator crashed");
+      record(false);
+      if (g_results.finished() >= options->count || Clock::now() >= options->deadline) break;
     }
-    ++g_failed;
-    std::printf("seed %llu FAILED: %s\n", static_cast<unsigned long long>(seed), outcome.violation.c_str());
-    std::fflush(stdout);
+  } else {
+    on_crash(end_run_on_crash);
+    run_seeds(*options, record);
   }
-  std::printf("%d passed, %d failed\n", g_passed, g_failed);
-  return g_failed ? 1 : 0;
+  print_summary();
+  return g_results.failed.empty() ? 0 : 1;
 }

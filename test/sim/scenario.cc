@@ -1,0 +1,223 @@
+#include "sim/scenario.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include "sim/unlocker.h"
+#include "sim/workload.h"
+#include "swarm/spec/restart_policy.h"
+
+namespace panal::sim {
+
+namespace {
+
+constexpr Duration kConvergeTimeout = 120s;
+constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // Every periodic policy has run once.
+constexpr Duration kQuiesceTimeout = 400s;     // Rebalancing avoids a node for 5 minutes after a failure.
+constexpr Duration kLeaderHangDuration = 70s;  // The longest time that agents need to detect it.
+const SimWorld* g_world = nullptr;
+
+struct Outcome {
+  std::string violation;
+  uint64_t hash = 0, events = 0;
+  double converge_seconds = 0;
+  int acknowledged = 0, refused = 0;
+  uint64_t entries = 0, leaders = 0;
+  int installs = 0, snapshot_starts = 0;
+};
+
+void print_trace(const SimWorld& world) {
+  for (const auto& line : world.trace()) std::fprintf(stderr, "%s\n", line.c_str());
+}
+
+ClusterShape draw_shape(Random random) {
+  ClusterShape shape;
+  shape.managers = random.chance(0.6) ? 3 : random.chance(0.8) ? 5 : 1;
+  shape.workers = random.between(2, 4);
+  shape.spares = random.between(0, 2);
+  const bool short_log = random.chance(0.7);
+  shape.retention.snapshot_every =
+      static_cast<uint32_t>(short_log ? random.between(20, 60) : random.between(60, 200));
+  shape.retention.trailing = static_cast<uint32_t>(random.between(10, 40));
+  if (random.chance(0.25)) shape.certificate_validity = random.between(Duration(30s), Duration(90s));
+  if (random.chance(0.3)) shape.heartbeat_scale_nodes = 1;
+  return shape;
+}
+
+// The workload, faults and checkers of one run.
+struct Scenario {
+  Scenario(SimWorld& world, const FaultPlan& plan)
+      : world(world),
+        plan(plan),
+        raft(world),
+        convergence(world, raft),
+        locks(world, raft.store_checker()),
+        workload(world, raft, plan),
+        faults(world, plan),
+        unlocker(world, locks) {
+    world.on_event = [this](SimNode& n) {
+      raft.check_node(n);
+      locks.check_node(n);
+    };
+    world.on_resumed = [this](SimNode& n) { locks.check_start(n); };
+  }
+
+  void inject_faults(int rounds);
+  // Waits for convergence after the faults have stopped. Returns the problem, or an empty string.
+  std::string converge();
+  // Waits until the swarm stops writing once there are no more requests. Returns the problem, or an empty
+  // string.
+  std::string quiesce();
+  // Hangs the leader's daemon while its machine stays up. The next leader must not mark any other node down.
+  std::string hang_leader();
+
+  SimWorld& world;
+  const FaultPlan plan;
+  RaftChecker raft;
+  ConvergenceChecker convergence;
+  AutolockChecker locks;
+  Workload workload;
+  Faults faults;
+  Unlocker unlocker;
+};
+
+void Scenario::inject_faults(int rounds) {
+  workload.begin();
+  faults.begin();
+  unlocker.begin();
+  for (int i = 0; i < rounds && world.violation().empty(); ++i) {
+    world.run_for(2s);
+    raft.compare_logs();
+    if (i % 5 == 0) raft.compare_stores();
+  }
+  faults.stop_new_faults();
+  world.run_until([this] { return faults.is_done(); }, plan.manager_loss ? 120s : 60s);
+  workload.stop();
+  faults.heal();
+  unlocker.stop_delaying();
+}
+
+std::string Scenario::converge() {
+  std::string reason;
+  const auto has_converged = [&] {
+    reason = "no leader";
+    if (!workload.repair()) return false;
+    reason = convergence.find_problem();
+    if (reason.empty()) reason = locks.find_problem();
+    return reason.empty();
+  };
+  const auto backs_off = [](const auto& entry) {
+    return restart_backoff(entry.second.spec.restart, entry.second.failures) > 0s;
+  };
+  bool done = world.run_until(has_converged, kConvergeTimeout);
+  if (!done && std::ranges::any_of(raft.store_checker().store().tasks, backs_off))
+    done = world.run_until(has_converged, kMaxBackoff);
+  raft.compare_logs();
+  raft.compare_stores();
+  return done ? "" : "not converged: " + reason;
+}
+
+std::string Scenario::quiesce() {
+  const StoreChecker& checker = raft.store_checker();
+  std::string reason;
+  const auto is_quiet = [&] {
+    reason = "services are not removed";
+    if (!workload.remove_unstable_services()) return false;
+    reason = "the leader keeps writing";
+    if (checker.quiescence().idle_time() < kQuietPeriod) return false;
+    reason = convergence.find_problem();
+    if (reason.empty()) reason = explain_unmet_policies(world, checker.store());
+    return reason.empty();
+  };
+  if (world.run_until(is_quiet, kQuiesceTimeout)) return "";
+  return "not quiescent: " + reason + "; the last writes:" + checker.quiescence().last_writes();
+}
+
+std::string Scenario::hang_leader() {
+  SimNode* leader = world.leader();
+  if (!leader || world.shape.managers < 3) return "";
+  const Store& store = raft.store_checker().store();
+  std::set<std::string> ready_nodes;
+  for (const auto& [id, n] : store.nodes)
+    if (n.state == NodeState::kReady && id != leader->node_id()) ready_nodes.insert(id);
+  world.note("the leader hangs");
+  leader->process->loop.stall(world.timeline.now + kLeaderHangDuration);
+  std::string reason;
+  const auto any_marked_down = [&] {
+    for (const auto& id : ready_nodes)
+      if (const Node* n = store.node(id); n && n->state != NodeState::kReady) reason = id;
+    return !reason.empty();
+  };
+  world.run_until(any_marked_down, kLeaderHangDuration + 5s);
+  return reason.empty() ? "" : "the last leader hung, and node " + reason + " was marked down";
+}
+
+Outcome run(uint64_t seed, bool verbose) {
+  const ClusterShape shape = draw_shape(Random(seed));
+  SimWorld world(seed, shape, verbose);
+  g_world = &world;
+  Random plans = world.random.fork(10);
+  FaultPlan plan = plans.chance(0.1) ? FaultPlan{} : FaultPlan::draw(plans);
+  const bool short_certificates = shape.certificate_validity < 1h;
+  if (short_certificates) {  // A short-lived certificate is never valid on a clock that is hours off.
+    plan.clock_steps = false;
+    plan.clock_skew = false;
+  }
+  world.note("seed " + std::to_string(seed) + ": " + std::to_string(shape.managers) + " managers, " +
+             std::to_string(shape.workers) + " workers; faults: " + plan.text() +
+             (short_certificates ? "; short-lived certificates" : ""));
+  Scenario scenario(world, plan);
+  std::string reason = "the cluster failed to start";
+  Outcome out;
+  if (world.bootstrap()) {
+    scenario.inject_faults(plans.between(10, 40));
+    const MonoTime healed = world.timeline.now;
+    reason = scenario.converge();
+    if (reason.empty()) reason = scenario.quiesce();
+    // Real certificates last at least an hour. A short-lived one would expire while its renewal waits for the
+    // leader.
+    if (reason.empty() && shape.heartbeat_scale_nodes == 1 && !short_certificates)
+      reason = scenario.hang_leader();
+    out.converge_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
+  }
+  if (!reason.empty()) world.violate(reason);
+  out.violation = world.violation();
+  out.hash = world.trace_hash();
+  out.events = world.timeline.events;
+  out.acknowledged = scenario.workload.acknowledged;
+  out.refused = scenario.workload.rejected;
+  out.entries = scenario.raft.last_index();
+  out.leaders = scenario.raft.leader_count();
+  out.snapshot_starts = world.snapshot_starts;
+  out.installs = world.installs;
+  if (!out.violation.empty()) {
+    if (!verbose) print_trace(world);
+    std::fprintf(stderr, "%s%s", world.describe().c_str(),
+                 describe(world, scenario.raft.store_checker().store()).c_str());
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string run_seed(uint64_t seed, const RunOptions& options) {
+  Outcome outcome = run(seed, options.verbose);
+  if (outcome.violation.empty() && options.repeat && run(seed, false).hash != outcome.hash)
+    outcome.violation = "two runs of this seed differ";
+  g_world = nullptr;
+  if (options.print_stats)
+    fmt::print(
+        "seed {}: {}, {} events, {} entries, {} leaders, {} installs, {} starts from a snapshot, "
+        "{} acknowledged, {} refused, settled in {:.1f} s\n",
+        seed, outcome.violation.empty() ? "passed" : "FAILED", outcome.events, outcome.entries,
+        outcome.leaders, outcome.installs, outcome.snapshot_starts, outcome.acknowledged, outcome.refused,
+        outcome.converge_seconds);
+  return outcome.violation;
+}
+
+void print_current_trace() {
+  if (g_world) print_trace(*g_world);
+}
+
+}  // namespace panal::sim

@@ -1,0 +1,20 @@
+// One run of the cluster simulator. The seed selects the cluster's shape, the faults and the users' requests.
+// After the faults stop, the cluster must converge and then stop writing.
+#pragma once
+#include <cstdint>
+#include <string>
+
+namespace panal::sim {
+
+struct RunOptions {
+  bool verbose = false;
+  bool print_stats = false;
+  bool repeat = false;  // Runs the seed a second time, which must produce the same trace.
+};
+
+// Returns the violation, or an empty string. A failed run prints the end of its trace.
+std::string run_seed(uint64_t seed, const RunOptions& options);
+// Prints the end of the trace of the run in progress, if there is one.
+void print_current_trace();
+
+}  // namespace panal::sim
