@@ -1,6 +1,7 @@
 // A loaded Compose project: one model of all its files, interpolated, merged, in the long syntax and with
 // defaults filled in. The model has been validated, so its users need not check types or references.
 #pragma once
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -30,6 +31,9 @@ struct Project {
   std::map<std::string, Result<std::string>> seccomp_profiles;
   // Variables that every container gets unless its service sets them: the client's proxy settings.
   Variables default_environment;
+  // Loads the same file contents by other rules, and returns the `services` section. It is empty if the
+  // project was not loaded from files.
+  std::function<Result<YamlNode>(MergeRules)> reload_services;
 
   // Returns a top-level section such as "services", or an empty map if the project has none.
   const YamlNode& section(std::string_view name) const;

@@ -7,6 +7,7 @@
 #include "compose/load/discovery.h"
 #include "compose/load/finalize.h"
 #include "compose/normalize/merge.h"
+#include "compose/normalize/spelling.h"
 #include "compose/spec/map_index.h"
 #include "compose/spec/scalars.h"
 
@@ -64,14 +65,36 @@ class FileLoader {
   bool is_stack() const { return scope_.dialect == Dialect::kStack; }
 
   Result<> merge(YamlNode& model, YamlNode document) {
-    if (!is_stack()) {
-      merge_object(model, std::move(document), kFileSchema);
-      return {};
-    }
+    if (!is_stack()) return merge_by_compose_rules(model, std::move(document), scope_.dir);
     const EnvContext env_context{scope_.variables, scope_.dir, false, scope_.dialect};
     if (!scope_.skip_interpolation) TRYV(resolve_stack_environment(document, env_context, read_, sources_));
     merge_stack_files(model, std::move(document));
     return {};
+  }
+
+  Result<> merge_by_compose_rules(YamlNode& model, YamlNode document, const std::string& dir) {
+    merge_object(model, std::move(document), kFileSchema);
+    if (scope_.merge_rules != MergeRules::kCompose5) return {};
+    // Compose 5 compares the next file with the long syntax of this model, from which it has dropped the
+    // replaced items.
+    expand_spellings(model);
+    return normalize_object(model, kFileSchema, "", partial_context(dir), sources_);
+  }
+
+  // Compose rewrites the paths of an extended or included file in `dir` before it looks for repeated items.
+  void rebase_written_paths(YamlNode& model, const std::string& dir) const {
+    if (is_stack() || scope_.merge_rules == MergeRules::kPanal06) return;
+    rebase_spellings(model, dir, scope_.dir, home_dir_of(scope_.variables));
+  }
+
+  PathContext partial_context(const std::string& dir) const {
+    return {.base_dir = dir,
+            .home_dir = home_dir_of(scope_.variables),
+            .skip_interpolation = scope_.skip_interpolation,
+            .skip_path_resolution = scope_.skip_path_resolution && dir == scope_.dir,
+            .dialect = scope_.dialect,
+            .merge_rules = scope_.merge_rules,
+            .is_partial = true};
   }
 
   Result<std::vector<YamlNode>> parse_file(const std::string& path) {
@@ -96,12 +119,8 @@ class FileLoader {
     VariableLookup lookup = make_lookup(scope_.variables, sources_);
     lookup.has_literal_defaults = is_stack();
     if (!scope_.skip_interpolation) TRYV(interpolate_tree(document, "", lookup, sources_));
-    const PathContext paths{.base_dir = dir,
-                            .home_dir = home_dir_of(scope_.variables),
-                            .skip_interpolation = scope_.skip_interpolation,
-                            .skip_path_resolution = scope_.skip_path_resolution && dir == scope_.dir,
-                            .dialect = scope_.dialect,
-                            .is_partial = true};
+    PathContext paths = partial_context(dir);
+    paths.records_spellings = scope_.merge_rules == MergeRules::kCompose5;
     TRYV(normalize_object(document, kFileSchema, "", paths, sources_));
     if (document.find("version") && !is_stack())
       sources_.warn(
@@ -179,8 +198,9 @@ class FileLoader {
     YamlNode model = YamlNode::map();
     for (YamlNode& document : documents) {
       TRYV(normalize_document(document, parent_dir(path)));
-      merge_object(model, std::move(document), kFileSchema);
+      TRYV(merge_by_compose_rules(model, std::move(document), parent_dir(path)));
     }
+    rebase_written_paths(model, parent_dir(path));
     return std::move(model.at("services"));
   }
 
@@ -231,6 +251,7 @@ class FileLoader {
     TRY(YamlNode model, load_files(files, include_scope, read_, sources_, include_chain));
     drop_resets(model);
     model.erase("name");
+    rebase_written_paths(model, include_scope.dir);
     return model;
   }
 

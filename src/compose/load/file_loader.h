@@ -14,6 +14,7 @@ struct LoadScope {
   bool skip_interpolation = false;
   bool skip_path_resolution = false;  // applies only to paths relative to `dir`
   Dialect dialect = Dialect::kCompose;
+  MergeRules merge_rules = MergeRules::kCompose2;
 };
 
 // `include_chain` lists the files that led to this call through `include`, and is used to detect cycles.

@@ -107,7 +107,8 @@ Result<> finalize_model(Project& project, const LoadOptions& options, const Read
                           .home_dir = home_dir_of(project.variables),
                           .skip_interpolation = options.skip_interpolation,
                           .skip_path_resolution = options.skip_path_resolution,
-                          .dialect = options.dialect};
+                          .dialect = options.dialect,
+                          .merge_rules = options.merge_rules};
   const bool is_stack = options.dialect == Dialect::kStack;
   drop_resets(model);
   TRYV(normalize_object(model, kFileSchema, "", paths, sources));
@@ -154,11 +155,18 @@ Result<Project> load_project(const LoadOptions& options, const ReadFile& read) {
 
   SourceFiles sources;
   for (const std::string& warning : files.warnings) sources.warn(warning);
-  const LoadScope scope{out.dir, out.variables, options.skip_interpolation, options.skip_path_resolution,
-                        options.dialect};
+  const LoadScope scope{
+      out.dir,         out.variables,      options.skip_interpolation, options.skip_path_resolution,
+      options.dialect, options.merge_rules};
   TRY(out.model, load_files(out.files, scope, read_once, sources));
   TRYV(finalize_model(out, options, read_once, sources));
   out.warnings = sources.warnings();
+  out.reload_services = [options, read_once](MergeRules rules) -> Result<YamlNode> {
+    LoadOptions other_options = options;
+    other_options.merge_rules = rules;
+    TRY(const Project other, load_project(other_options, read_once));
+    return other.section("services");
+  };
   return out;
 }
 

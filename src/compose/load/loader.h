@@ -25,6 +25,7 @@ struct LoadOptions {
   bool keep_unused_resources = false;   // --all-resources
   bool is_stack_name = false;           // stack names may contain upper-case letters
   Dialect dialect = Dialect::kCompose;
+  MergeRules merge_rules = MergeRules::kCompose2;
 };
 
 // Returns a file's content; "-" is standard input. Fails with `kNotFound` if the file does not exist, and
@@ -33,6 +34,7 @@ using ReadFile = std::function<Result<std::string>(const std::string& path)>;
 // Wraps `read` so that it reads each file once, which standard input and pipes need.
 ReadFile with_cache(ReadFile read);
 
+// The project keeps a copy of `read` for `Project::reload_services`.
 Result<Project> load_project(const LoadOptions& options, const ReadFile& read);
 
 }  // namespace panal::compose

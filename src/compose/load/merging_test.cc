@@ -1,4 +1,5 @@
 // Tests override files, `extends`, `include` and profiles.
+#include "base/path.h"
 #include "compose/dependencies.h"
 #include "compose/load/project_test.h"
 
@@ -82,6 +83,67 @@ TEST_CASE("paths in an extended service are relative to the file that defines it
   CHECK(text.find("labels:\n  from: root\n  mine: \"1\"\n") != std::string::npos);
   CHECK(text.find("source: /p/shop/base/d\n") != std::string::npos);
   CHECK(text.find("ports") == std::string::npos);
+}
+
+// Returns the service `s` as `rules` merge it.
+static YamlNode service_by_rules(const Result<Project>& project, MergeRules rules) {
+  REQUIRE(load_error(project) == "");
+  return *project->reload_services(rules).value().find("s");
+}
+
+static Result<Project> load_with_extends(const std::string& base, const std::string& own,
+                                         const std::string& base_file = "common.yaml") {
+  return load_test_project(
+      TestFiles{{"/p/shop/compose.yaml",
+                 "services: {s: {extends: {file: " + base_file + ", service: s}, " + own + "}}"},
+                {"/" + clean_path("/p/shop/" + base_file), "services: {s: {image: b, " + base + "}}"},
+                {"/p/shop/a.env", "A=a"},
+                {"/p/shop/b.env", "A=b"}});
+}
+
+TEST_CASE("an inherited env file is identified by its clean path from the project directory") {
+  const auto value_of = [](const Result<Project>& project, MergeRules rules) {
+    return service_by_rules(project, rules).at("environment").text_of("A");
+  };
+  const auto same_text = load_with_extends("env_file: [./a.env, b.env]", "env_file: ./a.env");
+  CHECK(value_of(same_text, MergeRules::kCompose2) == "a");
+  CHECK(value_of(same_text, MergeRules::kCompose5) == "a");
+  CHECK(value_of(same_text, MergeRules::kPanal06) == "b");
+  const auto clean_text = load_with_extends("env_file: [./a.env, b.env]", "env_file: a.env");
+  CHECK(value_of(clean_text, MergeRules::kCompose2) == "b");
+  CHECK(value_of(clean_text, MergeRules::kPanal06) == "a");
+  const auto other_dir =
+      load_with_extends("env_file: [shop/a.env, shop/b.env]", "env_file: a.env", "../c.yaml");
+  CHECK(value_of(other_dir, MergeRules::kCompose2) == "b");
+  const auto absolute = load_with_extends("env_file: [/p/shop/a.env, b.env]", "env_file: a.env");
+  CHECK(value_of(absolute, MergeRules::kCompose2) == "a");
+}
+
+TEST_CASE("a numeric group differs from the same group as a string") {
+  const auto project = load_with_extends("group_add: [7, audio, audio]", "group_add: ['7', 7, audio]");
+  CHECK(service_yaml(project, "s") == "group_add:\n  - \"7\"\n  - audio\n  - \"7\"\nimage: b\n");
+  CHECK(service_by_rules(project, MergeRules::kPanal06).at("group_add").items.size() == 2);
+}
+
+TEST_CASE("Compose 5 drops only those items of a later file that are written like an earlier item") {
+  const auto count = [](const std::string& field, const std::string& base, const std::string& own) {
+    const auto project =
+        load_with_extends(field + ": " + base, own.empty() ? "tty: true" : field + ": " + own);
+    return service_by_rules(project, MergeRules::kCompose5).at(field).items.size();
+  };
+  CHECK(count("post_start", "[{command: a}, {command: a}]", "") == 2);
+  CHECK(count("post_start", "[{command: a, user: u}]", "[{user: u, command: a}]") == 1);
+  CHECK(count("post_start", "[{command: a}]", "[{command: b}, {command: b}]") == 2);
+  CHECK(count("post_start", "[{command: a}]", "[{command: [a]}]") == 2);
+  CHECK(count("gpus", "all", "[{count: all}]") == 1);
+  CHECK(count("label_file", "./a.env", "a.env") == 1);
+  CHECK(count("label_file", "./a.env", "./a.env") == 2);
+}
+
+TEST_CASE("an item that Compose 5 drops does not replace the item before it") {
+  const auto project = load_with_extends("tmpfs: /t:size=1m", "tmpfs: ['/t:size=2m', '/t:size=1m']");
+  CHECK(service_by_rules(project, MergeRules::kCompose2).at("tmpfs").items.at(0).text == "/t:size=1m");
+  CHECK(service_by_rules(project, MergeRules::kCompose5).at("tmpfs").items.at(0).text == "/t:size=2m");
 }
 
 TEST_CASE("a cycle in extends and a missing extended file are reported") {

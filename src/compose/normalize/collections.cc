@@ -4,6 +4,7 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "compose/normalize/merge.h"
+#include "compose/normalize/spelling.h"
 #include "compose/normalize/values.h"
 #include "compose/spec/map_index.h"
 #include "compose/spec/scalars.h"
@@ -23,23 +24,30 @@ Result<> wrap_in_list(YamlNode& node, const FieldContext& ctx) {
   return {};
 }
 
+bool is_stack(const FieldContext& ctx) { return ctx.paths.dialect == Dialect::kStack; }
+
+// For Compose, the groups 1001 and "1001" are two items, so numbers keep their type until the files are
+// merged.
+bool distinguishes_numbers(const FieldContext& ctx) {
+  return ctx.field.name == "group_add" && !is_stack(ctx) && ctx.paths.merge_rules != MergeRules::kPanal06;
+}
+
 Result<> check_string_items(YamlNode& list, const FieldContext& ctx) {
   for (YamlNode& item : list.items) {
     if (item.is_string()) continue;
     if (!item.is_scalar() || item.is_null()) return ctx.invalid(item, "must contain only strings");
     if (!ctx.field.accepts_numbers)
       return ctx.invalid(item, "must contain only strings: put " + item.text + " in quotes");
-    item.kind = Kind::kString;
+    if (!ctx.paths.is_partial || !distinguishes_numbers(ctx)) item.kind = Kind::kString;
   }
   return {};
 }
 
-bool is_stack(const FieldContext& ctx) { return ctx.paths.dialect == Dialect::kStack; }
-
 // In `tmpfs`, "/run:size=2m" replaces "/run:size=1m": Compose compares the text before the equals sign.
-void drop_duplicates(YamlNode& list, const Field& field) {
+void drop_duplicates(YamlNode& list, const FieldContext& ctx) {
+  if (ctx.paths.records_spellings || (!ctx.paths.is_partial && distinguishes_numbers(ctx))) return;
   drop_replaced(list.items, [&](const YamlNode& item) {
-    return field.name == "tmpfs" ? item.text.substr(0, item.text.find('=')) : item.text;
+    return ctx.field.name == "tmpfs" ? item.text.substr(0, item.text.find('=')) : scalar_identity(item);
   });
 }
 
@@ -132,13 +140,13 @@ Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx) {
   if (form == FieldType::kSshKeys) return normalize_ssh_keys(node, ctx);
   TRYV(wrap_in_list(node, ctx));
   TRYV(check_string_items(node, ctx));
-  if (form == FieldType::kStringList) return {};
   for (YamlNode& item : node.items) {
+    if (ctx.paths.records_spellings) record_spelling(item, item);
     if (form == FieldType::kPathList) item.text = ctx.paths.resolve(item.text);
   }
   if (ctx.field.name == "dns")
     std::erase_if(node.items, [](const YamlNode& item) { return item.text.empty(); });
-  if (!is_stack(ctx) && form != FieldType::kPathList) drop_duplicates(node, ctx.field);
+  if (!is_stack(ctx) && form == FieldType::kStringSet) drop_duplicates(node, ctx);
   return {};
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
+#include "compose/normalize/spelling.h"
 #include "compose/spec/map_index.h"
 
 namespace panal::compose {
@@ -29,10 +30,11 @@ std::string identity(const YamlNode& node, const std::vector<std::string>& names
 }
 
 void merge_string_lists(YamlNode& base, YamlNode& overlay, bool allow_duplicates) {
+  drop_repeated_spellings(base, overlay);
   std::unordered_set<std::string> present;
-  for (const YamlNode& item : base.items) present.insert(item.text);
+  for (const YamlNode& item : base.items) present.insert(scalar_identity(item));
   for (YamlNode& item : overlay.items) {
-    if (allow_duplicates || !present.contains(item.text)) base.items.push_back(std::move(item));
+    if (allow_duplicates || !present.contains(scalar_identity(item))) base.items.push_back(std::move(item));
   }
 }
 
@@ -97,6 +99,7 @@ void merge_value(YamlNode& base, YamlNode overlay, const Field& field) {
       return merge_object(base, std::move(overlay), field.fields);
     case FieldType::kObjectList:
       if (field.name == "config") return merge_subnets(base, overlay, field);
+      drop_repeated_spellings(base, overlay);
       std::ranges::move(overlay.items, std::back_inserter(base.items));
       return drop_replaced(base.items, field);
     case FieldType::kObjectMap:
@@ -149,6 +152,8 @@ void drop_replaced(std::vector<YamlNode>& items, const Field& field) {
   const std::vector<std::string> names = split(field.merge_key, ' ');
   drop_replaced(items, [&](const YamlNode& item) { return identity(item, names); });
 }
+
+std::string scalar_identity(const YamlNode& item) { return (item.is_string() ? '"' : '#') + item.text; }
 
 bool has_same_content(const YamlNode& a, const YamlNode& b) {
   const auto is_same = [](const YamlEntry& x, const YamlEntry& y) {

@@ -18,6 +18,8 @@ void merge_stack_files(YamlNode& base, YamlNode overlay);
 void drop_replaced(std::vector<YamlNode>& items, const std::function<std::string(const YamlNode&)>& identity);
 // Like the above, with the identity that `Field::merge_key` describes.
 void drop_replaced(std::vector<YamlNode>& items, const Field& field);
+// Identifies an item in a set of scalars. A number differs from the string with the same text.
+std::string scalar_identity(const YamlNode& item);
 // Compares two values, ignoring their tags and their positions in the files.
 bool has_same_content(const YamlNode& a, const YamlNode& b);
 // Removes the values that are tagged `!reset`, and clears all other tags.

@@ -5,6 +5,7 @@
 #include "base/path.h"
 #include "base/suggest.h"
 #include "compose/normalize/merge.h"
+#include "compose/normalize/spelling.h"
 #include "compose/normalize/values.h"
 #include "compose/spec/map_index.h"
 #include "compose/spec/nested_fields.h"
@@ -182,6 +183,7 @@ class Normalizer {
     std::vector<YamlNode> items;
     for (YamlNode& item : node.items) {
       if (item.is_map() || has_unresolved_variable(item)) {
+        if (paths_.records_spellings) record_spelling(item, item);
         items.push_back(std::move(item));
       } else if (!item.is_scalar() || item.is_null() || field.short_syntax == ShortSyntax::kNone) {
         return ctx.invalid(item, "must contain only mappings");
@@ -189,6 +191,7 @@ class Normalizer {
         auto expanded = expand_short_syntax(field.short_syntax, item);
         if (!expanded) return ctx.invalid(item, "has an " + expanded.error().message);
         if (expanded->size() > 1) TRYV(charge_range(*expanded, item.mark));
+        if (paths_.records_spellings && expanded->size() == 1) record_spelling(expanded->front(), item);
         if (is_stack() && field.short_syntax == ShortSyntax::kEnvFile)
           expanded->front().at("format") = YamlNode::string("raw", item.mark);
         std::ranges::move(*expanded, std::back_inserter(items));
@@ -210,7 +213,7 @@ class Normalizer {
     Field keyed = field;
     if (is_stack() && field.short_syntax == ShortSyntax::kPort)
       keyed.merge_key = "mode host_ip published target protocol";
-    drop_replaced(node.items, keyed);
+    if (!paths_.records_spellings) drop_replaced(node.items, keyed);
     return {};
   }
 

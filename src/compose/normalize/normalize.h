@@ -17,8 +17,11 @@ struct PathContext {
   bool skip_interpolation = false;    // strings that contain "$" are not validated
   bool skip_path_resolution = false;  // relative paths stay relative
   Dialect dialect = Dialect::kCompose;
+  MergeRules merge_rules = MergeRules::kCompose2;
   // The file is not merged yet. Nulls and invalid scalars pass, because another file may replace them.
   bool is_partial = false;
+  // Lists keep their repeated items, and each item records its spelling, so that the merge can choose.
+  bool records_spellings = false;
 
   std::string resolve(std::string_view path) const;
 };

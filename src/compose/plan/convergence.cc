@@ -12,9 +12,11 @@ bool is_outdated(const ProjectContainer& container, const DesiredService& desire
   // Some distributions build Compose without a version number.
   const bool may_be_compose5 =
       parse_int(container.version.substr(0, container.version.find('.'))).value_or(5) >= 5;
+  const bool is_from_earlier_release =
+      std::ranges::find(desired.earlier_hashes, container.hash) != desired.earlier_hashes.end();
   const bool is_current = container.hash == desired.hash ||
                           (may_be_compose5 && container.hash == desired.compose5_hash) ||
-                          (!desired.panal05_hash.empty() && container.hash == desired.panal05_hash);
+                          is_from_earlier_release;
   return !is_current || container.image_id != desired.image_id;
 }
 

@@ -30,7 +30,7 @@ struct DesiredService {
   std::string compose5_hash;  // the config hash of Docker Compose 5
   std::string image_id;
   RecreatePolicy recreate = RecreatePolicy::kIfChanged;
-  std::string panal05_hash = {};  // the config hash of Panal 0.5.0
+  std::vector<std::string> earlier_hashes = {};  // the config hashes of earlier Panal releases
 };
 
 struct ContainerChanges {

@@ -151,7 +151,7 @@ TEST_CASE("only outdated containers are recreated, and scaling down removes them
   CHECK(describe_changes(plan_container_changes({make_container(1, "new")},
                                                 {1, "new", "", "i", RecreatePolicy::kAlways})) == "~1 ");
   CHECK(describe_changes(plan_container_changes(
-            {make_container(1, "0.5")}, {1, "new", "", "i", RecreatePolicy::kIfChanged, "0.5"})) == "=1 ");
+            {make_container(1, "0.5")}, {1, "new", "", "i", RecreatePolicy::kIfChanged, {"0.5"}})) == "=1 ");
   ProjectContainer newer = make_container(1, "new5");
   newer.version = "5.1.0";
   CHECK(describe_changes(plan_container_changes({newer}, {1, "new", "new5", "i"})) == "=1 ");

@@ -1,7 +1,6 @@
 #include "compose/print/config_hash.h"
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "base/json.h"
 #include "base/path.h"
@@ -108,15 +107,12 @@ class HashInputWriter {
     return "{" + out + "}";
   }
 
-  // When Compose 5 merges files, it drops the items that a list already has.
   std::string write_list(const YamlNode& node, const Field& field) const {
     std::string out;
-    std::unordered_set<std::string> written;
     for (const YamlNode& item : node.items) {
       std::string text = item.is_map() ? write_object(item, field.fields) : write_untyped(item);
       if (field.name == "env_file" && item.text_of("required") == "true")
         text = go_json_string(item.text_of("path"));
-      if (variant_ == HashVariant::kCompose5 && !written.insert(text).second) continue;
       out += (out.empty() ? "" : ",") + text;
     }
     return "[" + out + "]";

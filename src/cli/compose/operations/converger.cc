@@ -8,6 +8,7 @@
 #include "compose/plan/convert.h"
 #include "compose/plan/labels.h"
 #include "compose/print/config_hash.h"
+#include "compose/spec/map_index.h"
 #include "sys/tls/sha256_digest.h"
 
 namespace panal::compose {
@@ -133,13 +134,36 @@ bool Converger::has_lost_namespace(const std::string& name) {
   return false;
 }
 
+// Returns the service as other rules merge it, or as the project has it if those rules reject the files.
+YamlNode Converger::reloaded_service(const std::string& name, MergeRules rules) {
+  const YamlNode* service = nullptr;
+  if (project_.reload_services) {
+    if (!reloaded_services_.contains(rules))
+      reloaded_services_.emplace(rules, project_.reload_services(rules));
+    if (const Result<YamlNode>& services = reloaded_services_.at(rules))
+      service = find_sorted(*services, name);
+  }
+  return resolve_container_references(service ? *service : service_node(name), running_);
+}
+
+// Adds the hashes that Compose 5 and earlier Panal releases compute for the same files.
+void Converger::add_other_hashes(const std::string& name, DesiredService& desired) {
+  const YamlNode compose5 = reloaded_service(name, MergeRules::kCompose5);
+  const YamlNode earlier = reloaded_service(name, MergeRules::kPanal06);
+  desired.compose5_hash = sha256_hex(service_hash_input(compose5, HashVariant::kCompose5));
+  desired.earlier_hashes = {sha256_hex(service_hash_input(earlier)),
+                            sha256_hex(service_hash_input(earlier, HashVariant::kPanal05))};
+}
+
 Result<> Converger::converge_service(const std::string& name) {
   const YamlNode service = resolve_container_references(service_node(name), running_);
   DesiredService desired;
   desired.count = replica_count(name);
   desired.hash = sha256_hex(service_hash_input(service));
-  desired.compose5_hash = sha256_hex(service_hash_input(service, HashVariant::kCompose5));
-  desired.panal05_hash = sha256_hex(service_hash_input(service, HashVariant::kPanal05));
+  const auto has_other_hash = [&](const ProjectContainer& container) {
+    return container.hash != desired.hash;
+  };
+  if (std::ranges::any_of(containers_[name], has_other_hash)) add_other_hashes(name, desired);
   desired.image_id = images_[name];
   desired.recreate = requested_.contains(name) ? options_.recreate : options_.recreate_dependencies;
   if (recreated_.contains(name)) desired.recreate = RecreatePolicy::kAlways;

@@ -50,6 +50,8 @@ class Converger {
   Result<> list_containers();
   Result<> converge_all();
   Result<> converge_service(const std::string& service);
+  void add_other_hashes(const std::string& service, DesiredService& desired);
+  YamlNode reloaded_service(const std::string& service, MergeRules rules);
   bool has_lost_namespace(const std::string& service);
   Result<ContainerRef> create_container(const std::string& service, int number,
                                         const ProjectContainer* replaced);
@@ -69,6 +71,7 @@ class Converger {
   // From a service to the selected services that restart with it.
   std::multimap<std::string, std::string> restarts_with_;
   std::vector<std::string> adopted_;  // not selected, but recreated because they share a namespace
+  std::map<MergeRules, Result<YamlNode>> reloaded_services_;  // loaded on first use
 };
 
 }  // namespace panal::compose
