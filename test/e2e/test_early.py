@@ -1,5 +1,6 @@
 """Monitors that load before they are needed: of containers just created, and the spare one for the next."""
 import os
+import shutil
 import time
 import unittest
 
@@ -40,6 +41,31 @@ class EarlyTest(OwnHostCase):
         done = self.docker("start", "-ai", "reads", input="one\ntwo\n")
         self.assertEqual((done.code, done.out), (0, "one\ntwo\n"))
         self.assertEqual(self.docker("logs", "plain").out, "out\nout\n")
+
+    def test_a_container_exits_before_conmon_has_written_its_pid_file(self):
+        """conmon forks first and writes the file afterwards. The wrapper delays that as a loaded machine can."""
+        scratch = self.host.scratch
+        shutil.copy("/usr/bin/conmon", f"{scratch}/conmon")
+        with open(f"{scratch}/wrapper", "w") as wrapper:
+            wrapper.write(f"""#!/bin/sh
+                {scratch}/conmon "$@" -P "$PWD/late.pid"
+                until [ -e {scratch}/continue ]; do sleep 0.05; done
+                mv late.pid conmon.pid""")
+        os.chmod(f"{scratch}/wrapper", 0o755)
+        self.host.run_in("mount", "--bind", f"{scratch}/wrapper", "/usr/bin/conmon").check()
+
+        id = self.docker("run", "-d", "alpine", "sh", "-c", "trap 'exit 4' USR1; echo ready; sleep 1000 & wait").check().line
+        self.host.wait_logs(id, "ready")
+        process = str(self.host.inspect(id)["State"]["Pid"])
+        conmon = self.host.run_in("ps", "-o", "ppid=", "-p", process).check().line.strip()
+        self.host.run_in("kill", "-STOP", conmon).check()
+        self.host.run_in("kill", "-USR1", process).check()
+        until(lambda: self.host.run_in("ps", "-o", "state=", "-p", process).out.strip() == "Z", "the process has exited")
+        self.assertTrue(self.host.inspect(id)["State"]["Running"])
+
+        self.host.run_in("touch", f"{scratch}/continue").check()
+        self.host.run_in("kill", "-CONT", conmon).check()
+        self.assertEqual(self.docker("wait", id).check().line, "4")
 
     def test_removed_before_its_start(self):
         for words in ((), ("-t",), ("-i",), ("--log-driver", "none")):

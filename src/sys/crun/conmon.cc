@@ -152,13 +152,24 @@ Task<void> CrunRuntime::launch(std::shared_ptr<Launch> pending, SpawnOptions com
   child_fds.clear();
   pending->done = true;
   pending->ready.notify(loop_);
-  if (pending->child)
-    (void)co_await wait_status(loop_, *pending->child);  // conmon daemonizes, so this is short
+  if (!pending->child) co_return;
+
+  // The spawned process forks the real conmon, writes conmon.pid and exits. The real one does not wait for
+  // that, so on a loaded machine the container can finish before the file exists.
+  const auto entry = daemonizing_.insert(pending->id);
+  (void)co_await wait_status(loop_, *pending->child);
+  daemonizing_.erase(entry);
+  daemonized_.notify(loop_);
+}
+
+Task<void> CrunRuntime::wait_for_conmon_pid_file(std::string id) {
+  while (daemonizing_.contains(id)) co_await daemonized_.wait(loop_);
 }
 
 Result<int> CrunRuntime::prepare_bundle(Launch& pending) {
   const std::string& bundle = pending.bundle;
-  for (const char* stale : {"/config.json", "/attach", "/ctl", "/winsz", "/oom", "/pidfile"})
+  // conmon would also sync a conmon.pid that replaces an old one.
+  for (const char* stale : {"/config.json", "/attach", "/ctl", "/winsz", "/oom", "/pidfile", "/conmon.pid"})
     ::unlink((bundle + stale).c_str());
   for (const auto& name : list_dir(bundle))
     if (name.starts_with("conmon-term.")) ::unlink((bundle + "/" + name).c_str());
@@ -205,6 +216,7 @@ Task<void> CrunRuntime::abandon(std::shared_ptr<Launch> pending) {
 
 Task<void> CrunRuntime::wait_for_conmon_exit(std::string id) {
   while (abandoned_.contains(id)) co_await abandoned_changed_.wait(loop_);
+  co_await wait_for_conmon_pid_file(id);  // a late write would hit the next run or a directory being removed
 }
 
 // The pipe must hold the whole configuration, because the runtime may never read it.

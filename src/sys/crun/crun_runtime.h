@@ -75,6 +75,7 @@ class CrunRuntime final : public Runtime {
   class PrestartedConmon;
   struct Launch;
   Task<void> launch(std::shared_ptr<Launch> pending, SpawnOptions command, std::vector<Fd> child_fds);
+  Task<void> wait_for_conmon_pid_file(std::string id);
   Result<int> prepare_bundle(Launch& pending);
   static Result<> send_config(Launch& pending, const std::string& text);
   static Result<> serve_config_from_memory(Launch& pending, const std::string& text);
@@ -103,6 +104,8 @@ class CrunRuntime final : public Runtime {
   uint64_t next_run_ = 1;
   std::multiset<std::string> abandoned_;  // IDs whose unused conmon is exiting
   Event abandoned_changed_;
+  std::multiset<std::string> daemonizing_;  // IDs whose conmon.pid may not be written yet
+  Event daemonized_;
   std::map<std::string, std::string> compiled_filters_;  // base64 BPF programs by seccomp profile
   std::vector<std::string> capabilities_;
   std::string version_;

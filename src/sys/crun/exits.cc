@@ -158,6 +158,7 @@ Task<void> CrunRuntime::watch_process(std::string id, std::string bundle, int pi
   while (start != 0 && process_start_time(pid) == start)
     if (!co_await wait_pid(loop_, pid)) co_await loop_.sleep(1s);  // out of file descriptors, so poll
   unwatch_memory(memory_watch);
+  co_await wait_for_conmon_pid_file(id);
   // A running conmon records the exit, however long it drains the output. One that exits without a record was
   // killed.
   const auto is_unreported = [&] { return runs_.contains(id) && runs_[id] == run; };
