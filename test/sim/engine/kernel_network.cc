@@ -59,11 +59,24 @@ Result<SimKernelNetwork::Names> SimKernelNetwork::list_interfaces(const std::str
   return names;
 }
 
+static bool belong_to_one_container(const Machine& machine, const std::string& a, const std::string& b) {
+  const auto namespace_of = [&](const std::string& ip) -> std::string {
+    for (const auto& [name, plan] : machine.interfaces)
+      if (plan.addresses.at(0).starts_with(ip + "/")) return plan.ns_path;
+    return "no namespace has " + ip;
+  };
+  return namespace_of(a) == namespace_of(b);
+}
+
+// As in the real kernel network, a rule replaces one for the same host port. That is a violation unless it
+// leads to the same container, whose change of networks an earlier daemon could not record.
 Task<Result<>> SimKernelNetwork::publish(std::vector<PublishedPort> ports) {
   CO_TRYV(co_await io_.slow_call("publish", std::to_string(ports.at(0).host_port)));
-  for (const auto& port : ports)
-    if (machine_.port_rules.try_emplace(port.host_port, port.container_ip).first->second != port.container_ip)
+  for (const auto& port : ports) {
+    const std::string replaced = std::exchange(machine_.port_rules[port.host_port], port.container_ip);
+    if (!replaced.empty() && !belong_to_one_container(machine_, replaced, port.container_ip))
       machine_.violate("port " + std::to_string(port.host_port) + " is published twice");
+  }
   co_return Result<>{};
 }
 

@@ -3,7 +3,7 @@
 //     sim --engine --seed N [--seeds COUNT] [--verbose]
 //
 // Each seed sends random commands while calls fail, processes exit, the disk fills, the daemon crashes and
-// the power fails. Every tenth seed also checks determinism and the cost of `docker run --rm`, and repeats a
+// the power fails. Every tenth seed also checks determinism, runs the cases of fixed_cases.h, and repeats a
 // short workload once for each of its I/O calls, with a daemon crash at that call. Every run ends with the
 // checks of checker.h.
 #pragma once

@@ -1,0 +1,144 @@
+#include "sim/engine/fixed_cases.h"
+
+#include <fmt/format.h>
+
+#include "sim/engine/checker.h"
+#include "sim/engine/harness.h"
+
+namespace panal::engine_sim {
+
+namespace {
+
+constexpr uint16_t kHostPort = 8080;
+
+// Sends one request at a time and waits for its response. A failed request is a violation.
+class Script : public Harness {
+ public:
+  Script(uint64_t seed, bool verbose) : Harness(seed, verbose) {
+    start_daemon();
+    run_until_idle();
+  }
+
+  Containers& containers() const { return daemon().containers; }
+  // Returns null if there is no such container. The result is valid until the daemon restarts.
+  LivePtr find(const std::string& name) const { return containers().records().find(name).value_or(nullptr); }
+
+  void run(const std::string& name, HostConfig host = {}) { send(create_and_start(name, std::move(host))); }
+  void send(Task<Result<>> request) {
+    daemon().requests.spawn(expect_success(machine, std::move(request)));
+    run_until_idle();
+  }
+  void expect(bool holds, const std::string& violation) {
+    if (!holds) machine.violate(violation);
+  }
+
+ private:
+  static Task<void> expect_success(Machine& machine, Task<Result<>> request) {
+    if (const auto result = co_await std::move(request); !result) machine.violate(result.error().message);
+  }
+  Task<Result<>> create_and_start(std::string name, HostConfig host) {
+    Containers& engine = containers();
+    ContainerConfig config;
+    config.image = kImageId;
+    config.cmd = std::vector<std::string>{"app"};
+    CO_TRY(const auto created, co_await engine.create(name, std::move(config), std::move(host), {}));
+    co_return co_await engine.lifecycle().start(engine.records().get(created.id));
+  }
+};
+
+// The latency of `docker run --rm` depends on this: one write each for the creation, the start and the exit,
+// then the deletion, and no sync.
+void run_with_auto_remove(Script& script) {
+  const uint64_t writes_before = script.machine.row_writes();
+  const int syncs_before = script.daemon().db.syncs;
+  HostConfig host;
+  host.auto_remove = true;
+  script.run("box", std::move(host));
+  const LivePtr box = script.find("box");
+  if (!box) return;
+  script.machine.exit_after(10ms, box->record.state.pid, 0);
+  script.run_for(10s);
+  const uint64_t writes = script.machine.row_writes() - writes_before;
+  const int syncs = script.daemon().db.syncs - syncs_before;
+  script.expect(writes == 4 && syncs == 0, fmt::format("it takes {} writes and {} syncs", writes, syncs));
+}
+
+// The published port moves to the remaining network, although that cannot be recorded. After a crash, the
+// next daemon restores what the record says.
+void disconnect_on_full_disk(Script& script) {
+  HostConfig host;
+  host.port_bindings["80/tcp"] = std::vector<PortBinding>{{"", std::to_string(kHostPort)}};
+  script.run("box", std::move(host));
+  LivePtr box = script.find("box");
+  if (!box) return;
+  script.send(script.containers().networking().connect(box, kUserNetwork, {}));
+  if (!script.machine.violation().empty()) return;
+  auto& rules = script.machine.port_rules;
+  const std::string old_target = rules[kHostPort];
+  const bool uses_bridge = box->record.networks.at("bridge").ip_address == old_target;
+  const std::string new_target = box->record.networks.at(uses_bridge ? kUserNetwork : "bridge").ip_address;
+
+  script.machine.faults.disk_full = true;
+  script.send(script.containers().networking().disconnect(std::move(box),
+                                                          uses_bridge ? "bridge" : kUserNetwork, false));
+  script.expect(rules[kHostPort] == new_target, "the port does not lead to the remaining network");
+
+  script.restart_daemon();
+  script.run_until_idle();
+  script.expect(rules[kHostPort] == old_target, "the port does not lead to the recorded network");
+}
+
+// The generated MAC address is derived from the IP address. A container whose interface was restored must not
+// keep it when it gets another IP address.
+void restart_after_restored_interface(Script& script) {
+  script.run("first");
+  script.machine.interfaces.clear();
+  script.restart_daemon();
+  script.run_until_idle();
+  const LivePtr first = script.find("first");
+  if (!first) return;
+  script.send(script.containers().lifecycle().stop(first, 1, ""));
+  script.run("second");
+  script.send(script.containers().lifecycle().start(first));
+}
+
+// The exit must not unmount the volume that the other container uses.
+void exit_during_daemon_startup(Script& script) {
+  HostConfig host;
+  host.binds = {kDeviceVolume + ":/device"};
+  script.run("stays", host);
+  host.restart_policy.name = "always";
+  script.run("exits", host);
+  const int pid = script.find("exits") ? script.find("exits")->record.state.pid : 0;
+  script.kill_daemon();
+  script.start_daemon();
+  script.machine.exit_after(0s, pid, 1);
+  script.run_for(5s);
+  script.run_until_idle();
+}
+
+struct FixedCase {
+  const char* name;
+  void (*run)(Script&);
+};
+
+constexpr FixedCase kFixedCases[] = {
+    {"docker run --rm", run_with_auto_remove},
+    {"disconnect on a full disk", disconnect_on_full_disk},
+    {"restart after a restored interface", restart_after_restored_interface},
+    {"exit during the daemon's startup", exit_during_daemon_startup},
+};
+
+}  // namespace
+
+std::string run_fixed_cases(uint64_t seed, bool verbose) {
+  for (const auto& [name, run] : kFixedCases) {
+    Script script(seed, verbose);
+    run(script);
+    check_resources(script.machine, script.daemon());
+    if (!script.machine.violation().empty()) return script.report(fmt::format("{}: ", name));
+  }
+  return "";
+}
+
+}  // namespace panal::engine_sim
