@@ -4,6 +4,7 @@
 
 #include <cstring>
 
+#include "base/check.h"
 #include "sys/disk/aes_seal.h"
 
 namespace panal {
@@ -53,6 +54,17 @@ Result<SealPtr> find_seal(Vault* vault, std::string_view data, size_t& offset) {
   if (!vault) return fail(Code::kInternal, "the data is encrypted, but no keys are available");
   offset = end;
   return vault->find_seal(*name);
+}
+
+SealPtr create_seal(Vault* vault) {
+  if (!vault) return nullptr;
+  auto seal = vault->create_seal();
+  CHECK(seal);
+  return std::move(*seal);
+}
+
+bool uses_newest_key(const Vault* vault, const SealPtr& seal) {
+  return !vault || (seal && vault->is_newest(*seal));
 }
 
 Result<> replace_durably(DurableFiles& files, const std::string& path, std::string_view data) {

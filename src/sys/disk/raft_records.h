@@ -23,6 +23,10 @@ uint32_t record_body_size(std::string_view header);
 std::string seal_record(const Seal* seal, uint64_t position, std::string_view body);
 // Returns the seal that the file begins with and moves `offset` past its name. Returns null for a plain file.
 Result<SealPtr> find_seal(Vault* vault, std::string_view data, size_t& offset);
+// Creates the seal for a new file. The vault must be open. Without a vault, it returns null.
+SealPtr create_seal(Vault* vault);
+// Returns false if a file with this seal must be re-encrypted.
+bool uses_newest_key(const Vault* vault, const SealPtr& seal);
 
 // Replaces a file atomically and syncs its directory.
 Result<> replace_durably(DurableFiles& files, const std::string& path, std::string_view data);

@@ -1,0 +1,128 @@
+#include "sys/disk/raft_key_rotation.h"
+
+#include "base/log.h"
+#include "sys/disk/raft_segment.h"
+
+namespace panal {
+
+RaftKeyRotation::RaftKeyRotation(Loop& loop, std::shared_ptr<DurableFiles> files, std::string dir,
+                                 Vault* vault, RaftLog& log, RaftSnapshots& snapshots)
+    : loop_(loop),
+      files_(std::move(files)),
+      dir_(std::move(dir)),
+      vault_(vault),
+      log_(log),
+      snapshots_(snapshots) {
+  log_.between_writes = [this] { run_pending_steps(); };
+}
+
+void RaftKeyRotation::watch_vault() {
+  if (!vault_) return;
+  vault_->on_new_key = [this, alive = std::weak_ptr<char>(alive_)] {
+    if (!alive.expired()) schedule();
+  };
+}
+
+void RaftKeyRotation::schedule() {
+  start_pending_ = true;
+  loop_.call_after(0s, [this, alive = std::weak_ptr<char>(alive_)] {
+    if (!alive.expired()) log_.flush();
+  });
+}
+
+// If the disk has no space for a copy, the snapshot keeps its old key until the next one replaces it.
+void RaftKeyRotation::reencrypt_loaded_snapshot(raft::Snapshot& snapshot) {
+  if (!snapshots_.needs_reencryption(*snapshot.file)) return;
+  const auto write = [&]() -> Result<std::shared_ptr<const raft::SnapshotFile>> {
+    TRY(const auto copy, copy_snapshot(*snapshot.file, *snapshots_.create_writer(snapshot)));
+    TRYV(snapshots_.replace_current(*copy));
+    TRYV(files_->sync_dir(dir_));
+    return copy;
+  };
+  if (auto copy = write())
+    snapshot.file = std::move(*copy);
+  else
+    log::warn("failed to encrypt the latest Raft snapshot", {{"error", copy.error().message}});
+}
+
+void RaftKeyRotation::run_pending_steps() {
+  if (std::exchange(start_pending_, false)) {
+    remaining_segments_ = log_.switch_to_newest_key();
+    reencrypt_next();
+  }
+  if (std::exchange(key_removal_pending_, false)) remove_old_keys();
+}
+
+// Starts to copy the next file: the segments from newest to oldest, and then the snapshot.
+void RaftKeyRotation::reencrypt_next() {
+  if (reencrypting_) return;
+  while (!remaining_segments_.empty()) {
+    const raft::Index number = remaining_segments_.back();
+    remaining_segments_.pop_back();
+    if (log_.has_segment(number) && start_reencrypting_segment(number)) return;
+  }
+  if (!start_reencrypting_snapshot()) remove_old_keys();
+}
+
+// Returns false if the segment already uses the newest key or cannot be read.
+bool RaftKeyRotation::start_reencrypting_segment(raft::Index number) {
+  const std::string path = log_.segment_path(number);
+  const auto reader = files_->open_to_read(path);
+  const auto head = reader ? (*reader)->read(0, 4096) : std::unexpected(reader.error());
+  size_t offset = 0;
+  const auto old = head ? find_seal(vault_, *head, offset) : std::unexpected(head.error());
+  if (!old || uses_newest_key(vault_, *old)) return false;
+  const auto done = std::make_shared<Result<>>();
+  reencrypting_ = true;
+  loop_.offload(
+      [files = files_, path, old = *old, offset, current_seal = create_seal(vault_), done] {
+        *done = copy_reencrypted(*files, path, path + ".new", old.get(), offset, *current_seal);
+      },
+      [this, alive = std::weak_ptr<char>(alive_), number, path, done, generation = log_.generation()] {
+        if (alive.expired()) return;
+        reencrypting_ = false;
+        const bool is_current = generation == log_.generation() && log_.has_segment(number);
+        if (!*done || !is_current || !files_->rename(path + ".new", path) || !files_->sync_dir(dir_))
+          (void)files_->remove(path + ".new");  // The next start removes what is left.
+        reencrypt_next();
+      },
+      Lane::kLong);
+  return true;
+}
+
+// Returns false if there is no snapshot, or if it already uses the newest key.
+bool RaftKeyRotation::start_reencrypting_snapshot() {
+  raft::Snapshot metadata;
+  const auto old = snapshots_.open_current(metadata);
+  if (!old || !snapshots_.needs_reencryption(**old)) return false;
+  struct Work {
+    std::shared_ptr<raft::SnapshotWriter> file;
+    Result<std::shared_ptr<const raft::SnapshotFile>> done;
+  };
+  const auto work = std::make_shared<Work>(snapshots_.create_writer(metadata));
+  reencrypting_ = true;
+  loop_.offload(
+      [old = *old, work] {
+        work->done = copy_snapshot(*old, *work->file);
+        work->file.reset();
+      },
+      [this, alive = std::weak_ptr<char>(alive_), work, generation = snapshots_.generation()] {
+        if (alive.expired()) return;
+        reencrypting_ = false;
+        if (!work->done) return remove_old_keys();
+        if (generation == snapshots_.generation() && snapshots_.replace_current(**work->done))
+          (void)files_->sync_dir(dir_);  // The vault syncs it again before it deletes a key.
+        reencrypt_next();
+      },
+      Lane::kLong);
+  return true;
+}
+
+// Old keys are removed only when no write is in progress, because that write may still use one.
+void RaftKeyRotation::remove_old_keys() {
+  key_removal_pending_ = log_.is_writing();
+  if (snapshots_.has_writers() || log_.is_writing() || start_pending_) return;
+  if (log_.finish_removals()) vault_->remove_unused_keys();
+}
+
+}  // namespace panal
