@@ -18,18 +18,28 @@ Replica::Replica(std::unique_ptr<Core> core, Id id, Disk& disk, StateMachine& ma
       disk_(disk),
       machine_(machine),
       send_(std::move(send)),
-      default_retention_(retention) {}
+      default_retention_(retention),
+      snapshot_taker_(disk, machine,
+                      [this](Result<Snapshot> written) { commit_snapshot(std::move(written)); }),
+      snapshot_sender_({.core = *core_,
+                        .disk = disk,
+                        .machine = machine,
+                        .log = log_,
+                        .last_seen_ms = last_seen_ms_,
+                        .is_leader = [this] { return is_leader(); },
+                        .send = [this](Message message) { send_(std::move(message)); }}) {}
 
 void Replica::fail_stop(std::string reason) {
   if (failed_) return;
   failed_ = true;
   failure_ = std::move(reason);
+  snapshot_taker_.cancel();
   log::error("the Raft log stopped after an unrecoverable error", {{"error", failure_}});
   fail_pending();
 }
 
 void Replica::stop() {
-  snapshot_job_.reset();
+  snapshot_taker_.cancel();
   download_.reset();
   if (std::exchange(failed_, true)) return;
   failure_ = "this manager is shutting down";
@@ -70,13 +80,13 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
     configuration_index_ = stored.snapshot->configuration_index;
     snapshot_ = stored.snapshot;
   }
-  log_start_ = stored.log_start;
-  log_.assign(stored.entries.begin(), stored.entries.end());
-  durable_ = log_start_ + log_.size() - 1;
+  log_.start = stored.log_start;
+  log_.entries.assign(stored.entries.begin(), stored.entries.end());
+  durable_ = log_.end() - 1;
   // A single voter elects itself without starting a new term. Start one here, so that two leaders never share
   // a term.
   Configuration last = configuration_;
-  for (const auto& e : log_)
+  for (const auto& e : log_.entries)
     if (e.type == EntryType::kChange) {
       TRY(last, core_->decode(e.data));
     }
@@ -89,10 +99,10 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
     stored.vote = id_;
     TRYV(disk_.save_vote(stored.term, stored.vote));
   }
-  const std::vector<Entry> entries(log_.begin(), log_.end());
+  const std::vector<Entry> entries(log_.entries.begin(), log_.entries.end());
   Result<> started;
   run(now_ms, [&](Effects& out) {
-    started = core_->start(now_ms, stored.term, stored.vote, snapshot_ ? &*snapshot_ : nullptr, log_start_,
+    started = core_->start(now_ms, stored.term, stored.vote, snapshot_ ? &*snapshot_ : nullptr, log_.start,
                            entries, out);
     return started;
   });
@@ -165,10 +175,6 @@ bool Replica::retry_deferred(uint64_t now_ms) {
   return true;
 }
 
-const Entry* Replica::entry(Index index) const {
-  return index >= log_start_ && index < log_start_ + log_.size() ? &log_[index - log_start_] : nullptr;
-}
-
 void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
   if (effects.term_or_vote)
     if (auto saved = disk_.save_vote(core_->term(), core_->vote()); !saved)
@@ -176,12 +182,12 @@ void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
   effects.term_or_vote = false;
   if (effects.truncate_from) {
     const Index from = *effects.truncate_from;
-    CHECK(from >= log_start_ && from <= log_start_ + log_.size());
-    log_.resize(from - log_start_);
+    CHECK(from >= log_.start && from <= log_.end());
+    log_.entries.resize(from - log_.start);
     durable_ = std::min(durable_, from - 1);
-    for (const auto& e : effects.append) log_.push_back(e);
-    const Index last = log_start_ + log_.size() - 1;
-    const Term last_term = log_.empty() ? 0 : log_.back().term;
+    for (const auto& e : effects.append) log_.entries.push_back(e);
+    const Index last = log_.end() - 1;
+    const Term last_term = log_.entries.empty() ? 0 : log_.entries.back().term;
     const uint64_t epoch = epoch_;
     disk_.append(from, std::move(effects.append), Disk::WriteMode::kAsync,
                  [this, last, last_term, epoch](Result<> done) {
@@ -210,7 +216,7 @@ void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
     if (m.type == MessageType::kAppend) {
       send_append(std::move(m), count);
     } else if (m.type == MessageType::kInstall) {
-      offer_snapshot(std::move(m));
+      if (snapshot_) snapshot_sender_.offer(now_ms_, std::move(m), *snapshot_);
     } else {
       send_(std::move(m));
     }
@@ -281,10 +287,7 @@ Configuration Replica::newest_configuration() const {
 
 void Replica::receive(uint64_t now_ms, const Message& message) {
   if (deferred_) return;
-  if (message.supports_chunks)
-    chunk_capable_.insert(message.from);
-  else
-    chunk_capable_.erase(message.from);
+  snapshot_sender_.set_supports_chunks(message.from, message.supports_chunks);
   last_seen_ms_[message.from] = now_ms;
   if (message.type == MessageType::kInstall && message.snapshot.is_chunked)
     return handle_snapshot_offer(now_ms, message);
@@ -416,7 +419,7 @@ void Replica::apply_committed(uint64_t now_ms) {
     const Entry current = *e;
     applied_ = index;
     Result<> result;
-    bytes_since_snapshot_ += current.data.size();
+    snapshot_taker_.add_applied_bytes(current.data.size());
     if (current.type == EntryType::kCommand) {
       result = machine_.apply(index, current.data);
     } else if (current.type == EntryType::kChange) {

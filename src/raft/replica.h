@@ -8,10 +8,9 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <set>
 
-#include "raft/disk.h"
-#include "raft/state_machine.h"
+#include "raft/snapshot_sender.h"
+#include "raft/snapshot_taker.h"
 
 namespace panal::raft {
 
@@ -40,6 +39,8 @@ class Replica {
 
   Replica(std::unique_ptr<Core> core, Id id, Disk& disk, StateMachine& machine,
           std::function<void(Message)> send, Retention retention = {});
+  Replica(const Replica&) = delete;
+  Replica& operator=(const Replica&) = delete;
 
   // `bootstrap` is the first configuration of a new cluster. It is empty for a node that joins or restarts.
   Result<> start(uint64_t now_ms, const Configuration& bootstrap);
@@ -87,7 +88,7 @@ class Replica {
   // Returns the snapshot at `index` while a follower may still download it, and otherwise null.
   std::shared_ptr<const SnapshotFile> snapshot_file_at(Index index) const;
   // Returns null if the entry is not in memory.
-  const Entry* entry(Index index) const;
+  const Entry* entry(Index index) const { return log_.at(index); }
 
  private:
   struct Pending {
@@ -108,15 +109,10 @@ class Replica {
   void fail_stop(std::string reason);
 
   // Defined in replica_snapshots.cc.
-  uint64_t snapshot_stagger() const;
   void maybe_start_snapshot();
-  void write_chunk();
-  void commit_snapshot(Snapshot snapshot);
-  void abort_snapshot(const Error& reason);
+  void commit_snapshot(Result<Snapshot> written);
   Retention retention() const { return machine_.effective_retention(default_retention_); }
   uint32_t trailing_entries(Index snapshot);
-  void offer_snapshot(Message message);
-  void send_legacy_snapshot(Message message);
   void handle_snapshot_offer(uint64_t now_ms, const Message& message);
   Result<> install(uint64_t now_ms, Snapshot snapshot);
 
@@ -126,26 +122,17 @@ class Replica {
   StateMachine& machine_;
   std::function<void(Message)> send_;
   const Retention default_retention_;
-  std::deque<Entry> log_;  // log_[0] has the index log_start_.
-  Index log_start_ = 1, applied_ = 0, durable_ = 0;
+  LogTail log_;
+  Index applied_ = 0, durable_ = 0;
   uint64_t epoch_ = 0;  // Counts snapshot installs, which invalidate pending appends.
   std::optional<Snapshot> snapshot_;
   Configuration configuration_;  // As of applied_.
   Index configuration_index_ = 0;
   std::map<Index, Pending> pending_;
   Term ready_term_ = 0, barrier_term_ = 0;
-  struct SnapshotJob {
-    Snapshot snapshot;
-    std::unique_ptr<StateMachine::SnapshotSource> source;
-    std::shared_ptr<SnapshotWriter> writer;
-  };
-  std::shared_ptr<SnapshotJob> snapshot_job_;
-  uint64_t bytes_since_snapshot_ = 0;
-  Index no_snapshot_before_ = 0;  // Delays the retry of a failed snapshot.
   std::map<Id, uint64_t> last_seen_ms_;
-  std::map<Id, Snapshot> offers_;  // On the leader: the snapshot offered to each follower.
-  std::map<Id, uint64_t> next_legacy_snapshot_ms_;
-  std::set<Id> chunk_capable_;  // Peers that can download a snapshot.
+  SnapshotTaker snapshot_taker_;
+  SnapshotSender snapshot_sender_;
   std::shared_ptr<SnapshotDownload> download_;
   std::map<Id, Index> notified_commit_;  // On the leader: the commit index sent to each follower.
   Term notified_term_ = 0;
@@ -158,7 +145,6 @@ class Replica {
   std::optional<Effects> deferred_;
   uint64_t next_retry_ms_ = 0;
   std::string write_error_;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
 }  // namespace panal::raft
