@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "manager/leader_redirect.h"
+#include "manager/leader_errors.h"
 
 namespace panal {
 

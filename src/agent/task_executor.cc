@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/task_messages.h"
 #include "agent/task_readiness.h"
 #include "base/host_port.h"
 #include "base/log.h"
@@ -187,13 +188,13 @@ static Executor::Exit exit_of(const Container& container) {
   if (container.desired_state == DesiredState::kRestart)
     return {code, "task: the container was restarted manually"};
   if (container.state.oom_killed && code != 0)
-    return {code, "task: " + describe_exit_code(code) + ": out of memory"};
+    return {code, "task: " + describe_exit_code(code) + ": " + kTaskOutOfMemorySuffix};
   return {code, ""};
 }
 
 static Executor::Exit unhealthy_exit(int code) {
   const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
-  return {code, "task: " + prefix + "dockerexec: unhealthy container"};
+  return {code, "task: " + prefix + "dockerexec: " + kTaskUnhealthySuffix};
 }
 
 Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,

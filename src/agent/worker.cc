@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/task_messages.h"
 #include "base/log.h"
 
 namespace panal {
@@ -144,10 +145,10 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
     co_return set_status(*local, TaskState::kRejected, "preparing", container_id.error().message);
 
   set_status(*local, TaskState::kReady, "prepared");
-  set_status(*local, TaskState::kStarting, "starting");
+  set_status(*local, TaskState::kStarting, kTaskStartingMessage);
   const auto started = co_await executor_.start(local->container_id);
   if (!started && started.error().code != Code::kNotModified)
-    set_status(*local, TaskState::kFailed, "starting",
+    set_status(*local, TaskState::kFailed, kTaskStartingMessage,
                "starting container failed: " + started.error().message);
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "manager/attachment_messages.h"
-#include "manager/leader_redirect.h"
+#include "manager/leader_errors.h"
 #include "network/endpoint_options.h"
 #include "store/rules.h"
 

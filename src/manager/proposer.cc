@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "io/dial_error.h"
-#include "manager/leader_redirect.h"
+#include "manager/leader_errors.h"
 #include "store/rules.h"
 
 namespace panal {
@@ -63,10 +63,8 @@ Task<std::optional<Result<>>> Proposer::forward(std::string leader, std::string 
         Code::kTimeout, "the leader has committed the change, but this manager has not received it in time"));
   }
 
-  const Error& error = response.error();
-  if (is_dial_failure(error) || is_not_leader(error)) co_return std::nullopt;
-  // A reason does not cross the wire, so restore the one that callers retry on.
-  if (error.message == out_of_sequence().error().message) co_return Result<>(out_of_sequence());
+  const Error error = decode_leader_error(response.error());
+  if (is_dial_failure(error) || error.is(kNotLeader)) co_return std::nullopt;
   if (error.code != Code::kTimeout) co_return Result<>(fail(error));
   co_return Result<>(fail(Code::kTimeout, "The leader did not confirm the change in time (" + error.message +
                                               "). It may still take effect." +

@@ -1,7 +1,7 @@
 #include "node/join_server.h"
 
 #include "ca/join_messages.h"
-#include "manager/leader_redirect.h"
+#include "manager/leader_errors.h"
 #include "swarm/spec/feature_gates.h"
 
 namespace panal {

@@ -2,15 +2,17 @@
 
 #include <algorithm>
 
+#include "agent/task_messages.h"
+
 namespace panal {
 namespace {
 
-// A status has no typed cause. These texts are part of the protocol between nodes of all releases.
+// Decodes the cause of a failure from the texts that the agent has reported.
 FailureReason reason_of(const TaskStatus& status) {
   if (status.state == TaskState::kRejected) return FailureReason::kRejected;
-  if (status.message == "starting") return FailureReason::kStartFailed;
-  if (status.error.ends_with("out of memory")) return FailureReason::kOomKilled;
-  if (status.error.ends_with("unhealthy container")) return FailureReason::kUnhealthy;
+  if (status.message == kTaskStartingMessage) return FailureReason::kStartFailed;
+  if (status.error.ends_with(kTaskOutOfMemorySuffix)) return FailureReason::kOomKilled;
+  if (status.error.ends_with(kTaskUnhealthySuffix)) return FailureReason::kUnhealthy;
   return FailureReason::kExited;
 }
 

@@ -1,0 +1,31 @@
+#include "manager/leader_errors.h"
+
+#include "store/rules.h"
+
+namespace panal {
+
+static constexpr std::string_view kNotLeaderText = "not the leader";
+static constexpr std::string_view kRedirectPrefix = "not the leader: ";
+
+std::unexpected<Error> not_leader() {
+  return fail(Code::kUnavailable, kNotLeader, std::string(kNotLeaderText));
+}
+
+std::unexpected<Error> redirect_to_leader(const std::string& leader_address) {
+  return fail(Code::kUnavailable, kNotLeader, std::string(kRedirectPrefix) + leader_address);
+}
+
+Error decode_leader_error(Error error) {
+  // The Raft core reports the same condition as "raft: not the leader".
+  if (error.code == Code::kUnavailable && error.message.contains(kNotLeaderText))
+    return with_reason(kNotLeader, std::move(error));
+  const Error conflict = out_of_sequence().error();
+  return error.message == conflict.message ? conflict : error;
+}
+
+std::optional<std::string> parse_leader_redirect(const Error& error) {
+  if (!error.message.starts_with(kRedirectPrefix)) return std::nullopt;
+  return error.message.substr(kRedirectPrefix.size());
+}
+
+}  // namespace panal
