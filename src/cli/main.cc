@@ -146,8 +146,8 @@ static int run_command(const Invocation& invocation, const Command& command, con
   flag_sets.emplace_back(help);
 
   std::string deprecation_notices;
-  auto args = parse_args(argv, flag_sets, command.stops_at_positional, deprecation_notices);
-  if (!args) return usage_error(explain_unsupported_flag(command.name, args.error().message), 125);
+  auto args = parse_args(argv, flag_sets, command.stops_at_positional, deprecation_notices, command.name);
+  if (!args) return usage_error(args.error().message, 125);
   if (args->get_bool("help")) return print_text(command_help(command, command_path));
   if (const auto valid = validate_flags(command, *args); !valid)
     return usage_error(valid.error().message, 125);

@@ -7,10 +7,11 @@
 
 namespace panal::client {
 
-inline constexpr ErrorReason kDaemonResponse{
-    "error response"};  // any response without a more specific reason
+// Any error response without a more specific reason.
+inline constexpr ErrorReason kDaemonResponse{"error response"};
 inline constexpr ErrorReason kImageNotFound{"image not found"};
 inline constexpr ErrorReason kNotSwarmManager{"not a swarm manager"};
+// The host has several addresses, and the message does not say how to select one.
 inline constexpr ErrorReason kAmbiguousAddress{"ambiguous advertise address"};
 inline constexpr ErrorReason kCommandNotFound{"command not found"};
 inline constexpr ErrorReason kCommandNotExecutable{"command not executable"};

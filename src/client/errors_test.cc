@@ -25,6 +25,12 @@ TEST_CASE("daemon error: suggested commands name the program that the user runs"
             .message.ends_with("Use \"panal swarm init\" to join the docker swarm network"));
 }
 
+TEST_CASE("daemon error: an ambiguous address needs a hint only if the message has none") {
+  const std::string message = "could not choose an IP address to advertise";
+  CHECK(make_daemon_error(400, message, false).is(kAmbiguousAddress));
+  CHECK(make_daemon_error(400, message + " - specify one with --advertise-addr", false).is(kDaemonResponse));
+}
+
 TEST_CASE("daemon error: an older daemon names its API version") {
   const std::string message = extract_error_message(
       R"({"message": "client version 1.51 is too new. Maximum supported API version is 1.43"})");

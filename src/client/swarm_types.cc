@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
+
 namespace panal::client {
 
 // Indexed by TaskInfo::State.
@@ -105,8 +107,24 @@ ServiceInfo ServiceInfo::decode(const Json& json) {
   return out;
 }
 
+// The API reports the causes only as text, as in "no suitable node: ... (scheduling constraints not satisfied
+// on 2 nodes; insufficient resources on 1 node)".
+static TaskInfo::SchedulingFailure parse_scheduling_failure(TaskInfo::State state, const std::string& error) {
+  using enum TaskInfo::SchedulingFailure;
+  if (state != TaskInfo::State::kPending || !error.starts_with("no suitable node")) return kNone;
+  const size_t open = error.rfind('(');
+  if (open == std::string::npos) return kTransient;
+  const auto is_permanent = [](const std::string& cause) {
+    return trim(cause).starts_with("scheduling constraints not satisfied") ||
+           trim(cause).starts_with("unsupported platform");
+  };
+  return std::ranges::all_of(split(error.substr(open + 1), ';'), is_permanent) ? kPermanent : kTransient;
+}
+
 TaskInfo TaskInfo::decode(const Json& json) {
   const Json* exit_code = find_at(json, {"Status", "ContainerStatus", "ExitCode"});
+  const State state = parse_task_state(string_at(json, {"Status", "State"}));
+  const std::string error = string_at(json, {"Status", "Err"});
   return {.id = string_at(json, {"ID"}),
           .service_id = string_at(json, {"ServiceID"}),
           .node_id = string_at(json, {"NodeID"}),
@@ -116,9 +134,10 @@ TaskInfo TaskInfo::decode(const Json& json) {
           .image = string_at(json, {"Spec", "ContainerSpec", "Image"}),
           .has_tty = bool_at(json, {"Spec", "ContainerSpec", "TTY"}),
           .desired_state = parse_task_state(string_at(json, {"DesiredState"})),
-          .state = parse_task_state(string_at(json, {"Status", "State"})),
+          .state = state,
           .state_changed = parse_rfc3339(string_at(json, {"Status", "Timestamp"})),
-          .error = string_at(json, {"Status", "Err"}),
+          .error = error,
+          .scheduling_failure = parse_scheduling_failure(state, error),
           .container_id = string_at(json, {"Status", "ContainerStatus", "ContainerID"}),
           .exit_code = exit_code ? std::optional(int_at(*exit_code, {})) : std::nullopt,
           .host_ports = decode_list<PublishedPort>(json, {"Status", "PortStatus", "Ports"})};

@@ -103,6 +103,12 @@ struct TaskInfo {
     kRemove,
     kOrphaned,
   };
+  // Why the scheduler has found no node for a pending task.
+  enum class SchedulingFailure {
+    kNone,
+    kTransient,  // Other tasks may exit, or nodes may return.
+    kPermanent,  // Only constraints and platforms exclude the nodes, and only an operator changes those.
+  };
 
   std::string id;
   std::string service_id;
@@ -116,14 +122,14 @@ struct TaskInfo {
   State state = State::kUnknown;
   std::optional<WallTime> state_changed;
   std::string error;
+  SchedulingFailure scheduling_failure = SchedulingFailure::kNone;
   std::string container_id;
   std::optional<int64_t> exit_code;
   std::vector<PublishedPort> host_ports;
 
   bool has_failed() const { return state == State::kFailed || state == State::kRejected; }
   bool is_terminal() const { return state > State::kRunning; }
-  // Reports whether the scheduler has found no node for the task. The API has only the error text for this.
-  bool is_unschedulable() const { return state == State::kPending && error.starts_with("no suitable node"); }
+  bool is_unschedulable() const { return scheduling_failure != SchedulingFailure::kNone; }
   static TaskInfo decode(const Json& json);
 };
 

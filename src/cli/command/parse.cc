@@ -6,6 +6,7 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "cli/command/unsupported.h"
 
 namespace panal::cli {
 
@@ -72,8 +73,11 @@ std::string check_flag_value(const Flag& flag, const std::string& value) {
 class ArgParser {
  public:
   ArgParser(std::span<const std::string> argv, std::span<const Flags> flag_sets,
-            std::string& deprecation_notices)
-      : argv_(argv), flag_sets_(flag_sets), deprecation_notices_(deprecation_notices) {}
+            std::string& deprecation_notices, std::string_view command_name)
+      : argv_(argv),
+        flag_sets_(flag_sets),
+        deprecation_notices_(deprecation_notices),
+        command_name_(command_name) {}
 
   Result<Args> parse(bool stop_at_positional) {
     args_.set_defaults(flag_sets_);
@@ -122,6 +126,8 @@ class ArgParser {
   }
 
   std::unexpected<Error> unknown_flag_error(const std::string& name) const {
+    if (const std::string_view reason = explain_unsupported_flag(command_name_, name); !reason.empty())
+      return fail(Code::kInvalid, "--" + name + " is not supported: " + std::string(reason));
     std::vector<std::string> flag_names;
     for (const Flags& flag_set : flag_sets_)
       for (const Flag& flag : flag_set) flag_names.emplace_back(flag.name);
@@ -174,6 +180,7 @@ class ArgParser {
   std::span<const std::string> argv_;
   std::span<const Flags> flag_sets_;
   std::string& deprecation_notices_;
+  std::string_view command_name_;
   size_t position_ = 0;
   Args args_;
 };
@@ -230,8 +237,9 @@ std::optional<int64_t> parse_cpus(std::string_view text) {
 }
 
 Result<Args> parse_args(std::span<const std::string> argv, std::span<const Flags> flag_sets,
-                        bool stop_at_positional, std::string& deprecation_notices) {
-  return ArgParser(argv, flag_sets, deprecation_notices).parse(stop_at_positional);
+                        bool stop_at_positional, std::string& deprecation_notices,
+                        std::string_view command_name) {
+  return ArgParser(argv, flag_sets, deprecation_notices, command_name).parse(stop_at_positional);
 }
 
 std::string check_argument_count(const Command& command, size_t count) {

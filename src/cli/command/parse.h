@@ -6,9 +6,11 @@
 namespace panal::cli {
 
 // With `stop_at_positional`, everything from the first positional argument on is positional. Warnings about
-// deprecated flags are appended to `deprecation_notices`.
+// deprecated flags are appended to `deprecation_notices`. With `command_name`, the error for a Docker flag
+// that Panal does not support explains the reason.
 Result<Args> parse_args(std::span<const std::string> argv, std::span<const Flags> flag_sets,
-                        bool stop_at_positional, std::string& deprecation_notices);
+                        bool stop_at_positional, std::string& deprecation_notices,
+                        std::string_view command_name = {});
 
 // Returns a message such as "requires at least 1 argument", or an empty string if the count is valid.
 std::string check_argument_count(const Command& command, size_t count);

@@ -28,7 +28,7 @@ std::string_view explain_unsupported_command(const std::vector<std::string>& arg
   return found == std::end(kUnsupported) ? "" : found->second;
 }
 
-std::string explain_unsupported_flag(std::string_view command, const std::string& parse_error) {
+std::string_view explain_unsupported_flag(std::string_view command, std::string_view flag) {
   struct UnsupportedFlags {
     std::string_view command, flags, reason;
   };
@@ -49,16 +49,11 @@ std::string explain_unsupported_flag(std::string_view command, const std::string
       {"compose build", "print",
        "Panal does not generate Bake files; use 'panal compose config' to show the build settings"},
   };
-  constexpr std::string_view kUnknown = "unknown flag: --";
-  if (!parse_error.starts_with(kUnknown)) return parse_error;
-  const std::string first_line = parse_error.substr(0, parse_error.find('\n'));
   for (const UnsupportedFlags& entry : kUnsupported) {
     const std::vector<std::string> flags = split(entry.flags, ' ');
-    const bool is_listed = std::ranges::find(flags, first_line.substr(kUnknown.size())) != flags.end();
-    if (is_listed && entry.command == command)
-      return first_line.substr(first_line.find("--")) + " is not supported: " + std::string(entry.reason);
+    if (entry.command == command && std::ranges::find(flags, flag) != flags.end()) return entry.reason;
   }
-  return parse_error;
+  return "";
 }
 
 }  // namespace panal::cli

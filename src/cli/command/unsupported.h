@@ -10,8 +10,8 @@ namespace panal::cli {
 // Returns an empty string if the arguments name no such command.
 std::string_view explain_unsupported_command(const std::vector<std::string>& args);
 
-// Replaces an "unknown flag" error with an explanation if the Docker CLI has that flag. Returns any other
-// error unchanged.
-std::string explain_unsupported_flag(std::string_view command, const std::string& parse_error);
+// `command` is a name such as "volume create", and `flag` has no dashes. Returns an empty string unless the
+// Docker CLI has that flag and Panal does not.
+std::string_view explain_unsupported_flag(std::string_view command, std::string_view flag);
 
 }  // namespace panal::cli

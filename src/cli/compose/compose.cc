@@ -89,12 +89,9 @@ static int run_subcommand(const Subcommand& subcommand, const std::vector<std::s
   const cli::Command command = to_cli_command(subcommand);
   const std::vector<cli::Flags> tables = flags_of(subcommand);
   std::string notes;
-  auto args = cli::parse_args(argv, tables, subcommand.stops_at_first_arg, notes);
-  if (!args) {
-    const std::string name = "compose " + std::string(subcommand.name);
-    return fail_with_message(cli::explain_unsupported_flag(name, args.error().message) + "\n\n" +
-                             cli::usage_line(command, command_path));
-  }
+  auto args = cli::parse_args(argv, tables, subcommand.stops_at_first_arg, notes,
+                              "compose " + std::string(subcommand.name));
+  if (!args) return fail_with_message(args.error().message + "\n\n" + cli::usage_line(command, command_path));
   if (args->get_bool("help")) {
     std::fputs(cli::command_help(command, command_path).c_str(), stdout);
     return 0;

@@ -9,7 +9,10 @@ TEST_CASE("stall detector: an unschedulable task ends the wait after the monitor
   client::ServiceInfo service;
   service.update_monitor = 5s;
   const std::vector<client::TaskInfo> tasks = {
-      {.desired_state = State::kRunning, .state = State::kPending, .error = "no suitable node (ports)"}};
+      {.desired_state = State::kRunning,
+       .state = State::kPending,
+       .error = "no suitable node (ports)",
+       .scheduling_failure = client::TaskInfo::SchedulingFailure::kTransient}};
   StallDetector detector;
   CHECK(detector.observe(service, tasks, false, WallTime(0s)).empty());
   CHECK(detector.observe(service, tasks, false, WallTime(14s)).empty());

@@ -170,10 +170,9 @@ Result<int> init_swarm(Session& session) {
   request["Spec"] = spec;
   auto node_id = session.client.swarm().init(request);
   if (!node_id) {
-    // Unlike Panal, Docker's daemon leaves this hint to the client.
+    // The daemon leaves this hint to the client.
     Error& error = node_id.error();
-    if (error.is(client::kAmbiguousAddress) && !error.message.contains("--advertise-addr"))
-      error.message += " - specify one with --advertise-addr";
+    if (error.is(client::kAmbiguousAddress)) error.message += " - specify one with --advertise-addr";
     return fail(std::move(error));
   }
   std::printf("Swarm initialized: current node (%s) is now a manager.\n\n", node_id->c_str());

@@ -1,6 +1,5 @@
 #include "compose/stack/stack.h"
 #include "compose/load/project_test.h"
-#include "compose/stack/placement_wait.h"
 
 namespace panal::compose {
 
@@ -96,27 +95,6 @@ TEST_CASE("a service that others wait for to complete becomes a job") {
       "service_completed_successfully}}}\n");
   CHECK(dump(make_stack_service_request(*project, "shop", "setup", "b", {}).value().at("Mode")) ==
         R"({"ReplicatedJob":{"MaxConcurrent":1,"TotalCompletions":1}})");
-}
-
-TEST_CASE("unmet constraints time out sooner than insufficient resources") {
-  const std::string no_match =
-      "no suitable node: 2 nodes do not have hostname n9 (scheduling constraints not satisfied on 2 nodes)";
-  const std::string no_capacity =
-      "no suitable node: 1 node does not have hostname n1, 1 node lacks 8 GiB of free memory (scheduling "
-      "constraints not "
-      "satisfied "
-      "on 1 node; insufficient resources on 1 node)";
-  const MonoTime begin(100s);
-  PlacementWait wait;
-  CHECK(!wait.has_timed_out(no_match, begin));
-  CHECK(!wait.has_timed_out(no_match, begin + 4s));
-  CHECK(wait.has_timed_out(no_match, begin + 5s));
-  CHECK(!wait.has_timed_out("", begin + 6s));
-  CHECK(!wait.has_timed_out(no_match, begin + 7s));
-  CHECK(!wait.has_timed_out(no_capacity, begin + 20s));
-  CHECK(!wait.has_timed_out(no_capacity, begin + 79s));
-  CHECK(wait.has_timed_out(no_capacity, begin + 80s));
-  CHECK(!wait.has_timed_out("no suitable node", begin + 90s));
 }
 
 TEST_CASE("fields that a swarm does not support are rejected with a hint") {

@@ -127,7 +127,7 @@ class PlainDisplay final : public BuildDisplay {
     if (!step.completed || has_active_transfer) return;
     end_partial_line();
     current_ = nullptr;
-    if (step.is_cancelled())
+    if (step.cancelled)
       print_line(state, "CANCELED");
     else if (!step.error.empty())
       print_line(state, "ERROR: " + step.error);

@@ -42,6 +42,7 @@ void Trace::update_vertex(const buildkit::Vertex& vertex) {
   step->digest = vertex.digest();
   step->name = vertex.name();
   step->error = vertex.error();
+  step->cancelled = step->error.ends_with("context canceled");  // BuildKit sends only this text.
   step->cached = vertex.cached();
   step->completed = vertex.has_completed();
   if (!has_started) return;
@@ -106,7 +107,7 @@ void Trace::update(const buildkit::Status& status) {
 
 const Step* Trace::failed_step() const {
   const auto found = std::ranges::find_if(
-      started_, [](const Step* step) { return !step->error.empty() && !step->is_cancelled(); });
+      started_, [](const Step* step) { return !step->error.empty() && !step->cancelled; });
   return found == started_.end() ? nullptr : *found;
 }
 

@@ -24,6 +24,7 @@ struct Step {
   std::string digest, name, error;
   bool cached = false;
   bool completed = false;
+  bool cancelled = false;                // `error` only says that the build was stopped.
   std::map<int64_t, int64_t> intervals;  // maps start to end times; the end is 0 while the step runs
   std::vector<Transfer> transfers;
   std::vector<std::string> warnings;
@@ -32,7 +33,6 @@ struct Step {
   bool has_partial_line = false;      // The last line has no newline yet.
   bool is_dirty = false;              // A display clears it after printing the changes.
 
-  bool is_cancelled() const { return error.ends_with("context canceled"); }
   int64_t last_start_ns() const { return intervals.empty() ? 0 : intervals.rbegin()->first; }
   int64_t last_end_ns() const { return intervals.empty() ? 0 : intervals.rbegin()->second; }
   // Returns the total running time. An unfinished interval counts up to `now`.

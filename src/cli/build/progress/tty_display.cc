@@ -81,11 +81,11 @@ class TtyDisplay final : public BuildDisplay {
     std::vector<Row> out;
     for (const Step* step : trace_.started_steps()) {
       const bool failed = !step->error.empty();
-      const std::string state = step->is_cancelled() ? "CANCELED "
-                                : failed             ? "ERROR "
-                                : step->cached       ? "CACHED "
-                                                     : "";
-      const int color = !step->completed ? 0 : step->is_cancelled() ? 33 : failed ? 31 : 34;
+      const std::string state = step->cancelled ? "CANCELED "
+                                : failed        ? "ERROR "
+                                : step->cached  ? "CACHED "
+                                                : "";
+      const int color = !step->completed ? 0 : step->cancelled ? 33 : failed ? 31 : 34;
       out.push_back(
           {" => " + state + step->name, format_seconds(elapsed_seconds(*step)), color, !step->completed});
       for (const Transfer& transfer : step->transfers) {

@@ -114,10 +114,11 @@ Result<> ServiceWait::check_failures(const ServiceInfo& service, const Tasks& ta
 // A pending task may still get a node. The reason is reported once, and the wait fails if the reason
 // persists.
 Result<> ServiceWait::check_placement(const Tasks& tasks) {
-  std::string reason;
+  const TaskInfo* pending = nullptr;
   for (const TaskInfo& task : tasks)
-    if (task.is_unschedulable() && task.desired_state != TaskInfo::State::kShutdown) reason = task.error;
-  if (placement_wait_.has_timed_out(reason, std::chrono::steady_clock::now()))
+    if (task.is_unschedulable() && task.desired_state != TaskInfo::State::kShutdown) pending = &task;
+  const std::string reason = pending ? pending->error : "";
+  if (placement_wait_.has_timed_out(pending, std::chrono::steady_clock::now()))
     return fail(Code::kInternal, "service " + name_ + " cannot be scheduled: " + reason);
   if (!reason.empty() && reported_reasons_.insert(reason).second)
     options_.warn("service " + name_ + " is pending: " + reason);

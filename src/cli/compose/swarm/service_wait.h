@@ -3,9 +3,9 @@
 #include <set>
 
 #include "cli/compose/swarm/options.h"
+#include "cli/compose/swarm/placement_wait.h"
 #include "client/swarm.h"
 #include "compose/dependencies.h"
-#include "compose/stack/placement_wait.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {

@@ -4,14 +4,15 @@
 #include <string>
 
 #include "base/time.h"
+#include "client/swarm_types.h"
 
 namespace panal::compose {
 
 class PlacementWait {
  public:
-  // Call this on every poll with the scheduler's explanation, or "" if no task is unschedulable. Returns true
-  // once the same reason has persisted for its timeout.
-  bool has_timed_out(const std::string& reason, MonoTime now);
+  // Call this on every poll with an unschedulable task, or with null if there is none. Returns true once the
+  // same reason has persisted for its timeout.
+  bool has_timed_out(const client::TaskInfo* task, MonoTime now);
 
  private:
   std::string reason_;
