@@ -1,8 +1,9 @@
-// Copies a container's output to stdout and stderr. The daemon multiplexes both streams into frames with an
-// 8-byte header, unless the container has a TTY.
+// Copies a container's output to stdout and stderr. The output is multiplexed unless the container has a TTY.
 #pragma once
 #include <string>
 #include <string_view>
+
+#include "client/frames.h"
 
 namespace panal::cli {
 
@@ -18,9 +19,8 @@ class StreamCopier {
   bool write(int fd, std::string_view data);
 
   bool multiplexed_;
-  std::string header_, error_;
-  size_t remaining_ = 0;  // payload bytes left in the current frame
-  char stream_ = 0;
+  client::FrameReader frames_;
+  std::string error_;
 };
 
 }  // namespace panal::cli

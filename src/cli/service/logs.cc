@@ -76,21 +76,15 @@ class LogPrinter {
   LogPrinter(Session& session, PrefixCache& prefixes) : session_(session), prefixes_(prefixes) {}
 
   bool feed(std::string_view data) {
-    buffer_ += data;
-    for (;;) {
-      if (buffer_.size() < 8) return true;
-      size_t size = 0;
-      for (size_t i = 4; i < 8; ++i) size = size << 8 | static_cast<uint8_t>(buffer_[i]);
-      if (buffer_.size() < 8 + size) return true;
-      if (!print_line(buffer_[0], buffer_.substr(8, size))) return false;
-      buffer_.erase(0, 8 + size);
-    }
+    while (auto frame = frames_.next_frame(data))
+      if (!print_line(frame->stream, std::move(frame->payload))) return false;
+    return true;
   }
   const std::string& error() const { return error_; }
 
  private:
-  bool print_line(char stream, std::string text) {
-    if (stream == 3) {
+  bool print_line(client::StreamId stream, std::string text) {
+    if (stream == client::StreamId::kSystemError) {
       error_ = text;
       return false;
     }
@@ -100,7 +94,7 @@ class LogPrinter {
     const std::string details =
         session_.args.get_bool("details") && !origin.others.empty() ? origin.others + " " : "";
     const std::string line = time + prefixes_.prefix_for(origin) + details + text;
-    write_or_exit(stream == 2 ? 2 : 1, line);
+    write_or_exit(stream == client::StreamId::kStderr ? 2 : 1, line);
     return true;
   }
   static std::string take_field(std::string& text) {
@@ -112,7 +106,8 @@ class LogPrinter {
 
   Session& session_;
   PrefixCache& prefixes_;
-  std::string buffer_, error_;
+  client::FrameReader frames_;
+  std::string error_;
 };
 
 // The service or the single task whose logs the command shows.

@@ -105,18 +105,8 @@ LogDecoder::~LogDecoder() {
 
 void LogDecoder::feed(std::string_view data) {
   if (is_terminal_) return feed_text(data, false);
-  buffer_ += data;
-  size_t pos = 0;
-  while (buffer_.size() - pos >= 8) {
-    const auto byte = [&](size_t i) {
-      return static_cast<size_t>(static_cast<unsigned char>(buffer_[pos + i]));
-    };
-    const size_t length = byte(4) << 24 | byte(5) << 16 | byte(6) << 8 | byte(7);
-    if (buffer_.size() - pos - 8 < length) break;
-    feed_message(std::string_view(buffer_).substr(pos + 8, length), byte(0) == 2);
-    pos += 8 + length;
-  }
-  buffer_.erase(0, pos);
+  while (const auto frame = frames_.next_frame(data))
+    feed_message(frame->payload, frame->stream == client::StreamId::kStderr);
 }
 
 void LogDecoder::track_timestamps(bool keep) {

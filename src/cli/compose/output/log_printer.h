@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "client/frames.h"
 
 namespace panal::compose {
 
@@ -47,8 +48,7 @@ class LogPrinter {
   std::map<std::string, std::string> colors_;
 };
 
-// Splits one container's log stream into lines. The stream is multiplexed, with an 8-byte header per frame,
-// unless the container has a TTY.
+// Splits one container's log stream into lines. The stream is multiplexed unless the container has a TTY.
 class LogDecoder {
  public:
   // Prints directly to standard output and standard error, with `prefix` and a bar before each line.
@@ -74,7 +74,7 @@ class LogDecoder {
   bool tracks_timestamps_ = false;
   bool keeps_timestamps_ = true;
   WallTime last_timestamp_;
-  std::string buffer_;
+  client::FrameReader frames_;
   std::string lines_[2];
 };
 
