@@ -7,6 +7,7 @@ The samples' certificates end 90 days after they were made, so the engines live 
 import datetime
 import json
 import os
+import re
 import subprocess
 
 import lab
@@ -25,8 +26,8 @@ class OldSwitch(Switch):
 class OldCluster(Cluster):
     """Hosts with the addresses, the data root and the date of the machines that a sample was taken from."""
 
-    def __init__(self, sample, day):
-        super().__init__(managers=3, workers=0)
+    def __init__(self, sample, day, managers=3, workers=0, engine_flags=()):
+        super().__init__(managers=managers, workers=workers, engine_flags=engine_flags)
         self.switch, self.sample = OldSwitch(), sample
         self.seconds_off = int((datetime.datetime.fromisoformat(day) - datetime.datetime.now()).total_seconds())
 
@@ -235,3 +236,29 @@ class FormatFiveTest(_ClusterCase):
         self.assertEqual(host.api("GET", "/swarm").json["Spec"]["Raft"]["KeepOldSnapshots"], 2)
         self.assertRegex(self.cluster.get_when_up(1, 8093, "/hostname"), r"^web-[12]\n$")
         self.assertEqual(self.cluster.exec("web", "cat", "/run/secrets/word").check().out, "open sesame")
+
+
+class FormatFiveAdditionsTest(_ClusterCase):
+    """A manager and a worker of release 0.6.1, with the members that format 5 gained after its first sample."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = OldCluster("format-5-0.6.1.tar.zst", "2026-12-26 13:00:00", managers=1, workers=1, engine_flags=("--disk-watermark", "1"))
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.__enter__()
+
+    def test_a_crash_loop_keeps_backing_off(self):
+        """The sample has ten failures. A count that began again would first be reported at six."""
+        def reported_failures():
+            tasks = self.cluster.host(1).api("GET", "/tasks")
+            return re.findall(r"backing off after (\d+) failures", json.dumps(tasks.json))
+
+        self.assertGreaterEqual(int(until(reported_failures, "the service backs off")[0]), 10)
+
+    def test_only_the_image_that_the_swarm_fetched_is_removed(self):
+        """The manager has a copy of both. The loaded image is older, so it would be removed first."""
+        def tags():
+            return self.cluster.docker("images", "--format", "{{.Tag}}", node=2).check().lines
+
+        until(lambda: "fetched" not in tags(), "the worker removes the fetched image")
+        self.assertEqual(tags(), ["loaded"])
