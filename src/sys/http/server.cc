@@ -122,26 +122,22 @@ class Exchange final : public HttpExchange {
     const auto on_body =
         std::function<void(std::string_view)>([this](std::string_view data) { body_ += data; });
     while (!parser_.done() && body_.empty()) {
+      if (!buffer_.empty()) {
+        CO_TRY(const size_t consumed, parser_.feed(buffer_, on_body));
+        buffer_.erase(0, consumed);
+        if (consumed > 0 || parser_.done() || !body_.empty()) continue;
+      }
+      CO_TRY(std::string_view input, co_await receive());
+      // Large uploads are parsed where they were received, which saves a copy.
       if (buffer_.empty()) {
-        if (expects_continue_) {
-          expects_continue_ = false;
-          CO_TRYV(co_await stream_.write("HTTP/1.1 100 Continue\r\n\r\n"));
-        }
-        std::array<char, 32768> chunk;
-        CO_TRY(const size_t n, co_await stream_.read(chunk));
-        if (n == 0) co_return fail(Code::kInvalid, "unexpected EOF");
-        buffer_.assign(chunk.data(), n);
+        body_.reserve(input.size());
+        CO_TRY(const size_t consumed, parser_.feed(input, on_body));
+        input.remove_prefix(consumed);
       }
-      CO_TRY(const size_t consumed, parser_.feed(buffer_, on_body));
-      buffer_.erase(0, consumed);
-      if (consumed == 0 && !parser_.done() && body_.empty() && !buffer_.empty()) {
-        std::array<char, 32768> chunk;
-        CO_TRY(const size_t n, co_await stream_.read(chunk));
-        if (n == 0) co_return fail(Code::kInvalid, "unexpected EOF");
-        buffer_.append(chunk.data(), n);
-        if (buffer_.size() > 1 << 20) co_return fail(Code::kInvalid, "malformed chunk");
-      }
+      buffer_ += input;
+      if (buffer_.size() > 1 << 20) co_return fail(Code::kInvalid, "malformed chunk");
     }
+    if (parser_.done()) received_.reset();
     co_return !body_.empty();
   }
 
@@ -268,6 +264,18 @@ class Exchange final : public HttpExchange {
   bool expects_continue_ = false;
 
  private:
+  using ReceiveBuffer = std::array<char, 64 << 10>;
+
+  // Reads more of the body from the connection. The result is valid until the next call.
+  Task<Result<std::string_view>> receive() {
+    if (buffer_.empty() && std::exchange(expects_continue_, false))
+      CO_TRYV(co_await stream_.write("HTTP/1.1 100 Continue\r\n\r\n"));
+    if (!received_) received_ = std::make_unique_for_overwrite<ReceiveBuffer>();
+    CO_TRY(const size_t size, co_await stream_.read(*received_));
+    if (size == 0) co_return fail(Code::kInvalid, "unexpected EOF");
+    co_return std::string_view(received_->data(), size);
+  }
+
   bool closes_connection() const { return !parser_.head().keep_alive || watching_ || hijacked_; }
   Task<void> watch() {
     std::array<char, 4096> chunk;
@@ -284,6 +292,7 @@ class Exchange final : public HttpExchange {
   Stream& stream_;
   std::string& buffer_;
   HttpParser& parser_;
+  std::unique_ptr<ReceiveBuffer> received_;  // Exists only while a body is being received.
   std::string extra_headers_;
   std::function<void()> on_close_;
   bool watching_ = false;
