@@ -29,6 +29,7 @@ namespace {
 
 constexpr size_t kMaxJobBytes = 16 << 20, kMaxErrorBodyBytes = 64 << 10, kMaxHeaderBytes = 128 << 10;
 constexpr long kConnectSeconds = 15, kStallSeconds = 60;
+constexpr long kReceiveBufferBytes = 256 << 10;  // libcurl's default of 16 KiB needs many more system calls
 constexpr const char* kStalledMessage = "timeout: the server stopped responding";
 
 // clang-format off: it never settles on this list
@@ -351,6 +352,7 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
   set(CURLOPT_TCP_KEEPALIVE, 1L);  // detects a dead host during a long wait
+  set(CURLOPT_BUFFERSIZE, kReceiveBufferBytes);
   set(CURLOPT_WRITEFUNCTION, on_body);
   set(CURLOPT_WRITEDATA, &exchange);
   set(CURLOPT_HEADERFUNCTION, on_header);
