@@ -29,6 +29,9 @@ inline ArchiveHandle make_tar_reader() {
   return reader;
 }
 
+// Returns how many times the reader decompresses its input. libarchive counts the input as a filter too.
+inline int count_compressions(archive* reader) { return archive_filter_count(reader) - 1; }
+
 // libarchive does not always set a message.
 inline const char* archive_error_text(archive* a) {
   const char* text = archive_error_string(a);

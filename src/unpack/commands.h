@@ -11,6 +11,7 @@ namespace panal {
 Result<> extract_image_archive(const std::string& dir);
 Result<> save_blob(const std::string& file);
 Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir);
+Result<> unpack_hashed_layer(const std::string& blob, const std::string& digest, const std::string& dir);
 Result<> store_layer(const std::string& blob, const std::string& dir);
 Result<> write_image_archive(const std::string& dir);
 Result<> populate_volume(const std::string& root, const std::string& path, const std::string& volume);

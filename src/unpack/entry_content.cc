@@ -14,13 +14,11 @@ namespace panal {
 
 static constexpr int64_t kTypicalMaxExpansion = 100;  // ordinary files expand less than this
 static constexpr int64_t kFreeSpaceDivisor = 10;      // a tenth of the free space must remain
-static constexpr int kSingleCompressionFilters = 2;   // libarchive also counts the raw input
 
-Result<> check_expansion(archive* reader, int fd, int64_t plain_bytes, int64_t compressed_bytes) {
+Result<> check_expansion(int compression_count, int fd, int64_t plain_bytes, int64_t compressed_bytes) {
   if (plain_bytes <= kUncheckedExpansionBytes || plain_bytes / kTypicalMaxExpansion <= compressed_bytes)
     return {};
-  if (archive_filter_count(reader) > kSingleCompressionFilters &&
-      plain_bytes / kMaxExpansion > compressed_bytes)
+  if (compression_count > 1 && plain_bytes / kMaxExpansion > compressed_bytes)
     return fail(Code::kInvalid, "the archive expands to more than " + std::to_string(kMaxExpansion) +
                                     " times its compressed size");
   struct statvfs disk;
@@ -56,7 +54,8 @@ Result<> write_content(archive* reader, archive_entry* entry, int fd, const std:
     }
     end = offset;
     if (bytes > kMaxLayerBytes) return fail(Code::kInvalid, "the content exceeds the size limit");
-    TRYV(check_expansion(reader, fd, archive_filter_bytes(reader, 0), archive_filter_bytes(reader, -1)));
+    TRYV(check_expansion(count_compressions(reader), fd, archive_filter_bytes(reader, 0),
+                         archive_filter_bytes(reader, -1)));
   }
   if (end == archive_entry_size(entry)) return {};
   if (::ftruncate(fd, archive_entry_size(entry)) != 0) return fail(sys_error(errno, "truncate", path));

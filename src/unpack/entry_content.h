@@ -13,7 +13,7 @@ namespace panal {
 // Checks an archive whose `compressed_bytes` have expanded to `plain_bytes` on the file system of `fd`. A
 // singly compressed archive may have any ratio, because files of zeros are legitimate, but it must not fill
 // the disk. Nested compression has no legitimate use, so its ratio is limited.
-Result<> check_expansion(archive* reader, int fd, int64_t plain_bytes, int64_t compressed_bytes);
+Result<> check_expansion(int compression_count, int fd, int64_t plain_bytes, int64_t compressed_bytes);
 // Preserves the holes of sparse files. `bytes` accumulates the size written for the whole archive.
 Result<> write_content(archive* reader, archive_entry* entry, int fd, const std::string& path,
                        int64_t& bytes);

@@ -4,15 +4,13 @@
 #include <fcntl.h>
 
 #include "base/fd.h"
-#include "unpack/archive_reader.h"
 
 namespace panal {
 
 TEST_CASE("a high compression ratio is allowed unless it would fill the disk") {
   const Fd disk(::open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
-  const auto reader = make_tar_reader();
   const auto expansion_error = [&](int64_t plain_bytes, int64_t compressed_bytes) {
-    const auto checked = check_expansion(reader.get(), disk.get(), plain_bytes, compressed_bytes);
+    const auto checked = check_expansion(1, disk.get(), plain_bytes, compressed_bytes);
     return checked ? "" : checked.error().message;
   };
   CHECK(expansion_error(1LL << 20, 1).empty());

@@ -12,7 +12,6 @@
 
 #include <chrono>
 #include <cstdio>
-#include <cstring>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -26,6 +25,7 @@
 #include "base/text.h"
 #include "image/overlay.h"
 #include "sys/tls/sha256_digest.h"
+#include "unpack/archive_input.h"
 #include "unpack/archive_reader.h"
 #include "unpack/commands.h"
 #include "unpack/entry_content.h"
@@ -39,49 +39,40 @@ namespace panal {
 namespace {
 
 // The state of two chained readers. The first only decompresses (libarchive's "raw" format), and the second
-// parses the resulting tar through the callbacks below.
+// parses the resulting tar through read_plain().
 struct BlobReader {
-  Fd blob, root;
-  Fd blob_copy;  // if open, receives a copy of the blob
+  explicit BlobReader(int blob) : input(blob, std::bind_front(&BlobReader::on_blob_data, this)) {}
+
+  ArchiveInput input;
+  Fd root;
+  Fd blob_copy;              // if open, receives a copy of the blob
+  std::string known_digest;  // if set, the blob is not hashed
   Sha256Digest compressed, plain;
   ArchiveHandle decompress = make_decompressing_reader();
-  int64_t compressed_bytes = 0, plain_bytes = 0;
-  std::string buffer = std::string(1 << 18, '\0');
+  int64_t plain_bytes = 0;
   bool raw_end = false, is_plain = false;
   std::optional<Error> copy_error;
   std::chrono::steady_clock::time_point last_report = std::chrono::steady_clock::now();
+
+  Result<> on_blob_data(std::string_view data) {
+    if (known_digest.empty()) compressed.add(data);
+    if (blob_copy)
+      if (auto written = write_all(blob_copy.get(), data); !written) {
+        copy_error = written.error();
+        return written;
+      }
+    report_progress();
+    return {};
+  }
 
   void report_progress() {
     const auto now = std::chrono::steady_clock::now();
     if (now - last_report < std::chrono::milliseconds(100)) return;
     last_report = now;
-    std::printf("{\"at\":%lld}\n", static_cast<long long>(compressed_bytes));
+    std::printf("{\"at\":%lld}\n", static_cast<long long>(input.bytes_read()));
     (void)std::fflush(stdout);  // a lost progress line is harmless
   }
 };
-
-la_ssize_t read_blob(archive* a, void* data, const void** buffer) {
-  auto* source = static_cast<BlobReader*>(data);
-  ssize_t n = -1;
-  do n = ::read(source->blob.get(), source->buffer.data(), source->buffer.size());
-  while (n < 0 && errno == EINTR);
-  if (n < 0) {
-    archive_set_error(a, errno, "read: %s", std::strerror(errno));
-    return -1;
-  }
-  const std::string_view chunk(source->buffer.data(), static_cast<size_t>(n));
-  source->compressed.add(chunk);
-  if (source->blob_copy)
-    if (auto written = write_all(source->blob_copy.get(), chunk); !written) {
-      source->copy_error = written.error();
-      archive_set_error(a, EIO, "%s", written.error().message.c_str());
-      return -1;
-    }
-  source->compressed_bytes += n;
-  source->report_progress();
-  *buffer = source->buffer.data();
-  return n;
-}
 
 la_ssize_t read_plain(archive* a, void* data, const void** buffer) {
   auto* source = static_cast<BlobReader*>(data);
@@ -99,8 +90,8 @@ la_ssize_t read_plain(archive* a, void* data, const void** buffer) {
   }
   if (!source->is_plain) source->plain.add({static_cast<const char*>(*buffer), n});
   source->plain_bytes += static_cast<int64_t>(n);
-  if (const auto checked = check_expansion(source->decompress.get(), source->root.get(), source->plain_bytes,
-                                           source->compressed_bytes);
+  if (const auto checked = check_expansion(source->input.compression_count(), source->root.get(),
+                                           source->plain_bytes, source->input.bytes_read());
       !checked) {
     archive_set_error(a, EINVAL, "%s", checked.error().message.c_str());
     return -1;
@@ -320,10 +311,10 @@ Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
   archive_read_support_format_raw(source.decompress.get());
   archive_read_support_format_empty(source.decompress.get());
   archive_entry* entry = nullptr;
-  if (archive_read_open(source.decompress.get(), &source, nullptr, read_blob, nullptr) != ARCHIVE_OK)
+  if (source.input.open(source.decompress.get()) != ARCHIVE_OK)
     return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(source.decompress.get()));
   const int opened = archive_read_next_header(source.decompress.get(), &entry);
-  source.is_plain = archive_filter_count(source.decompress.get()) <= 1;
+  source.is_plain = source.input.compression_count() == 0;
   if (opened != ARCHIVE_EOF) {
     if (opened != ARCHIVE_OK && opened != ARCHIVE_WARN)
       return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(source.decompress.get()));
@@ -346,13 +337,9 @@ Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
       if (read_plain(reader.get(), &source, &ignored) < 0)
         return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(reader.get()));
   }
-  const void* ignored;
-  la_ssize_t rest = 0;
-  while ((rest = read_blob(source.decompress.get(), &source, &ignored)) > 0) {
-  }
-  return rest == 0
-             ? extractor.finish()
-             : fail(Code::kInternal, std::string("layer: ") + archive_error_text(source.decompress.get()));
+  if (const auto drained = source.input.drain(); !drained)
+    return fail(Code::kInternal, "layer: " + drained.error().message);
+  return extractor.finish();
 }
 
 Result<> print_layer_result(BlobReader& source, const std::string& compressed, int64_t bytes) {
@@ -360,7 +347,7 @@ Result<> print_layer_result(BlobReader& source, const std::string& compressed, i
   line["digest"] = source.is_plain ? compressed : source.plain.finish();
   line["size"] = bytes;
   line["blob"] = compressed;
-  line["blob_size"] = source.compressed_bytes;
+  line["blob_size"] = source.input.bytes_read();
   std::puts(dump(line).c_str());
   return {};
 }
@@ -368,9 +355,9 @@ Result<> print_layer_result(BlobReader& source, const std::string& compressed, i
 }  // namespace
 
 Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir) {
-  BlobReader source;
-  source.blob = Fd(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!source.blob) return fail(sys_error(errno, "open", blob));
+  const Fd file(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return fail(sys_error(errno, "open", blob));
+  BlobReader source(file.get());
   TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
   LayerExtractor extractor;
   TRYV(extract_blob(source, extractor));
@@ -380,11 +367,21 @@ Result<> unpack_layer(const std::string& blob, const std::string& digest, const 
   return print_layer_result(source, compressed, extractor.bytes);
 }
 
+Result<> unpack_hashed_layer(const std::string& blob, const std::string& digest, const std::string& dir) {
+  const Fd file(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return fail(sys_error(errno, "open", blob));
+  BlobReader source(file.get());
+  source.known_digest = digest;
+  TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
+  LayerExtractor extractor;
+  TRYV(extract_blob(source, extractor));
+  return print_layer_result(source, digest, extractor.bytes);
+}
+
 Result<> store_layer(const std::string& blob, const std::string& dir) {
-  BlobReader source;
-  source.blob = Fd(::fcntl(0, F_DUPFD_CLOEXEC, 3));
+  BlobReader source(STDIN_FILENO);
   source.blob_copy = Fd(::open(blob.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (!source.blob || !source.blob_copy) return fail(sys_error(errno, "open", blob));
+  if (!source.blob_copy) return fail(sys_error(errno, "open", blob));
   TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
   LayerExtractor extractor;
   auto result = extract_blob(source, extractor);

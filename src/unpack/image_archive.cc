@@ -15,9 +15,11 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "sys/tls/sha256_digest.h"
+#include "unpack/archive_input.h"
 #include "unpack/archive_reader.h"
 #include "unpack/commands.h"
 #include "unpack/entry_content.h"
+#include "unpack/read_buffer.h"
 #include "unpack/sandbox.h"
 #include "unpack/size_limits.h"
 #include "unpack/tar_headers.h"
@@ -37,8 +39,9 @@ static void print_file_record(const std::string& path, const std::string& link, 
 
 // Writes one entry to `file` and returns its digest and size. `holes` accumulates the sparse bytes of the
 // whole archive.
-static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64_t entry_size,
-                                                          const std::string& file, int64_t& holes) {
+static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, const ArchiveInput& input,
+                                                          int64_t entry_size, const std::string& file,
+                                                          int64_t& holes) {
   Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "open", file));
   Sha256Digest digest;
@@ -55,7 +58,7 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64
     if (offset > kMaxLayerBytes - static_cast<int64_t>(length))
       return fail(Code::kInvalid, "archive: a file is larger than the limit");
     holes += std::max<int64_t>(0, offset - size);
-    if (holes > kUncheckedExpansionBytes && holes / kMaxExpansion > archive_filter_bytes(reader, -1))
+    if (holes > kUncheckedExpansionBytes && holes / kMaxExpansion > input.bytes_read())
       return fail(Code::kInvalid, "archive: a file expands to more than " + std::to_string(kMaxExpansion) +
                                       " times its compressed size");
     static constexpr std::array<char, 4096> kZeros{};
@@ -70,8 +73,8 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64
     TRYV(write_all(out.get(), chunk));
     digest.add(chunk);
     size += static_cast<int64_t>(length);
-    if (const auto checked = check_expansion(reader, out.get(), archive_filter_bytes(reader, 0) + holes,
-                                             archive_filter_bytes(reader, -1));
+    if (const auto checked = check_expansion(input.compression_count(), out.get(),
+                                             archive_filter_bytes(reader, 0) + holes, input.bytes_read());
         !checked)
       return fail(wrap("archive", checked.error()));
   }
@@ -79,10 +82,11 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, int64
 }
 
 Result<> extract_image_archive(const std::string& dir) {
+  ArchiveInput input(STDIN_FILENO);
   TRYV(enter_sandbox({.root = dir}));
   ArchiveHandle reader = make_tar_reader();
   archive_read_support_format_empty(reader.get());
-  if (archive_read_open_fd(reader.get(), 0, 1 << 18) != ARCHIVE_OK)
+  if (input.open(reader.get()) != ARCHIVE_OK)
     return fail(Code::kInvalid,
                 std::string("archive/tar: invalid tar header: ") + archive_error_text(reader.get()));
   int64_t holes = 0;
@@ -109,7 +113,7 @@ Result<> extract_image_archive(const std::string& dir) {
       print_file_record(path, clean_path(hard_link_target), "", "", 0);
     } else if (archive_entry_filetype(entry) == AE_IFREG) {
       const std::string file = std::to_string(n);
-      TRY(const auto saved, save_entry(reader.get(), archive_entry_size(entry), file, holes));
+      TRY(const auto saved, save_entry(reader.get(), input, archive_entry_size(entry), file, holes));
       print_file_record(path, "", dir + "/" + file, saved.first, saved.second);
     }
   }
@@ -123,13 +127,13 @@ Result<> save_blob(const std::string& file) {
   TRYV(enter_sandbox({.root = file.substr(0, slash)}));
   Sha256Digest digest;
   int64_t size = 0;
-  std::string chunk(1 << 18, '\0');
+  const auto chunk = std::make_unique_for_overwrite<ReadBuffer>();
   for (;;) {
-    const ssize_t n = ::read(0, chunk.data(), chunk.size());
+    const ssize_t n = ::read(0, chunk->data(), chunk->size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return fail(sys_error(errno, "read"));
     if (n == 0) break;
-    const std::string_view data(chunk.data(), static_cast<size_t>(n));
+    const std::string_view data(chunk->data(), static_cast<size_t>(n));
     digest.add(data);
     TRYV(write_all(out.get(), data));
     size += n;
@@ -144,7 +148,8 @@ Result<> write_image_archive(const std::string& dir) {
   archive_write_set_format_pax_restricted(writer.get());
   if (archive_write_open_fd(writer.get(), 1) != ARCHIVE_OK)
     return fail(Code::kInternal, archive_error_text(writer.get()));
-  std::string line, chunk(1 << 18, '\0');
+  const auto chunk = std::make_unique_for_overwrite<ReadBuffer>();
+  std::string line;
   while (std::getline(std::cin, line)) {
     TRY(const Json json, parse_json(line));
     const auto& object = json.as_object();
@@ -162,10 +167,10 @@ Result<> write_image_archive(const std::string& dir) {
     if (archive_write_header(writer.get(), entry.get()) != ARCHIVE_OK)
       return fail(Code::kInternal, archive_error_text(writer.get()));
     for (;;) {
-      const ssize_t n = ::read(in.get(), chunk.data(), chunk.size());
+      const ssize_t n = ::read(in.get(), chunk->data(), chunk->size());
       if (n < 0) return fail(sys_error(errno, "read", file));
       if (n == 0) break;
-      if (archive_write_data(writer.get(), chunk.data(), static_cast<size_t>(n)) < 0)
+      if (archive_write_data(writer.get(), chunk->data(), static_cast<size_t>(n)) < 0)
         return fail(Code::kInternal, archive_error_text(writer.get()));
     }
   }

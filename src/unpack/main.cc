@@ -5,6 +5,8 @@
 //   archive DIR             Extracts the image archive on stdin to DIR/<n>; prints a JSON line per file.
 //   blob FILE               Stores stdin as FILE; prints its digest and size.
 //   layer BLOB DIGEST DIR   Extracts a layer into DIR; prints progress, then the diff ID and size.
+//   hashed-layer BLOB DIGEST DIR
+//                           Like layer, but trusts DIGEST, which archive or blob has just printed for BLOB.
 //   store BLOB DIR          Stores the layer on stdin as BLOB and extracts it into DIR.
 //   pack DIR                Writes a tar of the files below DIR that the JSON lines on stdin list.
 //   populate ROOT PATH DIR  Copies the directory PATH of the file system ROOT into the empty volume DIR.
@@ -44,6 +46,7 @@ Result<> run(const std::vector<std::string>& args) {
   if (command == "archive" && arg_count == 2) return extract_image_archive(args[1]);
   if (command == "blob" && arg_count == 2) return save_blob(args[1]);
   if (command == "layer" && arg_count == 4) return unpack_layer(args[1], args[2], args[3]);
+  if (command == "hashed-layer" && arg_count == 4) return unpack_hashed_layer(args[1], args[2], args[3]);
   if (command == "store" && arg_count == 3) return store_layer(args[1], args[2]);
   if (command == "pack" && arg_count == 2) return write_image_archive(args[1]);
   if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
@@ -52,10 +55,11 @@ Result<> run(const std::vector<std::string>& args) {
   if (!takes_path && !((command == "export" || command == "upper" || command == "changes" ||
                         command == "digest" || command == "copy") &&
                        arg_count == 2))
-    return fail(Code::kInternal,
-                "usage: panal-unpack archive DIR | blob FILE | layer BLOB DIGEST DIR | store BLOB DIR | "
-                "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
-                "export|upper|changes|digest|copy TREE | fetch");
+    return fail(
+        Code::kInternal,
+        "usage: panal-unpack archive DIR | blob FILE | layer|hashed-layer BLOB DIGEST DIR | store BLOB DIR | "
+        "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
+        "export|upper|changes|digest|copy TREE | fetch");
   TRY(const auto job, decode_json<TreeJob>(args[1]));
   if (command == "stat") return stat_path(job, args[2]);
   if (command == "get") return get_path(job, args[2]);
