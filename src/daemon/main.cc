@@ -22,6 +22,7 @@
 #include "daemon/daemon.h"
 #include "daemon/docker_paths.h"
 #include "daemon/host_facts.h"
+#include "daemon/idle_memory.h"
 #include "daemon/instance_locks.h"
 #include "daemon/root_directories.h"
 #include "daemon/security_profiles.h"
@@ -365,9 +366,10 @@ Result<> run(DaemonOptions options) {
   api.deps().disk = &disk;
   ImageCollector image_collector({loop, images, layers, image_pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
+  IdleMemory idle_memory(loop, events);
   HttpServer server(
-      loop, [&api](HttpExchange& http) { return api.handle(http); },
-      [&build_services](Stream& stream) { return build_services.buildkit.serve(stream); });
+      loop, [&](HttpExchange& exchange) { return idle_memory.track(api.handle(exchange)); },
+      [&](Stream& stream) { return idle_memory.track(build_services.buildkit.serve(stream)); });
 
   raise_file_limit();
   const auto on_reload = [&registry](const DaemonOptions& new_options) {
@@ -385,6 +387,7 @@ int main(int argc, char** argv) {
   using namespace panal;
   ::umask(077);  // Code that shares a file sets its mode explicitly.
   ::signal(SIGPIPE, SIG_IGN);
+  use_single_malloc_arena();
   std::vector<std::string> args(argv + 1, argv + argc);
   // This must also work with invalid settings.
   if (std::erase(args, "--diagnose") > 0) return print_host_report(args);
