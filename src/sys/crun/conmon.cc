@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "sys/crun/attachment.h"
 #include "sys/crun/crun_runtime.h"
+#include "sys/crun/seccomp_ranges.h"
 
 namespace panal {
 
@@ -246,9 +247,10 @@ static void drain_pipe(const Fd& pipe) {
 }
 
 // crun compiles the seccomp profile for every container, which takes a third of a start. The program from the
-// first container is cached and passed to later ones in the annotation run.oci.seccomp_bpf_data (crun(1)). A
-// runtime that ignores it compiles as usual.
+// first container is shortened, cached and passed to later ones in the annotation run.oci.seccomp_bpf_data
+// (crun(1)). A runtime that ignores it compiles as usual.
 static constexpr size_t kMaxCachedFilters = 64, kMaxFilterBytes = 256 << 10;
+static constexpr const char* kFilterAnnotation = "run.oci.seccomp_bpf_data";
 
 Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, RuntimeCreateOptions spec) {
   auto& prestarted = static_cast<PrestartedConmon&>(*idle_conmon);
@@ -256,7 +258,7 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
   const bool uses_crun = !pending->deferred;
   if (const auto cached = compiled_filters_.find(spec.seccomp);
       uses_crun && cached != compiled_filters_.end())
-    spec.annotations.emplace("run.oci.seccomp_bpf_data", cached->second);
+    spec.annotations.emplace(kFilterAnnotation, cached->second);
   for (std::string* json : {&spec.config_json, &spec.secret_json})
     if (!spec.annotations.empty() && !json->empty())
       json->insert(json->rfind('}'), ",\"annotations\":" + encode_json(spec.annotations));
@@ -281,11 +283,12 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
         response.message.empty() ? "the runtime failed without an error message" : response.message,
         spec.program));
   watch_orphan(pending->id, pending->bundle, static_cast<int>(response.data));
-  if (uses_crun && !spec.seccomp.empty() && !compiled_filters_.contains(spec.seccomp))
+  // With the annotation, the file holds the cached program or the user's own, and not the compiled profile.
+  if (uses_crun && !spec.seccomp.empty() && !spec.annotations.contains(kFilterAnnotation))
     if (const auto compiled = read_file(paths_.state + "/" + pending->id + "/seccomp.bpf", kMaxFilterBytes);
         compiled && !compiled->empty() && compiled->size() % 8 == 0) {
       if (compiled_filters_.size() >= kMaxCachedFilters) compiled_filters_.clear();
-      compiled_filters_[spec.seccomp] = base64_encode(*compiled);
+      compiled_filters_[spec.seccomp] = base64_encode(merge_seccomp_ranges(*compiled));
     }
   co_return static_cast<int>(response.data);
 }
