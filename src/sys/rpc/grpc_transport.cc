@@ -14,13 +14,17 @@ namespace panal {
 
 static constexpr Duration kOldIdentityGracePeriod = 30s;
 static constexpr Duration kDialTimeout = 10s;
-// Managers send each other snapshots. A worker's largest message holds the statuses of all its tasks. A peer
-// without a certificate only needs to request one.
 static constexpr size_t kMaxTlsRecordBytes = 16 << 10;  // A single read never returns more.
+// Managers send each other snapshots. A worker's largest message holds the statuses of all its tasks, and
+// little data may wait for its socket, because a leader writes to thousands of workers at once. A peer
+// without a certificate only needs to request one.
 static constexpr H2Limits kManagerLimits = {
     .message_bytes = 64 << 20, .streams = 1000, .buffered_bytes = 96 << 20, .read_bytes = kMaxTlsRecordBytes};
-static constexpr H2Limits kWorkerLimits = {
-    .message_bytes = 16 << 20, .streams = 256, .buffered_bytes = 32 << 20, .read_bytes = kMaxTlsRecordBytes};
+static constexpr H2Limits kWorkerLimits = {.message_bytes = 16 << 20,
+                                           .streams = 256,
+                                           .buffered_bytes = 32 << 20,
+                                           .read_bytes = kMaxTlsRecordBytes,
+                                           .unsent_bytes = 64 << 10};
 static constexpr H2Limits kAnonymousLimits = {
     .message_bytes = 64 << 10, .streams = 8, .buffered_bytes = 128 << 10, .read_bytes = kMaxTlsRecordBytes};
 static constexpr H2Limits kClientLimits = {.read_bytes = kMaxTlsRecordBytes};  // For outgoing connections.

@@ -1,9 +1,11 @@
 #include "sys/rpc/h2.h"
 
 #include <nghttp2/nghttp2.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <array>
-#include <cstring>
+#include <cstdlib>
 
 #include "base/log.h"
 #include "base/text.h"
@@ -18,13 +20,38 @@ static constexpr size_t kStreamWindow = 1 << 20;
 static constexpr size_t kConnectionWindow = 16 << 20;
 static constexpr size_t kMaxQueued = 256 << 10;
 // Larger buffers are freed when empty, because a manager has thousands of mostly idle streams.
-static constexpr size_t kMaxRetainedBytes = 4 << 10;
+static constexpr size_t kMaxRetainedBytes = 256;
+// A connection uses its full read buffer only while each read returns at least this much.
+static constexpr size_t kIdleReadBytes = 256;
+static constexpr size_t kFrameHeaderBytes = 9;
+static constexpr size_t kMaxFramePayloadBytes = 16 << 10;
 
 static void clear_buffer(std::string& buffer) {
   if (buffer.capacity() > kMaxRetainedBytes)
     std::string().swap(buffer);
   else
     buffer.clear();
+}
+
+// nghttp2 allocates a buffer for a full frame in each session. DATA frames bypass it (see send_data), so only
+// its first bytes are normally used. The heap may return pages that are already resident, and this function
+// gives them back to the kernel until nghttp2 writes to them.
+static void* allocate_on_demand(size_t size) {
+  void* block = std::malloc(size);
+  if (!block || size < kMaxFramePayloadBytes) return block;
+  const auto page_bytes = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  void* first_page = block;
+  if (std::align(page_bytes, page_bytes, first_page, size))
+    (void)::madvise(first_page, size - size % page_bytes, MADV_DONTNEED);  // A failure only costs memory.
+  return block;
+}
+
+static nghttp2_mem session_allocator() {
+  return {.malloc = [](size_t size, void*) { return allocate_on_demand(size); },
+          .free = [](void* block, void*) { std::free(block); },
+          .calloc = [](size_t count, size_t size, void*) { return std::calloc(count, size); },
+          .realloc = [](void* block, size_t size,
+                        void*) { return block ? std::realloc(block, size) : allocate_on_demand(size); }};
 }
 
 int grpc_status_of(Code code) {
@@ -178,16 +205,13 @@ struct Callbacks {
     connection.streams_.erase(id);
     return 0;
   }
-  static ssize_t read_output(nghttp2_session* session, int32_t, uint8_t* buffer, size_t length,
-                             uint32_t* flags, nghttp2_data_source* source, void* user_data) {
-    auto& connection = self(user_data);
+  // Returns the payload size of a stream's next DATA frame. nghttp2 then calls send_data().
+  static ssize_t read_output(nghttp2_session* session, int32_t, uint8_t*, size_t length, uint32_t* flags,
+                             nghttp2_data_source* source, void*) {
     auto* stream = static_cast<H2Stream*>(source->ptr);
     const size_t n = std::min(length, stream->out.size() - stream->out_offset);
-    std::memcpy(buffer, stream->out.data() + stream->out_offset, n);
-    stream->out_offset += n;
-    if (stream->out_offset < stream->out.size()) return static_cast<ssize_t>(n);
-    clear_buffer(stream->out);
-    stream->out_offset = 0;
+    *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
+    if (stream->out_offset + n < stream->out.size()) return static_cast<ssize_t>(n);
     if (stream->reply_status >= 0) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
       const std::string status = std::to_string(stream->reply_status);
@@ -206,8 +230,22 @@ struct Callbacks {
       stream->deferred = true;
       return NGHTTP2_ERR_DEFERRED;
     }
-    stream->event.notify(connection.loop_);
     return static_cast<ssize_t>(n);
+  }
+  // Copies a DATA frame directly from the stream to the connection's output.
+  static int send_data(nghttp2_session*, nghttp2_frame*, const uint8_t* frame_header, size_t length,
+                       nghttp2_data_source* source, void* user_data) {
+    auto& connection = self(user_data);
+    auto& stream = *static_cast<H2Stream*>(source->ptr);
+    connection.outgoing_.frames.append(reinterpret_cast<const char*>(frame_header), kFrameHeaderBytes);
+    connection.outgoing_.frames.append(stream.out, stream.out_offset, length);
+    connection.outgoing_.payloads.emplace_back(stream.id, length);
+    stream.out_offset += length;
+    if (stream.out_offset < stream.out.size()) return 0;
+    clear_buffer(stream.out);
+    stream.out_offset = 0;
+    stream.event.notify(connection.loop_);
+    return 0;
   }
 };
 
@@ -220,14 +258,16 @@ H2Connection::H2Connection(AsioLoop& loop, std::shared_ptr<Stream> stream, Side 
   nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, &Callbacks::on_frame);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, &Callbacks::on_data);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, &Callbacks::on_close);
+  nghttp2_session_callbacks_set_send_data_callback(callbacks, &Callbacks::send_data);
   nghttp2_option* option;
   nghttp2_option_new(&option);
   nghttp2_option_set_no_auto_window_update(option, 1);
   nghttp2_option_set_max_send_header_block_length(option, kMaxSentHeaderBytes);
+  nghttp2_mem allocator = session_allocator();  // The session copies it.
   if (side == Side::kClient)
-    nghttp2_session_client_new2(&session_, callbacks, this, option);
+    nghttp2_session_client_new3(&session_, callbacks, this, option, &allocator);
   else
-    nghttp2_session_server_new2(&session_, callbacks, this, option);
+    nghttp2_session_server_new3(&session_, callbacks, this, option, &allocator);
   nghttp2_option_del(option);
   nghttp2_session_callbacks_del(callbacks);
   const std::array<nghttp2_settings_entry, 2> settings = {
@@ -244,21 +284,37 @@ void H2Connection::flush() {
     const uint8_t* data;
     const ssize_t n = nghttp2_session_mem_send(session_, &data);
     if (n <= 0) break;
-    outgoing_.append(reinterpret_cast<const char*>(data), static_cast<size_t>(n));
+    outgoing_.frames.append(reinterpret_cast<const char*>(data), static_cast<size_t>(n));
   }
-  if (!outgoing_.empty()) output_ready_.notify(loop_);
+  if (!outgoing_.frames.empty()) output_ready_.notify(loop_);
+}
+
+bool H2Connection::is_write_blocked(const H2Stream& stream) const {
+  return stream.out.size() - stream.out_offset > kMaxQueued || stream.unsent > limits_.unsent_bytes;
+}
+
+void H2Connection::release_unsent(const Output& written) {
+  for (const auto& [id, bytes] : written.payloads) {
+    const auto it = streams_.find(id);
+    if (it == streams_.end()) continue;
+    H2Stream& stream = *it->second;
+    const bool was_blocked = is_write_blocked(stream);
+    stream.unsent -= bytes;
+    if (was_blocked && !is_write_blocked(stream)) stream.event.notify(loop_);
+  }
 }
 
 Task<void> H2Connection::write_loop() {
   auto self = shared_from_this();
   while (!closed_) {
-    if (outgoing_.empty()) {
+    if (outgoing_.frames.empty()) {
       (void)co_await output_ready_.wait(loop_);
       continue;
     }
-    const std::string data = std::exchange(outgoing_, {});
-    auto sent = co_await stream_->write(data);
+    const Output output = std::exchange(outgoing_, {});
+    auto sent = co_await stream_->write(output.frames);
     if (!sent) break;
+    release_unsent(output);
     flush();
   }
   close();
@@ -268,12 +324,19 @@ Task<void> H2Connection::run() {
   auto self = shared_from_this();
   flush();
   scope_.spawn(write_loop());
-  std::vector<char> chunk(limits_.read_bytes);
+  std::array<char, kIdleReadBytes> idle_buffer{};
+  std::unique_ptr<char[]> busy_buffer;
   while (!closed_) {
+    const std::span<char> chunk =
+        busy_buffer ? std::span<char>(busy_buffer.get(), limits_.read_bytes) : std::span<char>(idle_buffer);
     auto n = co_await stream_->read(chunk);
     if (!n || *n == 0) break;
     if (closed_) break;
     if (nghttp2_session_mem_recv(session_, reinterpret_cast<const uint8_t*>(chunk.data()), *n) < 0) break;
+    if (*n < kIdleReadBytes)
+      busy_buffer.reset();
+    else if (!busy_buffer)
+      busy_buffer = std::make_unique_for_overwrite<char[]>(limits_.read_bytes);
     flush();
     // After a protocol error nghttp2 ends the session without an error code, and leaves the streams open.
     if (!closed_ && !nghttp2_session_want_read(session_) && !nghttp2_session_want_write(session_)) break;
@@ -373,8 +436,7 @@ Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2St
 
 Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> stream, std::string message) {
   auto self = shared_from_this();
-  while (stream->out.size() - stream->out_offset > kMaxQueued && !stream->closed && !closed_)
-    (void)co_await stream->event.wait(loop_);
+  while (is_write_blocked(*stream) && !stream->closed && !closed_) (void)co_await stream->event.wait(loop_);
   if (stream->closed || closed_ || stream->local_done || stream->reply_status >= 0)
     co_return fail(Code::kUnavailable, "connection lost");
   const size_t n = message.size();
@@ -383,6 +445,7 @@ Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> stream, std::string
   if (stream->out_offset > stream->out.size() / 2) stream->out.erase(0, std::exchange(stream->out_offset, 0));
   stream->out.append(prefix.data(), prefix.size());
   stream->out += message;
+  stream->unsent += prefix.size() + n;
   resume(*stream);
   co_return Result<>{};
 }

@@ -2,11 +2,13 @@
 // its stream fails or close() is called. Its users and its own read and write loops share ownership.
 //
 // Flow control limits each stream to 1 MiB of unread data, and a writer waits once 256 KiB are queued.
-// H2Limits has the other limits.
+// H2Limits has the other limits. An idle connection holds no large buffer, because a leader has a connection
+// to every node.
 #pragma once
 #include <deque>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "io/event.h"
 #include "io/rpc/transport.h"
@@ -22,7 +24,9 @@ struct H2Limits {
   size_t message_bytes = 64 << 20;
   uint32_t streams = 1000;
   size_t buffered_bytes = SIZE_MAX;  // Unread data of all streams. The call that exceeds it is reset.
-  size_t read_bytes = 64 << 10;      // The size of the connection's read buffer.
+  size_t read_bytes = 64 << 10;      // The size of the read buffer of a busy connection.
+  // A writer waits while its stream has more data than this that the socket has not accepted.
+  size_t unsent_bytes = SIZE_MAX;
 };
 
 struct H2Stream {
@@ -31,6 +35,7 @@ struct H2Stream {
   std::multimap<std::string, std::string> headers;
   std::string path, out;  // `out` holds framed messages, which are sent up to out_offset.
   size_t out_offset = 0;
+  size_t unsent = 0;        // Bytes in `out` and in the connection's output that the socket has not accepted.
   size_t header_bytes = 0;  // Received so far.
   std::string partial;      // The received part of an incomplete message.
   std::deque<std::string> inbox;
@@ -77,7 +82,15 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
 
  private:
   friend struct Callbacks;
+  // Frames that wait for the socket.
+  struct Output {
+    std::string frames;
+    std::vector<std::pair<int32_t, size_t>> payloads;  // The stream ID and size of each DATA frame.
+  };
+
   void flush();
+  bool is_write_blocked(const H2Stream& stream) const;
+  void release_unsent(const Output& written);
   void return_flow_credit(H2Stream& stream, size_t bytes);
   void release_buffered(H2Stream& stream, size_t bytes);
   Task<void> write_loop();
@@ -89,7 +102,7 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
   H2Limits limits_;
   nghttp2_session* session_ = nullptr;
   std::map<int32_t, std::shared_ptr<H2Stream>> streams_;
-  std::string outgoing_;
+  Output outgoing_;
   Event output_ready_;
   Scope scope_;
   bool closed_ = false;
