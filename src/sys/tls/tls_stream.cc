@@ -214,17 +214,30 @@ static std::string verification_error(long verify_result, const std::string& hos
   return "tls: failed to verify certificate: x509: " + reason;
 }
 
+// Returns false if the connection has ended. As a plain function, it keeps its buffer out of the coroutine
+// frames that live as long as a connection.
+static bool discard_input(int fd) {
+  std::array<char, 4096> discarded{};
+  const ssize_t size = ::recv(fd, discarded.data(), discarded.size(), MSG_DONTWAIT);
+  return size > 0 || (size < 0 && errno == EAGAIN);
+}
+
 // Data that arrives at a closed socket resets the connection, and the client then reports the reset instead
 // of the reason for its rejection.
 static Task<void> wait_for_peer_to_close(Loop& loop, AsyncFd& fd) {
   ::shutdown(fd.get(), SHUT_WR);
   const MonoTime deadline = loop.now() + 1s;
-  std::array<char, 4096> discarded{};
   for (Duration left = 1s; left > 0s && !fd.is_closed(); left = deadline - loop.now()) {
-    const ssize_t size = ::recv(fd.get(), discarded.data(), discarded.size(), MSG_DONTWAIT);
-    if (size == 0 || (size < 0 && errno != EAGAIN)) break;
+    if (!discard_input(fd.get())) break;
     co_await fd.readable(left);
   }
+}
+
+// Frees the CA certificates that a client sent, which take several kilobytes each and are needed only for
+// the verification. On a server, this chain does not include the client's own certificate.
+static void free_client_chain(SSL* ssl) {
+  STACK_OF(X509)* chain = SSL_get_peer_cert_chain(ssl);
+  while (chain && sk_X509_num(chain) > 0) X509_free(sk_X509_pop(chain));
 }
 
 Task<Result<>> TlsStream::handshake(Duration timeout) {
@@ -256,6 +269,7 @@ Task<Result<>> TlsStream::handshake(Duration timeout) {
     if (ready == AsyncFd::Ready::kTimeout) co_return fail(Code::kTimeout, "tls handshake: i/o timeout");
     if (ready == AsyncFd::Ready::kClosed) co_return fail(Code::kCancelled, "closed");
   }
+  if (side_ == Side::kServer) free_client_chain(ssl_);
   co_return Result<>{};
 }
 

@@ -58,7 +58,7 @@ class TlsStream final : public Stream {
   // Returns the role in the peer's certificate without verifying it. The caller must check
   // chain_root_fingerprint().
   std::string unverified_role() const;
-  // Returns the SHA-256 in hex of the last certificate in the peer's chain, which is its CA.
+  // Returns the SHA-256 in hex of the last certificate in the server's chain, which is its CA.
   std::string chain_root_fingerprint() const;
 
  private:
