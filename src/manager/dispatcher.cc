@@ -9,7 +9,7 @@
 namespace panal {
 
 static constexpr size_t kMaxHelloBytes = 256 << 10;
-static constexpr size_t kMaxLargeSends = 32;
+static constexpr size_t kMaxLargeSendBytes = 32 << 20;
 static constexpr Duration kLargeSendTimeout = 5s;
 
 // A broadcast costs the leader about 50 us per node. When thousands of nodes join, each join affects all
@@ -17,6 +17,7 @@ static constexpr Duration kLargeSendTimeout = 5s;
 // published ports, have a much shorter delay.
 static constexpr Duration kNodeListDelayPerNode = 2ms;
 static constexpr Duration kBroadcastDelayPerNode = 100us;
+static constexpr size_t kBroadcastBatchSize = 128;
 
 struct Dispatcher::Session {
   std::string node_id;
@@ -236,9 +237,18 @@ Task<void> Dispatcher::run_broadcast() {
   broadcast_due_.reset();
   last_broadcast_ = deps_.loop.now();
   const auto first_index = deps_.drains.take_deferred_broadcast();
+  std::vector<SessionPtr> recipients;
   for (const auto& [id, session] : sessions_) {
     if (first_index) acks().expect(id, *first_index);
-    notify_node(id);
+    acks().expect(id, store().index);
+    session->needs_update = true;
+    recipients.push_back(session);
+  }
+
+  // Waking all writers at once would build an update for every node before the first one is sent.
+  for (size_t i = 0; i < recipients.size(); ++i) {
+    if (i > 0 && i % kBroadcastBatchSize == 0) co_await deps_.loop.yield();
+    recipients[i]->wake_writer.notify(deps_.loop);
   }
 }
 
@@ -260,11 +270,11 @@ Task<void> Dispatcher::run_writer(SessionPtr session) {
 }
 
 // An update is large if it lists all nodes or many new ones. After an election, thousands of nodes reconnect
-// at once and each message stays in memory until it is sent, so only a few large updates are in flight at a
-// time.
+// at once and each message stays in memory until it is sent, so the total size of the large updates in flight
+// is limited.
 Task<Result<>> Dispatcher::send_assignments(Session& session) {
   const bool is_large = assignments_.is_next_update_large(session.cursor);
-  if (is_large && large_sends_ >= kMaxLargeSends) {
+  if (is_large && large_send_bytes_ >= kMaxLargeSendBytes) {
     large_send_queue_.insert(session.node_id);
     session.is_queued = true;
     co_return Result<>{};
@@ -289,11 +299,13 @@ Task<Result<>> Dispatcher::send_assignments(Session& session) {
 }
 
 Task<Result<>> Dispatcher::send_large_update(Session& session, std::string update) {
-  ++large_sends_;
+  const size_t size = update.size();
+  large_send_bytes_ += size;
+  wake_next_queued();  // Another update may still fit.
   bool holds_slot = true;
-  const auto release_slot = [this, &holds_slot] {
+  const auto release_slot = [this, size, &holds_slot] {
     if (!std::exchange(holds_slot, false)) return;
-    --large_sends_;
+    large_send_bytes_ -= size;
     wake_next_queued();
   };
   const TimerId timer = deps_.loop.call_after(kLargeSendTimeout, release_slot);  // The node may never read.
@@ -325,7 +337,7 @@ void Dispatcher::append_heartbeat_scale(Session& session, std::string& update) {
 
 // Gives a free slot to the next waiting session. A session that was woken but needs no slot calls this too.
 void Dispatcher::wake_next_queued() {
-  while (!large_send_queue_.empty() && large_sends_ < kMaxLargeSends) {
+  while (!large_send_queue_.empty() && large_send_bytes_ < kMaxLargeSendBytes) {
     const auto it = sessions_.find(*large_send_queue_.begin());
     large_send_queue_.erase(large_send_queue_.begin());
     if (it == sessions_.end() || !std::exchange(it->second->is_queued, false)) continue;

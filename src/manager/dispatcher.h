@@ -69,7 +69,7 @@ class Dispatcher {
   std::map<std::string, SessionPtr> sessions_;  // By node.
   bool in_term_ = false;
 
-  size_t large_sends_ = 0;                  // Large updates in flight.
+  size_t large_send_bytes_ = 0;             // The total size of the large updates in flight.
   std::set<std::string> large_send_queue_;  // The nodes that wait to receive one.
 
   std::optional<MonoTime> broadcast_due_;
