@@ -6,7 +6,6 @@
 #include <sys/xattr.h>
 
 #include <algorithm>
-#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -20,7 +19,8 @@ namespace {
 
 constexpr size_t kMaxFileListEntries = 4'000'000, kMaxSmallFileBytes = 16 << 20;
 constexpr size_t kWriteChunkBytes = 1 << 20;  // large files are written in chunks
-constexpr size_t kBatchBytes = 4 << 20, kBatchFiles = 512;
+constexpr size_t kBatchBytes = 2 << 20, kBatchFiles = 256;
+constexpr size_t kMaxConcurrentBatches = 2;
 
 // The protocol of one transfer: it reads the file list and then requests files by their index in the list.
 class FileReceiver {
@@ -28,21 +28,24 @@ class FileReceiver {
   FileReceiver(RpcStream& stream, ReceiveProgress on_progress)
       : stream_(stream), on_progress_(std::move(on_progress)) {}
 
-  Task<Result<std::vector<buildkit::Stat>>> read_file_list() {
-    std::vector<buildkit::Stat> out;
-    for (;;) {
-      CO_TRY(buildkit::Packet packet, co_await read_packet());
+  // The list is not validated yet.
+  Task<Result<EncodedFileList>> read_file_list() {
+    EncodedFileList list;
+    while (list.size() <= kMaxFileListEntries) {
+      CO_TRY(const auto message, co_await stream_.read());
+      if (message && list.append_packet(*message)) {
+        report_progress(*message);
+        continue;
+      }
+      CO_TRY(const buildkit::Packet packet, parse_packet(message));
       if (packet.type() != buildkit::Packet::STAT)
         co_return fail(Code::kInvalid, "file transfer failed: the client did not send a file list");
-      if (!packet.has_stat()) break;
-      if (out.size() >= kMaxFileListEntries)
-        co_return fail(Code::kTooLarge, "the directory exceeds the limit of " +
-                                            std::to_string(kMaxFileListEntries) +
-                                            " files: exclude some with .dockerignore");
-      out.push_back(std::move(*packet.mutable_stat()));
+      if (!packet.has_stat()) co_return list;
+      list.append(packet.stat());
     }
-    CO_TRYV(validate_file_list(out));
-    co_return out;
+    co_return fail(Code::kTooLarge, "the directory exceeds the limit of " +
+                                        std::to_string(kMaxFileListEntries) +
+                                        " files: exclude some with .dockerignore");
   }
 
   // Receives the chunks of a file in order, and an empty chunk at its end. The chunks of different files are
@@ -76,9 +79,10 @@ class FileReceiver {
   }
 
  private:
-  Task<Result<>> read_files(std::set<uint32_t> pending, const ChunkHandler& on_chunk) {
+  Task<Result<>> read_files(std::unordered_set<uint32_t> pending, const ChunkHandler& on_chunk) {
     while (!pending.empty()) {
-      CO_TRY(buildkit::Packet packet, co_await read_packet());
+      CO_TRY(const auto message, co_await stream_.read());
+      CO_TRY(buildkit::Packet packet, parse_packet(message));
       if (packet.type() != buildkit::Packet::DATA || !pending.contains(packet.id()))
         co_return fail(Code::kInvalid, "file transfer failed: the client sent a file that was not requested");
       if (packet.data().empty()) pending.erase(packet.id());
@@ -87,16 +91,19 @@ class FileReceiver {
     co_return Result<>{};
   }
 
-  Task<Result<buildkit::Packet>> read_packet() {
-    CO_TRY(const auto message, co_await stream_.read());
-    if (!message) co_return fail(Code::kInvalid, "file transfer failed: the stream ended unexpectedly");
+  Result<buildkit::Packet> parse_packet(const std::optional<std::string>& message) {
+    if (!message) return fail(Code::kInvalid, "file transfer failed: the stream ended unexpectedly");
     buildkit::Packet packet;
     if (!packet.ParseFromString(*message))
-      co_return fail(Code::kInvalid, "file transfer failed: malformed packet");
+      return fail(Code::kInvalid, "file transfer failed: malformed packet");
     if (packet.type() == buildkit::Packet::ERROR)
-      co_return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
-    if (on_progress_) on_progress_(bytes_ += static_cast<int64_t>(message->size()));
-    co_return packet;
+      return fail(Code::kInvalid, "file transfer failed: " + packet.data().substr(0, 1024));
+    report_progress(*message);
+    return packet;
+  }
+
+  void report_progress(const std::string& message) {
+    if (on_progress_) on_progress_(bytes_ += static_cast<int64_t>(message.size()));
   }
 
   RpcStream& stream_;
@@ -137,7 +144,8 @@ Result<> write_chunk(const std::string& root, const FileChunk& chunk) {
   return ::futimens(file.get(), times) == 0 ? Result<>{} : fail(sys_error(errno, "utimensat", path));
 }
 
-// Writes one batch of chunks on the thread pool while the next batch is received.
+// Writes batches of chunks on the thread pool while the next batch is received. Creating files takes longer
+// than receiving them, so several batches are written concurrently.
 class BatchWriter {
  public:
   BatchWriter(Loop& loop, std::string root) : loop_(loop), root_(std::move(root)) {}
@@ -149,7 +157,10 @@ class BatchWriter {
     co_return co_await flush();
   }
   Task<Result<>> flush() {
-    co_await running_.join();
+    // A batch that continues a file waits for the earlier batches, which may contain the start of that file.
+    const bool is_independent = std::ranges::all_of(batch_, &FileChunk::first);
+    while (running_.size() >= (is_independent ? kMaxConcurrentBatches : 1))
+      (void)co_await batch_written_.wait(loop_);
     if (result_ && !batch_.empty()) running_.spawn(write(std::exchange(batch_, {})));
     bytes_ = 0;
     co_return result_;
@@ -166,7 +177,9 @@ class BatchWriter {
       for (const auto& chunk : batch) TRYV(write_chunk(root_, chunk));
       return {};
     };
-    result_ = co_await blocking(loop_, work, Lane::kLong);
+    auto written = co_await blocking(loop_, work, Lane::kLong);
+    if (result_) result_ = std::move(written);
+    batch_written_.notify(loop_);
   }
 
   Loop& loop_;
@@ -174,7 +187,8 @@ class BatchWriter {
   std::vector<FileChunk> batch_;
   size_t bytes_ = 0;
   Scope running_;
-  Result<> result_;
+  Event batch_written_;
+  Result<> result_;  // the first error
 };
 
 bool has_same_metadata(const buildkit::Stat& a, const buildkit::Stat& b) {
@@ -279,12 +293,41 @@ Result<> validate_hard_links(const std::vector<buildkit::Stat>& entries) {
   return {};
 }
 
+// What remains to be done after prepare_directory().
+struct TransferPlan {
+  std::vector<buildkit::Stat> entries;
+  std::vector<uint32_t> missing;  // the indexes of the files to request
+  bool changed = false;
+};
+
+Result<TransferPlan> prepare_directory(const std::string& root, const EncodedFileList& list,
+                                       const std::optional<EncodedFileList>& existing) {
+  TransferPlan plan;
+  TRY(plan.entries, list.decode());
+  TRYV(validate_file_list(plan.entries));
+  TRYV(validate_hard_links(plan.entries));
+  std::vector<buildkit::Stat> known;
+  if (existing) {
+    TRY(known, existing->decode());
+  }
+  const auto equal = [](const buildkit::Stat& a, const buildkit::Stat& b) {
+    return a.path() == b.path() && has_same_metadata(a, b);
+  };
+  plan.changed = !std::ranges::equal(plan.entries, known, equal);
+  if (plan.changed) {
+    TRY(plan.missing, apply_metadata_changes(root, plan.entries, known, !existing));
+  }
+  return plan;
+}
+
 }  // namespace
 
 Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& stream,
                                                                      ReceiveProgress on_progress) {
   FileReceiver receiver(stream, std::move(on_progress));
-  CO_TRY(const auto entries, co_await receiver.read_file_list());
+  CO_TRY(const EncodedFileList list, co_await receiver.read_file_list());
+  CO_TRY(const auto entries, list.decode());
+  CO_TRYV(validate_file_list(entries));
   std::vector<uint32_t> ids;
   for (uint32_t i = 0; i < entries.size(); ++i)
     if (S_ISREG(unix_mode(entries[i].mode()))) ids.push_back(i);
@@ -308,23 +351,16 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
 }
 
 Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
-                                                  std::optional<std::vector<buildkit::Stat>> existing_entries,
+                                                  std::optional<EncodedFileList> existing_entries,
                                                   ReceiveProgress on_progress) {
-  const bool shared = !existing_entries;
-  const std::vector<buildkit::Stat> known =
-      existing_entries ? std::move(*existing_entries) : std::vector<buildkit::Stat>{};
   FileReceiver receiver(stream, std::move(on_progress));
-  CO_TRY(auto entries, co_await receiver.read_file_list());
-  CO_TRYV(validate_hard_links(entries));
-  const auto equal = [](const buildkit::Stat& a, const buildkit::Stat& b) {
-    return a.path() == b.path() && has_same_metadata(a, b);
-  };
-  const bool unchanged = std::ranges::equal(entries, known, equal);
-  const auto prepare_dir = [&]() -> Result<std::vector<uint32_t>> {
-    if (unchanged) return {};
-    return apply_metadata_changes(root, entries, known, shared);
-  };
-  CO_TRY(auto missing, co_await blocking(loop, prepare_dir, Lane::kLong));
+  CO_TRY(EncodedFileList list, co_await receiver.read_file_list());
+  // An identical list was validated when it was first received, so it is not even decoded.
+  TransferPlan plan;
+  if (list != existing_entries) {
+    const auto prepare = [&] { return prepare_directory(root, list, existing_entries); };
+    CO_TRY(plan, co_await blocking(loop, prepare, Lane::kLong));
+  }
   BatchWriter writer(loop, root);
   struct PartialFile {
     std::string data;
@@ -334,19 +370,23 @@ Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream,
   const auto on_chunk = [&](uint32_t id, std::string data) -> Task<Result<>> {
     PartialFile& file = pending[id];
     const bool last = data.empty();
-    file.data += data;
+    if (file.data.empty())
+      file.data = std::move(data);
+    else
+      file.data += data;
     if (!last && file.data.size() < kWriteChunkBytes) co_return Result<>{};
-    FileChunk chunk{&entries[id], std::exchange(file.data, {}), !std::exchange(file.started, true), last};
+    FileChunk chunk{&plan.entries[id], std::exchange(file.data, {}), !std::exchange(file.started, true),
+                    last};
     if (last) pending.erase(id);
     co_return co_await writer.add(std::move(chunk));
   };
-  auto received = co_await receiver.request_files(std::move(missing), on_chunk);
+  auto received = co_await receiver.request_files(std::move(plan.missing), on_chunk);
   auto written = co_await writer.finish();
   CO_TRYV(received);
   CO_TRYV(written);
-  const auto finish_dir = [&] { return apply_links_and_times(root, entries); };
-  if (!unchanged) CO_TRYV(co_await blocking(loop, finish_dir, Lane::kLong));
-  co_return ReceivedDirectory{std::move(entries), !unchanged};
+  const auto finish_dir = [&] { return apply_links_and_times(root, plan.entries); };
+  if (plan.changed) CO_TRYV(co_await blocking(loop, finish_dir, Lane::kLong));
+  co_return ReceivedDirectory{std::move(list), plan.changed};
 }
 
 }  // namespace panal

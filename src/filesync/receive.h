@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "filesync/encoded_file_list.h"
 #include "filesync/validate.h"
 #include "io/loop.h"
 #include "io/rpc/transport.h"
@@ -19,15 +20,15 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
                                                                      ReceiveProgress on_progress);
 
 struct ReceivedDirectory {
-  std::vector<buildkit::Stat> entries;
+  EncodedFileList entries;
   bool changed = false;  // whether `entries` differ from the previous content
 };
 
-// Synchronizes `root` with the sender's directory. `existing_entries` is the
-// current content of `root`. Pass nullopt for a directory that others also write to: their files are kept
+// Synchronizes `root` with the sender's directory. `existing_entries` is the current content of `root`, as an
+// earlier call returned it. Pass nullopt for a directory that others also write to: their files are kept
 // unless they conflict.
 Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream, std::string root,
-                                                  std::optional<std::vector<buildkit::Stat>> existing_entries,
+                                                  std::optional<EncodedFileList> existing_entries,
                                                   ReceiveProgress on_progress);
 
 }  // namespace panal

@@ -1,8 +1,7 @@
 #include "filesync/validate.h"
 
-#include <sys/stat.h>
-#undef CHECK
 #include <doctest/doctest.h>
+#include <sys/stat.h>
 
 namespace panal {
 

@@ -40,7 +40,7 @@ class ClientDirectories {
  private:
   struct Directory {
     ContextCache::Copy copy;
-    std::optional<std::vector<buildkit::Stat>> entries;  // set after a complete transfer
+    std::optional<EncodedFileList> entries;  // set after a complete transfer
     std::vector<std::string> ignore;
   };
 

@@ -20,16 +20,31 @@ static Result<> remove_cached_context(const std::string& path) {
 // buildx identifies a directory by its last path element only, so two projects can share a copy. Their files
 // can have the same size and mtime when an archive, a package or `touch` set the mtime, which then has no
 // fraction of a second. Such files are transferred again, up to a budget that keeps large trees incremental.
-static void distrust_coarse_times(std::vector<buildkit::Stat>& entries) {
+static bool distrust_coarse_time(buildkit::Stat& entry, int64_t& budget_bytes) {
   constexpr int64_t kMinCostBytes = 8 << 10;
+  const int64_t cost = std::max(entry.size(), kMinCostBytes);
+  if (!S_ISREG(unix_mode(entry.mode())) || entry.modified() % 1'000'000'000 != 0 || cost > budget_bytes)
+    return false;
+  budget_bytes -= cost;
+  entry.set_size(-1);  // matches no file of the client
+  return true;
+}
+
+// A stored list is a buildkit::ContextList: this header, followed by the encoded entries.
+static std::string context_list_header(const std::string& boot_id) {
+  buildkit::ContextList header;
+  header.set_boot(boot_id);
+  return header.SerializeAsString();
+}
+
+static Result<EncodedFileList> read_context_list(const std::string& file, const std::string& boot_id) {
+  TRY(const std::string text, read_file(file, kMaxListBytes));
+  const std::string header = context_list_header(boot_id);
+  if (!text.starts_with(header)) return fail(Code::kInvalid, file + " was written before the last boot");
   int64_t budget_bytes = 16 << 20;
-  for (auto& entry : entries) {
-    const int64_t cost = std::max(entry.size(), kMinCostBytes);
-    if (!S_ISREG(unix_mode(entry.mode())) || entry.modified() % 1'000'000'000 != 0 || cost > budget_bytes)
-      continue;
-    budget_bytes -= cost;
-    entry.set_size(-1);  // matches no file of the client
-  }
+  return EncodedFileList::load(std::string_view(text).substr(header.size()), [&](buildkit::Stat& entry) {
+    return distrust_coarse_time(entry, budget_bytes);
+  });
 }
 
 Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reusable) {
@@ -40,16 +55,12 @@ Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reu
   in_use_.insert(out.name);
   const auto work = [this, &out]() -> Result<> {
     const std::string file = out.path + ".list";
-    buildkit::ContextList list;
-    const auto text = read_file(file, kMaxListBytes);
-    const bool is_valid = text && list.ParseFromString(*text) && list.boot() == boot_id_;
+    auto entries = read_context_list(file, boot_id_);
     (void)::unlink(file.c_str());  // the copy is invalid until release()
-    if (is_valid)
-      out.entries.assign(std::make_move_iterator(list.mutable_entries()->begin()),
-                         std::make_move_iterator(list.mutable_entries()->end()));
+    if (entries)
+      out.entries = std::move(*entries);
     else
       TRYV(remove_tree(out.path));
-    distrust_coarse_times(out.entries);
     TRYV(make_dirs(dir_, 0700));
     return make_dirs(out.path, 0755);
   };
@@ -69,15 +80,12 @@ std::string ContextCache::identity(const Copy& copy) {
   return "context " + std::to_string(it->second);
 }
 
-Task<void> ContextCache::release(Copy copy, std::optional<std::vector<buildkit::Stat>> entries) {
+Task<void> ContextCache::release(Copy copy, std::optional<EncodedFileList> entries) {
   const auto used = in_use_;
   const auto work = [&]() -> Result<> {
     if (!copy.reusable || !entries) return remove_tree(copy.path);
-    buildkit::ContextList list;
-    list.set_boot(boot_id_);
-    for (auto& entry : *entries) *list.add_entries() = std::move(entry);
     const std::string file = copy.path + ".list";
-    TRYV(write_file(file + ".new", list.SerializeAsString()));
+    TRYV(write_file(file + ".new", context_list_header(boot_id_) + entries->encoded()));
     if (::rename((file + ".new").c_str(), file.c_str()) != 0) return fail(sys_error(errno, "rename", file));
     std::vector<std::pair<int64_t, std::string>> by_age;
     for (const auto& name : list_dir(dir_)) {

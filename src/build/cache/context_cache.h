@@ -5,7 +5,7 @@
 #include <set>
 
 #include "build/cache/mounts.h"
-#include "buildkit.pb.h"
+#include "filesync/encoded_file_list.h"
 
 namespace panal {
 
@@ -18,12 +18,12 @@ class ContextCache {
   // A copy that one build holds exclusively until release().
   struct Copy {
     std::string name, path;
-    std::vector<buildkit::Stat> entries;  // its current content
-    bool reusable = true;                 // false for a temporary copy
+    EncodedFileList entries;  // its current content
+    bool reusable = true;     // false for a temporary copy
   };
   Task<Result<Copy>> acquire(std::string key, bool reusable);
   // `entries` is nullopt if the transfer failed, and the copy is then removed.
-  Task<void> release(Copy copy, std::optional<std::vector<buildkit::Stat>> entries);
+  Task<void> release(Copy copy, std::optional<EncodedFileList> entries);
   // Identifies the current content of this copy. No other copy, and no earlier content, has the same
   // identity.
   std::string identity(const Copy& copy);

@@ -33,7 +33,7 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(BuildKitSes
 
 Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, BuildKitSession& session,
                                                   DirectoryRequest request, std::string root,
-                                                  std::vector<buildkit::Stat> known_entries,
+                                                  EncodedFileList known_entries,
                                                   ReceiveProgress on_progress) {
   CO_TRY(const auto stream, request_directory(session, request));
   co_return co_await receive_directory(loop, *stream, std::move(root), std::move(known_entries),

@@ -22,7 +22,6 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(BuildKitSes
 // content of `root`.
 Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, BuildKitSession& session,
                                                   DirectoryRequest request, std::string root,
-                                                  std::vector<buildkit::Stat> known_entries,
-                                                  ReceiveProgress on_progress);
+                                                  EncodedFileList known_entries, ReceiveProgress on_progress);
 
 }  // namespace panal
