@@ -28,7 +28,7 @@ std::unexpected<Error> TarWriter::last_error() {
 Result<> TarWriter::open(int fd) {
   archive_write_set_format_pax_restricted(writer_.get());
   archive_write_set_options(writer_.get(), "xattrheader=SCHILY");
-  archive_write_set_bytes_per_block(writer_.get(), 1 << 16);
+  archive_write_set_bytes_per_block(writer_.get(), 1 << 18);
   archive_write_set_bytes_in_last_block(writer_.get(), 1);
   if (archive_write_open_fd(writer_.get(), fd) != ARCHIVE_OK) return last_error();
   return {};
@@ -53,18 +53,18 @@ Result<> TarWriter::write_data(std::string_view data) {
 }
 
 Result<> TarWriter::write_zeros(int64_t size) {
-  std::ranges::fill(chunk_, '\0');
-  for (; size > 0; size -= std::min<int64_t>(size, std::ssize(chunk_)))
-    TRYV(write_data(std::string_view(chunk_).substr(0, static_cast<size_t>(size))));
+  chunk_->fill('\0');
+  for (; size > 0; size -= std::ssize(*chunk_))
+    TRYV(write_data({chunk_->data(), std::min(static_cast<size_t>(size), chunk_->size())}));
   return {};
 }
 
 Result<> TarWriter::write_file_content(int fd, int64_t size, const std::string& path) {
   while (size > 0) {
-    const ssize_t n = ::read(fd, chunk_.data(), static_cast<size_t>(std::min(size, std::ssize(chunk_) + 0L)));
+    const ssize_t n = ::read(fd, chunk_->data(), std::min(static_cast<size_t>(size), chunk_->size()));
     if (n < 0) return fail(sys_error(errno, "read", path));
     if (n == 0) return write_zeros(size);
-    TRYV(write_data(std::string_view(chunk_).substr(0, static_cast<size_t>(n))));
+    TRYV(write_data({chunk_->data(), static_cast<size_t>(n)}));
     size -= n;
   }
   return {};

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "unpack/read_buffer.h"
 
 namespace panal {
 
@@ -36,7 +37,7 @@ class TarWriter {
   std::unexpected<Error> last_error();
 
   std::unique_ptr<archive, decltype(&archive_write_free)> writer_{archive_write_new(), archive_write_free};
-  std::string chunk_ = std::string(1 << 18, '\0');
+  std::unique_ptr<ReadBuffer> chunk_ = std::make_unique_for_overwrite<ReadBuffer>();
   int64_t entry_count_ = 0;
 };
 

@@ -14,22 +14,30 @@
 
 namespace panal {
 
-Result<std::vector<std::string>> list_names(int dir) {
+Result<std::vector<ListedEntry>> list_entries(int dir) {
   std::unique_ptr<DIR, int (*)(DIR*)> list(
       ::fdopendir(::openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)), ::closedir);
   if (!list) return fail(sys_error(errno, "opendir"));
-  std::vector<std::string> names;
+  std::vector<ListedEntry> entries;
   for (;;) {
     errno = 0;
     const dirent* entry = ::readdir(list.get());
     if (!entry && errno) return fail(sys_error(errno, "readdir"));
     if (!entry) break;
-    const std::string name = entry->d_name;
+    std::string name = entry->d_name;
     if (name == "." || name == "..") continue;
-    if (names.size() >= kMaxEntries) return fail(Code::kInvalid, "a directory contains too many files");
-    names.push_back(name);
+    if (entries.size() >= kMaxEntries) return fail(Code::kInvalid, "a directory contains too many files");
+    entries.push_back({std::move(name), entry->d_type == DT_REG});
   }
-  std::ranges::sort(names);
+  std::ranges::sort(entries, {}, &ListedEntry::name);
+  return entries;
+}
+
+Result<std::vector<std::string>> list_names(int dir) {
+  TRY(auto entries, list_entries(dir));
+  std::vector<std::string> names;
+  names.reserve(entries.size());
+  for (auto& entry : entries) names.push_back(std::move(entry.name));
   return names;
 }
 

@@ -12,6 +12,14 @@
 
 namespace panal {
 
+struct ListedEntry {
+  std::string name;
+  // Only this type is reported, because overlayfs may list a whiteout that does not exist. It is false if
+  // the file system does not provide types.
+  bool is_regular_file = false;
+};
+// Returns the entries of an open directory, sorted by name.
+Result<std::vector<ListedEntry>> list_entries(int dir);
 // Returns the sorted names in an open directory.
 Result<std::vector<std::string>> list_names(int dir);
 // Opens a regular file or directory without following a symlink, and refreshes `info`. The descriptor is

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <memory>
 
 #include "unpack/copy/copy.h"
 #include "unpack/copy/plan.h"
+#include "unpack/read_buffer.h"
 #include "unpack/tree_walk.h"
 
 namespace panal {
@@ -31,7 +33,8 @@ class TreeDigest {
   const CopyJob& job_;
   const std::vector<Fd>& trees_;
   Sha256Digest digest_;
-  std::string line_, chunk_ = std::string(1 << 18, '\0');
+  std::string line_;
+  std::unique_ptr<ReadBuffer> chunk_ = std::make_unique_for_overwrite<ReadBuffer>();
 };
 
 void TreeDigest::add_fields(std::initializer_list<std::string_view> fields) {
@@ -44,14 +47,13 @@ void TreeDigest::add_fields(std::initializer_list<std::string_view> fields) {
 }
 
 Result<> TreeDigest::add_content(int fd, int64_t size, const std::string& path) {
-  if (size > std::ssize(chunk_)) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
+  if (size > std::ssize(*chunk_)) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
   int64_t remaining = size;
   while (remaining > 0) {
-    const ssize_t n =
-        ::read(fd, chunk_.data(), static_cast<size_t>(std::min(remaining, std::ssize(chunk_) + 0L)));
+    const ssize_t n = ::read(fd, chunk_->data(), std::min(static_cast<size_t>(remaining), chunk_->size()));
     if (n < 0) return fail(sys_error(errno, "read", path));
     if (n == 0) break;
-    digest_.add({chunk_.data(), static_cast<size_t>(n)});
+    digest_.add({chunk_->data(), static_cast<size_t>(n)});
     remaining -= n;
   }
   if (remaining > 0) add_fields({"short", std::to_string(remaining)});

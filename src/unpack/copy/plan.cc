@@ -91,9 +91,12 @@ Result<> CopyPlan::add_parent_dirs(const std::string& path) {
 Result<> CopyPlan::add_item(const std::string& path, CopyItem item) {
   if (item.origin != Origin::kBase && path.compare(path.rfind('/') + 1, 4, ".wh.") == 0)
     return fail(Code::kInvalid, "/" + path + ": a layer cannot contain a file whose name begins with .wh.");
-  if (!S_ISDIR(item.kind))
+  // Entries mostly arrive in sorted order, so the hint saves the search.
+  const size_t previous_size = items_.size();
+  const auto it = items_.insert_or_assign(items_.end(), path, std::move(item));
+  const bool replaced = items_.size() == previous_size;
+  if (replaced && !S_ISDIR(it->second.kind))
     items_.erase(items_.lower_bound(path + "/"), items_.lower_bound(path + "0"));  // '0' follows '/'
-  items_.insert_or_assign(path, std::move(item));
   return {};
 }
 

@@ -158,11 +158,13 @@ Result<std::vector<std::string>> SourceResolver::match_wildcards(size_t tree, co
 Result<> SourceResolver::walk(const WalkState& state, int dir, const CopyNode& parent,
                               const std::string& relative, int depth) {
   if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply to be copied");
-  TRY(const auto names, list_names(dir));
-  for (const auto& name : names) {
-    struct stat info;
+  TRY(const auto entries, list_entries(dir));
+  for (const auto& [name, is_regular_file] : entries) {
+    struct stat info{};
     CopyNode node{join_relative(parent.path, name), join_relative(parent.destination, name)};
-    if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
+    if (is_regular_file) {
+      info.st_mode = S_IFREG;
+    } else if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
       if (errno == ENOENT) continue;
       return fail(sys_error(errno, "stat", node.path));
     }
