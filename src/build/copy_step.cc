@@ -246,19 +246,20 @@ std::unexpected<Error> CopyStep::copy_error(Error error) const {
   return fail(wrap(std::string(keyword_name(instruction_.keyword)) + " failed", std::move(error)));
 }
 
-Task<Result<>> CopyStep::write_layer(StageImage::Step step, std::string chown) {
+Task<Result<>> CopyStep::write_layer(BuildStepKeyProvider step, std::string chown) {
   CO_TRYV(co_await mount_source());
   CO_TRY(const std::string base, co_await deps_.workspace.mount_image(stage_.image().id()));
   const std::string root = BuildWorkspace::rootfs_of(base);
   const auto commit = [&]() -> Task<Result<>> {
+    CopyRequest request = request_;
     if (!chown.empty()) {
-      CO_TRY(request_.owner, resolve_chown(chown, deps_.engine.layers, root, deps_.is_buildkit()));
-      request_.has_owner = true;
+      CO_TRY(request.owner, resolve_chown(chown, deps_.engine.layers, root, deps_.is_buildkit()));
+      request.has_owner = true;
     }
     const LayerProducer produce = [&](Sink sink) {
-      return deps_.engine.files.copy_layer(root, request_, std::move(sink));
+      return deps_.engine.files.copy_layer(root, request, std::move(sink));
     };
-    co_return co_await stage_.image().commit(step, produce);
+    co_return co_await stage_.image().commit_with_late_key(step, produce);
   };
   const auto committed = co_await commit();
   co_await deps_.workspace.unmount_image(base);
@@ -266,25 +267,51 @@ Task<Result<>> CopyStep::write_layer(StageImage::Step step, std::string chown) {
   co_return Result<>{};
 }
 
-Task<Result<>> CopyStep::copy() {
+Task<Result<StageImage::Step>> CopyStep::compute_step(std::string chown) {
   const auto digest = co_await compute_digest();
   if (!digest) co_return copy_error(digest.error());
 
-  CO_TRY(const std::string chown, stage_.expand(instruction_.flag("chown")));
   std::string text = std::string(keyword_name(instruction_.keyword)) + " ";
   if (!chown.empty()) text += "--chown=" + chown + " ";
   for (const auto& [name, value] : instruction_.flags)
     if (name != "from" && name != "chown" && name != "checksum") text += "--" + name + "=" + value + " ";
-  text += digest->kind + ":" + digest->digest + " in " + request_.destination + " ";
+  text += digest->kind + ":" + digest->digest + history_suffix();
 
   StageImage::Step step{.created_by = nop_history_text(stage_.image().draft(), text)};
   // --link copies onto the image like any other COPY, as Docker's own builder does. The suffix keeps the
   // build from reusing cached layers that were made on an empty root and so replace existing directories.
   step.key =
       deps_.engine.layers.sha256(step.created_by + (instruction_.flag("link") == "true" ? "in place" : ""));
+  co_return step;
+}
+
+// For a certain cache miss: the key is needed only for the commit, so both passes over the sources overlap.
+Task<Result<>> CopyStep::hash_and_write_layer(std::string chown) {
+  // Both tasks need the source, and only one of them may mount it.
+  if (const auto mounted = co_await mount_source(); !mounted) co_return copy_error(mounted.error());
+  Result<StageImage::Step> step;
+  Scope hashing;
+  const auto hash = [&]() -> Task<void> { step = co_await compute_step(chown); };
+  const BuildStepKeyProvider wait_for_step = [&]() -> Task<Result<StageImage::Step>> {
+    co_await hashing.join();
+    co_return step;
+  };
+  hashing.spawn(hash());
+  const auto written = co_await write_layer(wait_for_step, chown);
+  co_await hashing.join();
+  CO_TRYV(step);  // an error in the sources takes precedence
+  co_return written;
+}
+
+Task<Result<>> CopyStep::copy() {
+  CO_TRY(const std::string chown, stage_.expand(instruction_.flag("chown")));
+  if (!stage_.image().may_be_cached(history_suffix())) co_return co_await hash_and_write_layer(chown);
+
+  CO_TRY(const StageImage::Step step, co_await compute_step(chown));
   CO_TRY(const bool hit, co_await stage_.image().try_cache(step));
   if (hit) co_return Result<>{};
-  co_return co_await write_layer(std::move(step), chown);
+  const BuildStepKeyProvider known_step = [&step]() -> Task<Result<StageImage::Step>> { co_return step; };
+  co_return co_await write_layer(known_step, chown);
 }
 
 Task<Result<>> CopyStep::execute() {

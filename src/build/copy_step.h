@@ -1,6 +1,6 @@
 // Executes one COPY or ADD instruction, and creates the directory of WORKDIR. The sources are hashed in
 // place, and a layer is written only on a cache miss. A source image is mounted only if its files must be
-// read.
+// read. If a miss is certain, the sources are hashed while the layer is written.
 #pragma once
 #include "build/stage_state.h"
 
@@ -24,7 +24,10 @@ class CopyStep {
   Task<Result<>> mount_source();
   Task<Result<CopyDigest>> compute_digest();
   Task<Result<>> copy();
-  Task<Result<>> write_layer(StageImage::Step step, std::string chown);
+  std::string history_suffix() const { return " in " + request_.destination + " "; }
+  Task<Result<StageImage::Step>> compute_step(std::string chown);
+  Task<Result<>> hash_and_write_layer(std::string chown);
+  Task<Result<>> write_layer(BuildStepKeyProvider step, std::string chown);
   std::unexpected<Error> copy_error(Error error) const;
 
   StageState& stage_;

@@ -112,6 +112,16 @@ Task<Result<bool>> StageImage::try_imported_cache(Step step) {
   co_return false;
 }
 
+bool StageImage::may_be_cached(std::string_view text_suffix) const {
+  if (!uses_cache()) return false;
+  if (!deps_.cache_images.empty()) return true;
+  for (const auto& [id, image] : deps_.engine.images.all()) {
+    if (image.build_key.empty() || image.parent != id_) continue;
+    if (image.history.empty() || image.history.back().created_by.ends_with(text_suffix)) return true;
+  }
+  return false;
+}
+
 Task<Result<bool>> StageImage::try_cache(Step step) {
   if (!uses_cache()) co_return false;
   bool hit = try_local_cache(step.key);
@@ -149,11 +159,21 @@ Task<Result<>> StageImage::create_image(ImageCommitOptions options, LayerProduce
   co_return Result<>{};
 }
 
-Task<Result<>> StageImage::commit(Step step, LayerProducer write_layer) {
-  CO_TRY(ImageCommitOptions options, commit_options(step));
+Task<Result<>> StageImage::commit_new_step(ImageCommitOptions options, LayerProducer write_layer) {
   options.created = build_time(deps_.arguments, deps_.engine.loop);
   options.preceding_history = std::exchange(deferred_history_, {});
   co_return co_await create_image(std::move(options), std::move(write_layer));
+}
+
+Task<Result<>> StageImage::commit(Step step, LayerProducer write_layer) {
+  CO_TRY(ImageCommitOptions options, commit_options(step));
+  co_return co_await commit_new_step(std::move(options), std::move(write_layer));
+}
+
+Task<Result<>> StageImage::commit_with_late_key(BuildStepKeyProvider step, LayerProducer write_layer) {
+  CO_TRY(ImageCommitOptions options, commit_options({}));
+  options.late_step_key = std::move(step);
+  co_return co_await commit_new_step(std::move(options), std::move(write_layer));
 }
 
 Task<Result<>> StageImage::add_config_step(std::string created_by) {

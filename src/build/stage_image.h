@@ -21,14 +21,15 @@ class StageImage {
   void pin(const std::string& id);
   std::vector<std::unique_ptr<Images::Pin>> release_pins() { return std::move(pins_); }
 
-  // A step's history text, and the digest of everything that determines its result.
-  struct Step {
-    std::string created_by, key;
-  };
+  using Step = BuildStepKey;
+  // Returns false if no step whose history text ends with `text_suffix` can be a cache hit.
+  bool may_be_cached(std::string_view text_suffix) const;
   // Looks for a cached result of the step. On a hit, that image becomes the current one.
   Task<Result<bool>> try_cache(Step step);
   // Creates the step's image from the draft. `write_layer` is null if the step changes only the config.
   Task<Result<>> commit(Step step, LayerProducer write_layer);
+  // Like commit(), for a step whose key is still being computed while its layer is written.
+  Task<Result<>> commit_with_late_key(BuildStepKeyProvider step, LayerProducer write_layer);
   // Records a step that has changed only the draft. Its image may be deferred until flush().
   Task<Result<>> add_config_step(std::string created_by);
   Task<Result<>> flush();
@@ -40,6 +41,7 @@ class StageImage {
   bool is_cache_source(const std::string& id) const;
   Task<Result<bool>> try_imported_cache(Step step);
   Result<ImageCommitOptions> commit_options(const Step& step) const;
+  Task<Result<>> commit_new_step(ImageCommitOptions options, LayerProducer write_layer);
   Task<Result<>> create_image(ImageCommitOptions options, LayerProducer write_layer);
 
   const StageDeps& deps_;

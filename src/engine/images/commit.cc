@@ -175,6 +175,11 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
       blobs.push_back(layer->blob);
       new_files.push_back(layer->file);
     }
+    if (options.late_step_key) {
+      CO_TRY(BuildStepKey step, co_await options.late_step_key());
+      options.created_by = std::move(step.created_by);
+      options.build_key = std::move(step.key);
+    }
     input.entry = {rfc3339(options.created.value_or(loop_.wall_now())), options.created_by, draft.author,
                    options.comment, !layer && !options.layer_in_chain};
     CO_TRY(Image image, make_image(make_commit_config(std::move(input)), blobs));

@@ -12,6 +12,12 @@ struct ImageImportOptions {
   ImagePlatform platform = host_platform();
 };
 
+// A build step's history text, and the digest of everything that determines its result.
+struct BuildStepKey {
+  std::string created_by, key;
+};
+using BuildStepKeyProvider = std::function<Task<Result<BuildStepKey>>()>;
+
 struct ImageCommitOptions {
   std::string reference;  // may be empty
   std::string author, comment, created_by;
@@ -24,6 +30,8 @@ struct ImageCommitOptions {
   std::optional<ImagePlatform> platform;        // used if there is no parent
   bool layer_in_chain = false;                  // the step's layer is the last of `chain_ids`
   std::vector<HistoryEntry> preceding_history;  // steps without a layer between `parent` and this one
+  // If set, it is called once the layer is written, and its result replaces `created_by` and `build_key`.
+  BuildStepKeyProvider late_step_key;
 };
 
 // Writes the tar of a new layer. If it writes no bytes, the image gets no new layer.
