@@ -33,7 +33,8 @@ std::string version_comment_of(const std::string& text) {
 
 // With br_netfilter, connections within a bridge reach `postrouting` without an input interface ("iif 0").
 // Containers could pass as a node, by spoofing its address or through masquerading, so `guard` and `forward`
-// drop their VXLAN packets too.
+// drop their VXLAN packets too. Those rules precede the general test of the connection state, so `forward`
+// accepts established TCP connections early, which spares most packets all set lookups.
 std::string engine_table() {
   return versioned("inet engine", fmt::format(R"(  set hairpin  {{ type ifname . ifname; }}
   set internal {{ type ifname; }}
@@ -84,14 +85,15 @@ std::string engine_table() {
   }}
   chain guard {{
     type filter hook prerouting priority -300; policy accept;
-    iifname != "lo" ip daddr 127.0.0.0/8 drop
-    iifname != "lo" ip saddr 127.0.0.0/8 drop
+    ip daddr 127.0.0.0/8 iifname != "lo" drop
+    ip saddr 127.0.0.0/8 iifname != "lo" drop
     iifgroup {0} udp dport @vxlan_port ip saddr @nodes4 fib saddr . iif oif missing drop
     iifgroup {0} udp dport @vxlan_port ip6 saddr @nodes6 fib saddr . iif oif missing drop
   }}
   chain forward {{
     type filter hook forward priority 0; policy accept;
     iifgroup != {0} oifgroup != {0} return
+    meta l4proto tcp ct state established accept
     iifname . oifname @hairpin accept
     iifgroup {0} udp dport @vxlan_port ip daddr @nodes4 ip saddr != @nodes4 drop
     iifgroup {0} udp dport @vxlan_port ip6 daddr @nodes6 ip6 saddr != @nodes6 drop
@@ -120,6 +122,7 @@ std::string isolation_table() {
 }
 
 // Neighbor probes and their responses do not count as traffic. An ARP frame in VXLAN has a UDP length of 58.
+// The `guard` chain of the engine's table also covers panal-gw, which has route_localnet.
 std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet, int data_port) {
   return versioned("inet mesh", fmt::format(R"(  set pub {{ type inet_proto . inet_service; }}
   set pub6 {{ type inet_proto . inet_service; }}
@@ -150,11 +153,6 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
     oifname "panal-gw" ip saddr {5} masquerade
     iifname "panal-gw" oifname "panal-gw" masquerade
     iifname "panal-gw" oifname != "panal-gw" masquerade
-  }}
-  chain guard {{
-    type filter hook prerouting priority -300; policy accept;
-    iifname != "lo" ip daddr 127.0.0.0/8 drop
-    iifname != "lo" ip saddr 127.0.0.0/8 drop
   }}
 )",
                                             sandbox.ipv4, data_port, kFirstEncryptedPort,
