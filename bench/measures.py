@@ -17,7 +17,8 @@ from table import Cell, Goal, Row
 
 PARALLEL, REPLICAS, MEMORY_CONTAINERS = 50, 20, 10
 PORT, MESH_PORT, HOST_MODE_PORT, REGISTRY_PORT = 18080, 18081, 18082, 5000
-WRK_SECONDS, WRK_CONNECTIONS = 4, 32
+WRK_SECONDS, WRK_CONNECTIONS = 2, 32
+WRK_ROUNDS = 10  # single samples of the request rate differ by more than the engines do
 SETTLE_SECONDS = 0.4
 
 
@@ -296,10 +297,8 @@ def answers(engine, port):
 
 
 def requests(engines, rounds, port, title):
-    seconds = WRK_SECONDS if rounds > 3 else 2
-    rounds = max(1, min(3, rounds))
-    rates = interleave(engines, rounds, lambda engine: wrk(engine, port, WRK_CONNECTIONS, seconds)[0])
-    trips = interleave(engines, rounds, lambda engine: wrk(engine, port, 1, seconds)[1])
+    rates = interleave(engines, min(WRK_ROUNDS, rounds), lambda engine: wrk(engine, port, WRK_CONNECTIONS, WRK_SECONDS)[0])
+    trips = interleave(engines, min(3, rounds), lambda engine: wrk(engine, port, 1, WRK_SECONDS)[1])
     for cell in trips:
         cell.note = ""
     return [Row(f"requests per second, {title}", "/s", *rates), Row(f"   round trip, one connection, {title}", "us", *trips)]
