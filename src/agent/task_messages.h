@@ -1,5 +1,5 @@
-// The texts in a task's status by which managers tell why the task failed. A status has no typed cause, and
-// nodes of all releases send these texts, so they are part of the wire format.
+// The texts in a task's status from which managers learn why the task failed. A status has no typed cause,
+// and nodes of all releases send these texts, so they are part of the wire format.
 #pragma once
 
 namespace panal {

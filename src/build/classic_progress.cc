@@ -24,6 +24,7 @@ std::string ClassicProgress::step_header(int number, const std::string& text) co
   return "Step " + std::to_string(number) + "/" + std::to_string(step_count_) + " : " + text + "\n";
 }
 
+// The ARG instructions before the first FROM count as steps but belong to no stage, so they are printed here.
 void ClassicProgress::on_plan(const Dockerfile& file, const BuildPlan& plan) {
   step_count_ = plan.step_count;
   int number = 0;
@@ -58,6 +59,7 @@ Task<void> ClassicProgress::on_container_removed(size_t stage, std::string conta
   return emit(stage, "Removing intermediate container " + container_id.substr(0, 12) + "\n");
 }
 
+// This cannot suspend, so it drops updates of a byte count while the buffer is full.
 void ClassicProgress::on_progress(size_t stage, const ProgressLine& line) {
   StageBuffer& buffer = stages_.at(stage);
   if (quiet_ || abandoned_ || (line.current > 0 && buffer.pending.size() > kMaxPendingBytes)) return;

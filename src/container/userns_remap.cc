@@ -111,9 +111,9 @@ Result<std::vector<IdRange>> parse_subordinate_ids(const RemapUser& user, const 
   return out;
 }
 
-std::optional<uint32_t> find_free_range(const std::string& text) {
+std::optional<uint32_t> find_free_range(const std::string& subid_file) {
   std::vector<std::pair<int64_t, int64_t>> allocated;
-  for (const auto& line : split(text, '\n')) {
+  for (const auto& line : split(subid_file, '\n')) {
     const auto row = split(trim(line), ':');
     if (row.size() != 3) continue;
     const auto start = parse_int(row[1]), count = parse_int(row[2]);

@@ -21,9 +21,9 @@ Result<RemapUser> resolve_remap_user(const std::string& setting, const std::stri
 // /etc/subgid.
 Result<std::vector<IdRange>> parse_subordinate_ids(const RemapUser& user, const std::string& file,
                                                    const std::string& text);
-// find_free_range() returns the first ID from 100000 on that starts an unassigned range of this size, or
-// nullopt.
 constexpr uint32_t kDefaultRangeSize = 65536;
-std::optional<uint32_t> find_free_range(const std::string& text);
+// Returns the first ID from 100000 on that starts an unassigned range of kDefaultRangeSize IDs, or nullopt.
+// `subid_file` is the content of /etc/subuid or /etc/subgid.
+std::optional<uint32_t> find_free_range(const std::string& subid_file);
 
 }  // namespace panal

@@ -9,6 +9,11 @@
 
 namespace panal {
 
+// The header has an ID, the flags and four counts: questions, answers, authorities and additional records.
+static constexpr size_t kDnsHeaderBytes = 12;
+static constexpr size_t kMaxLabelBytes = 63;
+static constexpr uint32_t kDnsTtlSeconds = 600;  // As in Docker.
+
 static uint16_t read_u16(std::string_view packet, size_t offset) {
   return static_cast<uint16_t>(static_cast<uint8_t>(packet[offset]) << 8 |
                                static_cast<uint8_t>(packet[offset + 1]));
@@ -23,7 +28,7 @@ static size_t read_name(std::string_view packet, size_t offset, std::string& nam
   while (offset < packet.size()) {
     const auto length = static_cast<uint8_t>(packet[offset]);
     if (length == 0) return offset + 1;
-    if (length > 63 || offset + 1 + length > packet.size() || name.size() > 255)
+    if (length > kMaxLabelBytes || offset + 1 + length > packet.size() || name.size() > 255)
       return std::string_view::npos;  // A question cannot use compression.
     if (!name.empty()) name += '.';
     name += packet.substr(offset + 1, length);
@@ -33,11 +38,12 @@ static size_t read_name(std::string_view packet, size_t offset, std::string& nam
 }
 
 std::optional<DnsQuestion> parse_dns_query(std::string_view packet) {
-  if (packet.size() < 12 || (static_cast<uint8_t>(packet[2]) & 0xf8) != 0 || read_u16(packet, 4) != 1)
+  if (packet.size() < kDnsHeaderBytes || (static_cast<uint8_t>(packet[2]) & 0xf8) != 0 ||
+      read_u16(packet, 4) != 1)
     return std::nullopt;
   DnsQuestion q;
   std::string name;
-  const size_t end = read_name(packet, 12, name);
+  const size_t end = read_name(packet, kDnsHeaderBytes, name);
   if (end == std::string_view::npos || end + 4 > packet.size()) return std::nullopt;
   q.name = lower(name);
   q.type = read_u16(packet, end);
@@ -45,6 +51,7 @@ std::optional<DnsQuestion> parse_dns_query(std::string_view packet) {
   return q;
 }
 
+// Returns the header of the response to `query`, followed by its question.
 static std::string response_header(std::string_view query, int rcode, unsigned answers) {
   std::string out(query.substr(0, 2));
   out += static_cast<char>(0x80 | (static_cast<uint8_t>(query[2]) & 0x01));  // QR, and RD from the query
@@ -54,20 +61,20 @@ static std::string response_header(std::string_view query, int rcode, unsigned a
   append_u16(out, 0);
   append_u16(out, 0);
   std::string name;
-  const size_t end = read_name(query, 12, name);
+  const size_t end = read_name(query, kDnsHeaderBytes, name);
   if (end != std::string_view::npos && end + 4 <= query.size())
-    out += query.substr(12, end + 4 - 12);
+    out += query.substr(kDnsHeaderBytes, end + 4 - kDnsHeaderBytes);
   else
-    out[5] = 0;
+    out[5] = 0;  // A malformed question is not repeated, so the question count is 0.
   return out;
 }
 
 static void append_record(std::string& out, uint16_t type, std::string_view data) {
-  append_u16(out, 0xc00c);
+  append_u16(out, 0xc000 | kDnsHeaderBytes);  // The name is a pointer to the question's.
   append_u16(out, type);
-  append_u16(out, 1);
-  append_u16(out, 0);
-  append_u16(out, 600);
+  append_u16(out, 1);  // The class IN.
+  append_u16(out, kDnsTtlSeconds >> 16);
+  append_u16(out, kDnsTtlSeconds & 0xffff);
   append_u16(out, static_cast<unsigned>(data.size()));
   out += data;
 }
@@ -86,8 +93,8 @@ std::string dns_address_response(std::string_view query, const std::vector<std::
 std::string dns_ptr_response(std::string_view query, const std::string& name) {
   std::string out = response_header(query, 0, 1), data;
   for (const auto& label : split(name, '.')) {
-    data += static_cast<char>(std::min<size_t>(label.size(), 63));
-    data += label.substr(0, 63);
+    data += static_cast<char>(std::min<size_t>(label.size(), kMaxLabelBytes));
+    data += label.substr(0, kMaxLabelBytes);
   }
   data += '\0';
   append_record(out, kDnsPtr, data);
@@ -95,7 +102,7 @@ std::string dns_ptr_response(std::string_view query, const std::string& name) {
 }
 
 std::string dns_error_response(std::string_view query, int rcode) {
-  if (query.size() < 12) return {};
+  if (query.size() < kDnsHeaderBytes) return {};
   return response_header(query, rcode, 0);
 }
 
@@ -113,16 +120,18 @@ size_t skip_name(std::string_view packet, size_t offset) {
     const auto length = static_cast<uint8_t>(packet[offset]);
     if (length == 0) return offset + 1;
     if (length >= 0xc0) return offset + 2;
-    if (length > 63) break;
+    if (length > kMaxLabelBytes) break;
     offset += 1u + length;
   }
   return std::string_view::npos;
 }
 
+// A question has 4 bytes after its name. A record has 10: its type, class, TTL and data length. The class of
+// an OPT record is the size of the largest UDP response that the client accepts.
 std::optional<RecordScan> scan_records(std::string_view packet, size_t max_size) {
-  if (packet.size() < 12) return std::nullopt;
+  if (packet.size() < kDnsHeaderBytes) return std::nullopt;
   RecordScan out;
-  size_t offset = 12;
+  size_t offset = kDnsHeaderBytes;
   for (unsigned i = 0; i < read_u16(packet, 4); ++i) {
     offset = skip_name(packet, offset);
     if (offset == std::string_view::npos || offset + 4 > packet.size()) return std::nullopt;
@@ -155,10 +164,10 @@ size_t dns_max_udp_size(std::string_view query) {
 std::string truncate_dns_response(std::string response, size_t max_size) {
   if (response.size() <= max_size) return response;
   const auto scan = scan_records(response, max_size);
-  response.resize(scan && scan->answers_end <= max_size ? scan->answers_end : 12);
-  response[2] = static_cast<char>(response[2] | 0x02);
-  for (size_t i = 6; i < 12; ++i) response[i] = 0;
-  if (response.size() == 12)
+  response.resize(scan && scan->answers_end <= max_size ? scan->answers_end : kDnsHeaderBytes);
+  response[2] = static_cast<char>(response[2] | 0x02);  // TC
+  for (size_t i = 6; i < kDnsHeaderBytes; ++i) response[i] = 0;
+  if (response.size() == kDnsHeaderBytes)
     response[4] = response[5] = 0;
   else {
     response[6] = static_cast<char>(scan->answers >> 8);

@@ -119,6 +119,7 @@ Result<> extract_image_archive(const std::string& dir) {
   }
 }
 
+// Stores standard input as `file`, and prints its digest and size.
 Result<> save_blob(const std::string& file) {
   Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!out) return fail(sys_error(errno, "open", file));

@@ -8,6 +8,7 @@
 
 namespace panal::cli {
 
+// Go's JSON encoder escapes these characters by default, so the Docker CLI's output has the escapes.
 static std::string escape_html_characters(std::string text) {
   std::string out;
   for (const char c : text) {

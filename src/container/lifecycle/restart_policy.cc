@@ -6,6 +6,10 @@
 
 namespace panal {
 
+static constexpr Duration kFirstRestartBackoff = 100ms;
+static constexpr Duration kMaxRestartBackoff = 60s;
+static constexpr Duration kStableRunTime = 10s;
+
 bool should_restart(const Container& c, Trigger trigger) {
   // A task runs only once, and the swarm replaces it with a new one.
   if (c.managed_by_swarm || c.is_build_step || c.desired_state == DesiredState::kRemoved) return false;
@@ -30,6 +34,12 @@ void apply_restart_policy(Container& c, Trigger trigger) {
   if (c.desired_state == DesiredState::kRunning && !c.state.interrupted) ++c.restart_count;
   c.desired_state = DesiredState::kRunning;
 }
+
+Duration next_restart_backoff(Duration previous) {
+  return std::clamp(previous * 2, kFirstRestartBackoff, kMaxRestartBackoff);
+}
+
+bool was_stable_run(const Container& c) { return c.state.finished_at - c.state.started_at > kStableRunTime; }
 
 bool is_durable(const Container& c) { return !c.host.auto_remove && !c.is_build_step && !c.managed_by_swarm; }
 

@@ -19,6 +19,10 @@ bool should_restart(const Container& c, Trigger trigger);
 // restart. A run that the host or the daemon interrupted is not counted.
 void apply_restart_policy(Container& c, Trigger trigger);
 
+// As in Docker, the delay before a restart doubles with each short run, and a stable run resets it to 0.
+Duration next_restart_backoff(Duration previous);
+bool was_stable_run(const Container& c);
+
 // Returns whether the container must survive a power loss. Containers with --rm, build containers and swarm
 // tasks need not.
 bool is_durable(const Container& c);

@@ -14,11 +14,6 @@ constexpr int kSigkill = 9;
 constexpr int kSigterm = 15;
 constexpr Duration kKillTimeout = 10s;
 
-// As in Docker, the restart delay doubles with each short run, and a stable run resets it.
-constexpr Duration kFirstBackoff = 100ms;
-constexpr Duration kMaxRestartBackoff = 60s;
-constexpr Duration kStableRunTime = 10s;
-
 // A shell's exit codes for a command that cannot run, and Docker's for any other failed start.
 int exit_code_of_failed_start(const Error& error) {
   if (error.is(kCommandNotFound)) return 127;
@@ -100,7 +95,7 @@ void Step::await_exit_after_sigkill(const std::string& command) {
 
 void Step::schedule_restart() {
   Duration& backoff = memory().backoff;
-  backoff = std::clamp(backoff * 2, kFirstBackoff, kMaxRestartBackoff);
+  backoff = next_restart_backoff(backoff);
   then(ScheduleRestart{backoff});
 }
 
@@ -345,7 +340,7 @@ Result<> Step::on(const TornDown& input) {
   ++memory().exit_count;
   then(NotifyWaiters{});
   if (context_.exiting) return {};
-  if (stored_.state.finished_at - stored_.state.started_at > kStableRunTime) memory().backoff = Duration{0};
+  if (was_stable_run(stored_)) memory().backoff = Duration{0};
   if (phase() == Phase::kRestarting)
     schedule_restart();
   else if (stored_.host.auto_remove && stored_.desired_state != DesiredState::kRestart)
@@ -373,6 +368,7 @@ Result<> Step::on(const HealthProbed& input) {
 
 // Removing.
 
+// Only checks the request and cancels a pending restart. The removal itself begins with RemovalStarted.
 Result<> Step::on(const RemoveRequested& input) {
   const auto refuse = [this](const std::string& reason) {
     return fail(Code::kConflict, "cannot remove container \"/" + stored_.name + "\": container is " + reason);

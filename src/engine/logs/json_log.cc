@@ -63,6 +63,7 @@ Result<> JsonLog::rename_legacy_raw_files() {
   return {};
 }
 
+// A rotation renames PATH.N to PATH.N+1 and increments rotations_, so their difference identifies the file.
 std::vector<LogSegment> JsonLog::segments() const {
   std::vector<LogSegment> out;
   for (auto& [number, segment] : numbered_files(path_)) {

@@ -287,11 +287,12 @@ Task<Result<bool>> NetworkEndpoints::restore(const Container& container, const s
 Task<void> NetworkEndpoints::remove_stale_veths(const std::set<std::string>& ids,
                                                 const std::set<std::string>& known) {
   std::set<std::string> prefixes;  // Another engine on this host uses similar interface names.
-  for (const auto& id : ids) prefixes.insert("veth" + id.substr(0, 7));
+  for (const auto& id : ids) prefixes.insert(host_interface_prefix(id));
   const auto host_interfaces = deps_.kernel.list_interfaces("veth");
   if (!host_interfaces) co_return;
   for (const auto& name : *host_interfaces)
-    if (name.size() > 11 && prefixes.contains(name.substr(0, 11)) && !known.contains(name))
+    if (name.size() > kHostInterfacePrefixLength &&
+        prefixes.contains(name.substr(0, kHostInterfacePrefixLength)) && !known.contains(name))
       (void)co_await deps_.kernel.remove_interface(name);  // The next startup tries again.
 }
 
@@ -307,7 +308,7 @@ Task<void> NetworkEndpoints::remove_stale_subinterfaces(const Container& contain
     if (const Network* network = deps_.registry.network_of(name, endpoint))
       known.insert(interface_name(*network, endpoint, endpoint.index));
   const auto is_engine_interface = [&](const std::string& name) {  // The temporary or the final name.
-    return name.starts_with("veth" + container.id.substr(0, 7)) ||
+    return name.starts_with(host_interface_prefix(container.id)) ||
            (name.starts_with("eth") && parse_int(name.substr(3)).has_value());
   };
   for (const auto& name : *interfaces)

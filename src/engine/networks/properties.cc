@@ -41,8 +41,13 @@ std::string interface_name(const Network& network, const Endpoint& endpoint, int
   return bridge_options_of(network).interface_prefix + std::to_string(index);
 }
 
+// An interface name has at most 15 characters.
+std::string host_interface_prefix(const std::string& container_id) {
+  return "veth" + container_id.substr(0, 7);
+}
+
 std::string host_interface_name(const Container& container, int index) {
-  return "veth" + container.id.substr(0, 7) + std::to_string(index);
+  return host_interface_prefix(container.id) + std::to_string(index);
 }
 
 }  // namespace panal

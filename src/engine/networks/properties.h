@@ -36,6 +36,10 @@ bool is_isolated(const Network& network);
 std::string default_gateway_of(const Network& network, const Endpoint& endpoint, bool ipv6);
 // Returns the name of a container's interface on the network.
 std::string interface_name(const Network& network, const Endpoint& endpoint, int index);
+// Returns the start of each host_interface_name() of a container. It has kHostInterfacePrefixLength
+// characters.
+std::string host_interface_prefix(const std::string& container_id);
+inline constexpr size_t kHostInterfacePrefixLength = 11;
 // Returns the name of the host's end of a container's veth pair.
 std::string host_interface_name(const Container& container, int index);
 

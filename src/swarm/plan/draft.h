@@ -45,7 +45,7 @@ inline const std::string& subject_of(const ClusterTask& t) {
 class Draft {
  public:
   // `previous_conditions` holds what earlier passes found, including for subjects that are not in this pass.
-  Draft(const Store& base, Inventory& inventory, const WaitConditions& before, WallTime now,
+  Draft(const Store& base, Inventory& inventory, const WaitConditions& previous_conditions, WallTime now,
         Entropy& entropy);
   // Restores the inventory to the state of the base.
   ~Draft();
@@ -72,7 +72,7 @@ class Draft {
   // The subjects of this pass, in order. The set may grow while a caller iterates over it.
   const std::set<std::string>& subjects() const { return subjects_; }
   void add_subject(const std::string& subject) { subjects_.insert(subject); }
-  // Adds the subjects that earlier passes left waiting for `reason`.
+  // Adds the services and attachments that earlier passes left waiting for `reason`, such as needs_node.
   void add_waiting_subjects(bool WaitCondition::* reason);
   // Visits the tasks of all subjects, grouped by subject.
   void for_each_task(const std::function<void(const ClusterTask&)>& visit) const;

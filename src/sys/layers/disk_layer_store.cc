@@ -62,9 +62,10 @@ Task<Result<std::string>> DiskLayerStore::run_unpack_command(std::vector<std::st
   co_return fail(done.error());
 }
 
+// A line of the output of panal-unpack. A line without a digest only reports progress.
 struct UnpackLine {
   std::string path, link, file, digest, blob;
-  int64_t size = 0, at = 0, blob_size = 0;
+  int64_t size = 0, progress_bytes = 0, blob_size = 0;
 };
 template <class A>
 void fields(A& a, UnpackLine& l) {
@@ -73,7 +74,7 @@ void fields(A& a, UnpackLine& l) {
   a("file", l.file);
   a("digest", l.digest);
   a("size", l.size);
-  a.opt("at", l.at);
+  a.opt("at", l.progress_bytes);
   a.opt("blob", l.blob);
   a.opt("blob_size", l.blob_size);
 }
@@ -110,7 +111,7 @@ Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::str
     pending.append(data);
     for (size_t end; (end = pending.find('\n')) != std::string::npos; pending.erase(0, end + 1)) {
       CO_TRY(last, decode_json<UnpackLine>(std::string_view(pending).substr(0, end)));
-      if (progress && last.digest.empty()) progress(last.at);
+      if (progress && last.digest.empty()) progress(last.progress_bytes);
     }
     co_return Result<>{};
   };

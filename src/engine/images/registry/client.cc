@@ -16,6 +16,8 @@ std::string describe_request(const std::string& method, const std::string& url) 
   return verb + " \"" + url + "\"";
 }
 
+// Returns the URLs to try for a registry. Its name is resolved only if insecure-registries lists a subnet,
+// which may contain the registry's address.
 Task<std::vector<RegistryEndpoint>> RegistryClient::list_endpoints(std::string domain, bool with_mirrors) {
   std::vector<std::string> addresses;
   const bool has_cidrs = std::ranges::any_of(
