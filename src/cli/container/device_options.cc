@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/options/mount.h"
+#include "cli/options/key_values.h"
 
 namespace panal::cli {
 

@@ -14,7 +14,7 @@
 #include "cli/format/inspect.h"
 #include "cli/format/list.h"
 #include "cli/format/values.h"
-#include "cli/options/mount.h"
+#include "cli/options/key_values.h"
 
 namespace panal::cli {
 

@@ -74,6 +74,30 @@ Result<JsonObject> collect_key_values(const Args& args, std::string_view flag, s
   return out;
 }
 
+Result<std::vector<std::string>> split_csv_fields(const std::string& text) {
+  std::vector<std::string> out(1);
+  bool quoted = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"' && quoted && i + 1 < text.size() && text[i + 1] == '"')
+      out.back() += text[i++];
+    else if (text[i] == '"')
+      quoted = !quoted;
+    else if (text[i] == ',' && !quoted)
+      out.emplace_back();
+    else
+      out.back() += text[i];
+  }
+  if (quoted) return fail(Code::kInvalid, "parse error: unterminated quote in '" + text + "'");
+  return out;
+}
+
+Result<std::pair<std::string, std::string>> split_key_value_field(const std::string& field) {
+  const size_t equals = field.find('=');
+  if (equals == field.npos)
+    return fail(Code::kInvalid, "invalid field '" + field + "' must be a key=value pair");
+  return std::pair{lower(field.substr(0, equals)), field.substr(equals + 1)};
+}
+
 Json to_json_array(const std::vector<std::string>& values) {
   JsonArray out;
   for (const auto& text : values) out.push_back(Json(text));

@@ -12,6 +12,10 @@ Result<std::vector<std::string>> collect_env(const Args& args, std::string_view 
 // Collects KEY=VALUE pairs from the files that `file_flag` names, and then from `flag`.
 Result<JsonObject> collect_key_values(const Args& args, std::string_view flag,
                                       std::string_view file_flag = {});
+// Splits comma-separated fields. A field that contains a comma is quoted, as in CSV.
+Result<std::vector<std::string>> split_csv_fields(const std::string& text);
+// Splits one such field at its first "=". The key is converted to lower case.
+Result<std::pair<std::string, std::string>> split_key_value_field(const std::string& field);
 Json to_json_array(const std::vector<std::string>& values);
 // Parses a value such as "nofile=1024:2048".
 Result<Json> parse_ulimit(const std::string& text);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "cli/options/key_values.h"
 #include "client/client.h"
 
 namespace panal::cli {
@@ -145,23 +146,6 @@ Result<> validate_mount(JsonObject& mount) {
 }
 
 }  // namespace
-
-Result<std::vector<std::string>> split_csv_fields(const std::string& text) {
-  std::vector<std::string> out(1);
-  bool quoted = false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '"' && quoted && i + 1 < text.size() && text[i + 1] == '"')
-      out.back() += text[i++];
-    else if (text[i] == '"')
-      quoted = !quoted;
-    else if (text[i] == ',' && !quoted)
-      out.emplace_back();
-    else
-      out.back() += text[i];
-  }
-  if (quoted) return invalid_mount("parse error: unterminated quote in '" + text + "'");
-  return out;
-}
 
 std::string resolve_relative_source(const std::string& source) {
   if (!source.starts_with('.')) return source;

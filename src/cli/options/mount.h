@@ -6,8 +6,6 @@ namespace panal::cli {
 
 // Converts a value such as "type=bind,source=/x,target=/y,readonly" to the API's Mount.
 Result<Json> parse_mount(const std::string& text);
-// Splits comma-separated fields. A field that contains a comma is quoted, as in CSV.
-Result<std::vector<std::string>> split_csv_fields(const std::string& text);
 // Resolves a source that begins with a dot against the working directory.
 std::string resolve_relative_source(const std::string& source);
 

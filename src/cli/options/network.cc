@@ -1,6 +1,6 @@
 #include "cli/options/network.h"
 
-#include "cli/options/mount.h"
+#include "cli/options/key_values.h"
 
 namespace panal::cli {
 

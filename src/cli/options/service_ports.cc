@@ -4,7 +4,7 @@
 #include <map>
 
 #include "base/port_range.h"
-#include "cli/options/mount.h"
+#include "cli/options/key_values.h"
 #include "cli/options/ports.h"
 #include "client/client.h"
 

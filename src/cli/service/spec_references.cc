@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "cli/options/key_values.h"
-#include "cli/options/mount.h"
 #include "cli/options/network.h"
 #include "cli/service/spec.h"
 #include "client/networks.h"
@@ -32,10 +31,8 @@ Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& 
     source = target = "";
     TRY(const auto fields, split_csv_fields(text));
     for (const auto& field : fields) {
-      const size_t equals = field.find('=');
-      if (equals == field.npos)
-        return fail(Code::kInvalid, "invalid field '" + field + "' must be a key=value pair");
-      const std::string key = lower(field.substr(0, equals)), value = field.substr(equals + 1);
+      TRY(const auto pair, split_key_value_field(field));
+      const auto& [key, value] = pair;
       if (key == "source" || key == "src") {
         source = value;
       } else if (key == "target") {

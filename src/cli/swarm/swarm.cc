@@ -7,7 +7,6 @@
 #include "cli/command/tables.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
-#include "cli/options/mount.h"
 #include "cli/options/resources.h"
 #include "cli/service/spec.h"
 #include "cli/terminal/terminal.h"
@@ -78,10 +77,8 @@ Result<Json> parse_external_ca(const std::string& text) {
   JsonObject out, options;
   TRY(const auto fields, split_csv_fields(text));
   for (const auto& field : fields) {
-    const size_t equals = field.find('=');
-    if (equals == field.npos)
-      return fail(Code::kInvalid, "invalid field '" + field + "' must be a key=value pair");
-    const std::string key = lower(field.substr(0, equals)), value = field.substr(equals + 1);
+    TRY(const auto pair, split_key_value_field(field));
+    const auto& [key, value] = pair;
     if (key == "protocol") {
       if (lower(value) != "cfssl") return fail(Code::kInvalid, "unrecognized external CA protocol " + value);
       out["Protocol"] = "cfssl";

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "cli/build/request/build_request.h"
 #include "cli/build/session/content_store.h"
-#include "cli/options/mount.h"
+#include "cli/options/key_values.h"
 
 namespace panal::cli {
 
