@@ -12,11 +12,12 @@
 
 namespace panal {
 
-Result<Json> parse_json(std::string_view text) {
+Result<Json> parse_json(std::string_view text, boost::json::storage_ptr storage) {
   boost::json::parse_options options;
   options.max_depth = 64;
   boost::system::error_code error;
-  Json value = boost::json::parse(boost::json::string_view(text.data(), text.size()), error, {}, options);
+  Json value = boost::json::parse(boost::json::string_view(text.data(), text.size()), error,
+                                  std::move(storage), options);
   if (error == boost::json::error::extra_data)
     return fail(Code::kInvalid, "invalid JSON: unexpected content after JSON");
   if (error) {
@@ -24,6 +25,14 @@ Result<Json> parse_json(std::string_view text) {
     return fail(Code::kInvalid, "invalid JSON: " + (syntax_error.empty() ? error.message() : syntax_error));
   }
   return value;
+}
+
+Json parse_written_json(std::string_view text) {
+  boost::json::parse_options options;
+  options.max_depth = SIZE_MAX;
+  options.numbers = boost::json::number_precision::precise;
+  options.allow_invalid_utf8 = true;  // A member of the type Json is written as it is.
+  return boost::json::parse(boost::json::string_view(text.data(), text.size()), {}, options);
 }
 
 // Boost.JSON writes 0.5 as 5E-1. Clients that print a response verbatim expect Go's plain decimal form.

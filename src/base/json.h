@@ -39,7 +39,9 @@ inline std::string str(const Json& value) {
 }
 
 // Parses a document with at most 64 levels of nesting. Syntax errors have the same text as in Docker.
-Result<Json> parse_json(std::string_view text);
+Result<Json> parse_json(std::string_view text, boost::json::storage_ptr storage = {});
+// Parses the output of JsonWriter, which is always valid.
+Json parse_written_json(std::string_view text);
 std::string dump(const Json& value);
 // Returns the named field, or null. Like Go's decoder, it falls back to the last case-insensitive match.
 const Json* find_field(const JsonObject& object, std::string_view name);
@@ -53,27 +55,31 @@ bool is_blank(const Json& value);
 namespace panal {
 
 template <class T>
+std::string encode_json(const T& value) {
+  JsonWriter writer;
+  writer.encode(const_cast<T&>(value));
+  return writer.take_text();
+}
+// Returns a document that the caller can modify or embed. Use encode_json() if you need only the text.
+template <class T>
 Json to_json(const T& value) {
-  return JsonWriter::encode(const_cast<T&>(value));
+  return parse_written_json(encode_json(value));
 }
 template <class T>
 Result<T> from_json(const Json& json) {
   T value{};
   std::optional<Error> error;
   static const JsonObject kEmpty;
-  JsonReader reader(kEmpty, "", error);
-  reader.decode(json, value, "");
+  JsonReader reader(kEmpty, {}, error);
+  reader.decode(json, value, {});
   if (error) return fail(std::move(*error));
   return value;
 }
 template <class T>
 Result<T> decode_json(std::string_view text) {
-  TRY(Json json, parse_json(text));
+  boost::json::monotonic_resource arena(2 * text.size());  // Frees the whole document at once.
+  TRY(const Json json, parse_json(text, &arena));
   return from_json<T>(json);
-}
-template <class T>
-std::string encode_json(const T& value) {
-  return dump(to_json(value));
 }
 
 }  // namespace panal

@@ -16,48 +16,61 @@ concept NamedEnum = std::is_enum_v<E> && requires(E e, std::string_view s) {
   { from_name(s, e) } -> std::same_as<bool>;
 };
 
+// A map, a vector or a string.
+template <class T>
+concept StandardContainer = requires(T& value) {
+  value.empty();
+  value.get_allocator();
+};
+
+// Writes compact JSON text without building a document. The text is the same as that of dump().
 class JsonWriter {
  public:
-  explicit JsonWriter(JsonObject& out) : out_(out) {}
   static constexpr bool kReading = false;
+  JsonWriter();
 
   template <class T>
   void operator()(std::string_view key, T& value);
   template <class T>
-  void opt(std::string_view key, T& value) {
-    // A map such as {"80/tcp": {}} and an optional that holds zero look blank, but they carry information.
-    if constexpr (requires { typename T::mapped_type; }) {
-      if (!value.empty()) out_[key] = encode(value);
-    } else if constexpr (requires { value.has_value(); }) {
-      if (value.has_value()) out_[key] = encode(value);
-    } else if (Json v = encode(value); !is_blank(v)) {
-      out_[key] = std::move(v);
-    }
-  }
+  void opt(std::string_view key, T& value);
   void reject(std::string_view, std::string_view = {}) {}
   void reject_if_set(std::string_view) {}
   void reject_if_nonempty(std::string_view, std::string_view = {}) {}
   void ignore(std::string_view) {}
 
   template <class T>
-  static Json encode(T& value);
-  template <class K>
-  static std::string encode_key(const K& key) {
-    if constexpr (std::convertible_to<K, std::string>)
-      return key;
-    else
-      return key.to_text();
-  }
+  void encode(T& value);
+  std::string take_text();
 
  private:
-  JsonObject& out_;
+  void write_separator();
+  void write_key(std::string_view key);
+  void write_quoted(std::string_view text);
+  void write_string(std::string_view text);
+  void write_integer(int64_t number);
+  void write_unsigned(uint64_t number);
+  void write_bool(bool value);
+  void write_null();
+  void write_json(const Json& value);
+
+  std::string out_;
+  size_t non_blank_values_ = 0;  // Tells opt() whether the value that it has just written is blank.
+};
+
+// The position of a value in a document. It is formatted only for an error message, as in "Mounts[1].Type".
+struct JsonLocation {
+  const JsonLocation* parent = nullptr;
+  std::string_view key;
+  std::optional<size_t> index;  // Set for an element of an array.
+
+  std::string text() const;
 };
 
 class JsonReader {
  public:
   static constexpr bool kReading = true;
-  JsonReader(const JsonObject& in, std::string path, std::optional<Error>& error)
-      : in_(in), path_(std::move(path)), error_(error) {}
+  JsonReader(const JsonObject& in, const JsonLocation& location, std::optional<Error>& error)
+      : in_(in), location_(location), error_(error) {}
 
   template <class T>
   void operator()(std::string_view key, T& value);
@@ -75,23 +88,16 @@ class JsonReader {
   void ignore(std::string_view) {}
 
   template <std::integral T>
-  void decode_integer(const Json& v, T& value, const std::string& path);
-  void set_type_error(const std::string& path, std::string_view expected);
+  void decode_integer(const Json& v, T& value, const JsonLocation& location);
+  void set_type_error(const JsonLocation& location, std::string_view expected);
   void set_unsupported_error(std::string_view key, std::string_view reason);
 
   template <class T>
-  void decode(const Json& v, T& value, const std::string& path);
-  template <class K>
-  static K decode_key(std::string_view key) {
-    if constexpr (std::same_as<K, std::string>)
-      return std::string(key);
-    else
-      return K::decode_json(key);
-  }
+  void decode(const Json& v, T& value, const JsonLocation& location);
 
  private:
   const JsonObject& in_;
-  std::string path_;
+  JsonLocation location_;
   std::optional<Error>& error_;
 };
 
@@ -99,54 +105,72 @@ class JsonReader {
 // could not prevent their instantiation in every file.
 template <class T>
 void JsonWriter::operator()(std::string_view key, T& value) {
-  out_[key] = encode(value);
+  write_key(key);
+  encode(value);
 }
 template <class T>
-Json JsonWriter::encode(T& value) {
+void JsonWriter::opt(std::string_view key, T& value) {
+  // A map such as {"80/tcp": {}} and an optional that holds zero look blank, but they carry information.
+  if constexpr (StandardContainer<T>) {
+    if (!value.empty()) (*this)(key, value);
+  } else if constexpr (requires { value.has_value(); }) {
+    if (value.has_value()) (*this)(key, value);
+  } else if constexpr (std::is_arithmetic_v<T>) {
+    if (value != T{}) (*this)(key, value);
+  } else {
+    const size_t size = out_.size(), non_blank_values = non_blank_values_;
+    (*this)(key, value);
+    if (non_blank_values_ == non_blank_values) out_.resize(size);
+  }
+}
+template <class T>
+void JsonWriter::encode(T& value) {
   using U = std::remove_cv_t<T>;
   if constexpr (std::same_as<U, Json>)
-    return value;
+    write_json(value);
   else if constexpr (std::same_as<U, bool>)
-    return Json(value);
+    write_bool(value);
   else if constexpr (std::same_as<U, uint64_t>)
-    return Json(static_cast<uint64_t>(value));
+    write_unsigned(value);
   else if constexpr (std::integral<U>)
-    return Json(static_cast<int64_t>(value));
+    write_integer(static_cast<int64_t>(value));
   else if constexpr (std::floating_point<U>)
-    return Json(static_cast<double>(value));
+    write_json(Json(static_cast<double>(value)));
   else if constexpr (std::same_as<U, std::string>)
-    return Json(std::string_view(to_utf8(value)));
+    write_string(value);
   else if constexpr (NamedEnum<U>)
-    return Json(std::string_view(name_of(value)));
-  else if constexpr (requires { value.to_text(); })
-    return Json(std::string_view(value.to_text()));
+    write_string(name_of(value));
   else if constexpr (requires { typename U::mapped_type; }) {
-    JsonObject object;
-    for (auto& [k, v] : value) object[encode_key(k)] = encode(v);
-    return object;
-  } else if constexpr (requires { value.has_value(); })
-    return value.has_value() ? encode(*value) : Json(nullptr);
-  else if constexpr (requires { value.push_back({}); }) {
-    JsonArray array;
-    for (auto&& v : value) array.push_back(encode(v));
-    return array;
-  } else if constexpr (requires { typename U::element_type; })
-    return value ? encode(*value) : Json(nullptr);
-  else {
-    JsonObject object;
-    JsonWriter inner(object);
-    fields(inner, const_cast<U&>(value));
-    return object;
+    out_ += '{';
+    for (auto& [key, item] : value) (*this)(key, item);
+    out_ += '}';
+  } else if constexpr (requires { value.has_value(); } || requires { typename U::element_type; }) {
+    if (value)
+      encode(*value);
+    else
+      write_null();
+  } else if constexpr (requires { value.push_back({}); }) {
+    out_ += '[';
+    for (auto&& item : value) {
+      write_separator();
+      encode(item);
+      ++non_blank_values_;
+    }
+    out_ += ']';
+  } else {
+    out_ += '{';
+    fields(*this, const_cast<U&>(value));
+    out_ += '}';
   }
 }
 template <class T>
 void JsonReader::operator()(std::string_view key, T& value) {
   if (error_) return;
   if (const Json* v = find_field(in_, key); v && !v->is_null())
-    decode(*v, value, path_.empty() ? std::string(key) : path_ + "." + std::string(key));
+    decode(*v, value, {.parent = &location_, .key = key});
 }
 template <std::integral T>
-void JsonReader::decode_integer(const Json& v, T& value, const std::string& path) {
+void JsonReader::decode_integer(const Json& v, T& value, const JsonLocation& location) {
   int64_t n = 0;
   if (v.is_int64())
     n = v.get_int64();
@@ -155,12 +179,12 @@ void JsonReader::decode_integer(const Json& v, T& value, const std::string& path
   else if (v.is_double() && std::abs(v.get_double()) < 0x1p63 && v.get_double() == std::trunc(v.get_double()))
     n = static_cast<int64_t>(v.get_double());
   else
-    return set_type_error(path, "an integer");
-  if (!std::in_range<T>(n)) return set_type_error(path, "an integer in range");
+    return set_type_error(location, "an integer");
+  if (!std::in_range<T>(n)) return set_type_error(location, "an integer in range");
   value = static_cast<T>(n);
 }
 template <class T>
-void JsonReader::decode(const Json& v, T& value, const std::string& path) {
+void JsonReader::decode(const Json& v, T& value, const JsonLocation& location) {
   if (error_ || v.is_null()) return;
   if constexpr (std::same_as<T, Json>)
     value = v;
@@ -168,63 +192,61 @@ void JsonReader::decode(const Json& v, T& value, const std::string& path) {
     if (v.is_bool())
       value = v.get_bool();
     else
-      set_type_error(path, "a boolean");
+      set_type_error(location, "a boolean");
   } else if constexpr (std::integral<T>) {
-    decode_integer(v, value, path);
+    decode_integer(v, value, location);
   } else if constexpr (std::floating_point<T>) {
     if (v.is_double())
       value = v.get_double();
     else if (v.is_int64())
       value = static_cast<T>(v.get_int64());
     else
-      set_type_error(path, "a number");
+      set_type_error(location, "a number");
   } else if constexpr (std::same_as<T, std::string>) {
     if (v.is_string())
-      value = std::string(sv(v.get_string()));
+      value = sv(v.get_string());
     else
-      set_type_error(path, "a string");
+      set_type_error(location, "a string");
   } else if constexpr (NamedEnum<T>) {
     if (!v.is_string() || !from_name(sv(v.get_string()), value))
-      set_type_error(path, "one of the known values");
-  } else if constexpr (requires { T::decode_json(std::string_view()); }) {
-    if (!v.is_string()) return set_type_error(path, "a string");
-    value = T::decode_json(sv(v.get_string()));
+      set_type_error(location, "one of the known values");
   } else if constexpr (requires { typename T::mapped_type; }) {
-    if (!v.is_object()) return set_type_error(path, "an object");
+    if (!v.is_object()) return set_type_error(location, "an object");
     value.clear();
     for (const auto& [k, item] : v.get_object()) {
       typename T::mapped_type element{};
-      decode(item, element, path + "." + std::string(k));
-      value.emplace(decode_key<typename T::key_type>(k), std::move(element));
+      decode(item, element, {.parent = &location, .key = k});
+      value.emplace(std::string(k), std::move(element));
     }
   } else if constexpr (requires {
                          value.has_value();
                          value.emplace();
                        }) {
     value.emplace();
-    decode(v, *value, path);
+    decode(v, *value, location);
   } else if constexpr (requires { value.push_back({}); }) {
-    if (!v.is_array()) return set_type_error(path, "an array");
+    if (!v.is_array()) return set_type_error(location, "an array");
     value.clear();
     for (const auto& item : v.get_array()) {
       typename T::value_type element{};
-      decode(item, element, path + "[" + std::to_string(value.size()) + "]");
+      decode(item, element, {.parent = &location, .index = value.size()});
       value.push_back(std::move(element));
     }
   } else if constexpr (requires { typename T::element_type; }) {
     value = std::make_unique<typename T::element_type>();
-    decode(v, *value, path);
+    decode(v, *value, location);
   } else {
-    if (!v.is_object()) return set_type_error(path, "an object");
-    JsonReader inner(v.get_object(), path, error_);
+    if (!v.is_object()) return set_type_error(location, "an object");
+    JsonReader inner(v.get_object(), location, error_);
     fields(inner, value);
   }
 }
 
-#define PANAL_JSON_VALUE(extern, ...)                                                     \
-  extern template Json JsonWriter::encode(__VA_ARGS__&);                                  \
-  extern template void JsonWriter::operator()(std::string_view, __VA_ARGS__&);            \
-  extern template void JsonReader::decode(const Json&, __VA_ARGS__&, const std::string&); \
+#define PANAL_JSON_VALUE(extern, ...)                                                      \
+  extern template void JsonWriter::encode(__VA_ARGS__&);                                   \
+  extern template void JsonWriter::operator()(std::string_view, __VA_ARGS__&);             \
+  extern template void JsonWriter::opt(std::string_view, __VA_ARGS__&);                    \
+  extern template void JsonReader::decode(const Json&, __VA_ARGS__&, const JsonLocation&); \
   extern template void JsonReader::operator()(std::string_view, __VA_ARGS__&);
 #define PANAL_JSON_VALUES(extern)                                   \
   PANAL_JSON_VALUE(extern, bool)                                    \

@@ -36,6 +36,21 @@ void fields(A& a, Outer& outer) {
   a.reject_if_set("Level");
   a.reject_if_nonempty("Options");
 }
+struct Optional {
+  Inner inner;
+  std::string text;
+  std::vector<int> list;
+  std::map<std::string, Inner> map;
+  Json any;
+};
+template <class A>
+void fields(A& a, Optional& optional) {
+  a.opt("Inner", optional.inner);
+  a.opt("Text", optional.text);
+  a.opt("List", optional.list);
+  a.opt("Map", optional.map);
+  a.opt("Any", optional.any);
+}
 std::string error_of(std::string_view text) {
   const auto result = decode_json<Outer>(text);
   return result ? "" : result.error().message;
@@ -59,6 +74,30 @@ TEST_CASE("fields round-trip, and absent fields keep their defaults") {
   CHECK(decoded->large == 1ull << 62);
   CHECK(decode_json<Outer>("{}")->text == "default");
   CHECK(decode_json<Outer>("{\"Text\":null,\"Flag\":null,\"Maybe\":null,\"List\":null}")->flag);
+}
+
+TEST_CASE("the encoded text equals that of the document") {
+  Outer outer;
+  outer.text = "a\"\\\n\x01\xc3\xb1\xff";
+  outer.large = UINT64_MAX;
+  outer.ratio = 0.1 + 0.2;
+  outer.maybe = INT64_MIN;
+  outer.list = {{1}, {0}};
+  outer.map = {{"k\"", {2}}, {"l", {0}}};
+  const std::string expected =
+      "{\"Text\":\"a\\\"\\\\\\n\\u0001\xc3\xb1\xef\xbf\xbd\","
+      R"("Flag":true,"Small":1,"Large":18446744073709551615,)"
+      R"("Ratio":0.30000000000000004,"Maybe":-9223372036854775808,)"
+      R"("List":[{"N":1},{}],"Map":{"k\"":{"N":2},"l":{}}})";
+  CHECK(encode_json(outer) == expected);
+  CHECK(dump(to_json(outer)) == expected);
+}
+
+TEST_CASE("an optional field is omitted only if it is blank") {
+  CHECK(encode_json(Optional{.any = JsonObject{{"a", 0}}}) == "{}");
+  CHECK(encode_json(Optional{.inner = {1}, .any = true}) == R"({"Inner":{"N":1},"Any":true})");
+  CHECK(encode_json(Optional{.text = "a", .list = {0}}) == R"({"Text":"a","List":[0]})");
+  CHECK(encode_json(Optional{.map = {{"80/tcp", {}}}}) == R"({"Map":{"80/tcp":{}}})");
 }
 
 TEST_CASE("an error names the field by its path") {

@@ -36,89 +36,53 @@ void Command::remove(Kind kind, std::string id) {
   changes.push_back({kind, std::move(id), std::nullopt, std::nullopt});
 }
 
-std::string encode(const Command& command) {
-  JsonArray changes;
-  for (const auto& c : command.changes) {
-    JsonObject change{{"kind", name_of(c.kind)}, {"id", c.id}};
-    if (c.object) change["object"] = std::visit([](const auto& o) { return to_json(o); }, *c.object);
-    if (c.base_version) change["base"] = *c.base_version;
-    changes.push_back(std::move(change));
-  }
-  JsonObject out{{"time", command.time.time_since_epoch().count()}, {"changes", std::move(changes)}};
-  if (command.base_index) out["base"] = *command.base_index;
-  return dump(out);
+template <class T>
+static void read_object(JsonReader& reader, Change& change) {
+  std::optional<T> object;
+  reader("object", object);
+  if (object) change.object = std::move(*object);
 }
 
-static Result<Object> decode_object(Kind kind, const Json& json) {
-  switch (kind) {
-    case Kind::kNode: {
-      TRY(auto o, from_json<Node>(json));
-      return o;
-    }
-    case Kind::kService: {
-      TRY(auto o, from_json<Service>(json));
-      return o;
-    }
-    case Kind::kTask: {
-      TRY(auto o, from_json<ClusterTask>(json));
-      return o;
-    }
-    case Kind::kNetwork: {
-      TRY(auto o, from_json<ClusterNetwork>(json));
-      return o;
-    }
+// The change's kind determines the type of its object.
+static void object_field(JsonReader& reader, Change& change) {
+  switch (change.kind) {
+    case Kind::kNode:
+      return read_object<Node>(reader, change);
+    case Kind::kService:
+      return read_object<Service>(reader, change);
+    case Kind::kTask:
+      return read_object<ClusterTask>(reader, change);
+    case Kind::kNetwork:
+      return read_object<ClusterNetwork>(reader, change);
     case Kind::kSecret:
-    case Kind::kConfig: {
-      TRY(auto o, from_json<SecretObject>(json));
-      return o;
-    }
-    case Kind::kCluster: {
-      TRY(auto o, from_json<ClusterSettings>(json));
-      return o;
-    }
+    case Kind::kConfig:
+      return read_object<SecretObject>(reader, change);
+    case Kind::kCluster:
+      return read_object<ClusterSettings>(reader, change);
   }
-  return fail(Code::kInvalid, "unknown object type");
 }
 
-struct ChangeFields {
-  Kind kind = Kind::kNode;
-  std::string id;
-  Json object;
-  std::optional<uint64_t> base;
-};
+static void object_field(JsonWriter& writer, Change& change) {
+  if (change.object) std::visit([&](auto& object) { writer("object", object); }, *change.object);
+}
+
 template <class A>
-void fields(A& a, ChangeFields& c) {
+void fields(A& a, Change& c) {
   a("kind", c.kind);
   a("id", c.id);
-  a("object", c.object);
-  a("base", c.base);
+  object_field(a, c);
+  a.opt("base", c.base_version);
 }
-struct CommandFields {
-  int64_t time = 0;
-  std::vector<ChangeFields> changes;
-  std::optional<uint64_t> base;
-};
 template <class A>
-void fields(A& a, CommandFields& c) {
-  a("time", c.time);
+void fields(A& a, Command& c) {
+  time_field(a, "time", c.time);
   a("changes", c.changes);
-  a("base", c.base);
+  a.opt("base", c.base_index);
 }
 
-Result<Command> decode_command(const std::string& bytes) {
-  TRY(auto raw, decode_json<CommandFields>(bytes));
-  Command out;
-  out.time = WallTime(Duration(raw.time));
-  out.base_index = raw.base;
-  for (auto& c : raw.changes) {
-    Change change{c.kind, c.id, std::nullopt, c.base};
-    if (!c.object.is_null()) {
-      TRY(change.object, decode_object(c.kind, c.object));
-    }
-    out.changes.push_back(std::move(change));
-  }
-  return out;
-}
+std::string encode(const Command& command) { return encode_json(command); }
+
+Result<Command> decode_command(const std::string& bytes) { return decode_json<Command>(bytes); }
 
 Meta* Store::find_meta(Kind kind, const std::string& id) {
   const auto find_in = [&](auto& table) -> Meta* {
@@ -236,13 +200,7 @@ void fields(A& a, StoreFields& t) {
   a("cluster", t.s.cluster);
 }
 
-std::string Store::snapshot() const {
-  JsonObject out;
-  JsonWriter writer(out);
-  StoreFields tables{const_cast<Store&>(*this)};
-  fields(writer, tables);
-  return dump(out);
-}
+std::string Store::snapshot() const { return encode_json(StoreFields{const_cast<Store&>(*this)}); }
 
 template <class T>
 static void compare(Kind kind, const std::map<std::string, T>& before, const std::map<std::string, T>& after,
@@ -285,7 +243,7 @@ Result<> Store::restore(const std::string& data) {
   if (!json.is_object()) return fail(Code::kInternal, "the Raft snapshot is damaged");
   Store restored;
   std::optional<Error> error;
-  JsonReader target(json.get_object(), "", error);
+  JsonReader target(json.get_object(), {}, error);
   StoreFields tables{restored};
   fields(target, tables);
   if (error) return fail(wrap("snapshot", *error));

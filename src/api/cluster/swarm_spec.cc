@@ -104,7 +104,7 @@ Result<> read_swarm_spec(const Json& json, ClusterSettings& settings, CaConfig& 
   if (json.is_null()) return {};
   std::optional<Error> error;
   if (!json.is_object()) return fail(Code::kInvalid, "invalid JSON: Spec must be an object");
-  JsonReader reader(json.get_object(), "Spec", error);
+  JsonReader reader(json.get_object(), {.key = "Spec"}, error);
   SwarmSpecSection section{settings, ca_config, autolock};
   fields(reader, section);
   if (error) return std::unexpected(*error);
