@@ -51,8 +51,8 @@ Task<Result<>> Daemon::start_services() {
   CO_TRYV(co_await deps_.networks.setup(has_running_containers));
   co_await deps_.api.deps().images.recover();
   const DaemonOptions& options = deps_.options;
-  co_await deps_.containers.adopt(options.live_restore ? std::nullopt
-                                                       : std::optional(options.shutdown_timeout_seconds));
+  CO_TRYV(co_await deps_.containers.adopt(
+      options.live_restore ? std::nullopt : std::optional(options.shutdown_timeout_seconds)));
   scope_.spawn(deps_.builder.remove_stale_dirs());
   CO_TRYV(co_await deps_.swarm.resume());
   monitoring_.start();

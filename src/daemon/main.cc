@@ -329,7 +329,6 @@ Result<> run(DaemonOptions options) {
        .device_drivers = find_device_drivers(options),
        .set_quota = set_directory_quota});
   TRYV(containers.load());
-  TRYV(runtime.watch_exits());
 
   GrpcTransport transport(loop);
   transport.on_listening = std::bind_front(&LinuxNetwork::set_swarm_ports, &kernel);

@@ -4,11 +4,14 @@
 
 namespace panal {
 
-Task<void> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
+Task<Result<>> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
   const auto no_restarts = co_await deps_.driver.suspend_restarts();
   const std::vector<LivePtr> containers = deps_.records.snapshot();
   for (const auto& live : containers)
     if (is_up(live->record.state.phase)) deps_.mounts.reserve_volumes(live->record);
+  // An exit that is handled any earlier could unmount a volume that another container uses, and a restart
+  // could take that container's address.
+  CO_TRYV(deps_.runtime.watch_exits());
   co_await deps_.runtime.wait_for_orphaned_creates();
   co_await load_default_apparmor_profile();
   co_await deps_.networking.reserve_recorded();
@@ -23,6 +26,7 @@ Task<void> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
   if (stop_within_seconds) co_await deps_.lifecycle.interrupt_all(*stop_within_seconds);
   // Any file may belong to a record that could not be read.
   if (!deps_.records.has_unreadable_rows()) deps_.remover.start_removing_orphans();
+  co_return Result<>{};
 }
 
 // This saves the first container the wait. After a failure, each start reports the error again.

@@ -25,9 +25,9 @@ class ContainerAdopter {
   };
   explicit ContainerAdopter(Deps deps) : deps_(deps) {}
 
-  // With `stop_within_seconds` (live-restore is off), also stops the containers that a killed daemon left
-  // running.
-  Task<void> run(std::optional<int> stop_within_seconds);
+  // Also begins to watch for exits, and fails only if that does. With `stop_within_seconds` (live-restore is
+  // off), it stops the containers that a killed daemon left running.
+  Task<Result<>> run(std::optional<int> stop_within_seconds);
 
  private:
   Task<void> load_default_apparmor_profile();

@@ -32,7 +32,7 @@ class Containers {
   ~Containers();
 
   Result<> load();
-  Task<void> adopt(std::optional<int> stop_within_seconds = std::nullopt) {
+  Task<Result<>> adopt(std::optional<int> stop_within_seconds = std::nullopt) {
     return adopter_.run(stop_within_seconds);
   }
   // Writes all pending records, and starts no more work. Running containers are not affected.

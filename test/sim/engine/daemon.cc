@@ -75,11 +75,10 @@ Task<Result<>> Daemon::start_services() {
   CO_TRYV(networks.load());
   CO_TRYV(volumes.load());
   CO_TRYV(containers.load());
-  CO_TRYV(runtime.watch_exits());
   const auto has_process = [](const auto& entry) { return entry.second->record.state.pid > 0; };
   CO_TRYV(co_await networks.setup(std::ranges::any_of(containers.all(), has_process)));
   co_await images.recover();
-  co_await containers.adopt();
+  CO_TRYV(co_await containers.adopt());
 
   if (!networks.find(kUserNetwork)) {
     Network network;
