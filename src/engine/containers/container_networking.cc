@@ -64,7 +64,7 @@ Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
     CO_TRY(auto owner, deps_.namespaces.network_namespace_owner(draft));
     CO_TRYV(co_await networks.kernel().create_namespace(networks.namespace_path(draft.id), std::move(owner)));
     CO_TRYV(co_await create_interfaces(draft));
-    CO_TRYV(co_await publish_ports(live, draft, requested_ports(draft)));
+    CO_TRYV(co_await publish_ports(live, draft, requested_ports(draft), Records::Write::kRequired));
     if (uses_embedded_resolver(resolver_of(draft, networks)))
       CO_TRYV(co_await networks.resolver().start(draft));
   }
@@ -98,11 +98,15 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
 }
 
 Task<Result<>> ContainerNetworking::publish_ports(LivePtr live, Container& draft,
-                                                  std::vector<PortRequest> requests) {
+                                                  std::vector<PortRequest> requests, Records::Write write) {
   const auto target = deps_.networks.ports().target_of(draft);
   if (requests.empty() || !target.has_address()) co_return Result<>{};
   CO_TRY(draft.ports, deps_.networks.ports().reserve(draft, target, requests));
-  CO_TRYV(deps_.records.update(live, [&draft](Container& record) { copy_network_state(record, draft); }));
+  if (write == Records::Write::kRequired) {
+    CO_TRYV(deps_.records.update(live, [&draft](Container& record) { copy_network_state(record, draft); }));
+  } else {
+    store_best_effort(live, draft);
+  }
   co_return co_await deps_.networks.kernel().publish(draft.ports);
 }
 
@@ -122,8 +126,9 @@ Task<void> ContainerNetworking::tear_down(Container& draft) {
 }
 
 // Updates the default routes, the published ports and the files in /etc after a connect or disconnect. The
-// host port numbers stay the same.
-Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft) {
+// host port numbers stay the same. A caller that cannot undo its change must not require the write, or a full
+// disk would leave the container without its ports.
+Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft, Records::Write write) {
   Networks& networks = deps_.networks;
   CO_TRYV(co_await networks.endpoints().update_default_routes(draft));
   // The host's resolver may have changed since the start.
@@ -140,12 +145,7 @@ Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft) {
       requests.push_back({port.host_ip, port.protocol, port.port, port.host_port, port.host_port});
     if (requests.empty()) requests = requested_ports(draft);
     co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
-    if (!requests.empty() && target.has_address()) {
-      CO_TRY(draft.ports, networks.ports().reserve(draft, target, requests));
-      // The old rules are already gone, so a full disk must not prevent the new ones.
-      store_best_effort(live, draft);
-      CO_TRYV(co_await networks.kernel().publish(draft.ports));
-    }
+    CO_TRYV(co_await publish_ports(live, draft, std::move(requests), write));
   }
   co_return deps_.etc_files.write(draft);
 }
@@ -219,7 +219,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   const auto complete = [&]() -> Task<Result<>> {
     if (name != "bridge") CO_TRYV(co_await networks.resolver().start(draft));
     CO_TRYV(co_await networks.wait_for_swarm_connectivity(draft));
-    CO_TRYV(co_await reconcile(live, draft));
+    CO_TRYV(co_await reconcile(live, draft, Records::Write::kRequired));
     co_return deps_.records.update(live, [&](Container& record) { copy_network_state(record, draft); });
   };
   const auto result = co_await complete();
@@ -229,7 +229,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
     // The client gets the original error, which a failure of the rollback would only hide.
     draft.networks.erase(name);
     (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index, false);
-    (void)co_await reconcile(live, draft);
+    (void)co_await reconcile(live, draft, Records::Write::kImmediate);
     store_best_effort(live, draft);
   }
   co_return result;
@@ -262,7 +262,7 @@ Task<void> ContainerNetworking::disconnect_running(LivePtr live, std::string nam
   Endpoint endpoint = std::move(draft.networks.extract(name).mapped());
   // The address is released even if the interface cannot be removed, which then ends with the namespace.
   (void)co_await deps_.networks.endpoints().disconnect(draft, name, endpoint, endpoint.index, false);
-  if (auto reconciled = co_await reconcile(live, draft); !reconciled)
+  if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
     log::warn("failed to update the container's network configuration after a disconnect",
               {{"container", draft.id}, {"error", reconciled.error().message}});
   store_best_effort(live, draft);
@@ -299,7 +299,7 @@ Task<void> ContainerNetworking::adopt(LivePtr live) {
     reconnected |= restored.value_or(false);
   }
   if (reconnected) {
-    if (auto reconciled = co_await reconcile(live, draft); !reconciled)
+    if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
       log::warn("failed to update the container's network configuration after a reconnect",
                 {{"container", c.id}, {"error", reconciled.error().message}});
     store_best_effort(live, draft);

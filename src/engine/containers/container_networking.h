@@ -1,6 +1,6 @@
 // Connects a container to its networks and publishes its ports, at its start and while it runs, and undoes
-// that after its exit. Host ports are stored before they are published, so that a crash cannot leave a rule
-// behind.
+// that after its exit. New host ports are stored before they are published, so that a crash cannot leave a
+// rule behind.
 //
 // A parameter named `draft` is a copy of the record, whose networks and ports the caller stores afterwards.
 #pragma once
@@ -43,8 +43,9 @@ class ContainerNetworking final : public StaticAllocations {
 
  private:
   Task<Result<>> create_interfaces(Container& draft);
-  Task<Result<>> publish_ports(LivePtr live, Container& draft, std::vector<PortRequest> requests);
-  Task<Result<>> reconcile(LivePtr live, Container& draft);
+  Task<Result<>> publish_ports(LivePtr live, Container& draft, std::vector<PortRequest> requests,
+                               Records::Write write);
+  Task<Result<>> reconcile(LivePtr live, Container& draft, Records::Write write);
   Task<Result<>> connect_running(LivePtr live, std::string name, Endpoint endpoint);
   Task<void> disconnect_running(LivePtr live, std::string name);
   void store_best_effort(const LivePtr& live, const Container& draft);
