@@ -277,9 +277,15 @@ Task<Result<bool>> NetworkEndpoints::restore(const Container& container, const s
   deps_.registry.remove_member(network.id, container.id);  // Frees the address for the new endpoint.
   Endpoint restored = endpoint;
   restored.ipam = {endpoint.ip_address, endpoint.ip6_address};
-  CO_TRYV(
-      co_await attach_endpoint(container, network_name, restored, endpoint.index, {}, endpoint.ip_address));
+  const auto attached =
+      co_await attach_endpoint(container, network_name, restored, endpoint.index, {}, endpoint.ip_address);
+  if (!attached) {
+    adopt(container, network_name, endpoint);  // The record and its port rules still have the address.
+    co_return fail(attached.error());
+  }
+  // The addresses were requested only for this restore. The next run may get others.
   restored.ipam = endpoint.ipam;
+  restored.requested_mac = endpoint.requested_mac;
   endpoint = std::move(restored);
   co_return true;
 }
