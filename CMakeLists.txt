@@ -8,6 +8,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS VERSION)
 project(panal VERSION ${panal_version} LANGUAGES C CXX)
 
 set(PANAL_SANITIZE "" CACHE STRING "address (AddressSanitizer and UndefinedBehaviorSanitizer) or thread (ThreadSanitizer)")
+option(PANAL_COVERAGE "Count the executed lines, for test/coverage" OFF)
 option(PANAL_FUZZ "Build the libFuzzer targets in test/fuzz" OFF)
 option(PANAL_BATCHES "Use unity builds, which halve the time of a full build but slow down incremental builds" OFF)
 option(PANAL_WERROR "Treat compiler warnings as errors" OFF)

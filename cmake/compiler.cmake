@@ -1,4 +1,4 @@
-# The compiler, the build types and the flags of all targets.
+# The compiler and the flags of all targets.
 
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
   message(FATAL_ERROR "Panal needs clang 19 or newer (GCC 12 miscompiles coroutines); run scripts/setup")
@@ -9,13 +9,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
-if(NOT CMAKE_BUILD_TYPE)
-  set(CMAKE_BUILD_TYPE Release)
-endif()
-set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")
-# Quick is for tests. It compiles faster, but the programs are slower and stack traces have no line numbers.
-set(CMAKE_CXX_FLAGS_QUICK "-O0 -g0")
-set(CMAKE_C_FLAGS_QUICK "-O1")
+include(cmake/build_types.cmake)
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -48,6 +42,13 @@ endif()
 if(PANAL_SANITIZE)
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
   add_compile_options(-g1)  # Reports need line numbers.
+endif()
+if(PANAL_COVERAGE)
+  # The counters live in a mapped file (%c), so they survive SIGKILL and the sandbox of panal-unpack. All processes of one program
+  # share that file (%m).
+  set(coverage -fprofile-instr-generate=${CMAKE_BINARY_DIR}/profiles/%c%m.profraw)
+  add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:${coverage};-fcoverage-mapping>" "SHELL:-mllvm -runtime-counter-relocation")
+  add_link_options($<$<LINK_LANGUAGE:CXX>:${coverage}>)
 endif()
 if(PANAL_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)

@@ -1,7 +1,8 @@
 # Defines panal_layer(), which builds a directory of src/ as a static library with a precompiled header and optional unity builds.
 
 set(common_headers <fmt/core.h> <boost/json.hpp> <functional> <map> <memory> <string> <vector> <expected> <coroutine> <chrono> <set>
-    <list> <deque> <optional> <variant> <algorithm> <array> <unordered_map>)
+    <list> <deque> <optional> <variant> <algorithm> <array> <unordered_map> <filesystem> <span> <charconv> <cmath> <thread>
+    <mutex> <condition_variable>)
 add_library(pch OBJECT src/base/pch.cc)
 target_precompile_headers(pch PRIVATE ${common_headers})
 
@@ -10,7 +11,8 @@ if(PANAL_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Quick)
   set(optimized_layers base raft store swarm)
   add_library(pch_optimized OBJECT src/base/pch.cc)
   target_precompile_headers(pch_optimized PRIVATE ${common_headers})
-  target_compile_options(pch_optimized PRIVATE -O1)
+  set(light_optimization -O1 "SHELL:-mllvm -inline-threshold=15")
+  target_compile_options(pch_optimized PRIVATE ${light_optimization})
 endif()
 
 # Files of these layers spend half of their compile time in the same project headers, so each layer precompiles them too.
@@ -54,7 +56,7 @@ function(panal_library name sources)
     list(TRANSFORM ${name}_headers PREPEND ${CMAKE_SOURCE_DIR}/src/)
     target_precompile_headers(panal_${name} PRIVATE ${common_headers} ${${name}_headers})
   elseif(name IN_LIST optimized_layers)
-    target_compile_options(panal_${name} PRIVATE -O1)
+    target_compile_options(panal_${name} PRIVATE ${light_optimization})
     target_precompile_headers(panal_${name} REUSE_FROM pch_optimized)
   else()
     target_precompile_headers(panal_${name} REUSE_FROM pch)
