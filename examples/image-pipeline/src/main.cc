@@ -6,6 +6,7 @@
 
 #include "commands.h"
 #include "filters.h"
+#include "number.h"
 #include "redis.h"
 
 using namespace pipeline;
@@ -42,5 +43,6 @@ int main(int argc, char** argv) {
   if (args.size() < 3) return send_samples(arg(1, "images"));
   const bool has_count = args.size() == 5 && args[3] == "--count";
   if (args.size() != 3 && !has_count) return usage();
-  return process_directory(args[1], args[2], has_count ? std::atoi(args[4].c_str()) : 0);
+  const auto count = parse_number<int>(arg(4, "0"));
+  return count ? process_directory(args[1], args[2], *count) : usage();
 }

@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <thread>
 
+#include "number.h"
+
 namespace pipeline {
 
 using namespace std::chrono_literals;
@@ -29,7 +31,7 @@ Redis::Redis() {
   const std::string address = configured ? configured : "redis:6379";
   const size_t colon = address.rfind(':');
   host_ = address.substr(0, colon);
-  if (colon != std::string::npos) port_ = std::atoi(address.c_str() + colon + 1);
+  if (colon != std::string::npos) port_ = parse_number<int>(address.substr(colon + 1)).value_or(0);
 }
 
 Redis::~Redis() {
@@ -90,7 +92,7 @@ std::string Redis::text(const Arguments& args) {
 
 long long Redis::number(const Arguments& args) {
   const Reply reply = command(args);
-  return reply->type == REDIS_REPLY_STRING ? std::atoll(reply->str) : reply->integer;
+  return reply->type == REDIS_REPLY_STRING ? parse_number<long long>(reply->str).value_or(0) : reply->integer;
 }
 
 std::vector<std::string> Redis::list(const Arguments& args) {

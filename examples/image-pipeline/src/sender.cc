@@ -97,6 +97,7 @@ int process_directory(const std::string& dir, const std::string& out_dir, int co
   }
   fs::create_directories(out_dir);
   std::vector<Picture> pictures;
+  pictures.reserve(files.size());
   for (const fs::path& file : files) pictures.push_back({sanitize_name(file.stem()), file, "", filters()});
   const size_t expected = pictures.size() * filters().size();
   std::printf("%zu pictures, %zu tasks\n", files.size(), expected);
@@ -157,6 +158,7 @@ struct Trial {
 
 Trial run_trial(Queue& queue, const std::string& picture) {
   std::vector<Picture> pictures;
+  pictures.reserve(kTestPictures);
   for (size_t i = 0; i < kTestPictures; ++i)
     pictures.push_back({"test", "", picture, {filters()[i % filters().size()]}});
   Batch batch(queue, pictures);

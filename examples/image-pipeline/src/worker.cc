@@ -10,6 +10,7 @@
 
 #include "commands.h"
 #include "filters.h"
+#include "number.h"
 #include "queue.h"
 
 namespace pipeline {
@@ -85,7 +86,7 @@ int run_worker() {
   const std::string worker = worker_name();
   const std::string node = node_name();
   const char* pause = std::getenv("PAUSE_MS");
-  const auto pause_ms = std::chrono::milliseconds(pause ? std::atoi(pause) : 0);
+  const auto pause_ms = std::chrono::milliseconds(parse_number<int>(pause ? pause : "").value_or(0));
   // Warm up libvips, so that the first task does not pay for its initialization.
   const std::string picture = generate_picture();
   for (const std::string& filter : filters()) apply_filter(filter, picture);
