@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "base/text.h"
 
 namespace panal::netlink {
 
@@ -71,7 +72,10 @@ inline Result<Address> parse_address(const std::string& text) {
   } else if (::inet_pton(AF_INET, ip.c_str(), a.bytes.data()) != 1) {
     return fail(Code::kInvalid, "invalid address: " + text);
   }
-  if (slash != std::string::npos) a.prefix = std::atoi(text.c_str() + slash + 1);
+  if (slash == std::string::npos) return a;
+  const auto prefix = parse_int(text.substr(slash + 1));
+  if (!prefix || *prefix < 0 || *prefix > a.prefix) return fail(Code::kInvalid, "invalid address: " + text);
+  a.prefix = static_cast<int>(*prefix);
   return a;
 }
 

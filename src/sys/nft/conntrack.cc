@@ -69,6 +69,8 @@ Flow flow_of(const nlmsghdr* h) {
       case CTA_STATUS:
         flow.status = ntohl(mnl_attr_get_u32(a));
         break;
+      default:
+        break;
     }
   });
   return flow;

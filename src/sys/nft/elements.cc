@@ -7,6 +7,8 @@
 
 #include <array>
 
+#include "sys/netlink/message.h"
+
 namespace panal::nft {
 
 Bytes& Bytes::ip4(const std::string& address) {
@@ -40,9 +42,8 @@ Bytes& Bytes::u16(uint16_t v) {
   return *this;
 }
 Bytes& Bytes::mac(const std::string& text) {
-  std::array<uint8_t, 6> b{};
-  std::sscanf(text.c_str(), "%hhx:%hhx:%hhx:%hhx:%hhx:%hhx", &b[0], &b[1], &b[2], &b[3], &b[4], &b[5]);
-  data_.append(reinterpret_cast<const char*>(b.data()), 6);
+  const netlink::Mac mac = netlink::parse_mac(text);
+  data_.append(mac.bytes.begin(), mac.bytes.end());
   return *this;
 }
 Bytes& Bytes::ifname(const std::string& name) {
