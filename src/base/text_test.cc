@@ -17,7 +17,7 @@ TEST_CASE("join reverses split") {
 }
 
 TEST_CASE("base64 and URL encoding round-trip arbitrary bytes") {
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(cert-msc51-cpp): the test must be reproducible.
   for (size_t size = 0; size < 70; ++size) {
     std::string bytes(size, '\0');
     for (char& c : bytes) c = static_cast<char>(random());
@@ -64,8 +64,8 @@ TEST_CASE("sizes are formatted and parsed as in Docker") {
   CHECK(human_size(1234567) == "1.235MB");
   CHECK(human_size(5e18) == "5000PB");
   CHECK(parse_bytes("4096") == 4096);
-  CHECK(parse_bytes("256m") == 256ll << 20);
-  CHECK(parse_bytes("1.5G") == 3ll << 29);
+  CHECK(parse_bytes("256m") == 256LL << 20);
+  CHECK(parse_bytes("1.5G") == 3LL << 29);
   CHECK(parse_bytes("1kb") == 1024);
   CHECK(parse_bytes("1KiB") == 1024);
   CHECK(parse_bytes("10b") == 10);

@@ -7,7 +7,7 @@
 namespace panal {
 
 TEST_CASE("a join token round-trips any fingerprint") {
-  std::mt19937 rng(1);
+  std::mt19937 rng(1);  // NOLINT(cert-msc51-cpp): the test must be reproducible.
   for (int i = 0; i < 300; ++i) {
     std::string fingerprint;
     for (int k = 0; k < 64; ++k)

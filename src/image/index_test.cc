@@ -8,6 +8,7 @@ namespace panal {
 
 static std::string chosen_platform(const std::vector<ImagePlatform>& actual, const std::string& wanted) {
   std::vector<IndexEntry> entries;
+  entries.reserve(actual.size());
   for (const auto& p : actual) entries.push_back({"", p.text(), 0, p});
   const auto* best = choose_platform(entries, parse_platform(wanted).value());
   return best ? best->digest : "none";

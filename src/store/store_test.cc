@@ -13,7 +13,7 @@ Node full_node() {
   Node n;
   n.meta = {"node1", 7, kTime, kTime + 1s};
   n.spec = {"name", {{"zone", "a"}}, NodeRole::kManager, Availability::kDrain};
-  n.description = {"host", "aarch64", "linux", "0.1", 4'000'000'000, 1ll << 40, {{"engine", "label"}}};
+  n.description = {"host", "aarch64", "linux", "0.1", 4'000'000'000, 1LL << 40, {{"engine", "label"}}};
   n.state = NodeState::kDisconnected;
   n.message = "gone";
   n.address = "192.0.2.1";

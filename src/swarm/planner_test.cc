@@ -23,6 +23,7 @@ std::string choose_node_exhaustively(const Store& store, const ClusterTask& task
   };
   const auto paths = [&](const Node& n) {
     std::vector<std::string> out;
+    out.reserve(task.spec.placement.spread.size());
     for (const auto& key : task.spec.placement.spread)
       out.push_back((out.empty() ? "" : out.back()) + "/" + node_attribute(key, n));
     return out;

@@ -144,6 +144,7 @@ class Trial {
     auto& c = cluster_;
     for (const auto& id : [&] {
            std::vector<std::string> ids;
+           ids.reserve(c.store.nodes.size());
            for (auto& [i, n] : c.store.nodes) ids.push_back(i);
            return ids;
          }())

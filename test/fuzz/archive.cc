@@ -67,7 +67,7 @@ extern "C" int LLVMFuzzerInitialize(int*, char***) {
   const rlimit limit{1 << 20, 1 << 20};  // Bound the output of a compression bomb.
   MUST(::setrlimit(RLIMIT_FSIZE, &limit) == 0 && std::signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
   ::umask(0);
-  std::freopen("/dev/null", "w", stdout);
+  MUST(std::freopen("/dev/null", "w", stdout) != nullptr);
   return 0;
 }
 

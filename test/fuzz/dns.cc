@@ -21,8 +21,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!query) return 0;
   MUST(query->name.size() <= 320);
   (void)address_of_reverse_name(query->name);
-  const std::string response = dns_address_response(packet, {"10.0.0.1", "10.0.0.2"}),
-                    ptr_response = dns_ptr_response(packet, query->name);
+  const std::string response = dns_address_response(packet, {"10.0.0.1", "10.0.0.2"});
+  MUST(dns_ptr_response(packet, query->name).starts_with(packet.substr(0, 2)));
   MUST(response.substr(0, 2) == packet.substr(0, 2));
   MUST(response.size() <= size + 32);
   MUST(dns_address_response(packet, {}).size() <= size);

@@ -1,6 +1,7 @@
 #include "sim/network.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "io/dial_error.h"
 
@@ -201,7 +202,10 @@ class StreamEnd final : public RpcStream {
 
 int SimNetwork::node_of(const std::string& address) {
   const size_t dot = address.rfind('.');
-  return dot == std::string::npos ? -1 : std::atoi(address.c_str() + dot + 1) - 1;
+  if (dot == std::string::npos) return -1;
+  int last_octet = 0;  // A port may follow it.
+  std::from_chars(address.data() + dot + 1, address.data() + address.size(), last_octet);
+  return last_octet - 1;
 }
 
 Duration SimNetwork::latency() {

@@ -51,6 +51,7 @@ struct Store {
   size_t acknowledged = 0;
   void append(Index from, std::vector<std::string> commands, raft::Term term = 1) {
     std::vector<Entry> entries;
+    entries.reserve(commands.size());
     for (auto& w : commands) entries.push_back({term, EntryType::kCommand, w});
     disk->append(from, entries, raft::Disk::WriteMode::kAsync,
                  [this](Result<> r) { acknowledged += r.has_value(); });
@@ -328,7 +329,7 @@ TEST_CASE("appends are acknowledged in order and none before it is written") {
   s.load();
   std::vector<int> order;
   for (int i = 0; i < 5; ++i)
-    s.disk->append(static_cast<Index>(i + 1), {{1, EntryType::kCommand, "x"}}, raft::Disk::WriteMode::kAsync,
+    s.disk->append(static_cast<Index>(i) + 1, {{1, EntryType::kCommand, "x"}}, raft::Disk::WriteMode::kAsync,
                    [&order, i](Result<>) { order.push_back(i); });
   CHECK(order.empty());
   s.loop.run();

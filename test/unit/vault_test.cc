@@ -61,6 +61,7 @@ TEST_CASE("a locked vault opens with the last unlock key only") {
   const SealPtr seal = node.vault->create_seal().value();
   const std::string plain = node.keys();
   REQUIRE(node.vault->set_unlock_key("first", 5));
+  CHECK(node.keys() != plain);
   CHECK(node.vault->create_seal());  // The vault stays usable.
   node.start();
   CHECK(node.vault->locked());

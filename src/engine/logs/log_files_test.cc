@@ -62,7 +62,7 @@ struct FakeConmon {
   std::vector<int> read_remaining(LogReader& reader) {
     std::vector<int> out;
     do
-      while (auto l = reader.next()) out.push_back(std::atoi(l->text.c_str()));
+      while (auto l = reader.next()) out.push_back(std::stoi(l->text));
     while (advance(reader));
     return out;
   }
@@ -197,7 +197,7 @@ TEST_CASE("log files: a follower continues across rotations") {
   // A reader that has missed rotations continues with the oldest remaining file.
   LogReader lagging(conmon.path);
   REQUIRE(conmon.advance(lagging));
-  const int first = std::atoi(lagging.next()->text.c_str());
+  const int first = std::stoi(lagging.next()->text);
   for (int i = 0; i < 5; ++i) {
     conmon.write(2);
     conmon.rotate();

@@ -54,7 +54,7 @@ TEST_CASE("host ports: start-first keeps the old task if stopping it would not h
     c.settle();
     const std::string old = c.running(id).at(0).meta.id;
     if (lacks_memory)
-      s.task.reservations.memory_bytes = 1ll << 40;
+      s.task.reservations.memory_bytes = 1LL << 40;
     else
       s.ports.push_back({"", "tcp", "host", 81, 9000});
     c.update(id, s);

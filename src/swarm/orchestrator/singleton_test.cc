@@ -189,7 +189,7 @@ TEST_CASE("a history limit of -1 keeps all tasks") {
   for (int i = 0; i < 9; ++i) {
     c.settle();
     ServiceSpec s = c.store.services.at(id).spec;
-    s.task.force_update = static_cast<uint64_t>(i + 1);
+    s.task.force_update = static_cast<uint64_t>(i) + 1;
     c.update(id, s);
   }
   c.settle();

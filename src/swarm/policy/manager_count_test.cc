@@ -17,7 +17,7 @@ struct ManagedCluster : Cluster {
       Node node = store.nodes.at(id);
       if (*id == 'm') {
         node.spec.role = NodeRole::kManager;
-        node.raft_id = static_cast<uint64_t>(id[1]);
+        node.raft_id = static_cast<unsigned char>(id[1]);
       }
       if (std::string(id) == "w2") node.spec.labels[kManagerCandidateLabel] = "yes";
       put(Kind::kNode, node);

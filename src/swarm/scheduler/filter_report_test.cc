@@ -37,7 +37,7 @@ TEST_CASE("filter report: a constraint is described by what the node has or lack
 TEST_CASE("filter report: it names the missing resource") {
   Node node;
   node.description.nano_cpus = 4'000'000'000;
-  node.description.memory_bytes = 8ll << 30;
+  node.description.memory_bytes = 8LL << 30;
   node.description.generic_resources = {{"gpu", "", 1}};
   Reservations reserved;
   reserved.nano_cpus = 3'000'000'000;
@@ -45,7 +45,7 @@ TEST_CASE("filter report: it names the missing resource") {
   ResourceLimits requested;
   requested.generic = {{"gpu", "", 2}};
   CHECK(explain_resources(requested, node, reserved) == "lack 2 free gpu");
-  requested.memory_bytes = 9ll << 30;
+  requested.memory_bytes = 9LL << 30;
   CHECK(explain_resources(requested, node, reserved) == "lack 9 GiB of free memory");
   requested.nano_cpus = 1'500'000'000;
   CHECK(explain_resources(requested, node, reserved) == "lack 1.5 free CPUs");

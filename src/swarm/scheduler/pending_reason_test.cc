@@ -50,7 +50,7 @@ TEST_CASE("pending reason: memory, with the free and the needed amount") {
   Cluster c;
   c.add_node("a");
   ServiceSpec spec = c.make_spec("db", 2);
-  spec.task.reservations.memory_bytes = 5ll << 30;
+  spec.task.reservations.memory_bytes = 5LL << 30;
   const std::string id = c.add_service(spec);
   c.settle();
   const auto waiting = first_reason(c, id);

@@ -86,7 +86,7 @@ TEST_CASE("reservations never exceed a node's resources, and pending tasks repor
   c.scale(id, 4);
   c.settle();
   ServiceSpec memory = c.make_spec("big", 3);
-  memory.task.reservations.memory_bytes = 5ll << 30;
+  memory.task.reservations.memory_bytes = 5LL << 30;
   const auto big = c.add_service(memory);
   c.settle();
   CHECK(c.running(big).size() == 2);

@@ -82,7 +82,7 @@ class Cluster {
     node.description.architecture = "x86_64";
     node.state = NodeState::kReady;
     node.description.nano_cpus = 4'000'000'000;
-    node.description.memory_bytes = 8ll << 30,
+    node.description.memory_bytes = 8LL << 30,
     node.address = "192.0.2." + std::to_string(store.nodes.size() + 1);
     put(Kind::kNode, node);
     return store.nodes[id];

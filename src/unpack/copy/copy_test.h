@@ -70,6 +70,7 @@ struct CopyFixture {
   }
   std::vector<Fd> trees() const {
     std::vector<Fd> out;
+    out.reserve(job.trees.size());
     for (size_t i = 0; i < job.trees.size(); ++i)
       out.emplace_back(
           ::open(path_of(i ? "src" + std::to_string(i) : "src").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
