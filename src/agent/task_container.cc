@@ -47,6 +47,7 @@ std::vector<std::string> resource_variables(const std::vector<GenericResource>& 
   for (const auto& r : resources)
     by_kind[r.kind].push_back(r.name.empty() ? std::to_string(r.count) : r.name);
   std::vector<std::string> out;
+  out.reserve(by_kind.size());
   for (const auto& [kind, values] : by_kind)
     out.push_back("DOCKER_RESOURCE_" + upper(kind) + "=" + join(values, ","));
   return out;

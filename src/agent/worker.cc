@@ -20,6 +20,7 @@ void Worker::stop() {
 
 std::vector<std::pair<std::string, TaskStatus>> Worker::statuses() const {
   std::vector<std::pair<std::string, TaskStatus>> statuses;
+  statuses.reserve(tasks_.size());
   for (const auto& [id, local] : tasks_) statuses.emplace_back(id, local->status);
   for (const auto& [id, status] : attachments_)
     if (status.state != TaskState::kAssigned) statuses.emplace_back(id, status);

@@ -190,8 +190,10 @@ Result<> TreeRemover::leave_directory() {
 
 Result<> TreeRemover::run() {
   DIR* top = nullptr;
-  if (Fd fd(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)); fd)
-    if ((top = ::fdopendir(fd.get()))) fd.release();
+  if (Fd fd(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)); fd) {
+    top = ::fdopendir(fd.get());
+    if (top) fd.release();
+  }
   if (!top && errno == ENOENT) return {};
   if (!top && errno == ENOTDIR)  // The path, or one of its parents, is a file or a symlink.
     return ::unlink(path_.c_str()) == 0 || errno == ENOENT || errno == ENOTDIR ? Result<>{} : errno_error("");

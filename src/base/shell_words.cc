@@ -61,7 +61,8 @@ class CommandSplitter {
   bool consume_quoted(char quote) {
     for (++pos_; pos_ < text_.size(); ++pos_) {
       if (text_[pos_] == quote) return true;
-      if (text_[pos_] == '\\' && quote == '"' && ++pos_ == text_.size()) return false;
+      if (text_[pos_] == '\\' && quote == '"') ++pos_;
+      if (pos_ == text_.size()) return false;
       word_ += text_[pos_];
     }
     return false;

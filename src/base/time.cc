@@ -206,7 +206,7 @@ std::string format_go_duration(Duration duration) {
   if (duration < 1ms) return format_in_unit(duration, 1us) + "\u00b5s";
   if (duration < 1s) return format_in_unit(duration, 1ms) + "ms";
   const auto minutes = duration / 1min;
-  const std::string seconds = format_in_unit(duration % 1min, 1s) + "s";
+  std::string seconds = format_in_unit(duration % 1min, 1s) + "s";
   if (minutes == 0) return seconds;
   return minutes < 60 ? fmt::format("{}m{}", minutes, seconds)
                       : fmt::format("{}h{}m{}", minutes / 60, minutes % 60, seconds);

@@ -28,13 +28,14 @@ std::optional<std::string> normalize_integer(std::string text) {
   if (negative || digits.starts_with('+')) digits.remove_prefix(1);
   int base = 10;
   if (digits.size() > 1 && digits[0] == '0') {
-    const char prefix = digits[1] | 0x20;
+    const int prefix = digits[1] | 0x20;
     base = prefix == 'x' ? 16 : prefix == 'b' ? 2 : 8;
     digits.remove_prefix(prefix == 'x' || prefix == 'b' || prefix == 'o' ? 2 : 1);
   }
   uint64_t number = 0;
-  const char* end = digits.data() + digits.size();
-  const auto [parsed_end, error] = std::from_chars(digits.data(), end, number, base);
+  const char* begin = digits.data();
+  const char* end = begin + digits.size();
+  const auto [parsed_end, error] = std::from_chars(begin, end, number, base);
   if (digits.empty() || error != std::errc() || parsed_end != end) return std::nullopt;
   return (negative && number ? "-" : "") + std::to_string(number);
 }
@@ -49,8 +50,9 @@ std::optional<std::string> normalize_float(std::string text) {
   if (!is_number || unsigned_digits.find_first_not_of("0123456789.eE+-") != std::string_view::npos)
     return std::nullopt;
   double number = 0;
-  const char* end = digits.data() + digits.size();
-  const auto [parsed_end, error] = std::from_chars(digits.data(), end, number);
+  const char* begin = digits.data();
+  const char* end = begin + digits.size();
+  const auto [parsed_end, error] = std::from_chars(begin, end, number);
   if (error != std::errc() || parsed_end != end) return std::nullopt;
   return format_go_number(number);
 }

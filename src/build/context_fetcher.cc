@@ -60,7 +60,7 @@ Task<Result<std::string>> ContextFetcher::check_out(std::string remote, bool kee
   GitCheckoutOptions options;
   options.url = reference.url;
   options.ref = reference.ref;
-  options.commit = commit.empty() ? reference.commit : std::move(commit);
+  options.commit = commit.empty() ? reference.commit : commit;
   CO_TRY(options.dir, workspace_.new_dir("repository", 0755));
   options.keep_git_dir = reference.keep_git_dir.value_or(keep_git_dir);
   options.submodules = reference.submodules;

@@ -26,8 +26,10 @@ bool is_real_directory(const std::string& path) {
 bool has_real_parent_dirs(const std::string& upper_dir, const std::string& target) {
   std::string path = upper_dir;
   const auto components = split(target.substr(1), '/');
-  for (size_t i = 0; i + 1 < components.size(); ++i)
-    if (!is_real_directory(path += "/" + components[i])) return false;
+  for (size_t i = 0; i + 1 < components.size(); ++i) {
+    path += "/" + components[i];
+    if (!is_real_directory(path)) return false;
+  }
   return true;
 }
 

@@ -18,7 +18,7 @@ void RunMounts::add_host_path(const std::string& source, const std::string& targ
 
 // Exposes `path` of `root` at a new host path. Symlinks in `path` cannot leave `root`.
 Result<std::string> RunMounts::bind_inside(const std::string& root, const std::string& path) {
-  const std::string bind = deps_.workspace.new_path("bind");
+  std::string bind = deps_.workspace.new_path("bind");
   TRYV(layers_.bind_in_root(root, path, bind));
   binds_.push_back(bind);
   return bind;

@@ -22,7 +22,7 @@ static std::string shell_script(const Instruction& instruction) {
 
 // Only the client can grant access to the host's network, never the Dockerfile or a base image's ONBUILD.
 static Result<std::string> resolve_network_mode(const Instruction& instruction, const BuildRequest& request) {
-  const std::string network = instruction.flag("network");
+  std::string network = instruction.flag("network");
   if (network.empty() || network == "default") return request.network;
   if (network != "none" && network != "host")
     return fail(Code::kInvalid, "unsupported network mode " + network);

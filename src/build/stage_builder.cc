@@ -128,6 +128,7 @@ Result<std::string> StageBuilder::apply_config_instruction(const Instruction& in
   // The names and values of ENV see the variables as they were before it.
   TRY(std::string text, history_text(instruction, draft, escape, variables));
   std::vector<std::string> names;
+  names.reserve(instruction.pairs.size());
   for (const auto& [name, value] : instruction.pairs) names.push_back(state_.expand(name).value_or(name));
   TRYV(apply_instruction(draft, instruction, escape, variables));
   for (const auto& name : names) state_.arguments().on_env_assigned(name);

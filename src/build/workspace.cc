@@ -28,7 +28,7 @@ Task<void> BuildWorkspace::remove() {
 }
 
 Result<std::string> BuildWorkspace::new_dir(const std::string& kind, int mode) {
-  const std::string dir = new_path(kind);
+  std::string dir = new_path(kind);
   TRYV(make_dirs(dir, mode));
   return dir;
 }

@@ -66,7 +66,7 @@ Task<Result<HttpResponse>> ExternalCaClient::send(HttpClientRequest request) {
 
 Result<std::string> ExternalCaClient::verify(const HttpResponse& response, const Crypto::Subject& expected,
                                              const std::string& root) const {
-  TRY(const std::string certificate, parse_cfssl_response(response));
+  TRY(std::string certificate, parse_cfssl_response(response));
   const auto actual = crypto_.subject(certificate);
   if (!actual) return fail(Code::kInvalid, "its response contains no valid certificate");
   if (!crypto_.find_issuer(certificate, root))

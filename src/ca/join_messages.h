@@ -28,6 +28,7 @@ void fields(A& a, ManagerRow& r) {
 template <class A>
 void manager_list(A& a, std::string_view key, std::vector<std::pair<std::string, std::string>>& list) {
   std::vector<ManagerRow> rows;
+  rows.reserve(list.size());
   for (auto& [id, address] : list) rows.push_back({id, address});
   a(key, rows);
   list.clear();

@@ -241,6 +241,7 @@ static Result<Args> parse_global_flags(const std::vector<std::string>& argv) {
 static std::string find_bin_dir() {
   std::error_code error;
   auto program = std::filesystem::read_symlink("/proc/self/exe", error);
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): getauxval() returns addresses as integers.
   if (error) program = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
   if (error) program = std::filesystem::weakly_canonical(program, error);
   return program.parent_path();

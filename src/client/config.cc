@@ -71,7 +71,7 @@ Headers Config::headers() const {
 }
 
 Result<std::string> normalize_host(const std::string& host, bool tls) {
-  const std::string trimmed(trim(host));
+  std::string trimmed(trim(host));
   if (trimmed.empty()) return tls ? "tcp://localhost:2376" : "";
   const size_t scheme = trimmed.find("://");
   if (scheme == trimmed.npos) return trimmed.starts_with('/') ? "unix://" + trimmed : "tcp://" + trimmed;

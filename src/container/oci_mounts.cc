@@ -83,6 +83,7 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
   }
   // Pairs of destination and mount. They are sorted so that a parent is mounted before its children.
   std::vector<std::pair<std::string, Json>> ordered;
+  ordered.reserve(c.mounts.size());
   for (const auto& m : c.mounts) ordered.emplace_back(m.destination, mount_point_json(m, inputs));
   for (const auto& m : inputs.submounts) ordered.emplace_back(m.destination, mount_point_json(m, inputs));
   std::set<std::string> destinations;

@@ -15,6 +15,7 @@ namespace {
 // Every container may use these. The lists include the 32-bit variants.
 constexpr std::string_view kAllowed[] = {
     // Processes and threads
+    // NOLINTNEXTLINE(bugprone-suspicious-missing-comma): each element is a list that can span several lines.
     "fork vfork execve execveat exit exit_group wait4 waitid waitpid getpid getppid gettid getpgid getpgrp "
     "setpgid getsid setsid prctl set_tid_address get_thread_area set_thread_area get_robust_list "
     "set_robust_list rseq restart_syscall pidfd_open process_mrelease getrlimit ugetrlimit setrlimit "

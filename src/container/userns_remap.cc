@@ -23,7 +23,7 @@ std::optional<AccountEntry> find_entry(const std::string& text, auto&& matches) 
     const auto row = split(line, ':');
     const auto id = row.size() < 3 ? std::nullopt : parse_int(row[2]);
     if (!id || *id < 0 || *id > kMaxId) continue;
-    if (const AccountEntry found{row[0], static_cast<uint32_t>(*id)}; matches(found)) return found;
+    if (AccountEntry found{row[0], static_cast<uint32_t>(*id)}; matches(found)) return found;
   }
   return std::nullopt;
 }

@@ -9,6 +9,7 @@
 #include <sys/utsname.h>
 
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
 
 #include "base/fd.h"
@@ -52,9 +53,7 @@ HostFeatures host_limits(int cpus) {
   limits.blkio_weight_device = cgroup_is_v2() ? has_bfq() : limits.blkio_weight;
   limits.cpu_realtime = !cgroup_is_v2() && exists("/sys/fs/cgroup/cpu/cpu.rt_runtime_us");
   utsname kernel{};
-  int major = 0, minor = 0;
-  if (::uname(&kernel) == 0 && std::sscanf(kernel.release, "%d.%d", &major, &minor) == 2)
-    limits.recursive_read_only = major > 5 || (major == 5 && minor >= 12);
+  if (::uname(&kernel) == 0) limits.recursive_read_only = ::strverscmp(kernel.release, "5.12") >= 0;
   limits.apparmor = apparmor_enabled();
   limits.apparmor_default = limits.apparmor && apparmor_parser_exists();
   return limits;

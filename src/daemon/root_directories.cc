@@ -8,7 +8,7 @@
 namespace panal {
 
 std::string resolve_data_root(const std::string& configured) {
-  const std::string subdirectory = configured + "/panal";
+  std::string subdirectory = configured + "/panal";
   const bool has_docker_data = exists(configured + "/image") || exists(configured + "/volumes/metadata.db");
   if (!exists(subdirectory + "/node.db") && (!has_docker_data || exists(configured + "/node.db")))
     return configured;

@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cstdio>
+#include <cstring>
 
 #include "base/fd.h"
 #include "base/log.h"
@@ -75,9 +75,8 @@ static Result<IdMap> read_remap(const std::string& setting) {
 Result<IdMap> load_userns_remap(const DaemonOptions& options) {
   if (options.userns_remap.empty()) return IdMap{};
   utsname kernel{};
-  int major = 0, minor = 0;
-  if (::uname(&kernel) == 0 && std::sscanf(kernel.release, "%d.%d", &major, &minor) == 2 &&
-      (major < 5 || (major == 5 && minor < 19)))  // Linux 5.19 added overlayfs on ID-mapped layers.
+  // Linux 5.19 added overlayfs on ID-mapped layers.
+  if (::uname(&kernel) == 0 && ::strverscmp(kernel.release, "5.19") < 0)
     return fail(
         Code::kUnsupported,
         std::string("userns-remap requires Linux 5.19 or later, but this host runs ") + kernel.release);

@@ -56,7 +56,7 @@ Result<> BuildArguments::resolve_globals(const Dockerfile& file, const ImagePlat
   const auto seconds = parse_int(epoch);
   if (!seconds || *seconds < 0)
     return fail(Code::kInvalid, "invalid SOURCE_DATE_EPOCH: " + epoch.substr(0, 64));
-  source_date_epoch_ = *seconds;
+  source_date_epoch_ = seconds;
   return {};
 }
 

@@ -26,7 +26,7 @@ static std::string join_path(const std::string& base, const std::string& path) {
 
 // An empty path, such as an unset variable, leaves the directory as it is.
 static std::string next_workdir(const ImageDraft& draft, const std::string& path) {
-  const std::string current = draft.config.working_dir.empty() ? "/" : draft.config.working_dir;
+  std::string current = draft.config.working_dir.empty() ? "/" : draft.config.working_dir;
   if (path.empty()) return current;
   return draft.verbatim_workdir && path.starts_with('/') ? path : join_path(current, path);
 }

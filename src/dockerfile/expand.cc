@@ -228,7 +228,7 @@ class Expander {
     }
     const bool colon = text_[pos_] == ':';
     if (colon) ++pos_;
-    const char modifier = pos_ < text_.size() ? text_[pos_] : 0;
+    const char modifier = pos_ < text_.size() ? text_[pos_] : '\0';
     const bool missing = !current || (colon && current->empty());
     const auto is_doubled = [&] { return pos_ + 1 < text_.size() && text_[pos_ + 1] == modifier; };
     if (modifier == '-' || modifier == '+' || modifier == '?') {

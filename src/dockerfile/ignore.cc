@@ -21,8 +21,8 @@ static std::optional<bool> match_character_class(std::basic_string_view<Char> pa
   if (negated) ++p;
   bool found = false, any = false;
   const auto next = [&]() -> std::optional<Value> {
+    if (p < pattern.size() && pattern[p] == '\\') ++p;
     if (p >= pattern.size()) return std::nullopt;
-    if (pattern[p] == '\\' && ++p >= pattern.size()) return std::nullopt;
     return static_cast<Value>(pattern[p++]);
   };
   while (p < pattern.size() && (pattern[p] != ']' || !any)) {
@@ -33,7 +33,8 @@ static std::optional<bool> match_character_class(std::basic_string_view<Char> pa
     if (p < pattern.size() && pattern[p] == '-') {
       ++p;
       if (p >= pattern.size() || pattern[p] == ']') return std::nullopt;
-      if (!(high = next())) return std::nullopt;
+      high = next();
+      if (!high) return std::nullopt;
     }
     found |= *low <= static_cast<Value>(c) && static_cast<Value>(c) <= *high;
     any = true;

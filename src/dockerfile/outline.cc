@@ -135,6 +135,7 @@ Result<Outline> make_outline(const Dockerfile& file, std::string_view text, cons
 std::vector<TargetEntry> list_targets(const Dockerfile& file, std::string_view text) {
   const Descriptions descriptions(text);
   std::vector<TargetEntry> out;
+  out.reserve(file.stages.size());
   for (const auto& stage : file.stages)
     out.push_back({stage.name, descriptions.find(stage.name, stage.from.line), stage.base,
                    stage.from.flag("platform"), &stage == &file.stages.back(), stage.from.line});

@@ -32,6 +32,7 @@ static Result<size_t> find_target(const Dockerfile& file, const std::string& tar
   if (target.empty()) return file.stages.size() - 1;
   if (const auto found = find_stage(file, target, file.stages.size())) return *found;
   std::vector<std::string> names;
+  names.reserve(file.stages.size());
   for (const auto& stage : file.stages) names.push_back(stage.name);
   return fail(Code::kInvalid, "target stage \"" + target.substr(0, 128) + "\" could not be found" +
                                   did_you_mean(lower(target), names));

@@ -55,7 +55,7 @@ static size_t word_end(std::string_view text, size_t i, char escape) {
     if (c == escape && quote != '\'' && i + 1 < text.size())
       ++i;
     else if (quote)
-      quote = c == quote ? 0 : quote;
+      quote = c == quote ? '\0' : quote;
     else if (c == '"' || c == '\'')
       quote = c;
     else if (is_blank(c))
@@ -95,7 +95,7 @@ static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool&
   for (char quote = 0; i < word.size(); ++i) {
     const char c = word[i];
     if (quote ? c == quote : c == '"' || c == '\'') {
-      quote = quote ? 0 : c;
+      quote = quote ? '\0' : c;
       out.expand = false;
     } else if (!quote && c == '<')
       return std::nullopt;  // "<<<word" is a shell here-string

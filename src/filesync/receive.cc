@@ -334,7 +334,8 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
   std::map<std::string, std::string> out;
   size_t bytes = 0;
   const auto on_chunk = [&](uint32_t id, std::string data) -> Task<Result<>> {
-    if ((bytes += data.size()) > kMaxSmallFileBytes)
+    bytes += data.size();
+    if (bytes > kMaxSmallFileBytes)
       co_return fail(Code::kTooLarge, entries[id].path() + " is larger than 16 MiB");
     out[entries[id].path()] += data;
     co_return Result<>{};

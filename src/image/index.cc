@@ -57,7 +57,7 @@ ImagePlatform normalize_platform(ImagePlatform p) {
 }
 
 Result<ImagePlatform> parse_platform(std::string_view text) {
-  const ImagePlatform host = host_platform();
+  ImagePlatform host = host_platform();
   if (text.empty()) return host;
   const auto parts = split(text, '/');
   const auto invalid = [&] {
@@ -77,7 +77,7 @@ Result<ImagePlatform> parse_platform(std::string_view text) {
   if (lower(parts[0]) == "macos") return normalize_platform({"darwin", host.architecture, host.variant});
   for (const char* os : {"linux", "windows", "darwin", "freebsd"})
     if (lower(parts[0]) == os) return normalize_platform({os, host.architecture, host.variant});
-  const ImagePlatform architecture_only = normalize_platform({host.os, parts[0], ""});
+  ImagePlatform architecture_only = normalize_platform({host.os, parts[0], ""});
   for (const char* known :
        {"amd64", "arm64", "arm", "386", "ppc64le", "s390x", "riscv64", "mips64le", "mips64", "loong64"})
     if (architecture_only.architecture == known) return architecture_only;

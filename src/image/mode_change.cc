@@ -55,7 +55,7 @@ Result<ModeChange> ModeChange::parse(std::string_view text) {
       const auto copied = consume_prefix(rest, "ugo"), letters = consume_prefix(rest, "rwxXst");
       if (copied.size() > 1 || (!copied.empty() && !letters.empty()))
         return invalid("u, g or o after +, - or = cannot be combined with other letters");
-      clause.copy_from = copied.empty() ? 0 : copied[0];
+      clause.copy_from = copied.empty() ? '\0' : copied[0];
       const auto has = [&letters](char c) { return letters.contains(c); };
       clause.bits = (has('r') ? 0444 : 0) | (has('w') ? 0222 : 0) | (has('x') ? 0111 : 0) |
                     (has('s') ? 06000 : 0) | (has('t') ? 01000 : 0);

@@ -51,7 +51,7 @@ std::optional<HostPort> endpoint_of(std::string_view url) {
   const UrlParts parts = split_url(url);
   std::string_view authority = parts.authority;
   if (authority.ends_with(':')) authority.remove_suffix(1);
-  const auto endpoint = parse_host_port(lower(authority), lower(parts.scheme) == "https://" ? 443 : 80);
+  auto endpoint = parse_host_port(lower(authority), lower(parts.scheme) == "https://" ? 443 : 80);
   if (!endpoint || endpoint->host.empty()) return std::nullopt;
   return endpoint;
 }

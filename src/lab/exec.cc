@@ -16,7 +16,7 @@ namespace panal {
 // Creates a `docker` link to the Panal CLI. Its directory is last in PATH, so an installed docker takes
 // precedence.
 static Result<std::string> make_tools_dir(const std::string& dir, const std::string& bin) {
-  const std::string tools = dir + "/tools";
+  std::string tools = dir + "/tools";
   TRYV(make_dirs(tools, 0755));
   const std::string link = tools + "/docker";
   if (::symlink((bin + "/panal").c_str(), link.c_str()) != 0 && errno != EEXIST)
@@ -45,6 +45,7 @@ Result<int> run_on_node(const LabState& state, const std::string& bin_dir, const
     const char* path = std::getenv("PATH");
     ::setenv("PATH", (bin_dir + ":" + (path ? path : "/usr/bin:/bin") + ":" + tools).c_str(), 1);
     std::vector<char*> argv;
+    argv.reserve(command.size());
     for (std::string& arg : command) argv.push_back(arg.data());
     argv.push_back(nullptr);
     ::execvp(argv[0], argv.data());

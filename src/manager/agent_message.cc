@@ -28,6 +28,7 @@ void fields(A& a, UsageRow& r) {
 template <class A>
 void usage_field(A& a, AgentMessage& m) {
   std::vector<UsageRow> rows;
+  rows.reserve(m.usage.size());
   for (const auto& [id, usage] : m.usage) rows.push_back({id, usage});
   a.opt("Usage", rows);
   m.usage.clear();
@@ -36,6 +37,7 @@ void usage_field(A& a, AgentMessage& m) {
 template <class A>
 void fields(A& a, AgentMessage& m) {
   std::vector<StatusRow> rows;
+  rows.reserve(m.statuses.size());
   for (auto& [id, s] : m.statuses) rows.push_back({id, s});
   a.opt("Statuses", rows);
   a.opt("Ack", m.ack);
@@ -54,6 +56,7 @@ void fields(A& a, AgentMessage& m) {
   for (auto& r : rows) m.statuses.emplace_back(r.id, r.status);
 }
 std::string encode(const AgentMessage& m) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): fields() also modifies what it encodes.
   AgentMessage copy = m;
   return encode_json(copy);
 }

@@ -54,6 +54,7 @@ void fields(A& a, ConfigReference& r) {
 template <class R, class A>
 void references_field(A& a, std::string_view key, std::vector<NamedReference>& list) {
   std::vector<R> typed;
+  typed.reserve(list.size());
   for (auto& r : list) typed.push_back(R{r});
   a.opt(key, typed);
   list.assign(typed.begin(), typed.end());
@@ -171,6 +172,7 @@ void fields(A& a, Platform& p) {
 template <class A>
 void fields(A& a, Placement& p) {
   std::vector<PlacementPreference> preferences;
+  preferences.reserve(p.spread.size());
   for (auto& s : p.spread) preferences.push_back({{s}});
   a.opt("Constraints", p.constraints);
   a.opt("Preferences", preferences);

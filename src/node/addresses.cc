@@ -39,7 +39,7 @@ Result<HostPort> listen_address(const HostAddresses& host, const std::string& re
 
 Result<std::string> data_path_address(const HostAddresses& host, const std::string& requested) {
   if (requested.empty()) return requested;
-  TRY(const std::string address, interface_address(host, requested));
+  TRY(std::string address, interface_address(host, requested));
   if (!address.empty()) return address;
   if (is_ip(requested) && !is_unspecified_ip(requested)) return requested;
   return fail(Code::kInvalid, "data path address must be a non-zero IP address or network interface");

@@ -64,6 +64,7 @@ static int release_code_pages(struct dl_phdr_info* object, size_t size, void* pa
     if (segment->p_type != PT_LOAD || (segment->p_flags & PF_W)) continue;
     const size_t mask = *(const size_t*)page - 1, begin = (object->dlpi_addr + segment->p_vaddr) & ~mask,
                  end = (object->dlpi_addr + segment->p_vaddr + segment->p_memsz + mask) & ~mask;
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): ELF headers hold addresses as integers. */
     (void)madvise((void*)begin, end - begin, MADV_DONTNEED);
   }
   return 0;

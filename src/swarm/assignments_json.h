@@ -88,6 +88,7 @@ void fields(A& a, VipRow& r) {
 template <class R, class A>
 void pairs_field(A& a, std::string_view key, std::vector<std::pair<std::string, std::string>>& list) {
   std::vector<R> rows;
+  rows.reserve(list.size());
   for (auto& [x, y] : list) rows.push_back({x, y});
   a(key, rows);
   list.clear();

@@ -205,7 +205,7 @@ std::string format_line(const LogQuery& query, const LogRecord& record, const Cl
 class LogStream {
  public:
   LogStream(ApiDeps& deps, Call& call, LogQuery query, bool tty)
-      : deps_(deps), call_(call), query_(std::move(query)), tty_(tty) {}
+      : deps_(deps), call_(call), query_(query), tty_(tty) {}
 
   Task<Result<>> run(const FindSources& find) {
     call_.http.on_close([this] {
@@ -312,7 +312,7 @@ class LogStream {
 
 Task<Result<>> stream_logs(Api& api, Call& call, FindSources find, bool tty) {
   CO_TRY(LogQuery query, parse_log_query(call.request(), api.deps().loop.wall_now()));
-  LogStream stream(api.deps(), call, std::move(query), tty);
+  LogStream stream(api.deps(), call, query, tty);
   co_return co_await stream.run(find);
 }
 

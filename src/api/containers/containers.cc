@@ -143,7 +143,7 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
       return true;
   return std::ranges::any_of(c.config.exposed_ports, [&](const auto& exposed) {
     const size_t slash = exposed.first.find('/');
-    return matches("expose", std::atoi(exposed.first.c_str()),
+    return matches("expose", exposed_port_number(exposed.first),
                    slash == std::string::npos ? "tcp" : exposed.first.substr(slash + 1));
   });
 }

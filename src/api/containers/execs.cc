@@ -129,7 +129,7 @@ static Task<Result<>> start(Api& api, Call& call) {
     co_return Result<>{};
   }
   co_await wait_for_slow_client(deps.loop, call.request());
-  const auto running = *started;
+  const auto& running = *started;
   AttachStream* process = running ? running->attachment() : nullptr;
   if (!process) co_return Result<>{};
   std::string ignored;

@@ -7,7 +7,7 @@ namespace panal {
 static constexpr const char* kStatHeader = "X-Docker-Container-Path-Stat";
 
 static Result<std::string> path_param(const Call& call) {
-  const std::string path = call.request().param("path");
+  std::string path = call.request().param("path");
   if (path.empty()) return fail(Code::kInvalid, "bad parameter: path cannot be empty");
   if (path.find('\0') != std::string::npos)
     return fail(Code::kInvalid, "bad parameter: path contains a NUL byte");

@@ -49,7 +49,7 @@ class LogStreamer {
               LogWriter write, LogFlush flush)
       : deps_(deps),
         live_(std::move(live)),
-        query_(std::move(query)),
+        query_(query),
         is_cancelled_(std::move(is_cancelled)),
         write_(std::move(write)),
         flush_(std::move(flush)),
@@ -173,7 +173,7 @@ class LogStreamer {
 
 Task<Result<>> follow_log(ApiDeps& deps, LivePtr live, LogQuery query, std::function<bool()> is_cancelled,
                           LogWriter write, LogFlush flush) {
-  LogStreamer streamer(deps, std::move(live), std::move(query), std::move(is_cancelled), std::move(write),
+  LogStreamer streamer(deps, std::move(live), query, std::move(is_cancelled), std::move(write),
                        std::move(flush));
   co_return co_await streamer.run();
 }

@@ -23,7 +23,7 @@ std::string status_text(const Container& c, WallTime now) {
     case Phase::kExited:
       return "Exited (" + std::to_string(state.exit_code) + ") " + ago;
     case Phase::kRunning: {
-      const std::string up = "Up " + human_duration(now - state.started_at);
+      std::string up = "Up " + human_duration(now - state.started_at);
       if (state.health.empty()) return up;
       return up + (state.health == "starting" ? " (health: starting)" : " (" + state.health + ")");
     }
@@ -218,6 +218,10 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   return out;
 }
 
+int exposed_port_number(std::string_view key) {
+  return static_cast<int>(parse_int(key.substr(0, key.find_first_of("-/"))).value_or(0));
+}
+
 Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links) {
   JsonArray ports, mounts;
   const bool up = is_up(c.state.phase);
@@ -234,7 +238,7 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
     const std::string port = lower(exposed);
     const size_t slash = port.find('/');
     if (up && !published.contains(port))
-      ports.push_back(JsonObject{{"PrivatePort", std::atoi(port.c_str())},
+      ports.push_back(JsonObject{{"PrivatePort", exposed_port_number(port)},
                                  {"Type", slash == std::string::npos ? "tcp" : port.substr(slash + 1)}});
   }
   for (const auto& m : c.mounts)

@@ -58,6 +58,7 @@ void write_services(Exposition& out, const Store& store, const ClusterCounters& 
 
   // Every reason starts at zero. Otherwise increase() would miss the first failure of each kind.
   std::vector<MetricLabels> reasons;
+  reasons.reserve(kFailureReasonNames.size());
   for (const auto name : kFailureReasonNames) reasons.push_back({{"reason", name}});
   out.metric("panal_service_task_failures_total", kCounter, "Task failures since this manager started.");
   for (const auto& row : rows) {

@@ -195,7 +195,7 @@ class TemplateExecutor {
     const Operand& first = command.operands[0];
     if (first.kind == Operand::kFunction) {
       TRY(Json value, evaluate_call(command, dot, piped));
-      return evaluate_fields(std::move(value), first);
+      return evaluate_fields(value, first);
     }
     if (command.operands.size() == 1 && !piped) return evaluate_operand(first, dot);
     const auto method = first.fields.empty() ? functions_.end() : functions_.find("." + first.fields.back());
@@ -249,11 +249,11 @@ class TemplateExecutor {
     if (operand.kind == Operand::kVariable) return evaluate_fields(*find_variable(operand.name), operand);
     if (operand.kind == Operand::kPipeline) {
       TRY(Json value, evaluate_pipeline(operand.pipeline[0], dot));
-      return evaluate_fields(std::move(value), operand);
+      return evaluate_fields(value, operand);
     }
     if (operand.kind == Operand::kFunction) {
       TRY(Json value, evaluate_call({{operand}}, dot, nullptr));
-      return evaluate_fields(std::move(value), operand);
+      return evaluate_fields(value, operand);
     }
     return evaluate_fields(dot, operand);
   }

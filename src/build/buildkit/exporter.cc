@@ -162,6 +162,7 @@ Task<Result<>> ResultExporter::export_layout(const BuildOutput& output, buildkit
   const std::string vertex = progress_.start_vertex("exporting to oci image format");
   ClientOciLayout layout(deps_.loop, deps_.images, deps_.layers, ClientContentStore(session_, "export"));
   std::vector<std::string> ids;
+  ids.reserve(images_.size());
   for (const auto& image : images_) ids.push_back(image.id);
   const auto written = is_multi_platform() ? co_await layout.write_index(ids, output.index_annotations)
                                            : co_await layout.write_image(ids[0]);

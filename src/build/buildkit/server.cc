@@ -127,7 +127,7 @@ BuildKitServer::SolvePtr BuildKitServer::find_or_create_solve(const std::string&
 }
 
 Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(buildkit::SolveRequest request) {
-  const SolvePtr solve = find_or_create_solve(request.ref());
+  SolvePtr solve = find_or_create_solve(request.ref());
   if (solve->request) return fail(Code::kConflict, "build " + request.ref() + " has already started");
   solve->request = std::move(request);
   solve->changed.notify(deps_.loop);

@@ -40,7 +40,7 @@ Result<std::string> resolve_destination(const std::string& path) {
   if (!open_resolved(AT_FDCWD, path.c_str(), O_PATH, RESOLVE_NO_MAGICLINKS) && errno == ELOOP)
     return invalid("a file descriptor");
   std::error_code error;
-  const std::string target = std::filesystem::canonical(path, error);
+  std::string target = std::filesystem::canonical(path, error);
   if (error) return fail(sys_error(error.value(), "invalid output path: resolve", path));
   return target;
 }

@@ -52,7 +52,7 @@ class TarExtractor {
   };
 
   std::string map_path(const char* entry_path) const {
-    const std::string path = clean_path(entry_path ? entry_path : "");
+    std::string path = clean_path(entry_path ? entry_path : "");
     std::string rest = path;
     if (!archive_root_.empty()) {
       if (path != archive_root_ && !path.starts_with(archive_root_ + "/")) return path;

@@ -120,7 +120,7 @@ static Result<client::Credentials> collect_credentials(const Session& session, c
   }
   if (!credentials.user.empty() && !credentials.password.empty()) return credentials;
   if (credentials.user.empty()) {
-    TRY(const client::Credentials stored, client::load_credentials(session.config, registry));
+    TRY(client::Credentials stored, client::load_credentials(session.config, registry));
     if (!stored.empty()) return stored;
   }
   if (!::isatty(0))

@@ -9,7 +9,7 @@ static Result<std::string> take_protocol(std::string& text) {
   const size_t slash = text.find('/');
   if (slash == text.npos) return "tcp";
   if (slash + 1 == text.size()) text += "tcp";
-  const std::string protocol = lower(text.substr(slash + 1));
+  std::string protocol = lower(text.substr(slash + 1));
   text.resize(slash);
   if (protocol != "tcp" && protocol != "udp" && protocol != "sctp")
     return fail(Code::kInvalid, "invalid proto: " + protocol);

@@ -19,7 +19,7 @@ std::string_view format_mode(const client::ServiceInfo& service) {
 }
 
 std::string format_replicas(const client::ServiceInfo& service) {
-  const std::string counts = fmt::format("{}/{}", service.running_tasks, service.desired_tasks);
+  std::string counts = fmt::format("{}/{}", service.running_tasks, service.desired_tasks);
   if (service.is_job()) {
     const int64_t total =
         service.is_global() ? service.desired_tasks + service.completed_tasks : service.total_completions;
@@ -33,6 +33,7 @@ std::string format_replicas(const client::ServiceInfo& service) {
 
 Result<int> print_services(Session& session, const std::vector<client::ServiceInfo>& services) {
   std::vector<JsonObject> rows;
+  rows.reserve(services.size());
   for (const client::ServiceInfo& service : services)
     rows.push_back({{"ID", short_id(service.id)},
                     {"Image", service.image.substr(0, service.image.find('@'))},

@@ -58,6 +58,7 @@ std::vector<const TaskInfo*> newest_task_per_slot(const std::vector<TaskInfo>& t
     if (!newest || task.created > newest->created) newest = &task;
   }
   std::vector<const TaskInfo*> out;
+  out.reserve(by_slot.size());
   for (const auto& [slot, task] : by_slot) out.push_back(task);
   return out;
 }

@@ -50,9 +50,9 @@ std::string StallDetector::observe(const client::ServiceInfo& service,
   using UpdateState = client::ServiceInfo::UpdateState;
   const TaskSummary summary = summarize_tasks(tasks, service.is_job());
   if (!initial_failures_) initial_failures_ = summary.failed;
-  const std::string failure = summary.last_error.empty()
-                                  ? "its tasks did not start; use `panal service ps` to see their state"
-                                  : summary.last_error;
+  std::string failure = summary.last_error.empty()
+                            ? "its tasks did not start; use `panal service ps` to see their state"
+                            : summary.last_error;
 
   // A rollout applies its own failure action, and it pauses between batches.
   const bool is_rolling_out =

@@ -31,6 +31,7 @@ std::string NameResolver::task_name(const client::TaskInfo& task, bool resolve) 
 
 static std::string format_task_ports(const client::TaskInfo& task) {
   std::vector<std::string> out;
+  out.reserve(task.host_ports.size());
   for (const client::PublishedPort& port : task.host_ports)
     out.push_back("*:" + std::to_string(port.published) + "->" + std::to_string(port.target) + "/" +
                   port.protocol);

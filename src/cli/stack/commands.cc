@@ -66,6 +66,7 @@ Result<int> list_stacks(Session& session) {
   for (const client::ServiceInfo& service : services)
     ++counts[compose::label_value(service.labels, compose::kStackLabel)];
   std::vector<JsonObject> rows;
+  rows.reserve(counts.size());
   for (const auto& [name, count] : counts)
     rows.push_back(
         {{"Name", name}, {"Namespace", ""}, {"Orchestrator", "Swarm"}, {"Services", std::to_string(count)}});

@@ -95,6 +95,7 @@ std::vector<JsonObject> container_rows(const client::DiskUsage& usage) {
 
 std::vector<JsonObject> volume_rows(const client::DiskUsage& usage) {
   std::vector<JsonObject> out;
+  out.reserve(usage.volumes.size());
   for (const client::VolumeSummary& volume : usage.volumes)
     out.push_back({{"Links", std::to_string(volume.reference_count)},
                    {"Name", volume.name},
@@ -104,6 +105,7 @@ std::vector<JsonObject> volume_rows(const client::DiskUsage& usage) {
 
 std::vector<JsonObject> build_cache_rows(const client::DiskUsage& usage) {
   std::vector<JsonObject> out;
+  out.reserve(usage.build_cache.size());
   for (const client::BuildCacheRecord& record : usage.build_cache)
     out.push_back({{"CacheType", record.type},
                    {"CreatedSince", format_time_since(record.created) + " ago"},

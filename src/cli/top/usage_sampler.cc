@@ -38,6 +38,7 @@ void UsageSampler::sample(const std::vector<std::string>& containers) {
   };
   {
     std::vector<std::jthread> threads;
+    threads.reserve(std::min(count, kMaxParallelSamples));
     for (size_t i = 0; i < std::min(count, kMaxParallelSamples); ++i) threads.emplace_back(worker);
   }
   for (size_t i = 0; i < count; ++i) {

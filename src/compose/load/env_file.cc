@@ -25,7 +25,7 @@ bool is_octal(std::string_view text, size_t length) {
 
 bool is_blank_char(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\v' || c == '\f'; }
 bool is_name_char(unsigned char c) {
-  return isalnum(c) || std::string_view("_.-[]").contains(c) || c >= 0x80;
+  return isalnum(c) || std::string_view("_.-[]").contains(static_cast<char>(c)) || c >= 0x80;
 }
 
 std::string_view skip_blanks(std::string_view text) {

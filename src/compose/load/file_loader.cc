@@ -242,6 +242,7 @@ class FileLoader {
     const YamlNode* env_files = include.find("env_file");
     if (env_files) {
       std::vector<std::string> paths;
+      paths.reserve(env_files->items.size());
       for (const YamlNode& item : env_files->items)
         paths.push_back(resolve_path(scope_.dir, item.text, home));
       TRYV(add_env_files(include_scope.variables, paths, read_));

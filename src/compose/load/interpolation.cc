@@ -76,7 +76,7 @@ class Interpolator {
     if (length && rest.empty()) return value_of(name);
     const bool empty_is_set = !rest.starts_with(':');
     if (!empty_is_set) rest.remove_prefix(1);
-    const char op = rest.empty() ? 0 : rest[0];
+    const char op = rest.empty() ? '\0' : rest[0];
     if (!length || (op != '-' && op != '+' && op != '?'))
       return fail(Code::kInvalid, "${" + std::string(body) + "}");
     const auto value = lookup_.value(name);

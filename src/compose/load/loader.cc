@@ -47,7 +47,7 @@ Result<std::string> resolve_project_name(const LoadOptions& options, const Proje
   if (variable != files.variables.end() && !variable->second.empty())
     return validate_project_name(variable->second);
   TRY(const std::string declared, find_declared_name(files, read));
-  const std::string name = normalize_project_name(declared.empty() ? base_name(files.dir) : declared);
+  std::string name = normalize_project_name(declared.empty() ? base_name(files.dir) : declared);
   if (name.empty())
     return fail(Code::kInvalid,
                 "project name must not be empty: pass -p NAME, or set \"name\" in the Compose file");

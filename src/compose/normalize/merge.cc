@@ -45,8 +45,12 @@ void merge_subnets(YamlNode& base, YamlNode& overlay, const Field& field) {
   base.items.clear();
   for (YamlNode& item : overlay.items) {
     auto match = earlier.extract(item.text_of("subnet"));
-    if (match) merge_object(match.mapped(), std::move(item), field.fields);
-    base.items.push_back(match ? std::move(match.mapped()) : std::move(item));
+    if (match) {
+      merge_object(match.mapped(), std::move(item), field.fields);
+      base.items.push_back(std::move(match.mapped()));
+    } else {
+      base.items.push_back(std::move(item));
+    }
   }
 }
 

@@ -30,6 +30,7 @@ void for_each_list_item(YamlNode& object, Fields fields,
 // Two nodes have the same key if they have the same types and values. The order of map entries is ignored.
 std::string comparison_key(const YamlNode& node) {
   std::vector<std::string> children;
+  children.reserve(node.entries.size() + node.items.size());
   for (const YamlEntry& entry : node.entries)
     children.push_back(std::to_string(entry.key.size()) + ":" + entry.key + comparison_key(entry.value));
   std::ranges::sort(children);

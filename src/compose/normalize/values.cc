@@ -17,8 +17,9 @@ using Kind = YamlNode::Kind;
 
 std::optional<double> parse_finite_number(std::string_view text) {
   double number = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, number);
+  const char* begin = text.data();
+  const char* end = begin + text.size();
+  const auto [stop, error] = std::from_chars(begin, end, number);
   if (text.empty() || error != std::errc() || stop != end || !std::isfinite(number)) return std::nullopt;
   return number;
 }

@@ -21,6 +21,7 @@ std::string depends_on_label(const YamlNode& service) {
   const YamlNode* dependencies = service.find("depends_on");
   if (!dependencies) return "";
   std::vector<std::string> out;
+  out.reserve(dependencies->entries.size());
   for (const YamlEntry& entry : dependencies->entries)
     out.push_back(entry.key + ":" + entry.value.text_of("condition") + ":" +
                   (is_enabled(entry.value, "restart") ? "true" : "false"));

@@ -68,7 +68,7 @@ static Result<LogTarget> gelf_target(const Options& options) {
     if (std::string_view(key).ends_with("delay"))
       out.retry_delay = std::chrono::seconds(*n);
     else
-      out.max_retries = *n;
+      out.max_retries = n;
   }
   TRYV(parse_gelf_options(options));
   return out;
@@ -155,7 +155,7 @@ static Result<LogTarget> fluentd_target(const Options& options) {
     const auto n = parse_int(text);
     if (!n || *n < 0)
       return fail(Code::kInvalid, "strconv.ParseUint: parsing \"" + text + "\": invalid syntax");
-    out.max_retries = *n;
+    out.max_retries = n;
   }
   // The limit is validated but unused, because unsent entries wait in the log files.
   if (const std::string text = string_option(options, "fluentd-buffer-limit");

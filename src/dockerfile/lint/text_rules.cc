@@ -80,6 +80,7 @@ class DescriptionChecks {
   }
   void check_arguments(const Instruction& instruction) {
     std::vector<std::string> names;
+    names.reserve(instruction.pairs.size());
     for (const auto& [name, value] : instruction.pairs) names.push_back(name);
     check(instruction, names);
   }

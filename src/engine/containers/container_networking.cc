@@ -141,6 +141,7 @@ Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft, Re
   };
   if (draft.ports.empty() || !std::ranges::all_of(draft.ports, is_current)) {
     std::vector<PortRequest> requests;
+    requests.reserve(draft.ports.size());
     for (const auto& port : draft.ports)
       requests.push_back({port.host_ip, port.protocol, port.port, port.host_port, port.host_port});
     if (requests.empty()) requests = requested_ports(draft);

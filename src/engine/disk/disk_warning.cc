@@ -30,7 +30,7 @@ bool is_almost_full(const DiskSpace& space) {
 static std::string size_text(int64_t bytes) { return human_size(static_cast<double>(bytes)); }
 
 static std::string describe(const DiskConsumer& consumer) {
-  const std::string text = consumer.name + " " + size_text(consumer.size_bytes);
+  std::string text = consumer.name + " " + size_text(consumer.size_bytes);
   if (consumer.largest.empty()) return text;
   return fmt::format("{} (largest: {}, {})", text, consumer.largest, size_text(consumer.largest_bytes));
 }

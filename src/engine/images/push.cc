@@ -145,6 +145,7 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
                                                     ProgressCallback report) {
   Job job{.ref = ref, .content = std::move(content), .cancel = cancel, .report = std::move(report)};
   std::vector<std::string> blobs;
+  blobs.reserve(job.content.layers.size());
   for (const auto& layer : job.content.layers) blobs.push_back(layer.blob);
   const Images::Pin pin(images_, blobs);
   CO_TRYV(prepare(job));

@@ -107,6 +107,7 @@ Result<std::vector<ImageArchiveEntry>> archive_entries_for(const Images& images,
       entry.tags.insert(ref->familiar());
   }
   std::vector<ImageArchiveEntry> all;
+  all.reserve(entries_by_id.size());
   for (auto& [id, entry] : entries_by_id) all.push_back(std::move(entry));
   return all;
 }

@@ -54,7 +54,7 @@ constexpr std::array<bool, 256> plain_bytes() {
   std::array<bool, 256> out{};
   for (int c = 0x20; c < 0x7f; ++c) out[static_cast<size_t>(c)] = true;
   out[0x7f] = true;
-  for (const char c : {'"', '\\', '<', '>', '&'}) out[static_cast<size_t>(c)] = false;
+  for (const char c : {'"', '\\', '<', '>', '&'}) out[static_cast<unsigned char>(c)] = false;
   return out;
 }
 constexpr auto kPlain = plain_bytes();

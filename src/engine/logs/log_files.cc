@@ -116,6 +116,7 @@ std::vector<LogSegment> log_segments(const std::string& path) {
       files[highest == 0 ? 1 : highest + 2] = {highest == 0 ? 1 : highest + 2, path, false, true};
   }
   std::vector<LogSegment> out;
+  out.reserve(files.size());
   for (auto& [number, segment] : files) out.push_back(std::move(segment));
   return out;
 }

@@ -124,7 +124,7 @@ void LogForwarder::trim_positions() {
 }
 
 // Saves where the next daemon resumes. The write is atomic, because a truncated checkpoint would cause the
-// whole log to be sent again.
+// whole log to be sent again. If it fails, the previous checkpoint remains, and some entries are sent twice.
 void LogForwarder::save_checkpoint() {
   if (options_.should_stop() || container_.state.phase == Phase::kRemoving) return;
   const auto resume_point = joiner_.resume_point();
@@ -133,7 +133,7 @@ void LogForwarder::save_checkpoint() {
   const std::string temporary = options_.checkpoint_path + ".new";
   if (write_file(temporary, std::to_string(position.number) + " " + std::to_string(position.offset) + " " +
                                 std::to_string(emitted)))
-    ::rename(temporary.c_str(), options_.checkpoint_path.c_str());
+    (void)::rename(temporary.c_str(), options_.checkpoint_path.c_str());
 }
 
 Task<void> LogForwarder::wait(Duration delay) {

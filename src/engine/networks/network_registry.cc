@@ -90,6 +90,7 @@ std::vector<std::string> NetworkRegistry::gateway_order(const Container& contain
   };
 
   std::vector<std::string> order;
+  order.reserve(container.networks.size());
   for (const auto& [name, endpoint] : container.networks) order.push_back(name);
   std::ranges::stable_sort(order, {}, sort_key);
   return order;

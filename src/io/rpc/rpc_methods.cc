@@ -30,7 +30,7 @@ void RpcMethods::serve(std::string method, std::vector<std::string> roles, Trans
 Task<void> RpcMethods::stop_serving(Loop& loop, std::string method) {
   auto node = methods_.extract(method);
   if (node.empty()) co_return;
-  const std::shared_ptr<Method> entry = node.mapped();
+  const std::shared_ptr<Method> entry = std::move(node.mapped());
   for (const RunningCall& call : entry->calls) call.stream->cancel();
   while (!entry->calls.empty()) (void)co_await entry->calls_finished.wait(loop);
 }

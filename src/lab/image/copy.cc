@@ -18,7 +18,7 @@ namespace panal {
 // otherwise export every tag of the repository.
 static Result<std::string> ensure_image(ImageSource& source, const std::string& image) {
   const client::ImageReference name = client::split_reference(image);
-  const std::string tagged = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
+  std::string tagged = name.tag.empty() && name.digest.empty() ? image + ":latest" : image;
   for (const std::string& candidate : {tagged, image}) {  // the second may be an image ID
     const auto inspected = source.client.images().inspect_raw(candidate);
     if (inspected) return candidate;

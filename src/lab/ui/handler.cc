@@ -210,7 +210,7 @@ Task<Result<>> LabUiHandler::stream_probes(HttpExchange& http, uint16_t port) {
   for (size_t round = 0; !is_stopping_ && !http.is_closed(); ++round) {
     const auto addresses = reachable_addresses();
     if (addresses.empty()) break;
-    const std::string address = addresses[round % addresses.size()];
+    const std::string& address = addresses[round % addresses.size()];
     const std::function<ProbeResult()> probe = [netns = lab_.netns_path(kLabSwitch), address, port] {
       return probe_http(netns, address, port);
     };

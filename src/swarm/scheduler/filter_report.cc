@@ -35,6 +35,7 @@ std::string FilterReport::message() const {
   std::vector<std::pair<std::string, int>> details(details_.begin(), details_.end());
   std::ranges::stable_sort(details, std::greater(), &std::pair<std::string, int>::second);
   std::vector<std::string> explanations;
+  explanations.reserve(details.size());
   for (const auto& [detail, nodes] : details)
     explanations.push_back(std::to_string(nodes) +
                            (nodes == 1 ? " node " + singular(detail) : " nodes " + detail));

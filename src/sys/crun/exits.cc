@@ -20,8 +20,8 @@ Result<> CrunRuntime::watch_exits() {
   TRYV(make_dirs(paths_.state, 0700));
   Fd fd(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
   if (!fd) return fail(sys_error(errno, "inotify_init1"));
-  if ((exits_watch_ = ::inotify_add_watch(fd.get(), paths_.exits.c_str(), IN_MOVED_TO)) < 0)
-    return fail(sys_error(errno, "inotify_add_watch", paths_.exits));
+  exits_watch_ = ::inotify_add_watch(fd.get(), paths_.exits.c_str(), IN_MOVED_TO);
+  if (exits_watch_ < 0) return fail(sys_error(errno, "inotify_add_watch", paths_.exits));
   inotify_ = std::make_unique<AsyncFd>(loop_, std::move(fd));
   scope_.spawn(exit_loop());
   slim_.start_probe();

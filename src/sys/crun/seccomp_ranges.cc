@@ -107,7 +107,7 @@ size_t rewrite_as_ranges(BpfProgram& program, size_t begin, size_t end) {
   for (auto it = values.begin(); it != values.end();) {
     const uint32_t first = *it;
     uint32_t last = first;
-    while (++it != values.end() && *it == last + 1) ++last;
+    for (++it; it != values.end() && *it == last + 1; ++it) ++last;
     if (first != last) {
       program[at] = {kJumpIfGreater, last, at + 2, at + 1};
       ++at;

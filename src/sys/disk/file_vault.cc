@@ -153,6 +153,7 @@ class FileVault final : public Vault {
 
   Result<> load_keys(const KeysFile& file) {
     std::vector<VaultKey> keys;
+    keys.reserve(file.keys.size());
     for (const auto& row : file.keys) keys.push_back({row.id, base64_decode(row.secret).value_or("")});
     const auto is_valid = [](const VaultKey& k) { return k.id.size() == 16 && k.secret.size() == 32; };
     if (keys.empty() || !std::ranges::all_of(keys, is_valid)) return corrupt_error();

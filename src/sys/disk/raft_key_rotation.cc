@@ -34,7 +34,7 @@ void RaftKeyRotation::schedule() {
 void RaftKeyRotation::reencrypt_loaded_snapshot(raft::Snapshot& snapshot) {
   if (!snapshots_.needs_reencryption(*snapshot.file)) return;
   const auto write = [&]() -> Result<std::shared_ptr<const raft::SnapshotFile>> {
-    TRY(const auto copy, copy_snapshot(*snapshot.file, *snapshots_.create_writer(snapshot)));
+    TRY(auto copy, copy_snapshot(*snapshot.file, *snapshots_.create_writer(snapshot)));
     TRYV(snapshots_.replace_current(*copy));
     TRYV(files_->sync_dir(dir_));
     return copy;

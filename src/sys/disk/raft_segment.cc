@@ -20,7 +20,7 @@ Result<std::optional<uint64_t>> valid_bytes_of_previous_segment(DurableFiles& fi
   uint64_t offset = 0;
   const auto next = [&]() -> Result<std::string> {
     TRY(const std::string header, reader->read(offset, kRecordHeaderBytes));
-    TRY(const std::string record, reader->read(offset, kRecordHeaderBytes + record_body_size(header)));
+    TRY(std::string record, reader->read(offset, kRecordHeaderBytes + record_body_size(header)));
     offset += record.size();
     return record;
   };

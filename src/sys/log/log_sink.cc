@@ -113,8 +113,10 @@ Task<Result<Fd>> connect_by_name(AsioLoop& loop, std::string host, uint16_t port
   const auto work = [&host] { return resolve_host(host); };
   CO_TRY(const auto addresses, co_await blocking(loop, work, Lane::kRemote));
   Result<Fd> fd = fail(Code::kUnavailable, "lookup " + host + ": no addresses found");
-  for (const auto& address : addresses)
-    if ((fd = co_await connect_tcp(loop, address, port, timeout))) break;
+  for (const auto& address : addresses) {
+    fd = co_await connect_tcp(loop, address, port, timeout);
+    if (fd) break;
+  }
   co_return fd;
 }
 

@@ -133,6 +133,7 @@ void ContainerRules::forget(const std::string& ns_path) {
 
 std::vector<std::string> ContainerRules::namespaces() const {
   std::vector<std::string> out;
+  out.reserve(rules_.size());
   for (const auto& [ns_path, rules] : rules_) out.push_back(ns_path);
   return out;
 }

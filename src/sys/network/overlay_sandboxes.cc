@@ -104,6 +104,7 @@ Task<Result<>> OverlaySandboxes::set_peers(std::string sandbox, std::vector<Over
 
 std::vector<std::string> OverlaySandboxes::sandboxes() const {
   std::vector<std::string> out;
+  out.reserve(plans_.size());
   for (const auto& [sandbox, plan] : plans_) out.push_back(sandbox);
   return out;
 }

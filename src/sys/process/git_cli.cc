@@ -20,7 +20,7 @@ static Result<std::string> write_credentials(const GitCheckoutOptions& options) 
   if ((options.url + options.authorization).find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos)
     return fail(Code::kInvalid,
                 "the URL or the authorization header of a Git repository contains a line break");
-  const std::string file = options.private_dir + "/config";
+  std::string file = options.private_dir + "/config";
   TRYV(write_file(file, "[http " + quoted(options.url) +
                             "]\nextraheader = " + quoted("Authorization: " + options.authorization) + "\n"));
   return file;

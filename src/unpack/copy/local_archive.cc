@@ -46,8 +46,9 @@ Result<archive_entry*> LocalArchiveReader::next() {
   if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return last_error();
   const int64_t size = archive_entry_size(entry);
   if (++entry_count_ > kMaxEntries) return fail(Code::kInvalid, name_ + ": too many entries");
-  if (size < 0 || size > kMaxLayerBytes || (declared_bytes_ += size) > kMaxLayerBytes)
+  if (size < 0 || size > kMaxLayerBytes - declared_bytes_)
     return fail(Code::kInvalid, name_ + ": the content exceeds the size limit");
+  declared_bytes_ += size;
   if (declared_bytes_ > kUncheckedExpansionBytes && declared_bytes_ / kMaxExpansion > compressed_bytes_)
     return fail(Code::kInvalid, name_ + ": the archive expands to more than " +
                                     std::to_string(kMaxExpansion) + " times its compressed size");

@@ -46,9 +46,9 @@ struct Curl {
     if (!library)
       return fail(Code::kInternal,
                   std::string("failed to load libcurl; install the package libcurl4: ") + ::dlerror());
-#define X(call)                                                                    \
-  if (!(call = reinterpret_cast<decltype(call)>(::dlsym(library, "curl_" #call)))) \
-    return fail(Code::kInternal, "libcurl has no curl_" #call);
+#define X(call)                                                             \
+  call = reinterpret_cast<decltype(call)>(::dlsym(library, "curl_" #call)); \
+  if (!call) return fail(Code::kInternal, "libcurl has no curl_" #call);
     CURL_CALLS(X)
 #undef X
     if (global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)

@@ -110,7 +110,11 @@ class TtyDisplay final : public BuildDisplay {
   static std::vector<Row> select_visible_rows(std::vector<Row> lines, size_t capacity) {
     for (const bool active : {false, true}) {
       size_t excess = lines.size() - std::min(lines.size(), capacity);
-      std::erase_if(lines, [&](const Row& row) { return row.is_active == active && excess > 0 && excess--; });
+      std::erase_if(lines, [&](const Row& row) {
+        if (row.is_active != active || excess == 0) return false;
+        --excess;
+        return true;
+      });
     }
     return lines;
   }

@@ -44,7 +44,7 @@ class PendingBlob {
   }
   Result<std::string> commit(const std::string& dir, const std::string& expected) {
     TRYV(append(""));
-    const std::string digest = hash_.finish();
+    std::string digest = hash_.finish();
     if (!expected.empty() && digest != expected)
       return fail(Code::kInvalid, "digest mismatch: expected blob " + expected + ", but received " + digest);
     const std::string path = dir + digest.substr(digest.find(':') + 1);

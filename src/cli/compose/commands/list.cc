@@ -191,6 +191,7 @@ Result<int> ls_command(CommandContext& ctx) {
     });
     if (!matches) continue;
     std::vector<std::string> states;
+    states.reserve(found.states.size());
     for (const auto& [state, count] : found.states)
       states.push_back(state + "(" + std::to_string(count) + ")");
     rows.push_back({name, join(states, ", "), found.files});

@@ -78,6 +78,7 @@ Result<> Converger::handle_orphans() {
   const auto ignored = project_.variables.find("COMPOSE_IGNORE_ORPHANS");
   if (ignored != project_.variables.end() && (ignored->second == "1" || ignored->second == "true")) return {};
   std::vector<std::string> names;
+  names.reserve(orphans.size());
   for (const ProjectContainer& container : orphans) names.push_back(container.name);
   warn("Found orphan containers ([" + join(names, " ") +
        "]) for this project. If you removed or renamed this service in your compose file, you can run this "

@@ -45,6 +45,7 @@ Result<> copy_into_container(const Context& ctx, const std::string& id,
                              const std::vector<InjectedFile>& files) {
   if (files.empty()) return {};
   std::vector<cli::TarFile> entries;
+  entries.reserve(files.size());
   for (const InjectedFile& file : files)
     entries.push_back({file.path.substr(1), file.content, file.mode, file.uid, file.gid, file.mtime});
   TRY(const std::string archive, cli::make_tar(entries));

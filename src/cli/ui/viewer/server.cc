@@ -56,13 +56,13 @@ static constexpr size_t kKeyLength = 16;  // 80 bits
 static Result<std::string> load_or_create_key(const std::string& path) {
   Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file) {
-    const std::string key = random_typable_key(kKeyLength);
+    std::string key = random_typable_key(kKeyLength);
     TRYV(write_all(file.get(), key + "\n"));
     return key;
   }
   if (errno != EEXIST) return fail(sys_error(errno, "create", path));
   TRY(const std::string text, read_file(path, 4096));
-  const std::string key(trim(text));
+  std::string key(trim(text));
   if (is_typable_key(key, kKeyLength)) return key;
   return fail(Code::kInvalid, "invalid --show-key " + path +
                                   ": the file does not contain a key; name a new file to generate one");

@@ -17,7 +17,7 @@ Error response_error(const HttpResponse& response, const std::string& method, co
   const bool redirected = !response.url.empty() && origin_of(response.url) != origin_of(url);
   if (!redirected) return registry_error(response.status, response.body, describe_request(method, url));
   const std::string call = describe_request(method, redacted_url(response.url));
-  const Error error = registry_error(response.status, response.body, call);
+  Error error = registry_error(response.status, response.body, call);
   const bool is_blob_store = !repository_of(response.url);
   // registry_error() names the request only if it has neither a registry message nor a rate limit to report.
   const bool names_request = response.status != 429 && registry_error_text(response.body).empty();
