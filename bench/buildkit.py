@@ -4,6 +4,7 @@ folder that lies in memory.
 Its HTTP/2 is as much as two engines need that keep to the rules: no priorities, no push; headers by Debian's python3-hpack.
 """
 
+import bisect
 import collections
 import os
 import secrets
@@ -116,8 +117,18 @@ class Folder:
         """Places of what is named, with the folders above; of everything when nothing is."""
         if not paths or "." in paths:
             return list(range(len(self.names)))
-        return [at for at, name in enumerate(self.names)
-                if any(name == path or name.startswith(path + "/") or path.startswith(name + "/") for path in paths)]
+        # A scan of all names would count as the engine's time.
+        def span(parts: list[str]) -> range:
+            def prefix(name: str) -> list[str]:
+                return name.split("/")[:len(parts)]
+            return range(bisect.bisect_left(self.names, parts, key=prefix), bisect.bisect_right(self.names, parts, key=prefix))
+
+        places: set[int] = set()
+        for parts in (path.split("/") for path in paths):
+            places.update(span(parts))
+            for depth in range(1, len(parts)):
+                places.update(span(parts[:depth])[:1])
+        return sorted(places)
 
 
 # ---- HTTP/2
