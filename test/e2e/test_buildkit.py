@@ -1,5 +1,6 @@
 """`docker build`, buildx, bake and Compose as they are installed today, without any setting: they speak BuildKit's protocol."""
 
+import hashlib
 import json
 import os
 import re
@@ -78,6 +79,32 @@ class BuildTest(BuildKitCase):
         changed = self.build("-t", "bk/app:1", app).check()
         self.assertEqual(self.steps(changed)["[builder 2/5] WORKDIR /work"], "CACHED")
         self.assertEqual(self.docker("run", "--rm", "bk/app:1").check().out, "hello\ntwo\n")
+
+    def test_files_that_span_write_batches_arrive_intact(self) -> None:
+        app = self.folder({"Dockerfile": "FROM alpine\nCOPY d /batches\n", **{f"d/{n}": str(n) for n in range(600)}})
+        data = os.path.join(app, "d")
+
+        def write_large(name: str) -> None:
+            with open(os.path.join(data, name), "wb") as file:
+                file.write(os.urandom(5_000_001))
+
+        def build_and_compare(expected_end: str) -> None:
+            result = self.build("-t", "batches", app).check()
+            self.assertEqual(self.steps(result)["[2/2] COPY d /batches"], expected_end, result.err)
+            expected = []
+            for name in os.listdir(data):
+                with open(os.path.join(data, name), "rb") as file:
+                    expected.append(f"{hashlib.sha256(file.read()).hexdigest()}  {name}")
+            found = self.docker("run", "--rm", "-w", "/batches", "batches", "sh", "-c", "sha256sum *").check().lines
+            self.assertCountEqual(found, expected)
+
+        write_large("1")
+        write_large("300")
+        build_and_compare("DONE")
+        build_and_compare("CACHED")
+        write_large("300")
+        os.remove(os.path.join(data, "2"))
+        build_and_compare("DONE")
 
     def test_what_is_ignored_does_not_come(self):
         app = self.folder({**APP, "Dockerfile": "FROM alpine\nCOPY . /all\n"})
