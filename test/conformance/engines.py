@@ -136,14 +136,14 @@ class Side:
         self.record("inside", view, f"inside {container}", lambda view: {key: value for key, value in inside.canonical(view).items() if key not in without})
 
     def lookup(self, container, name, node=1, kind="A"):
-        return inside.dns_answers(self.hosts[node - 1].exec(container, "nslookup", "-timeout=1", "-retry=1", f"-type={kind}", name).out)
+        return inside.dns_answers(self.hosts[node - 1].exec(container, *inside.lookup_command(name, kind)).out)
 
     def resolve(self, container, name, node=1, kind="A"):
         self.record("dns", self.lookup(container, name, node, kind), f"{container} resolves {name} ({kind})", sorted)
 
     def resolve_all(self, container, names):
         """Like resolve() for each name, in one exec."""
-        script = "; ".join(f"nslookup -timeout=1 -retry=1 -type=A {name}; echo ---" for name in names)
+        script = "; ".join(shlex.join(inside.lookup_command(name, "A")) + "; echo ---" for name in names)
         outputs = self.hosts[0].exec(container, "sh", "-c", script).out.split("---\n")
         for name, output in zip(names, outputs[:-1], strict=True):
             self.record("dns", inside.dns_answers(output), f"{container} resolves {name} (A)", sorted)

@@ -79,6 +79,10 @@ def parse(output):
     return view
 
 
+def lookup_command(name: str, kind: str) -> list[str]:
+    return ["nslookup", "-timeout=1", "-retry=1", f"-type={kind}", name]
+
+
 def dns_answers(output):
     """Returns the addresses and names in the output of BusyBox's nslookup, or its error code."""
     _, _, answers = output.partition("\n\n")
