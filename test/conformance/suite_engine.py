@@ -79,6 +79,55 @@ class Engine(EngineSuite):
         side.docker("rm app")
         side.events()
 
+    def scenario_restart_count(self, side):
+        side.docker("run -d --name app --restart on-failure alpine sh -c 'test -e /ran || { touch /ran; exit 1; }; echo again; exec sleep 600'")
+        side.wait_for(lambda: b"again" in side.run("logs app").stdout, "the container runs for the second time")
+        side.wait_for(lambda: side.get("/containers/app/json")["State"]["Status"] == "running", "the engine reports the second run")
+        for command in ("start app", "pause app", "start app", "unpause app", "stop -t 0 app", "start app"):
+            side.attempt(command)
+            side.api("GET", "/containers/app/json", arrange=lambda body: [body["RestartCount"], body["State"]["Status"]])
+
+    def scenario_exit_during_a_health_probe(self, side):
+        side.docker("run -d --name app --health-cmd 'touch /probing; sleep 600' --health-interval 50ms --health-timeout 1h alpine sleep 600")
+        side.wait_for(lambda: side.hosts[0].api("HEAD", "/containers/app/archive?path=/probing").status == 200, "the probe runs")
+        side.docker("kill app")
+        side.docker("wait app")
+        side.wait_until_consistent()
+        side.api("GET", "/containers/app/json", arrange=lambda body: [body["State"]["Status"], body["State"]["Health"]["Status"]])
+        side.record("kill and die", [event["Action"] for event in side.take_events() if event["Action"] in ("kill", "die")])
+
+    def scenario_last_users_of_a_device_volume(self, side):
+        side.docker("volume create -o type=tmpfs -o device=tmpfs shared")
+        for name in ("one", "two"):
+            side.docker(f"run -d --name {name} -v shared:/v alpine sleep 600")
+        side.docker("exec one touch /v/file")
+        side.docker("exec two ls /v")
+        side.docker("kill one two")  # The client sends both requests concurrently.
+        host, path = side.hosts[0], side.get("/volumes/shared")["Mountpoint"]
+        side.wait_for(lambda: path not in host.run_in("cat", f"/proc/{host.engine_pid}/mounts").check().out, "the volume is unmounted")
+        side.docker("run --rm -v shared:/v alpine ls /v")
+
+    def scenario_bind_propagation(self, side):
+        host = side.hosts[0]
+        shared, private = f"{host.scratch}/shared mount", f"{host.scratch}/shared mount/private mount"
+
+        def mount(path, propagation):
+            host.run_in("sh", "-c", 'mkdir "$1" && mount -t tmpfs "--make-$2" none "$1" && touch "$1/$2"', "sh", path, propagation).check()
+
+        mount(shared, "shared")
+        try:
+            mount(private, "private")
+            for path in (shared, private):
+                for propagation in ("rshared", "rslave", "rprivate"):
+                    side.attempt(f"run --rm -v '{path}:/m:{propagation}' alpine ls /m")
+            for propagation in ("rslave", "rprivate"):
+                side.docker(f"run -d --name {propagation} -v '{shared}:/m:{propagation}' alpine sleep 600")
+            mount(f"{shared}/later mount", "shared")
+            for name in ("rslave", "rprivate"):
+                side.docker(f"exec {name} ls '/m/later mount'")
+        finally:
+            host.run_in("umount", "--lazy", shared).check()
+
     def scenario_event_fields(self, side):
         side.docker("network create -d bridge n")
         side.attempt("run --name app --network n -l k=v -v data:/data alpine sh -c 'exit 3'")
