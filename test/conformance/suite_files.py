@@ -129,22 +129,29 @@ class ComposeFiles(FileSuite):
             self.describe(check, project, docker, panal)
         return True
 
-    def case_rare_fields(self, check: Check) -> None:
-        project = project_of(cases.RARE_FIELDS)
-        self.compare_accepted(check, "rare fields", project)
+    def compare_and_take_over(self, check: Check, label: str, project: Project) -> None:
+        self.compare_accepted(check, label, project)
         if os.path.exists(lab.CURRENT_CLIENTS):
-            check.same("rare fields/accepted by Compose 5", True, self.take_over(check, "rare fields", project))
+            check.same(f"{label}/accepted by Compose 5", True, self.take_over(check, label, project))
+
+    def case_rare_fields(self, check: Check) -> None:
+        self.compare_and_take_over(check, "rare fields", project_of(cases.RARE_FIELDS))
 
     def case_overrides(self, check: Check) -> None:
         self.compare_accepted(check, "overrides", project_of(*cases.OVERRIDES))
         self.compare_accepted(check, "empty override", project_of(cases.MINIMAL, "# Nothing yet.\n"))
 
-    def case_repeated_env_file(self, check: Check) -> None:
-        files = {"common.yaml": "services: {web: {image: alpine, env_file: [./a.env, b.env]}}\n", "a.env": "A=1\n", "b.env": "A=2\n"}
-        project = project_of("services: {web: {extends: {file: common.yaml, service: web}, env_file: ./a.env}}\n", **files)
-        self.compare_accepted(check, "repeated env file", project)
-        project = project_of("services: {web: {extends: {file: common.yaml, service: web}, env_file: a.env}}\n", **files)
-        self.compare_accepted(check, "respelled env file", project)
+    def case_repeated_items(self, check: Check) -> None:
+        files = {"a.env": "A='1'\n", "b.env": "A=2\n"}
+        for label, (first, second) in cases.REPEATED_ITEMS.items():
+            base = "services: {web: {image: alpine, %s}}\n" % first
+            override = "services: {web: {%s}}\n" % second
+            extension = "services: {web: {extends: {file: common.yaml, service: web}, %s}}\n" % second
+            projects = {"override": project_of(base, override, **files),
+                        "extends": project_of(extension, **files, **{"common.yaml": base}),
+                        "include": project_of("include: [common.yaml]\n", override, **files, **{"common.yaml": base})}
+            for route, project in projects.items():
+                self.compare_and_take_over(check, f"{label} through {route}", project)
 
     def case_env_files(self, check: Check) -> None:
         self.compare_accepted(check, ".env directory", project_of(cases.MINIMAL, **{".env/pyvenv.cfg": ""}))

@@ -50,6 +50,21 @@ services:
 networks: {default: {ipam: {config: [{subnet: 10.6.0.0/24}]}}}
 """)
 
+# The fields of a service, and those that a later file merges into them.
+REPEATED_ITEMS = {
+    "env file": ("env_file: [./a.env, b.env]", "env_file: ./a.env"),
+    "respelled env file": ("env_file: [./a.env, b.env]", "env_file: a.env"),
+    "env file format": ("env_file: [{path: a.env, format: raw}]", "env_file: [a.env, {path: a.env, format: raw, required: true}]"),
+    "label file": ("label_file: ./app.labels", "label_file: [./app.labels]"),
+    "group": ("group_add: [1001]", "group_add: ['1001']"),
+    "hook": ("post_start: [{command: a}, {command: a}]", "post_start: [{command: a}, {command: [a]}, {command: b}, {command: b}]"),
+    "device": ("devices: ['/dev/null:/dev/a']", "devices: ['/dev/zero:/dev/a', {source: /dev/null, target: /dev/a, permissions: rwm}]"),
+    "device request": ("gpus: all", "gpus: [{count: all}, {count: 1}]"),
+    "tmpfs": ("tmpfs: ['/tmp:size=1m']", "tmpfs: ['/tmp:size=2m', '/tmp:size=1m']"),
+    "watch rule": ("develop: {watch: [{path: ./sub, action: restart, ignore: a}]}",
+                   "develop: {watch: [{path: ./sub, action: restart, ignore: [a]}, {path: sub, action: restart, ignore: a}]}"),
+}
+
 COMPOSE_DIFFERENCES = {
     "read-only volumes_from": ('services: {db: {image: alpine}, web: {image: alpine, volumes_from: ["db:ro"]}}',),
     "one-letter volume": ('services: {web: {image: alpine, volumes: ["v:/data"]}}\nvolumes: {v: }',),

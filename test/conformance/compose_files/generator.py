@@ -1,7 +1,7 @@
 """Generates Compose and stack projects by walking the schema of the Compose Specification.
 
 Every field can occur in each of its forms, and also empty, null, through a variable, and overridden by a second file. Inputs for which
-differences-compose.toml lists an intended difference are left out, so that the list hides nothing here; fixed cases cover them.
+differences.toml lists an intended difference are left out, so that the list hides nothing here; fixed cases cover them.
 """
 
 import json
@@ -243,13 +243,12 @@ class ProjectGenerator:
 
     @staticmethod
     def avoid_repeated_items(first: dict[str, Any], second: dict[str, Any]) -> None:
-        """Docker Compose recognizes a repeated item only if it is spelled the same, and its versions disagree about some lists."""
+        """Leaves out the variables, hosts and ports that "compose-repeated-items" in differences.toml describes."""
         for name in {"environment", "labels", "annotations"} & first.keys() & second.keys():
             for layer in (first, second):
                 if isinstance(layer[name], list):
                     layer[name] = list({SchemaWalker.expanded(pair).partition("=")[0]: pair for pair in layer[name]}.values())
         hosts: set[str] = set()
-        requests: set[str] = set()
         for layer in (first, second):
             if isinstance(layer.get("extra_hosts"), list):
                 layer["extra_hosts"] = [host for host in layer["extra_hosts"] if is_new(host_entry(host), hosts)]
@@ -258,30 +257,12 @@ class ProjectGenerator:
                     addresses = [address for address in ([value] if isinstance(value, str) else value) if is_new(host_entry(f"{name}={address}"), hosts)]
                     layer["extra_hosts"][name] = addresses[0] if addresses and isinstance(value, str) else addresses
                 layer["extra_hosts"] = {name: value for name, value in layer["extra_hosts"].items() if value}
-            reservations = (layer.get("deploy") or {}).get("resources", {}).get("reservations", {})
-            for holder, name in ((layer, "gpus"), (reservations, "devices")):
-                if holder.get(name) == "all":
-                    requests.add(name + request_identity({}))
-                elif name in holder:
-                    holder[name] = [request for request in holder[name] if is_new(name + request_identity(request), requests)]
-            for name in ("post_start", "pre_stop"):
-                if isinstance(layer.get(name), list):
-                    layer[name] = list({repr({key: value for key, value in hook.items() if value}): hook for hook in layer[name]}.values())
-            if "devices" in layer:
-                layer["devices"] = list({device_target(device): device for device in layer["devices"]}.values())
-        if "./" in str(first.get("env_file")) and "./" in str(second.get("env_file")):  # `extends` respells such a path.
-            del second["env_file"]
-        if isinstance(first.get("group_add"), list) and isinstance(second.get("group_add"), list):
-            groups = {SchemaWalker.expanded(str(group)) for group in first["group_add"]}
-            second["group_add"] = [group for group in second["group_add"] if SchemaWalker.expanded(str(group)) not in groups]
         if "ports" in first and "ports" in second:
             for port in first["ports"] + second["ports"]:
                 if isinstance(port, dict) and "published" in port:
                     port["published"] = str(port["published"])
 
     def add_merge_controls(self, first: dict[str, Any], second: dict[str, Any]) -> None:
-        if "tmpfs" in first and isinstance(second.get("tmpfs"), (str, list)):
-            first["tmpfs"] = "/tmp:size=3m"  # Compose 2 and 5 disagree about an option that both files repeat.
         for name in second:
             # Docker Compose crashes on a null in place of these.
             may_be_null = first.get(name) is not None and name not in ("logging", "build", "depends_on", "networks")
@@ -442,15 +423,6 @@ def is_new(key: str, seen: set[str]) -> bool:
 
 def host_entry(text: str) -> str:
     return SchemaWalker.expanded(text).replace("=", ":").replace("[", "").replace("]", "")
-
-
-def request_identity(request: dict[str, Any]) -> str:
-    return SchemaWalker.expanded([request.get("capabilities") or [], request.get("device_ids") or []])
-
-
-def device_target(device: Any) -> str:
-    parts = SchemaWalker.expanded(device["target"] if isinstance(device, dict) else device).split(":")
-    return parts[min(1, len(parts) - 1)]
 
 
 def file_source(use: Any) -> str:
