@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "base/result.h"
 #include "io/async_mutex.h"
 #include "io/network_plans.h"
 #include "sys/loop/asio_loop.h"
