@@ -91,9 +91,11 @@ def compiler_flags(command: str) -> tuple[str, ...]:
     return tuple(arguments[1:arguments.index("-o")])
 
 
-def batch_group(source: str, text: str) -> tuple[str, ...]:
+def batch_group(build: BuildDirectory, source: str, text: str) -> tuple[str, ...]:
     """Returns a key that is equal for sources that may share a batch."""
-    if not source.endswith(".cc") or re.search(r"^#(undef|define) ", text, re.M):
+    if not source.endswith(".cc") or re.search(r"^#(undef|define) |LLVMFuzzerInitialize", text, re.M):
+        return (source,)
+    if cpp_text.is_test(source) and any("#undef CHECK" in read(path) for path in build.inputs(source)):
         return (source,)
     program = "unit" if cpp_text.is_test(source) else "/".join(source.split("/")[:2])
     return (program, *sorted(re.findall(r"^using namespace (.*);", text, re.M)))
@@ -105,7 +107,7 @@ def plan(build: BuildDirectory, sources: list[str]) -> list[Batch]:
     groups: dict[tuple[tuple[str, ...], tuple[str, ...]], list[batches.Batch]] = {}
     for source in sources:
         text = read(source)
-        group = groups.setdefault((build.flags(source), batch_group(source, text)), [])
+        group = groups.setdefault((build.flags(source), batch_group(build, source, text)), [])
         new = batches.batch_of_file(os.path.join(ROOT, source), text, headers)
         target = next((batch for batch in group if batch.lines + new.lines <= MAX_BATCH_LINES and not batch.clashes_with(new)), None)
         if target is None:
