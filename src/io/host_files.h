@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +60,10 @@ class HostFiles {
   virtual Result<> remove_dir(const std::string& path) = 0;
   // Does not follow symlinks, and fails at a mount point instead of entering it.
   virtual Result<> remove_tree(const std::string& path) = 0;
+  // Keeps the topmost directories and small files of a tree open until the result is destroyed. They can be
+  // removed meanwhile, but their blocks are freed only then. That is the slow part of a removal on a file
+  // system that discards each block at once.
+  virtual std::shared_ptr<void> hold_small_files(const std::string& path) = 0;
 
   // Returns those of "ro", "nosuid", "nodev" and "noexec" that the mount which holds `path` has.
   virtual Result<std::vector<std::string>> mount_flags(const std::string& path) = 0;

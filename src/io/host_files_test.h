@@ -43,6 +43,7 @@ class MemoryFiles final : public HostFiles {
     const auto it = entries.find(root + path);
     return it != entries.end() && it->second.info.is_symlink() ? it->second.data : "";
   }
+  std::shared_ptr<void> hold_small_files(const std::string&) override { return nullptr; }
   Result<bool> escapes_root(const std::string&, const std::string&) override { return false; }
 
   Result<> write_file(const std::string& path, std::string_view data, int mode = 0600) override {

@@ -20,7 +20,7 @@ Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers lefto
 
   // Only --rm gets here straight from a clean teardown, and then no client waits for the result.
   const bool in_background = only_files && deleting_.size() < kMaxBackgroundDeletions;
-  if (!in_background) CO_TRYV(co_await remove_files(c.id));
+  if (!in_background) CO_TRYV(co_await remove_files_for_client(c.id));
   deps_.runtime.clear_exit(c.id);
   if (!c.remove_volumes)
     for (const auto& mount : c.mounts)
@@ -48,6 +48,28 @@ Task<Result<>> ContainerRemover::remove_files(std::string id) {
               {{"directory", dir}, {"error", removed.error().message}});
   const auto work = [this, &dir] { return deps_.files.remove_tree(dir); };
   co_return co_await blocking(deps_.loop, work, Lane::kLong);
+}
+
+// The client waits until every file is gone and the large ones are freed. Freeing the two dozen blocks of a
+// container's own directories and small files can take longer than all the rest, and follows in the
+// background.
+Task<Result<>> ContainerRemover::remove_files_for_client(std::string id) {
+  if (holding_count_ >= kMaxBackgroundDeletions) co_return co_await remove_files(std::move(id));
+  ++holding_count_;
+  const auto hold = [this, dir = deps_.paths.dir(id)] { return deps_.files.hold_small_files(dir); };
+  auto held = co_await blocking(deps_.loop, hold);
+  const auto removed = co_await remove_files(std::move(id));
+  scope_.spawn(release_in_background(std::move(held)));
+  co_return removed;
+}
+
+Task<void> ContainerRemover::release_in_background(std::shared_ptr<void> held) {
+  const auto release = [&held] {
+    held.reset();
+    return true;
+  };
+  co_await blocking(deps_.loop, release, Lane::kLong);
+  --holding_count_;
 }
 
 Task<void> ContainerRemover::remove_files_in_background(std::string id) {

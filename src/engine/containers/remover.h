@@ -1,7 +1,7 @@
 // Deletes containers with their files and anonymous volumes, and removes what a crash has left behind. The
 // record is deleted after the resources, so an interrupted removal can be repeated. The exception is the
-// files of an
-// --rm container, which are deleted after the response and become orphans if the daemon dies first.
+// files of an --rm container, which are deleted after the response and become orphans if the daemon dies
+// first.
 #pragma once
 #include "engine/containers/bundles.h"
 #include "engine/containers/execs.h"
@@ -41,12 +41,15 @@ class ContainerRemover {
 
  private:
   Task<Result<>> remove_files(std::string id);
+  Task<Result<>> remove_files_for_client(std::string id);
+  Task<void> release_in_background(std::shared_ptr<void> held);
   Task<void> remove_files_in_background(std::string id);
   Task<void> remove_orphans();
   Task<void> remove_orphaned_volumes();
 
   Deps deps_;
   std::set<std::string> deleting_;  // removed containers whose files are being deleted
+  size_t holding_count_ = 0;        // removals whose small files are not freed yet
   Scope scope_;
 };
 

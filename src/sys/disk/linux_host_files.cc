@@ -1,5 +1,6 @@
 #include "sys/disk/linux_host_files.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/mount.h>
@@ -91,6 +92,38 @@ Result<> LinuxHostFiles::remove_dir(const std::string& path) {
 }
 
 Result<> LinuxHostFiles::remove_tree(const std::string& path) { return panal::remove_tree(path); }
+
+static constexpr size_t kMaxHeldFiles = 32;
+static constexpr off_t kMaxHeldFileBytes = 64 << 10;
+
+// Appends the small entries of a directory to `held`. O_PATH opens no device or FIFO, and neither symlinks
+// nor mounts are followed, because a container controls part of the tree.
+static void hold_small_entries(int directory, std::vector<Fd>& held) {
+  Fd readable(::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(readable ? ::fdopendir(readable.get()) : nullptr,
+                                                    ::closedir);
+  if (!entries) return;
+  readable.release();
+  for (size_t seen = 0; seen < kMaxHeldFiles && held.size() < kMaxHeldFiles; ++seen) {
+    const dirent* entry = ::readdir(entries.get());
+    if (!entry) return;
+    if (const std::string_view name = entry->d_name; name == "." || name == "..") continue;
+    Fd fd = open_resolved(directory, entry->d_name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
+    struct stat info{};
+    if (fd && ::fstat(fd.get(), &info) == 0 && info.st_blocks > 0 &&
+        info.st_blocks * 512 <= kMaxHeldFileBytes)
+      held.push_back(std::move(fd));
+  }
+}
+
+std::shared_ptr<void> LinuxHostFiles::hold_small_files(const std::string& path) {
+  const auto held = std::make_shared<std::vector<Fd>>();
+  if (Fd top(::open(path.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)); top)
+    held->push_back(std::move(top));
+  for (size_t i = 0; i < held->size() && held->size() < kMaxHeldFiles; ++i)  // breadth first
+    hold_small_entries((*held)[i].get(), *held);
+  return held;
+}
 
 Result<std::vector<std::string>> LinuxHostFiles::mount_flags(const std::string& path) {
   struct statvfs info{};

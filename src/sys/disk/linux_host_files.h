@@ -21,6 +21,7 @@ class LinuxHostFiles final : public HostFiles {
   Result<> remove_file(const std::string& path) override;
   Result<> remove_dir(const std::string& path) override;
   Result<> remove_tree(const std::string& path) override;
+  std::shared_ptr<void> hold_small_files(const std::string& path) override;
   Result<std::vector<std::string>> mount_flags(const std::string& path) override;
   Result<> make_mount_shared(const std::string& mount_point) override;
 };
