@@ -165,6 +165,10 @@ Task<lifecycle::Leftovers> Bundles::tear_down(LivePtr live, Records::Write write
   co_return leftovers;
 }
 
+static Task<void> unmount_rootfs_early(LayerStore& layers, std::string rootfs) {
+  (void)co_await layers.unmount_rootfs(std::move(rootfs));  // ContainerMounts::tear_down() reports a failure
+}
+
 // A failing step is logged, and the others still run.
 Task<lifecycle::Leftovers> Bundles::release(LivePtr live, Container& draft) {
   using lifecycle::Leftovers;
@@ -175,7 +179,12 @@ Task<lifecycle::Leftovers> Bundles::release(LivePtr live, Container& draft) {
   if (!removed)
     log::warn("failed to delete the container from the runtime",
               {{"container", draft.id}, {"error", removed.error().message}});
+  // The unmount waits for the disk, and the removal of published ports for an RCU grace period, so they
+  // overlap.
+  Scope unmount;
+  if (live->leases.empty()) unmount.spawn(unmount_rootfs_early(deps_.layers, deps_.paths.rootfs(draft)));
   co_await deps_.networking.tear_down(draft);
+  co_await unmount.join();
   deps_.namespaces.unmount_shm(draft);
   if (!live->leases.empty()) co_return Leftovers::kUnknown;  // the last lease unmounts
   const bool unmounted = co_await deps_.mounts.tear_down(draft);
