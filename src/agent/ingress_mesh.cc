@@ -71,7 +71,7 @@ MeshTable IngressMesh::make_table(const Assignments& assignments) const {
 // Reserves the published ports on the host, and skips those that a process or a container already uses.
 void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable& table) {
   const auto is_published = [](const PortConfig& port) {
-    return port.mode == "ingress" && port.published != 0;
+    return port.mode == PublishMode::kIngress && port.published != 0;
   };
   MeshPorts& host_ports = networks_.mesh_ports();
   std::set<MeshPorts::Key> published;

@@ -158,7 +158,7 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
 
   bool has_host_ports = false;
   for (const PortConfig& port : task.ports) {
-    if (port.mode != "host") continue;
+    if (port.mode != PublishMode::kHost) continue;
     has_host_ports = true;
     host.port_bindings[std::to_string(port.target) + "/" + port.protocol] =
         std::vector<PortBinding>{{"", port.published ? std::to_string(port.published) : ""}};
@@ -269,8 +269,10 @@ std::vector<PortConfig> TaskExecutor::host_ports(const std::string& container_id
   const auto live = deps_.containers.find(container_id);
   if (!live) return ports;
   for (const auto& binding : (*live)->record.ports) {
-    PortConfig port{
-        .protocol = binding.protocol, .mode = "host", .target = binding.port, .published = binding.host_port};
+    PortConfig port{.protocol = binding.protocol,
+                    .mode = PublishMode::kHost,
+                    .target = binding.port,
+                    .published = binding.host_port};
     if (std::ranges::find(ports, port) == ports.end())
       ports.push_back(std::move(port));  // Once for both families.
   }

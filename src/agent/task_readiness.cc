@@ -34,7 +34,8 @@ static std::set<uint16_t> published_tcp_ports(const Container& container, const 
   for (const auto& [port, bindings] : container.host.port_bindings) add_tcp_port(ports, port);
   if (const Service* service = find_mesh_service(container, assignments))
     for (const PortConfig& port : service->ports)
-      if (port.mode == "ingress" && port.protocol == "tcp") ports.insert(static_cast<uint16_t>(port.target));
+      if (port.mode == PublishMode::kIngress && port.protocol == "tcp")
+        ports.insert(static_cast<uint16_t>(port.target));
   return ports;
 }
 
@@ -69,7 +70,7 @@ bool listens_on_ipv6(const Container& container, const Assignments& assignments)
   const std::set<uint16_t> tcp = bound_ports("/tcp6", SocketState::kListening);
   const std::set<uint16_t> udp = bound_ports("/udp6", SocketState::kUnconnected);
   return std::ranges::all_of(service->ports, [&](const PortConfig& port) {
-    if (port.mode != "ingress") return true;
+    if (port.mode != PublishMode::kIngress) return true;
     const auto target = static_cast<uint16_t>(port.target);
     return (port.protocol == "tcp" && tcp.contains(target)) ||
            (port.protocol == "udp" && udp.contains(target));

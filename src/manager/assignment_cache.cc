@@ -146,7 +146,8 @@ static void add_rows(const Store& store, const Service& s, Rows& rows) {
     else
       rows[{"network/" + v.network_id, "vip/" + s.meta.id}] = encode_json(strip_prefix_length(v.address));
   }
-  if (std::ranges::none_of(s.ports, [](const PortConfig& p) { return p.mode == "ingress"; })) return;
+  if (std::ranges::none_of(s.ports, [](const PortConfig& p) { return p.mode == PublishMode::kIngress; }))
+    return;
   trimmed.meta.id = s.meta.id;
   trimmed.ports = s.ports;
   rows[{kGlobalScope, "mesh-service/" + s.meta.id}] = encode_json(trimmed);

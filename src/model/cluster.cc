@@ -30,6 +30,8 @@ static constexpr std::array<std::string_view, 4> kNodeStates = {"unknown", "down
 static constexpr std::array<std::string_view, 3> kRestartConditions = {"none", "on-failure", "any"};
 static constexpr std::array<std::string_view, 3> kFailureActions = {"pause", "continue", "rollback"};
 static constexpr std::array<std::string_view, 2> kUpdateOrders = {"stop-first", "start-first"};
+static constexpr std::array<std::string_view, 2> kPublishModes = {"ingress", "host"};
+static constexpr std::array<std::string_view, 2> kEndpointModes = {"vip", "dnsrr"};
 static constexpr std::array<std::string_view, 6> kUpdateStates = {
     "updating", "paused", "completed", "rollback_started", "rollback_paused", "rollback_completed"};
 static constexpr std::array<std::string_view, 14> kTaskStates = {
@@ -53,6 +55,10 @@ std::string_view name_of(FailureAction value) { return kFailureActions[static_ca
 bool from_name(std::string_view name, FailureAction& value) { return lookup(kFailureActions, name, value); }
 std::string_view name_of(UpdateOrder value) { return kUpdateOrders[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, UpdateOrder& value) { return lookup(kUpdateOrders, name, value); }
+std::string_view name_of(PublishMode value) { return kPublishModes[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, PublishMode& value) { return lookup(kPublishModes, name, value); }
+std::string_view name_of(EndpointMode value) { return kEndpointModes[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, EndpointMode& value) { return lookup(kEndpointModes, name, value); }
 std::string_view name_of(UpdateState value) { return kUpdateStates[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, UpdateState& value) { return lookup(kUpdateStates, name, value); }
 std::string_view name_of(TaskState value) { return kTaskStates[static_cast<size_t>(value)]; }

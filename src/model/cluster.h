@@ -179,11 +179,23 @@ struct UpdateConfig {
   double max_failure_ratio = 0;
 };
 
+// An ingress port is served by every node through the routing mesh. A host port is bound only on the nodes
+// that run a task.
+enum class PublishMode { kIngress, kHost };
+std::string_view name_of(PublishMode);
+bool from_name(std::string_view, PublishMode&);
+
 struct PortConfig {
-  std::string name, protocol = "tcp", mode = "ingress";
+  std::string name, protocol = "tcp";
+  OpenEnum<PublishMode> mode = PublishMode::kIngress;
   uint32_t target = 0, published = 0;
-  auto operator<=>(const PortConfig&) const = default;
+  bool operator==(const PortConfig&) const = default;
 };
+
+// Whether the service's name resolves to one virtual IP or to the address of each task.
+enum class EndpointMode { kVip, kDnsRoundRobin };
+std::string_view name_of(EndpointMode);
+bool from_name(std::string_view, EndpointMode&);
 
 enum class ServiceMode { kReplicated, kGlobal, kReplicatedJob, kGlobalJob };
 // The tasks of a job run to completion, and run again only in the job's next iteration.
@@ -198,7 +210,7 @@ struct ServiceSpec {
   uint64_t replicas = 1;
   uint64_t max_concurrent = 1, total_completions = 1;  // only for replicated jobs
   std::optional<UpdateConfig> update, rollback;
-  std::string endpoint_mode = "vip";
+  OpenEnum<EndpointMode> endpoint_mode = EndpointMode::kVip;
   std::vector<PortConfig> ports;
   // The optional sections that the client sent. They shape API responses only (api/cluster/spec_view.h).
   // Unset in specs that release 0.5.0 or earlier wrote.
@@ -242,10 +254,9 @@ struct Service {
   Meta meta;
   ServiceSpec spec;
   std::optional<ServiceSpec> previous;
-  std::string registry_auth,
-      // The X-Registry-Auth headers that came with the current and the previous spec. They are used only for
-      // pulls, and the API never returns them.
-      previous_auth;
+  // The X-Registry-Auth headers that came with the current and the previous spec. They are used only for
+  // pulls, and the API never returns them.
+  std::string registry_auth, previous_auth;
   uint64_t spec_version = 0;  // incremented by each change that replaces tasks
   std::vector<VirtualIp> vips;
   std::vector<PortConfig> ports;  // as published, with the allocated numbers

@@ -221,7 +221,7 @@ void fields(A& a, PortConfig& p) {
   a("Protocol", p.protocol);
   a("TargetPort", p.target);
   a.opt("PublishedPort", p.published);
-  a("PublishMode", p.mode);
+  enum_field(a, "PublishMode", p.mode);
 }
 struct ReplicatedSection {
   std::optional<uint64_t> replicas;
@@ -294,7 +294,7 @@ struct EndpointSection {
 };
 template <class A>
 void fields(A& a, EndpointSection& e) {
-  a("Mode", e.spec.endpoint_mode);
+  enum_field(a, "Mode", e.spec.endpoint_mode);
   a.opt("Ports", e.spec.ports);
 }
 template <class A>

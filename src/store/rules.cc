@@ -14,7 +14,7 @@ Result<> check_ports(const Store& store, const std::string& service_id,
     for (const auto& t : existing)
       for (const auto& p : ports)
         if (p.published && t.published == p.published && t.protocol == p.protocol &&
-            (t.mode == "ingress" || p.mode == "ingress"))
+            (t.mode == PublishMode::kIngress || p.mode == PublishMode::kIngress))
           return &t;
     return nullptr;
   };
@@ -31,7 +31,8 @@ Result<> check_ports(const Store& store, const std::string& service_id,
       return fail(Code::kInvalid,
                   "rpc error: code = InvalidArgument desc = port '" + std::to_string(conflict->published) +
                       "' is already in use by service '" + other.spec.name + "' (" + id + ") as " +
-                      (conflict->mode == "ingress" ? "an ingress" : "a host-published") + " port");
+                      (conflict->mode == PublishMode::kIngress ? "an ingress" : "a host-published") +
+                      " port");
   }
   return {};
 }

@@ -28,7 +28,7 @@ ServiceSpec full_spec() {
   s.name = "web";
   s.labels = {{"a", "b"}, {"", ""}};
   s.replicas = 12;
-  s.endpoint_mode = "dnsrr";
+  s.endpoint_mode = EndpointMode::kDnsRoundRobin;
   ContainerSpec& c = s.task.container;
   c.image = "image@sha256:0";
   c.hostname = "h";
@@ -81,7 +81,7 @@ ServiceSpec full_spec() {
   s.task.runtime = "container";
   s.update = UpdateConfig{0, 1, 2, FailureAction::kRollback, UpdateOrder::kStartFirst, 0.25};
   s.rollback = UpdateConfig{};
-  s.ports = {{"p", "udp", "host", 53, 5353}, {.target = 80}};
+  s.ports = {{"p", "udp", PublishMode::kHost, 53, 5353}, {.target = 80}};
   return s;
 }
 Service full_service() {

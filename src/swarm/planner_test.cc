@@ -51,8 +51,8 @@ std::string choose_node_exhaustively(const Store& store, const ClusterTask& task
         slots.insert(other->slot);
       for (const auto& other_port : other->ports)
         for (const auto& port : task.ports)
-          port_taken |=
-              port.mode == "host" && other_port.mode == "host" && port.published == other_port.published;
+          port_taken |= port.mode == PublishMode::kHost && other_port.mode == PublishMode::kHost &&
+                        port.published == other_port.published;
     }
     const uint64_t max_replicas = task.spec.placement.max_replicas;
     if (!is_schedulable(n) || !satisfies_placement(task.spec, n) || port_taken ||
@@ -156,7 +156,7 @@ class RandomScenario {
     // Published ports may conflict, as they do when two users write at the same time.
     if (rng_.chance(40))
       spec.ports.push_back({.target = 80, .published = rng_.chance(30) ? kFirstIngressPort + nodes_ % 3 : 0});
-    if (rng_.chance(15)) spec.ports.push_back({.mode = "host", .target = 81, .published = 9000});
+    if (rng_.chance(15)) spec.ports.push_back({.mode = PublishMode::kHost, .target = 81, .published = 9000});
     spec.update =
         UpdateConfig{.parallelism = rng_.below(3),
                      .failure_action = rng_.chance(50) ? FailureAction::kRollback : FailureAction::kContinue,

@@ -86,7 +86,8 @@ class Trial {
     if (rng_.chance(20)) s.task.reservations.nano_cpus = 1'000'000'000;
     if (rng_.chance(40)) s.task.networks.push_back({"front", {}});
     if (rng_.chance(40)) s.ports.push_back({.target = 80});
-    if (rng_.chance(15)) s.ports.push_back({.mode = "host", .target = 81, .published = 9000 + services_});
+    if (rng_.chance(15))
+      s.ports.push_back({.mode = PublishMode::kHost, .target = 81, .published = 9000 + services_});
     UpdateConfig u;
     u.parallelism = rng_.below(4);
     u.delay = rng_.chance(30) ? 2'000'000'000 : 0;

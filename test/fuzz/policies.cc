@@ -9,7 +9,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
   ServiceSpec spec;
   spec.task.limits.memory_bytes = 1;
-  spec.ports = {{"", "tcp", "ingress", 80, 0}};
+  spec.ports = {{"", "tcp", PublishMode::kIngress, 80, 0}};
   for (const auto mode : {ServiceMode::kReplicated, ServiceMode::kReplicatedJob})
     for (const char* label : {"panal.rebalance", "panal.autoscale", "panal.schedule", "panal.follow-tag"}) {
       spec.mode = mode;

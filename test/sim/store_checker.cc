@@ -198,7 +198,7 @@ void StoreChecker::check_addresses() {
   for (const auto& [id, s] : store_.services) {
     for (const auto& v : s.vips) claim(v.network_id, v.address, "service " + s.spec.name);
     for (const auto& p : s.ports)
-      if (p.mode == "ingress" && p.published && !ports.emplace(p.protocol, p.published).second)
+      if (p.mode == PublishMode::kIngress && p.published && !ports.emplace(p.protocol, p.published).second)
         world_.violate("port " + std::to_string(p.published) + " was allocated twice");
   }
   for (const auto& [id, t] : store_.tasks)

@@ -25,7 +25,7 @@ namespace panal {
 // Docker leaves it empty until the service needs an address or a port.
 static Json endpoint_spec_json(const ServiceSpec& spec) {
   JsonObject out;
-  if (!spec.ports.empty() || !spec.task.networks.empty()) out["Mode"] = spec.endpoint_mode;
+  if (!spec.ports.empty() || !spec.task.networks.empty()) out["Mode"] = spec.endpoint_mode.name();
   if (!spec.ports.empty()) out["Ports"] = to_json(spec.ports);
   return out;
 }
@@ -138,7 +138,8 @@ static bool daemon_resolves_digest(const HttpRequest& request) {
 static std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& spec) {
   std::set<MeshPorts::Key> ports;
   for (const auto& port : spec.ports)
-    if (port.mode == "ingress" && port.published != 0) ports.emplace(port.protocol, port.published);
+    if (port.mode == PublishMode::kIngress && port.published != 0)
+      ports.emplace(port.protocol, port.published);
   return deps.networks.mesh_ports().warnings_for(ports);
 }
 

@@ -41,7 +41,7 @@ static JsonObject empty_service(const Store& store, const std::string& service_i
   if (!network || !network->network.ingress) return out;
   JsonArray ports;
   for (const auto& port : service->ports)
-    if (port.mode == "ingress")
+    if (port.mode == PublishMode::kIngress)
       ports.push_back(
           Json("Target: " + std::to_string(port.target) + ", Publish: " + std::to_string(port.published)));
   out["Ports"] = ports;

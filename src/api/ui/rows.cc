@@ -79,7 +79,7 @@ static Json ports_json(const std::vector<PortConfig>& ports) {
                       .with("published", port.published)
                       .with("target", port.target)
                       .with("protocol", port.protocol)
-                      .with("mode", port.mode)
+                      .with("mode", port.mode.name())
                       .build());
   return out;
 }

@@ -9,7 +9,8 @@
 namespace panal {
 
 bool uses_ingress(const ServiceSpec& spec) {
-  return std::ranges::any_of(spec.ports, [](const PortConfig& port) { return port.mode == "ingress"; });
+  return std::ranges::any_of(spec.ports,
+                             [](const PortConfig& port) { return port.mode == PublishMode::kIngress; });
 }
 
 // Tasks cannot reach hosts whose addresses lie in one of their overlay networks.
@@ -178,16 +179,17 @@ std::vector<PortConfig> assign_ports(Inventory& inventory, const Service& servic
   for (const auto& port : ports) acquire(port);
   std::multimap<std::pair<std::string, uint32_t>, uint32_t> previous;  // protocol, target -> published
   for (const auto& old : service.ports)
-    if (old.mode == "ingress" && old.published) previous.insert({{old.protocol, old.target}, old.published});
+    if (old.mode == PublishMode::kIngress && old.published)
+      previous.insert({{old.protocol, old.target}, old.published});
   for (auto& port : ports)
     for (auto [old, end] = previous.equal_range({port.protocol, port.target}); old != end && !port.published;
          ++old)
-      if (port.mode == "ingress" && !inventory.is_port_taken({port.protocol, old->second})) {
+      if (port.mode == PublishMode::kIngress && !inventory.is_port_taken({port.protocol, old->second})) {
         port.published = old->second;
         acquire(port);
       }
   for (auto& port : ports)
-    if (!port.published && port.mode == "ingress") {
+    if (!port.published && port.mode == PublishMode::kIngress) {
       port.published = inventory.lowest_free_port(port.protocol, kFirstIngressPort, kLastIngressPort);
       acquire(port);
     }
@@ -205,13 +207,14 @@ void allocate_service(Draft& draft, AddressLeases& leases, const Service& curren
       service.ports = std::move(ports);
       changed = true;
     }
-    is_incomplete = std::ranges::any_of(
-        service.ports, [](const PortConfig& port) { return port.mode == "ingress" && !port.published; });
+    is_incomplete = std::ranges::any_of(service.ports, [](const PortConfig& port) {
+      return port.mode == PublishMode::kIngress && !port.published;
+    });
   }
   std::set<std::string> desired_networks;
   for (const auto& attachment : service.spec.task.networks)
     if (const auto* network = find_network(draft.base, attachment.target);
-        network && spans_nodes(*network) && service.spec.endpoint_mode == "vip")
+        network && spans_nodes(*network) && service.spec.endpoint_mode == EndpointMode::kVip)
       desired_networks.insert(network->meta.id);
   if (ingress && uses_ingress(service.spec)) desired_networks.insert(ingress->meta.id);
   const size_t before = service.vips.size();
@@ -255,7 +258,8 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
     draft.put(task);
   };
   if (ingress &&
-      std::ranges::any_of(service->ports, [](const PortConfig& port) { return port.mode == "ingress"; }) &&
+      std::ranges::any_of(service->ports,
+                          [](const PortConfig& port) { return port.mode == PublishMode::kIngress; }) &&
       !attach(ingress->meta.id, {}))
     return keep_waiting("no free address on the ingress network");
   for (const auto& attachment : task.spec.networks) {

@@ -113,7 +113,7 @@ TEST_CASE("a service has a virtual IP on the ingress network while it publishes 
   c.settle();
   REQUIRE(c.store.services.at(id).vips.size() == 2);
   CHECK(c.store.services.at(id).vips[0].network_id == ingress);
-  s.ports[0].mode = "host";
+  s.ports[0].mode = PublishMode::kHost;
   c.update(id, s);
   c.settle();
   REQUIRE(c.store.services.at(id).vips.size() == 1);
@@ -147,7 +147,7 @@ TEST_CASE("switching to dnsrr releases the virtual IP") {
   const auto id = c.add_service(s);
   c.settle();
   REQUIRE(c.store.services.at(id).vips.size() == 1);
-  s.endpoint_mode = "dnsrr";
+  s.endpoint_mode = EndpointMode::kDnsRoundRobin;
   c.update(id, s);
   c.settle();
   CHECK(c.store.services.at(id).vips.empty());

@@ -123,17 +123,17 @@ static Result<> check_update_config(const UpdateConfig& config) {
 
 static Result<> check_endpoint_spec(const ServiceSpec& spec) {
   constexpr uint32_t kMaxPort = 65535;
-  if (spec.endpoint_mode != "vip" && spec.endpoint_mode != "dnsrr")
-    return invalid_argument("invalid endpoint mode " + spec.endpoint_mode);
+  if (!spec.endpoint_mode.is_set() || spec.endpoint_mode.is_unknown())
+    return invalid_argument("invalid endpoint mode " + spec.endpoint_mode.name());
   std::set<std::pair<std::string, uint32_t>> published;
   for (const PortConfig& port : spec.ports) {
     if (port.target == 0 || port.target > kMaxPort || port.published > kMaxPort)
       return invalid_argument("invalid port number");
     if (port.protocol != "tcp" && port.protocol != "udp" && port.protocol != "sctp")
       return fail(Code::kUnsupported, "publishing " + port.protocol + " ports is not supported yet");
-    if (port.mode != "ingress" && port.mode != "host")
-      return invalid_argument("invalid publish mode " + port.mode);
-    if (port.mode == "ingress" && spec.endpoint_mode == "dnsrr")
+    if (!port.mode.is_set() || port.mode.is_unknown())
+      return invalid_argument("invalid publish mode " + port.mode.name());
+    if (port.mode == PublishMode::kIngress && spec.endpoint_mode == EndpointMode::kDnsRoundRobin)
       return invalid_argument("EndpointSpec: port published with ingress mode can't be used with dnsrr mode");
     if (port.published && !published.insert({port.protocol, port.published}).second)
       return invalid_argument("EndpointSpec: duplicate published ports provided");
@@ -168,7 +168,7 @@ static Result<> check_exclusive_network(const ServiceSpec& spec, const std::stri
     const std::string port = std::to_string(config.target);
     if (network == "none")
       return invalid_argument("cannot publish port " + port + ": the service uses the \"none\" network");
-    if (config.mode != "host")
+    if (config.mode != PublishMode::kHost)
       return invalid_argument(
           "cannot remap port " + port +
           " on the \"host\" network, where tasks use the node's ports directly: publish it as port " + port +

@@ -19,10 +19,11 @@ static void fill_update_defaults(std::optional<UpdateConfig>& config) {
 void normalize_service_spec(const Context& context, ServiceSpec& spec) {
   fill_update_defaults(spec.update);
   fill_update_defaults(spec.rollback);
-  if (spec.endpoint_mode.empty()) spec.endpoint_mode = "vip";
+  if (!spec.endpoint_mode.is_set()) spec.endpoint_mode = EndpointMode::kVip;
   for (PortConfig& port : spec.ports) {
     port.protocol = port.protocol.empty() ? "tcp" : lower(port.protocol);
-    port.mode = port.mode.empty() ? "ingress" : lower(port.mode);
+    port.mode =
+        port.mode.is_set() ? OpenEnum<PublishMode>::parse(lower(port.mode.name())) : PublishMode::kIngress;
   }
 
   TaskSpec& task = spec.task;

@@ -6,7 +6,7 @@ using test::Cluster;
 
 static ServiceSpec with_host_port(Cluster& c, const std::string& name, uint64_t replicas, uint32_t port) {
   ServiceSpec s = c.make_spec(name, replicas);
-  s.ports = {{"", "tcp", "host", 80, port}};
+  s.ports = {{"", "tcp", PublishMode::kHost, 80, port}};
   s.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
   return s;
 }
@@ -56,7 +56,7 @@ TEST_CASE("host ports: start-first keeps the old task if stopping it would not h
     if (lacks_memory)
       s.task.reservations.memory_bytes = 1LL << 40;
     else
-      s.ports.push_back({"", "tcp", "host", 81, 9000});
+      s.ports.push_back({"", "tcp", PublishMode::kHost, 81, 9000});
     c.update(id, s);
     c.settle();
     REQUIRE(c.running(id).size() == 1);

@@ -12,11 +12,12 @@ bool produce_same_tasks(const TaskSpec& a, const std::vector<PortConfig>& a_port
   const auto host_ports = [](const std::vector<PortConfig>& ports) {
     std::vector<PortConfig> out;
     std::ranges::copy_if(ports, std::back_inserter(out),
-                         [](const PortConfig& port) { return port.mode == "host"; });
+                         [](const PortConfig& port) { return port.mode == PublishMode::kHost; });
     return out;
   };
   const auto has_ingress = [](const std::vector<PortConfig>& ports) {
-    return std::ranges::any_of(ports, [](const PortConfig& port) { return port.mode == "ingress"; });
+    return std::ranges::any_of(ports,
+                               [](const PortConfig& port) { return port.mode == PublishMode::kIngress; });
   };
   return a == b && has_ingress(a_ports) == has_ingress(b_ports) && host_ports(a_ports) == host_ports(b_ports);
 }

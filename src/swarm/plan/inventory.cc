@@ -107,7 +107,9 @@ void Inventory::track(const Service& service, Direction direction) {
 // ---- Nodes and tasks
 
 bool reserves_resources(const ClusterTask& task) {
-  const auto is_host_port = [](const PortConfig& port) { return port.mode == "host" && port.published; };
+  const auto is_host_port = [](const PortConfig& port) {
+    return port.mode == PublishMode::kHost && port.published;
+  };
   const ResourceLimits& reservations = task.spec.reservations;
   return reservations.nano_cpus != 0 || reservations.memory_bytes != 0 || !reservations.generic.empty() ||
          !task.generic_resources.empty() || std::ranges::any_of(task.ports, is_host_port);
@@ -150,7 +152,7 @@ void Inventory::track_reservations(const ClusterTask& task, Direction direction)
   reservations.nano_cpus += sign * task.spec.reservations.nano_cpus;
   reservations.memory_bytes += sign * task.spec.reservations.memory_bytes;
   for (const auto& p : task.ports) {
-    if (p.mode != "host" || !p.published) continue;
+    if (p.mode != PublishMode::kHost || !p.published) continue;
     const std::pair port(p.protocol, p.published);
     if (direction == Direction::kHold)
       reservations.host_ports.insert(port);

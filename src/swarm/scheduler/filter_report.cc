@@ -110,7 +110,7 @@ std::string explain_resources(const ResourceLimits& requested, const Node& node,
 
 std::string explain_ports(const std::vector<PortConfig>& ports, const Reservations& reserved) {
   for (const auto& port : ports)
-    if (port.mode == "host" && port.published &&
+    if (port.mode == PublishMode::kHost && port.published &&
         reserved.host_ports.contains({port.protocol, port.published}))
       return "have port " + std::to_string(port.published) + "/" + port.protocol + " in use";
   return "have a published port in use";

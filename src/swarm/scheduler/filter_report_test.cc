@@ -49,7 +49,7 @@ TEST_CASE("filter report: it names the missing resource") {
   CHECK(explain_resources(requested, node, reserved) == "lack 9 GiB of free memory");
   requested.nano_cpus = 1'500'000'000;
   CHECK(explain_resources(requested, node, reserved) == "lack 1.5 free CPUs");
-  CHECK(explain_ports({{.mode = "host", .target = 80, .published = 8080}}, reserved) ==
+  CHECK(explain_ports({{.mode = PublishMode::kHost, .target = 80, .published = 8080}}, reserved) ==
         "have port 8080/tcp in use");
 }
 

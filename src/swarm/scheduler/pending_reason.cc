@@ -113,7 +113,7 @@ void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const Cl
     if (!claim_resources(free, {resource}))
       out.push_back({ObstacleCode::kGenericResource, resource.kind, 0, static_cast<double>(resource.count)});
   for (const PortConfig& port : task.ports)
-    if (port.mode == "host" && port.published &&
+    if (port.mode == PublishMode::kHost && port.published &&
         reserved.host_ports.contains({port.protocol, port.published}))
       out.push_back({ObstacleCode::kHostPort, std::to_string(port.published) + "/" + port.protocol});
 }

@@ -67,7 +67,7 @@ TEST_CASE("pending reason: the replica limit and host ports") {
   spread.task.placement.max_replicas = 1;
   const std::string one = c.add_service(spread);
   ServiceSpec with_port = c.make_spec("port", 2);
-  with_port.ports = {{.mode = "host", .target = 80, .published = 80}};
+  with_port.ports = {{.mode = PublishMode::kHost, .target = 80, .published = 80}};
   const std::string port = c.add_service(with_port);
   c.settle();
   CHECK(summarize(first_reason(c, one)) ==

@@ -99,9 +99,9 @@ class Scheduler {
       return false;  // ports are checked last
     auto reserved = draft_.inventory.reservations_on(old.node_id).host_ports;
     for (const auto& port : old.ports)
-      if (port.mode == "host") reserved.erase({port.protocol, port.published});
+      if (port.mode == PublishMode::kHost) reserved.erase({port.protocol, port.published});
     return std::ranges::none_of(next.ports, [&](const PortConfig& port) {
-      return port.mode == "host" && reserved.contains({port.protocol, port.published});
+      return port.mode == PublishMode::kHost && reserved.contains({port.protocol, port.published});
     });
   }
 
@@ -235,7 +235,7 @@ class Scheduler {
             task.spec.placement.max_replicas)
       return SchedulingFilter::kMaxReplicas;
     for (const auto& port : task.ports)
-      if (port.mode == "host" && port.published &&
+      if (port.mode == PublishMode::kHost && port.published &&
           reserved.host_ports.contains({port.protocol, port.published}))
         return SchedulingFilter::kHostPorts;
     return std::nullopt;

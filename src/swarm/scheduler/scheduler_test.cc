@@ -112,7 +112,7 @@ TEST_CASE("a host port has one task at a time, and is released when that task en
   c.add_node("a");
   c.add_node("b");
   ServiceSpec s = c.make_spec("web", 3);
-  s.ports = {PortConfig{.mode = "host", .target = 80, .published = 8080}};
+  s.ports = {PortConfig{.mode = PublishMode::kHost, .target = 80, .published = 8080}};
   const auto id = c.add_service(s);
   c.settle();
   CHECK(tasks_per_node(c, id) == std::map<std::string, size_t>{{"a", 1}, {"b", 1}});
@@ -134,7 +134,7 @@ TEST_CASE("a global task is not blocked by its own reservations") {
   c.add_node("b");
   ServiceSpec s = c.make_spec("agent", 1);
   s.mode = ServiceMode::kGlobal;
-  s.ports = {PortConfig{.mode = "host", .target = 80, .published = 8080}};
+  s.ports = {PortConfig{.mode = PublishMode::kHost, .target = 80, .published = 8080}};
   const auto ports = c.add_service(s);
   s = c.make_spec("big", 1);
   s.mode = ServiceMode::kGlobal;

@@ -10,7 +10,7 @@ static ServiceSpec labelled_spec(const char* label, const char* value) {
   ServiceSpec spec;
   spec.name = "web";
   spec.task.container.image = "nginx:1";
-  spec.ports = {{"", "tcp", "ingress", 80, 8080}};
+  spec.ports = {{"", "tcp", PublishMode::kIngress, 80, 8080}};
   spec.labels = {{label, value}, {"panal", "x"}, {"other", "y"}};
   return spec;
 }

@@ -79,7 +79,7 @@ ServiceSpec random_spec(Random& random, const Store& store, std::optional<Servic
     data.target = "/data";
     spec.task.container.mounts = {data};
   }
-  if (random.chance(0.3)) spec.ports = {{"", "tcp", "ingress", 80, 0}};
+  if (random.chance(0.3)) spec.ports = {{"", "tcp", PublishMode::kIngress, 80, 0}};
   for (const auto& [id, network] : store.networks)
     if (!network.network.ingress && random.chance(0.5)) spec.task.networks.push_back({id, {}});
   return spec;
