@@ -80,7 +80,8 @@ Task<void> ContainerAttachments::disconnect_all() {
       if (!endpoint.attachment.empty()) attached.emplace_back(live, name);
 
   for (const auto& [live, name] : attached)
-    if (const auto disconnected = co_await deps_.containers.networking().disconnect(live, name, true);
+    if (const auto disconnected =
+            co_await deps_.containers.networking().disconnect(live, name, /*force=*/true);
         !disconnected)
       log::warn("failed to disconnect a container from a swarm network",
                 {{"container", live->record.id}, {"network", name}, {"error", disconnected.error().message}});

@@ -245,7 +245,7 @@ Task<void> TaskExecutor::run_stop(LivePtr live, std::shared_ptr<std::optional<Re
 
 Task<Result<>> TaskExecutor::remove(std::string container_id) {
   CO_TRY(const LivePtr live, deps_.containers.find(container_id));
-  co_return co_await deps_.containers.lifecycle().remove(live, true, true);
+  co_return co_await deps_.containers.lifecycle().remove(live, /*force=*/true, /*volumes=*/true);
 }
 
 // ---- Inspecting containers

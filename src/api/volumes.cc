@@ -105,7 +105,7 @@ static Task<Result<>> prune_volumes(Api& api, Call& call) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);
     if (!deps.containers.records().containers_using_volume(volume.name).empty())
       continue;  // A container has started to use it.
-    auto removed = co_await deps.volumes.remove(volume.name, true);
+    auto removed = co_await deps.volumes.remove(volume.name, /*force=*/true);
     if (removed) {
       deleted.push_back(Json(volume.name));
       reclaimed += size;

@@ -115,7 +115,8 @@ int complete(std::vector<std::string> argv) {
   if (!argv.empty()) argv.pop_back();
   std::set<std::string> out;
   std::string deprecation_notices;
-  auto global = parse_args(argv, std::array{global_flags()}, true, deprecation_notices);
+  auto global =
+      parse_args(argv, std::array{global_flags()}, /*stop_at_positional=*/true, deprecation_notices);
   if (!global) return 0;
   std::vector<std::string> rest = global->positional;
   const Command* command = find_command(rest);

@@ -230,7 +230,8 @@ static std::optional<int> run_hidden_command(const Invocation& invocation) {
 
 static Result<Args> parse_global_flags(const std::vector<std::string>& argv) {
   std::string deprecation_notices;
-  TRY(Args global, parse_args(argv, std::array{global_flags()}, true, deprecation_notices));
+  TRY(Args global,
+      parse_args(argv, std::array{global_flags()}, /*stop_at_positional=*/true, deprecation_notices));
   if (global.get_list("host").size() > 1)
     return invalid_flag_value("-H, --host", global.get("host"), "specify only one -H");
   return global;

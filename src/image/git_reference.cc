@@ -63,7 +63,8 @@ Result<GitReference> parse_git_reference(const std::string& text) {
   for (const auto& field : split(address.substr(query + 1), '&')) {
     if (field.empty()) continue;
     const size_t equals = field.find('=');
-    const std::string value = equals == std::string::npos ? "" : url_decode(field.substr(equals + 1), true);
+    const std::string value =
+        equals == std::string::npos ? "" : url_decode(field.substr(equals + 1), /*plus_is_space=*/true);
     TRYV(apply_git_query(out, field.substr(0, equals), value));
   }
   return out;

@@ -35,7 +35,7 @@ constexpr Flag kLoadFlags[] = {{"input", 'i', FlagType::kString, ""}};
 
 Result<cli::Args> parse_lab_flags(const Argv& argv, cli::Flags flags) {
   std::string deprecation_notices;
-  return cli::parse_args(argv, std::array{flags}, false, deprecation_notices);
+  return cli::parse_args(argv, std::array{flags}, /*stop_at_positional=*/false, deprecation_notices);
 }
 
 int report_error(const Error& error) {

@@ -29,9 +29,9 @@ void fields(A& a, LabNode& node) {
   a("Number", node.number);
   a("Name", node.name);
   a("Manager", node.is_manager);
-  a("Holder", node.holder_pid);
+  a("Holder", node.init_pid);
   a("Daemon", node.daemon_pid);
-  a("HolderStart", node.holder_start_time);
+  a("HolderStart", node.init_start_time);
   a("DaemonStart", node.daemon_start_time);
   a.opt("Unfinished", node.is_unfinished);
   a.opt("Alone", node.is_standalone);

@@ -18,9 +18,9 @@ struct LabNode {
   int number = 0;
   std::string name;  // such as "node1"
   bool is_manager = false;
-  int holder_pid = 0;  // the process that keeps the node's mount namespace alive
+  int init_pid = 0;  // the process that keeps the node's mount namespace alive
   int daemon_pid = 0;
-  uint64_t holder_start_time = 0;
+  uint64_t init_start_time = 0;
   uint64_t daemon_start_time = 0;
   bool is_unfinished = false;    // an add or remove is in progress or was interrupted
   bool is_standalone = false;    // added without joining the swarm

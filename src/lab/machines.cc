@@ -75,9 +75,9 @@ Result<> enter_namespace(const std::string& path, int type) {
   return {};
 }
 
-// The holder acts as the node's init process. It never calls exec, so it closes the inherited locks and pipes
+// A node's init process never calls exec, so it closes the inherited locks and pipes
 // itself.
-[[noreturn]] void run_holder() {
+[[noreturn]] void run_init() {
   ::close_range(3, ~0U, 0);
   for (int fd = 0; fd < 3; ++fd) redirect_to_null(fd);
   ::prctl(PR_SET_NAME, "panal-lab-node");
@@ -126,7 +126,7 @@ bool has_switch(const LabState& state) { return is_namespace(state.netns_path(kL
 
 Result<> enter_node(const LabState& state, const LabNode& node) {
   TRYV(enter_namespace(state.netns_path(node.name), CLONE_NEWNET));
-  return enter_namespace("/proc/" + std::to_string(node.holder_pid) + "/ns/mnt", CLONE_NEWNS);
+  return enter_namespace("/proc/" + std::to_string(node.init_pid) + "/ns/mnt", CLONE_NEWNS);
 }
 
 Result<> enter_switch(const LabState& state) {
@@ -150,7 +150,7 @@ Result<> LabMachines::create_switch() {
 Result<> LabMachines::create(LabNode& node) {
   TRYV(create_network(node));
   TRYV(make_dirs(state_.node_dir(node), 0700));
-  TRYV(spawn_holder(node));
+  TRYV(spawn_init(node));
   return spawn_daemon(node);
 }
 
@@ -174,8 +174,8 @@ Result<> LabMachines::create_network(const LabNode& node) {
   return rtnl.set_up("eth0");
 }
 
-// Runs in the holder. It creates the node's mount namespace and joins its network namespace.
-Result<> LabMachines::enter_holder_namespaces(const LabNode& node) const {
+// Runs in the init process. It creates the node's mount namespace and joins its network namespace.
+Result<> LabMachines::enter_init_namespaces(const LabNode& node) const {
   if (::unshare(CLONE_NEWNS) != 0) return fail(sys_error(errno, "unshare"));
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
     return fail(sys_error(errno, "mount", "/"));
@@ -184,21 +184,21 @@ Result<> LabMachines::enter_holder_namespaces(const LabNode& node) const {
   return mount_private_run_dir(state_.node_dir(node), state_.socket_path(node));
 }
 
-// The holder owns the node's mount namespace. Its mounts therefore survive daemon restarts and disappear when
-// the holder exits.
-Result<> LabMachines::spawn_holder(LabNode& node) {
+// The init process owns the node's mount namespace. Its mounts therefore survive daemon restarts and
+// disappear when the process exits.
+Result<> LabMachines::spawn_init(LabNode& node) {
   TRY(auto status_pipe, make_pipe());
   TRY(auto gate, StartGate::make());
   const pid_t pid = ::fork();
   if (pid < 0) return fail(sys_error(errno, "fork"));
   if (pid == 0) {
     ::setsid();
-    const Result<> entered = enter_holder_namespaces(node);
+    const Result<> entered = enter_init_namespaces(node);
     if (!write_all(status_pipe.second.get(), entered ? "ok" : entered.error().message) || !entered)
       ::_exit(1);
     status_pipe.second.reset();
     gate.wait_or_exit();
-    run_holder();
+    run_init();
   }
   status_pipe.second.reset();
   TRY(const std::string status, read_all(status_pipe.first.get(), 4096));
@@ -206,8 +206,8 @@ Result<> LabMachines::spawn_holder(LabNode& node) {
     return fail(
         Code::kInternal,
         node.name + ": " + (status.empty() ? "the node's init process exited during startup" : status));
-  node.holder_pid = pid;
-  node.holder_start_time = process_start_time(pid);
+  node.init_pid = pid;
+  node.init_start_time = process_start_time(pid);
   TRYV(state_.save_node(node));
   gate.release();
   return {};
@@ -291,7 +291,7 @@ void LabMachines::kill_containers(const LabNode& node) {
 Result<> LabMachines::destroy(const LabNode& node) {
   terminate_process(node.daemon_pid, node.daemon_start_time, SIGKILL);
   kill_containers(node);
-  terminate_process(node.holder_pid, node.holder_start_time, SIGKILL);
+  terminate_process(node.init_pid, node.init_start_time, SIGKILL);
   {
     TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
     TRY(auto rtnl, Rtnl::open());
@@ -308,7 +308,7 @@ Result<> LabMachines::destroy_all() {
     terminate_process(node.daemon_pid, node.daemon_start_time, SIGKILL);
   for (const LabNode& node : state_.nodes()) {
     kill_containers(node);
-    terminate_process(node.holder_pid, node.holder_start_time, SIGKILL);
+    terminate_process(node.init_pid, node.init_start_time, SIGKILL);
   }
   for (const std::string& name : list_dir(kNetnsDir)) {
     const std::string path = kNetnsDir + "/" + name;

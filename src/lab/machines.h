@@ -13,7 +13,7 @@ class LabMachines {
   LabMachines(LabState& state, std::string bin_dir) : state_(state), bin_dir_(std::move(bin_dir)) {}
 
   Result<> create_switch();
-  // Creates the node's namespaces and its link, and starts its holder and its daemon.
+  // Creates the node's namespaces and its link, and starts its init process and its daemon.
   Result<> create(LabNode& node);
   Result<> spawn_daemon(LabNode& node);
   // Waits until the daemon responds. If it exits instead, the error quotes the end of its log.
@@ -28,8 +28,8 @@ class LabMachines {
 
  private:
   Result<> create_network(const LabNode& node);
-  Result<> spawn_holder(LabNode& node);
-  Result<> enter_holder_namespaces(const LabNode& node) const;
+  Result<> spawn_init(LabNode& node);
+  Result<> enter_init_namespaces(const LabNode& node) const;
   [[noreturn]] void exec_daemon(const LabNode& node) const;
 
   LabState& state_;

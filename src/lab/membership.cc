@@ -120,7 +120,7 @@ Result<> LabSwarm::remove(const LabNode& node) const {
   if (!manager) return {};
   const client::Client client = client_for(state_, *manager);
   for (const client::NodeInfo& member : find_swarm_nodes(client, node.name))
-    TRYV(client.nodes().remove(member.id, true));
+    TRYV(client.nodes().remove(member.id, /*force=*/true));
   return {};
 }
 

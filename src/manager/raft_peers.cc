@@ -43,6 +43,7 @@ void RaftPeers::send(raft::Message message, raft::Index match_index) {
   scope_.spawn(flush(to));
 }
 
+// Sends a heartbeat in a call of its own, so that it does not wait behind a large batch.
 Task<void> RaftPeers::send_out_of_band(raft::Message message) {
   Outbox& box = outboxes_[message.to];
   ++box.calls_in_flight;

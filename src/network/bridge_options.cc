@@ -63,11 +63,11 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
     } else if (key == "com.docker.network.bridge.inhibit_ipv4") {
       TRYV(read_bool(key, value, out.inhibit_ipv4));
     } else if (key == "com.docker.network.bridge.host_binding_ipv4") {
-      TRYV(read_address(key, value, false, out.host_binding));
+      TRYV(read_address(key, value, /*ipv6=*/false, out.host_binding));
     } else if (key == "com.docker.network.host_ipv4") {
-      TRYV(read_address(key, value, false, out.snat4));
+      TRYV(read_address(key, value, /*ipv6=*/false, out.snat4));
     } else if (key == "com.docker.network.host_ipv6") {
-      TRYV(read_address(key, value, true, out.snat6));
+      TRYV(read_address(key, value, /*ipv6=*/true, out.snat6));
     } else if (key == "com.docker.network.container_iface_prefix") {
       if (value.empty() || value.size() > 11 || value.find_first_of("/: ") != std::string::npos)
         return fail(Code::kInvalid, "invalid interface prefix: " + value);

@@ -10,11 +10,13 @@ static std::optional<IpSubnet> ipv6_subnet_of(const std::vector<IpamPool>& pools
   return std::nullopt;
 }
 
+static constexpr int kMaxEmbeddingPrefix = 96;  // Leaves 32 bits for an IPv4 address.
+
 // Embeds the whole IPv4 address if it fits, so that users recognize it. Otherwise it uses the offset in the
 // subnet.
 static std::optional<IpAddress> derive_ipv6(const IpSubnet& ipv6, const IpSubnet& subnet,
                                             const IpAddress& ipv4) {
-  const bool embeds_address = ipv6.prefix <= 96;
+  const bool embeds_address = ipv6.prefix <= kMaxEmbeddingPrefix;
   IpAddress out = ipv6.first();
   out.value += embeds_address ? ipv4.value : ipv4.value - subnet.first().value;
   return ipv6.contains(out) ? std::optional(out) : std::nullopt;
@@ -38,8 +40,9 @@ Result<> validate_paired_ipv6(const std::vector<IpamPool>& pools) {
     const auto subnet = parse_subnet(pool.subnet);
     if (!subnet || subnet->base.ipv6) continue;
     ++ipv4_subnet_count;
+    // Offsets in different IPv4 subnets would collide, so several subnets need whole embedded addresses.
     const bool fits = derive_ipv6(*ipv6, *subnet, subnet->last()).has_value() &&
-                      (ipv6->prefix <= 96 || ipv4_subnet_count == 1);
+                      (ipv6->prefix <= kMaxEmbeddingPrefix || ipv4_subnet_count == 1);
     if (!fits)
       return fail(Code::kInvalid, "the IPv6 subnet " + format_subnet(*ipv6) +
                                       " is too small for an overlay network: it must have at least as many "

@@ -108,7 +108,7 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
                                                 kJoinCallTimeout);
     if (body || attempt_ != attempt) break;
   }
-  const bool is_unreachable = !body && is_retryable_join_error(body.error(), true);
+  const bool is_unreachable = !body && is_retryable_join_error(body.error(), /*in_background=*/true);
   if (attempt->options.token.empty() && !is_unreachable) CO_TRYV(parse_join_token(""));
   if (!body) co_return fail(body.error());
 

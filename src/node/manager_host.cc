@@ -115,7 +115,7 @@ Result<> ManagerHost::write_snapshot(uint64_t index, std::string state) {
       .configuration = {{membership.raft_id, membership.manager_address(), raft::Role::kVoter}},
       .configuration_index = index,
       .data = std::move(state)};
-  TRYV(disk->save_snapshot(snapshot, true));
+  TRYV(disk->save_snapshot(snapshot, /*reset=*/true));
   return {};
 }
 

@@ -171,13 +171,13 @@ void SwarmNode::shutdown() {
   roles_.stop();
   autolock_.stop();
   listener_.stop();
-  if (agent_) agent_->shutdown(true);
+  if (agent_) agent_->shutdown(/*containers_keep_running=*/true);
 }
 
 Task<void> SwarmNode::wait_stopped() {
   co_await background_.join();
   if (agent_) {  // The background work may have started a new one.
-    agent_->shutdown(true);
+    agent_->shutdown(/*containers_keep_running=*/true);
     co_await agent_->join();
   }
   co_await host_.stop();

@@ -65,7 +65,7 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
          stored.entries[stored.snapshot->index - stored.log_start].term == stored.snapshot->term);
     const bool is_adjacent = stored.log_start == stored.snapshot->index + 1;
     if (!overlaps && !is_adjacent) {
-      TRYV(disk_.save_snapshot(*stored.snapshot, true));
+      TRYV(disk_.save_snapshot(*stored.snapshot, /*reset=*/true));
       stored.entries.clear();
       stored.log_start = stored.snapshot->index + 1;
     }

@@ -22,7 +22,8 @@ void Replica::maybe_start_snapshot() {
 // Makes a written snapshot the current one, and drops the entries that it covers.
 void Replica::commit_snapshot(Result<Snapshot> written) {
   if (written)
-    if (const auto saved = disk_.save_snapshot(*written, false); !saved) written = fail(saved.error());
+    if (const auto saved = disk_.save_snapshot(*written, /*reset=*/false); !saved)
+      written = fail(saved.error());
   if (!written) {
     log::warn("failed to create a Raft snapshot", {{"error", written.error().message}});
     snapshot_taker_.postpone_until(applied_ + retention().snapshot_every / 8 + 1);
@@ -122,7 +123,7 @@ Result<> Replica::install(uint64_t now_ms, Snapshot snapshot) {
     }
   ++epoch_;
   snapshot_taker_.cancel();
-  TRY(snapshot.file, disk_.save_snapshot(snapshot, true));
+  TRY(snapshot.file, disk_.save_snapshot(snapshot, /*reset=*/true));
   snapshot.data.clear();
   if (download_) download_->builder.reset();
   download_.reset();

@@ -17,6 +17,8 @@ class Index {
  public:
   using Ids = std::set<std::string>;
   const Ids& operator()(const std::string& key) const;
+  // For an index that is a plain set, which keeps all IDs under the empty key.
+  const Ids& members() const { return (*this)(""); }
   const std::map<std::string, Ids>& all() const { return ids_; }
   void add(const std::string& key, const std::string& id) { ids_[key].insert(id); }
   void remove(const std::string& key, const std::string& id);
@@ -35,9 +37,9 @@ struct Indexes {
   Index services_by_network;  // By the ID or name in the spec.
   Index services_by_secret, services_by_config;
   Index nodes_by_raft_id;   // The key is decimal.
-  Index ingress_networks;   // Under the key "".
+  Index ingress_networks;   // A plain set.
   Index services_by_label;  // Only labels that start with "panal.".
-  Index replacement_tasks;  // Tasks that are about to replace another task, under the key "".
+  Index replacement_tasks;  // A plain set of the tasks that are about to replace another task.
 
   static std::string published_key(const PortConfig& port);
 

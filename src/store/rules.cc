@@ -90,7 +90,7 @@ const ClusterNetwork* find_network(const Store& store, const std::string& name) 
 }
 
 const ClusterNetwork* find_ingress(const Store& store) {
-  const auto& ids = store.indexes.ingress_networks("");
+  const auto& ids = store.indexes.ingress_networks.members();
   return ids.empty() ? nullptr : store.network(*ids.begin());
 }
 

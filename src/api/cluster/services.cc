@@ -100,7 +100,7 @@ static Task<Result<>> handle_inspect_service(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   CO_TRY(const Service* service, control::find_service(manager->store(), call.arg()));
   const Defaults defaults = call.request().flag("insertDefaults") ? Defaults::kInsert : Defaults::kOmit;
-  co_await call.http.reply(200, dump(service_json(*manager, *service, false, defaults)));
+  co_await call.http.reply(200, dump(service_json(*manager, *service, /*with_status=*/false, defaults)));
   co_return Result<>{};
 }
 

@@ -411,7 +411,7 @@ static Task<Result<>> prune(Api& api, Call& call) {
   for (const auto& live : candidates) {
     const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
     const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
-    auto result = co_await deps.containers.lifecycle().remove(live, false, false);
+    auto result = co_await deps.containers.lifecycle().remove(live, /*force=*/false, /*volumes=*/false);
     if (!result) continue;
     deleted.push_back(Json(live->record.id));
     reclaimed += size + logs;

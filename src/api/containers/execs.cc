@@ -111,7 +111,7 @@ static Task<Result<>> start(Api& api, Call& call) {
     exec->columns = body.console[1];
   }
   if (body.detach) {
-    CO_TRYV(co_await deps.containers.execs().start(exec, true));
+    CO_TRYV(co_await deps.containers.execs().start(exec, /*detach=*/true));
     co_await call.http.reply(200, "");
     co_return Result<>{};
   }
@@ -121,7 +121,7 @@ static Task<Result<>> start(Api& api, Call& call) {
   const bool raw = body.tty;
   // The connection is hijacked before the process starts, because clients begin to read at that point.
   CO_TRY(Stream * client, co_await call.http.hijack(stream_type(call.request(), raw)));
-  auto started = co_await deps.containers.execs().start(exec, false);
+  auto started = co_await deps.containers.execs().start(exec, /*detach=*/false);
   if (!started) {
     const std::string text = started.error().message + "\r\n";
     (void)co_await client->write(raw ? text : stream_frame(1, text));
@@ -165,7 +165,7 @@ static Task<Result<>> start_over_websocket(Api& api, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(exec->container_id));
   CO_TRY(Stream * connection, co_await accept_websocket(call.http));
   WebSocketStream client(*connection, [exec](std::string_view text) { apply_resize_message(*exec, text); });
-  const auto started = co_await deps.containers.execs().start(exec, false);
+  const auto started = co_await deps.containers.execs().start(exec, /*detach=*/false);
   AttachStream* process = started && *started ? (*started)->attachment() : nullptr;
   if (!started) (void)co_await client.write(started.error().message + "\r\n");
   if (process)

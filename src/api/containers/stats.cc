@@ -124,7 +124,7 @@ static Json stats_json(ApiDeps& deps, const Container& c, const Sample& current,
 static Task<Result<>> stats(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
-  const bool stream = call.request().flag("stream", true);
+  const bool stream = call.request().flag("stream", /*fallback=*/true);
   const bool one_shot = api_minor_version(call.request()) >= 41 && call.request().flag("one-shot");
   if (stream && one_shot) co_return fail(Code::kInvalid, "cannot have stream=true and one-shot=true");
   Sample previous;

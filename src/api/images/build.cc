@@ -112,7 +112,7 @@ Result<BuildRequest> parse_build_request(const HttpRequest& request) {
   build_request.no_cache = request.flag("nocache");
   build_request.pull = request.flag("pull");
   build_request.quiet = request.flag("q");
-  build_request.keep_containers = !request.flag("rm", true) && !request.flag("forcerm");
+  build_request.keep_containers = !request.flag("rm", /*fallback=*/true) && !request.flag("forcerm");
   build_request.keep_failed_containers = !request.flag("forcerm");
   if (!request.param("platform").empty()) {
     TRY(build_request.platform, parse_platform(request.param("platform")));

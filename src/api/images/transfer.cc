@@ -200,7 +200,8 @@ Task<Result<>> commit_container(Api& api, Call& call) {
   container_image.config = container->record.config;
   CO_TRYV(merge_image_config(options.config, container_image));
   options.created_by = join(container->record.config.cmd.value_or(std::vector<std::string>{}), " ");
-  const auto pause = request.flag("pause", true) ? ContainerFiles::Pause::kYes : ContainerFiles::Pause::kNo;
+  const auto pause =
+      request.flag("pause", /*fallback=*/true) ? ContainerFiles::Pause::kYes : ContainerFiles::Pause::kNo;
   const auto write_layer = [&deps, container, pause](Sink sink) {
     return deps.containers.files().export_layer(container, pause, std::move(sink));
   };

@@ -130,7 +130,7 @@ static Task<Result<>> list_networks(Api& api, Call& call) {
         filters.matches_any("type",
                             [&](const std::string& value) { return (value == "builtin") == predefined; }) &&
         (!dangling || *dangling == is_unused);
-    if (matches) out.push_back(network_json(deps, network, false));
+    if (matches) out.push_back(network_json(deps, network, /*detailed=*/false));
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
@@ -157,7 +157,7 @@ static Result<Network> find_network(ApiDeps& deps, const std::string& name, cons
 static Task<Result<>> inspect_network(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Network network, find_network(deps, call.arg(), call.request().param("scope")));
-  Json response = network_json(deps, network, true);
+  Json response = network_json(deps, network, /*detailed=*/true);
   const ManagerPtr manager = deps.swarm && network.scope == "swarm" ? deps.swarm->manager() : nullptr;
   if (manager && network.driver == "overlay") {
     JsonObject& out = response.get_object();
@@ -223,10 +223,10 @@ static Task<Result<>> create_network(Api& api, Call& call) {
   CO_TRYV(validate_config_network(request));
   if (!request.network.config_only && request.network.config_from.empty())
     deps.networks.add_default_options(request.network.driver, request.network.options);
-  CO_TRY(request.network.enable_ipv4,
-         resolve_ip_family(request, "com.docker.network.enable_ipv4", request.enable_ipv4, true));
-  CO_TRY(request.network.enable_ipv6,
-         resolve_ip_family(request, "com.docker.network.enable_ipv6", request.enable_ipv6, false));
+  CO_TRY(request.network.enable_ipv4, resolve_ip_family(request, "com.docker.network.enable_ipv4",
+                                                        request.enable_ipv4, /*fallback=*/true));
+  CO_TRY(request.network.enable_ipv6, resolve_ip_family(request, "com.docker.network.enable_ipv6",
+                                                        request.enable_ipv6, /*fallback=*/false));
   if (request.network.ingress && request.network.driver != "overlay")
     co_return fail(Code::kInvalid, "an ingress network must use the overlay driver");
   std::string id;

@@ -207,10 +207,10 @@ class Solver {
 
   Task<void> redraw_periodically() {
     while (!status_complete_) {
-      display_.refresh(false);
+      display_.refresh(/*is_final=*/false);
       (void)co_await redraw_event_.wait(loop_, kRedrawInterval);
     }
-    display_.refresh(true);
+    display_.refresh(/*is_final=*/true);
   }
 
   // The first interrupt cancels the build and waits for the builder's response. The second one exits

@@ -79,7 +79,7 @@ Result<> add_process_config(const Session& session, JsonObject& body) {
                      {"workdir", "WorkingDir"},
                      {"stop-signal", "StopSignal"}});
   if (args.has("stop-timeout")) body["StopTimeout"] = args.get_int("stop-timeout");
-  TRY(const auto env, collect_env(args, "env", true));
+  TRY(const auto env, collect_env(args, "env", /*keep_unset=*/true));
   auto full_env = env;
   for (const auto& [key, value] : client::proxy_variables(session.config, session.client.address().host))
     if (std::ranges::none_of(env, [&](const auto& entry) { return entry.substr(0, entry.find('=')) == key; }))

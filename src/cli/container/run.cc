@@ -40,7 +40,7 @@ Result<std::string> create_with_pull(const Session& session, const JsonObject& b
   const std::string platform = resolve_platform(session.args);
   const bool quiet = session.args.get_bool("quiet");
   const auto pull = [&] {
-    return pull_image(session.client, session.config, image, platform, false, stderr, quiet);
+    return pull_image(session.client, session.config, image, platform, /*all_tags=*/false, stderr, quiet);
   };
   const auto create = [&] {
     return session.client.containers().create(body, session.args.get("name"), platform);

@@ -73,7 +73,7 @@ static Result<JsonObject> make_exec_body(const Session& session) {
                   {"Tty", args.get_bool("tty")},
                   {"Privileged", args.get_bool("privileged")},
                   {"Cmd", to_json_array({args.positional.begin() + 1, args.positional.end()})}};
-  TRY(const auto env, collect_env(args, "env", true));
+  TRY(const auto env, collect_env(args, "env", /*keep_unset=*/true));
   if (!env.empty()) body["Env"] = to_json_array(env);
   for (const auto& [flag, key] :
        {std::pair{"user", "User"}, {"workdir", "WorkingDir"}, {"detach-keys", "DetachKeys"}})

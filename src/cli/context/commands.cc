@@ -73,7 +73,7 @@ Result<> write_context(Session& session, const std::string& name, JsonObject met
       const std::string key = field.substr(0, field.find('=')),
                         value = field.contains('=') ? field.substr(field.find('=') + 1) : "";
       if (key == "host") {
-        TRY(endpoint["Host"], client::normalize_host(value, false));
+        TRY(endpoint["Host"], client::normalize_host(value, /*tls=*/false));
       } else if (key == "skip-tls-verify") {
         endpoint["SkipTLSVerify"] = parse_bool(value).value_or(false);
       } else if (key == "ca" || key == "cert" || key == "key") {
@@ -257,7 +257,7 @@ Result<int> import_context(Session& session) {
   if (!in) return fail(sys_error(errno, "open", from));
   const std::string temp_dir = session.config.dir() + "/contexts/import-" + std::to_string(::getpid());
   TRYV(make_dirs(temp_dir));
-  auto result = extract_tar(in.get(), temp_dir, "", "", false);
+  auto result = extract_tar(in.get(), temp_dir, "", "", /*preserve_owner=*/false);
   const auto text = read_file(temp_dir + "/meta.json");
   const auto meta = text ? parse_json(*text) : fail(text.error());
   if (result && meta && meta->is_object()) {

@@ -85,7 +85,7 @@ class RecordBuilder {
     for (const GoField& field : fields) {
       if (field.is_embedded) {
         add(*go_fields(field.type));
-        hidden_[field.name] = RecordBuilder(value_, *go_fields(field.type)).finish(false);
+        hidden_[field.name] = RecordBuilder(value_, *go_fields(field.type)).finish(/*keep_unknown=*/false);
         continue;
       }
       const Json* found = find_at(value_, {field.key});
@@ -120,7 +120,8 @@ Json convert(const Json& value, std::string_view type) {
     for (const auto& [key, item] : value.get_object()) out[key] = convert(item, type.substr(2));
     return out;
   }
-  if (const auto* fields = go_fields(type)) return RecordBuilder(value, *fields).finish(true);
+  if (const auto* fields = go_fields(type))
+    return RecordBuilder(value, *fields).finish(/*keep_unknown=*/true);
   if (type == "time") return time_value(value);
   if (type == "duration") return duration_value(int_at(value, {}));
   if (type == "mode") return mode_value(int_at(value, {}));

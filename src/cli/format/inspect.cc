@@ -37,7 +37,8 @@ Result<std::string> render_inspect_template(const Template& parsed_template, con
 Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fallback) {
   const std::string format = session.args.get("format");
   const bool as_json = format.empty() || format == "json";
-  const auto parsed_template = Template::parse("", as_json ? "" : format, value_functions(false));
+  const auto parsed_template =
+      Template::parse("", as_json ? "" : format, value_functions(/*escape_html=*/false));
   if (!parsed_template) {
     print_error("template parsing error: " + parsed_template.error().message);
     return 64;

@@ -59,18 +59,18 @@ Result<std::string> run_template(const ListSpec& list_spec, std::string format,
   if (is_table) format.erase(0, 5);
   const size_t begin = std::min(format.find_first_not_of(' '), format.size());
   format = expand_escapes(format.substr(begin, format.find_last_not_of(' ') + 1 - begin));
-  const auto parsed = Template::parse("", format, value_functions(true));
-  if (!parsed) return fail(template_error(list_spec, parsed.error(), false));
+  const auto parsed = Template::parse("", format, value_functions(/*escape_html=*/true));
+  if (!parsed) return fail(template_error(list_spec, parsed.error(), /*is_execution_error=*/false));
   std::string body;
   for (const JsonObject& row : rows) {
     const auto line = parsed->run(row, {TemplateOptions::kFieldError, std::string(list_spec.go_type)});
-    if (!line) return fail(template_error(list_spec, line.error(), true));
+    if (!line) return fail(template_error(list_spec, line.error(), /*is_execution_error=*/true));
     body += *line + "\n";
   }
   if (!is_table) return body;
   TRY(const Template heading, Template::parse("", format, heading_functions()));
   auto line = heading.run(make_header_row(list_spec), {TemplateOptions::kErrorInRecords, ""});
-  if (!line) return fail(template_error(list_spec, line.error(), true));
+  if (!line) return fail(template_error(list_spec, line.error(), /*is_execution_error=*/true));
   return align_columns(*line + "\n" + body);
 }
 
@@ -98,7 +98,7 @@ Result<std::string> format_list(const ListSpec& list_spec, const std::string& fo
                                 const std::vector<JsonObject>& rows) {
   if (format == "json") {
     std::string out;
-    for (const JsonObject& row : rows) out += format_json_compact(row, true) + "\n";
+    for (const JsonObject& row : rows) out += format_json_compact(row, /*escape_html=*/true) + "\n";
     return out;
   }
   if (format.empty() || format == "table")

@@ -110,7 +110,8 @@ Result<Json> label_heading(const Arguments& args) {
 }  // namespace
 
 const TemplateFunctions& value_functions(bool escape_html) {
-  static const TemplateFunctions kEscaping = make_value_functions(true), kPlain = make_value_functions(false);
+  static const TemplateFunctions kEscaping = make_value_functions(/*escape_html=*/true),
+                                 kPlain = make_value_functions(/*escape_html=*/false);
   return escape_html ? kEscaping : kPlain;
 }
 

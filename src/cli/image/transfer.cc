@@ -125,8 +125,8 @@ static Result<client::Credentials> collect_credentials(const Session& session, c
   }
   if (!::isatty(0))
     return fail(Code::kInvalid, "Error: Cannot perform an interactive login from a non TTY device");
-  if (credentials.user.empty()) credentials.user = prompt_line("Username: ", false);
-  if (credentials.password.empty()) credentials.password = prompt_line("Password: ", true);
+  if (credentials.user.empty()) credentials.user = prompt_line("Username: ", /*hide_input=*/false);
+  if (credentials.password.empty()) credentials.password = prompt_line("Password: ", /*hide_input=*/true);
   if (credentials.user.empty() || credentials.password.empty())
     return fail(Code::kInvalid, "Error: Password Required");
   return credentials;

@@ -120,7 +120,7 @@ Result<> apply_mount_option(const MountField& option, JsonObject& mount) {
   return {};
 }
 
-Result<> validate_mount(JsonObject& mount) {
+Result<> normalize_mount(JsonObject& mount) {
   if (!mount.contains("Type")) mount["Type"] = "volume";
   const std::string type = str(mount["Type"]);
   if (!mount.contains("Target") || str(mount["Target"]).empty()) return invalid_mount("target is required");
@@ -164,7 +164,7 @@ Result<Json> parse_mount(const std::string& text) {
     if (option.has_value) option.value = field.substr(equals + 1);
     TRYV(apply_mount_option(option, mount));
   }
-  TRYV(validate_mount(mount));
+  TRYV(normalize_mount(mount));
   return Json(mount);
 }
 

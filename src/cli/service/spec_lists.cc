@@ -218,7 +218,7 @@ Result<> update_generic_resources(const Args& args, JsonObject& task) {
 }
 
 Result<> update_env(const Args& args, JsonObject& container) {
-  TRY(const auto to_add, collect_env(args, args.has("env-add") ? "env-add" : "env", true));
+  TRY(const auto to_add, collect_env(args, args.has("env-add") ? "env-add" : "env", /*keep_unset=*/true));
   if (to_add.empty() && !args.has("env-rm")) return {};
   JsonArray& env = ensure_array(container, "Env");
   for (const auto& name : args.get_list("env-rm")) remove_by_key(env, name_key, name);

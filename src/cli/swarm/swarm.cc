@@ -173,7 +173,7 @@ Result<int> init_swarm(Session& session) {
     return fail(std::move(error));
   }
   std::printf("Swarm initialized: current node (%s) is now a manager.\n\n", node_id->c_str());
-  TRYV(print_join_command(session, "worker", false));
+  TRYV(print_join_command(session, "worker", /*token_only=*/false));
   std::printf(
       "To add a manager to this swarm, run '%s swarm join-token manager' and follow the instructions.\n\n",
       session.program.c_str());
@@ -256,7 +256,7 @@ Result<int> show_unlock_key(Session& session) {
 }
 
 Result<int> unlock_swarm(Session& session) {
-  const std::string key = prompt_line(::isatty(0) ? "Enter unlock key: " : "", true);
+  const std::string key = prompt_line(::isatty(0) ? "Enter unlock key: " : "", /*hide_input=*/true);
   TRYV(session.client.swarm().unlock(trim(key)));
   return 0;
 }

@@ -79,7 +79,7 @@ std::vector<JsonObject> image_rows(const client::DiskUsage& usage) {
     client::ImageReference reference =
         client::split_reference(image.tags.empty() ? "<none>:<none>" : image.tags[0]);
     reference.digest = "<none>";
-    out.push_back(image_row(image, reference, false));
+    out.push_back(image_row(image, reference, /*no_trunc=*/false));
   }
   return out;
 }
@@ -87,7 +87,7 @@ std::vector<JsonObject> image_rows(const client::DiskUsage& usage) {
 std::vector<JsonObject> container_rows(const client::DiskUsage& usage) {
   std::vector<JsonObject> out;
   for (const client::ContainerSummary& container : usage.containers) {
-    out.push_back(container_row(container, false));
+    out.push_back(container_row(container, /*no_trunc=*/false));
     out.back()["Size"] = format_size(static_cast<double>(container.writable_bytes), 3);
   }
   return out;

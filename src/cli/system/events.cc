@@ -35,7 +35,8 @@ static std::string format_event(const Json& event) {
 
 Result<int> show_events(Session& session) {
   const std::string format = session.args.get("format");
-  const auto parsed_template = Template::parse("", format == "json" ? "" : format, value_functions(false));
+  const auto parsed_template =
+      Template::parse("", format == "json" ? "" : format, value_functions(/*escape_html=*/false));
   if (!parsed_template) {
     print_error("Error parsing format: " + parsed_template.error().message);
     return 64;

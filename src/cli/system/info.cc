@@ -168,7 +168,7 @@ Result<int> show_info(Session& session) {
       std::puts(dump(document).c_str());
       return info ? 0 : 1;
     }
-    const auto parsed = Template::parse("", format, value_functions(false));
+    const auto parsed = Template::parse("", format, value_functions(/*escape_html=*/false));
     if (!parsed) {
       print_error("template parsing error: " + parsed.error().message);
       return 64;

@@ -65,7 +65,7 @@ Result<int> show_version(Session& session) {
     if (format == "json") {
       std::puts(dump(document).c_str());
     } else {
-      const auto parsed = Template::parse("", format, value_functions(false));
+      const auto parsed = Template::parse("", format, value_functions(/*escape_html=*/false));
       if (!parsed) {
         print_error("template parsing error: " + parsed.error().message);
         return 64;

@@ -100,7 +100,8 @@ Task<void> UiServer::log_in(HttpExchange& http) {
 // Returns the value of the form field "code".
 static std::string code_from_form(const std::string& form) {
   for (const auto& field : split(form, '&'))
-    if (field.starts_with("code=")) return url_decode(std::string_view(field).substr(5), true);
+    if (field.starts_with("code="))
+      return url_decode(std::string_view(field).substr(5), /*plus_is_space=*/true);
   return "";
 }
 

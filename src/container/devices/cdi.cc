@@ -235,13 +235,13 @@ Result<CdiSpec> parse_cdi(const std::string& text) {
   const size_t slash = f.kind.find('/');
   const std::string vendor = f.kind.substr(0, slash),
                     device_class = slash == std::string::npos ? "" : f.kind.substr(slash + 1);
-  if (!is_valid_cdi_name(vendor, "-_.", false))
+  if (!is_valid_cdi_name(vendor, "-_.", /*allow_leading_digit=*/false))
     return invalid("invalid vendor in kind \"" + f.kind.substr(0, 256) + "\"");
-  if (!is_valid_cdi_name(device_class, "-_.", false))
+  if (!is_valid_cdi_name(device_class, "-_.", /*allow_leading_digit=*/false))
     return invalid("invalid class in kind \"" + f.kind.substr(0, 256) + "\"");
   if (f.devices.empty()) return invalid("invalid spec, no devices");
   for (const auto& d : f.devices)
-    if (!is_valid_cdi_name(d.name, "-_.:", true))
+    if (!is_valid_cdi_name(d.name, "-_.:", /*allow_leading_digit=*/true))
       return invalid("invalid device name \"" + d.name.substr(0, 256) + "\"");
   TRYV(check_version(f, device_class));
   TRYV(check_edits(f.edits.edits));

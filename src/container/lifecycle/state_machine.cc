@@ -195,7 +195,7 @@ Result<> Step::on(const StartFailed& input) {
   if (phase() == Phase::kRestarting) schedule_restart();
   if (c.host.auto_remove) {
     ++memory().exit_count;  // `docker run --rm` waits for an exit
-    begin_removal(true, input.leftovers);
+    begin_removal(/*volumes=*/true, input.leftovers);
   }
   return {};
 }
@@ -344,7 +344,7 @@ Result<> Step::on(const TornDown& input) {
   if (phase() == Phase::kRestarting)
     schedule_restart();
   else if (stored_.host.auto_remove && stored_.desired_state != DesiredState::kRestart)
-    begin_removal(true, input.leftovers);
+    begin_removal(/*volumes=*/true, input.leftovers);
   return {};
 }
 
@@ -431,7 +431,7 @@ Result<> Step::on(const FoundStopped&) {
   if (phase() == Phase::kRestarting)
     schedule_restart();
   else if (stored_.host.auto_remove && phase() == Phase::kExited)
-    begin_removal(true, Leftovers::kUnknown);
+    begin_removal(/*volumes=*/true, Leftovers::kUnknown);
   return {};
 }
 

@@ -334,7 +334,7 @@ Result<DaemonOptions> merge_with_config_file(const DaemonOptions& invocation, Js
   options.remove_firewall_rules = invocation.remove_firewall_rules;
   options.flags_json = dump(flags);
   options.warnings = std::move(warnings);
-  TRYV(validate_options(options));
+  TRYV(normalize_options(options));
   return options;
 }
 

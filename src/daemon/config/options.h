@@ -81,6 +81,6 @@ Result<DaemonOptions> parse_options(const std::vector<std::string>& args);
 // Merges the original flags with the current configuration file. The caller applies the reloadable settings.
 Result<DaemonOptions> reread_options(const DaemonOptions& current);
 // Validates the options and fills in derived defaults.
-Result<> validate_options(DaemonOptions& options);
+Result<> normalize_options(DaemonOptions& options);
 
 }  // namespace panal

@@ -22,7 +22,8 @@ bool is_one_of(const T& value, std::initializer_list<const char*> allowed) {
   return std::ranges::any_of(allowed, [&](const char* candidate) { return value == candidate; });
 }
 
-Result<> validate_hosts(DaemonOptions& options) {
+// Each normalize function validates a group of options, fills in defaults and converts values to one form.
+Result<> normalize_hosts(DaemonOptions& options) {
   if (options.hosts.empty()) options.hosts.push_back("unix:///var/run/panal.sock");
   if (options.hosts.size() > 64)
     return fail(Code::kInvalid, "too many hosts: the API can listen on at most 64 addresses");
@@ -54,7 +55,7 @@ Result<> validate_hosts(DaemonOptions& options) {
   return {};
 }
 
-Result<> validate_tls(DaemonOptions& options) {
+Result<> normalize_tls(DaemonOptions& options) {
   options.tls = options.tls || options.tlsverify;
   const char *path = std::getenv("DOCKER_CERT_PATH"), *home = std::getenv("HOME");
   const std::string dir = path && *path ? path : std::string(home && *home ? home : "/root") + "/.docker";
@@ -93,7 +94,7 @@ void warn_about_unmanaged_firewall(DaemonOptions& options) {
           "with its own nftables rules, which bypass the INPUT chain");
 }
 
-Result<> validate_networks(DaemonOptions& options) {
+Result<> normalize_networks(DaemonOptions& options) {
   for (const auto& server : options.dns)
     if (!is_ip(server)) return fail(Code::kInvalid, server + " is not an ip address");
   for (const auto& domain : options.dns_search)
@@ -147,7 +148,7 @@ Result<> validate_networks(DaemonOptions& options) {
   return {};
 }
 
-Result<> validate_container_defaults(DaemonOptions& options) {
+Result<> normalize_container_defaults(DaemonOptions& options) {
   if (options.cgroup_parent.size() > 255 || options.cgroup_parent.contains(".."))
     return fail(Code::kInvalid, "invalid cgroup parent: " + options.cgroup_parent);
   options.cgroup_parent = slice_path(options.cgroup_parent);
@@ -180,13 +181,13 @@ Result<> validate_container_defaults(DaemonOptions& options) {
 
 }  // namespace
 
-Result<> validate_options(DaemonOptions& options) {
-  TRYV(validate_hosts(options));
-  TRYV(validate_tls(options));
+Result<> normalize_options(DaemonOptions& options) {
+  TRYV(normalize_hosts(options));
+  TRYV(normalize_tls(options));
   TRYV(apply_bip6(options));
-  TRYV(validate_networks(options));
+  TRYV(normalize_networks(options));
   warn_about_unmanaged_firewall(options);
-  TRYV(validate_container_defaults(options));
+  TRYV(normalize_container_defaults(options));
   std::map<std::string, std::string> labels;
   for (const auto& label : options.labels) {
     const size_t equals = label.find('=');

@@ -189,7 +189,7 @@ Task<Result<>> ContainerNetworking::connect(LivePtr live, std::string network, E
   const auto lock = co_await live->mutex.lock(deps_.loop);
   const Container& c = live->record;
   CO_TRYV(check_networks_can_change(*live));
-  CO_TRYV(check_endpoint(endpoint));
+  CO_TRYV(normalize_endpoint(endpoint));
   const auto found = deps_.networks.find(network);
   if (!found && !deps_.networks.is_in_swarm()) co_return fail(found.error());
   if (found) CO_TRYV(check_endpoint_on(**found, endpoint));

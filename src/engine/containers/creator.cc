@@ -111,7 +111,7 @@ Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, E
   }
   for (auto& [reference, endpoint] : endpoints) {
     const std::string name = reference == "default" ? "bridge" : reference;
-    TRYV(check_endpoint(endpoint));
+    TRYV(normalize_endpoint(endpoint));
     const Network* network = networks.find(name).value_or(nullptr);
     if (!network) {
       if (networks.is_disabled(name)) {

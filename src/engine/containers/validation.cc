@@ -66,7 +66,7 @@ static Result<> check_extra_host(const std::string& text) {
 }
 
 static bool names_container(const std::string& mode) {
-  return mode.starts_with("container:") && mode.size() > 10;
+  return mode.starts_with("container:") && mode != "container:";
 }
 
 static Result<> check_namespaces(const ContainerConfig& config, const HostConfig& host) {
@@ -181,7 +181,7 @@ Result<> validate_container(const ContainerConfig& config, const HostConfig& hos
   return {};
 }
 
-Result<> check_endpoint(Endpoint& endpoint) {
+Result<> normalize_endpoint(Endpoint& endpoint) {
   TRYV(parse_endpoint_options(endpoint.driver_opts));
   for (const auto& ip : endpoint.ipam.link_local_ips) {
     const auto address = parse_ip(ip);

@@ -25,7 +25,7 @@ static Result<std::string> ensure_image(ImageSource& source, const std::string& 
     if (inspected.error().code != Code::kNotFound) return fail(inspected.error());
   }
   cli::report_missing_image(image);
-  TRYV(cli::pull_image(source.client, source.config, image, "", false, stderr, false));
+  TRYV(cli::pull_image(source.client, source.config, image, "", /*all_tags=*/false, stderr, /*quiet=*/false));
   return tagged;
 }
 

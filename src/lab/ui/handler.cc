@@ -190,7 +190,7 @@ Task<Result<>> LabUiHandler::accept_file(HttpExchange& http, const LabNode& node
   if (!is_running(node)) co_return fail(Code::kUnavailable, node.name + " is powered off; start it first");
   const auto terminal = terminals_.find(terminal_name(request, node));
   FileUpload file{
-      .name = request.param("name"), .overwrite = request.flag("replace"), .node_pid = node.holder_pid};
+      .name = request.param("name"), .overwrite = request.flag("replace"), .node_pid = node.init_pid};
   if (terminal != terminals_.end()) file.terminal_pid = terminal->second;
   CO_TRY(const std::string dir, co_await receive_upload(loop_, http, std::move(file)));
   co_return co_await reply_line(http, 200, dump(JsonObject{{"folder", dir}}));

@@ -31,7 +31,7 @@ std::string lab_state_line(const LabState& lab, const LabActivity& activity) {
   JsonArray nodes;
   if (state != "none")
     for (const LabNode& node : lab.nodes()) nodes.emplace_back(node_row(node));
-  const std::string id = nodes.empty() ? "" : std::to_string(lab.nodes()[0].holder_start_time);
+  const std::string id = nodes.empty() ? "" : std::to_string(lab.nodes()[0].init_start_time);
   JsonObject line{{"available", true},      {"id", id},     {"name", lab.name()},
                   {"state", state},         {"step", step}, {"nodes", std::move(nodes)},
                   {"error", activity.error}};

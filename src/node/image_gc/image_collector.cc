@@ -123,7 +123,7 @@ Task<Result<>> ImageCollector::remove_if_unused(std::string id) {
     return deps_.containers.records().container_using_image(image, running);
   };
   // The removal is forced because the image may have several tags.
-  CO_TRYV(co_await deps_.images.remove(id, true, Images::Parents::kKeep, in_use));
+  CO_TRYV(co_await deps_.images.remove(id, /*force=*/true, Images::Parents::kKeep, in_use));
   log::info("removed an unused image to free disk space", {{"image", id}, {"tags", tags}});
   co_return Result<>{};
 }

@@ -200,7 +200,7 @@ void Inventory::erase_if_unused(const std::string& node_id) {
 // ---- Rebuilds and checkpoints
 
 Inventory::Inventory(const Store& store) {
-  for (const auto& id : store.indexes.ingress_networks("")) ingress_network_ids_.push_back(id);
+  for (const auto& id : store.indexes.ingress_networks.members()) ingress_network_ids_.push_back(id);
   for (const auto& [id, object] : store.networks) hold(object);
   for (const auto& [id, object] : store.nodes) hold(object);
   for (const auto& [id, service] : store.services) hold(service);

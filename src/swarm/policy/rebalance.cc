@@ -108,7 +108,7 @@ static void step_manual_rebalance(Draft& draft, const AgentProgress& agents, con
 }
 
 void rebalance_services(Draft& draft, const AgentProgress& agents) {
-  if (!draft.base.indexes.replacement_tasks("").empty()) return;
+  if (!draft.base.indexes.replacement_tasks.members().empty()) return;
   for (const auto& id : draft.base.indexes.services_by_label(kRebalanceLabel)) {
     const Service& service = *draft.service(id);
     if (service.rebalance && service.rebalance->completed == WallTime{}) {

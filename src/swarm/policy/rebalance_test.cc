@@ -118,14 +118,14 @@ TEST_CASE("an update that pauses while a task moves keeps no other service from 
   Cluster c;
   const auto id = begin_move(c, 4);
   c.step_agents(8);
-  REQUIRE(!c.store.indexes.replacement_tasks("").empty());
+  REQUIRE(!c.store.indexes.replacement_tasks.members().empty());
   ServiceSpec broken = c.store.services.at(id).spec;
   broken.task.container.image = "broken";
   c.should_fail = [](const ClusterTask& task) { return task.spec.container.image == "broken"; };
   c.update(id, broken);
   c.settle();
   REQUIRE(is_rollout_paused(c.store.services.at(id)));
-  CHECK(c.store.indexes.replacement_tasks("").empty());
+  CHECK(c.store.indexes.replacement_tasks.members().empty());
 }
 
 TEST_CASE(

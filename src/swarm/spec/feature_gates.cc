@@ -65,10 +65,10 @@ static Result<> check_support(const Store& store, const std::string& feature, co
 }
 
 Result<> check_managers_support(const Store& store, const std::string& feature, const Release& since) {
-  return check_support(store, feature, since, false);
+  return check_support(store, feature, since, /*include_workers=*/false);
 }
 Result<> check_nodes_support(const Store& store, const std::string& feature, const Release& since) {
-  return check_support(store, feature, since, true);
+  return check_support(store, feature, since, /*include_workers=*/true);
 }
 Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
   TRYV(check_managers_support(store, release4_feature(spec.task)));

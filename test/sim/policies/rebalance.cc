@@ -42,7 +42,7 @@ void RebalanceChecker::before(const Store& store, const Command& command) {
 }
 
 void RebalanceChecker::after(const Store& store) const {
-  if (starts_move_ && store.indexes.replacement_tasks("").size() > 1)
+  if (starts_move_ && store.indexes.replacement_tasks.members().size() > 1)
     world_.violate("two tasks move at once");
   for (const auto& id : pinned_) {
     const ClusterTask* task = store.task(id);

@@ -86,7 +86,7 @@ static std::vector<std::string> header_values(const IncomingCall& call, const st
   std::vector<std::string> out;
   const auto [begin, end] = call.headers.equal_range(name);
   for (auto it = begin; it != end; ++it)
-    out.push_back(is_encoded ? url_decode(it->second, true) : it->second);
+    out.push_back(is_encoded ? url_decode(it->second, /*plus_is_space=*/true) : it->second);
   return out;
 }
 

@@ -215,7 +215,7 @@ Task<void> proxy_request(AsioLoop& loop, HttpExchange& http, client::Address dae
   const HttpRequest& request = http.request();
   if (wants_websocket_response(request))
     co_return co_await copy_response(http, stream,
-                                     daemon_request_head(request, target, extra_headers, false));
+                                     daemon_request_head(request, target, extra_headers, /*upgrades=*/false));
   const bool upgrades = request.headers.contains("upgrade");
   const std::string head = daemon_request_head(request, target, extra_headers, upgrades);
   const std::string response_headers = extra_response_headers(request);
