@@ -45,7 +45,7 @@ std::string drop_mesh_rows(const std::string& update) {
   std::string out;
   for (std::string_view remaining = update; !remaining.empty();) {
     const Field field = read_field(remaining);
-    if (field.number != AssignmentNews::kRowsFieldNumber || !is_mesh_row(field.bytes)) out += field.encoded;
+    if (field.number != AssignmentUpdate::kRowsFieldNumber || !is_mesh_row(field.bytes)) out += field.encoded;
   }
   return out;
 }

@@ -157,9 +157,10 @@ class Runtime {
   // Calls `fn` after conmon has rotated a container's log. Several rotations in a row may cause only one
   // call.
   virtual void on_log_rotation(std::function<void(std::string id)> fn) = 0;
-  // Reports the exit of a running container whose conmon was killed. Its real exit code is lost, so it is
-  // reported as 137.
-  virtual void watch_orphan(const std::string& id, const std::string& bundle, int pid) = 0;
+  // Watches a running container for OOM kills, log rotations and its exit. create() does this itself, so call
+  // it only for a container of an earlier daemon. If conmon is killed, the exit code is lost and reported as
+  // 137.
+  virtual void watch_container(const std::string& id, const std::string& bundle, int pid) = 0;
   // Returns the exit code of a container that has exited, waiting briefly for conmon to write it. Returns 137
   // if it is unknown.
   virtual Task<int> wait_for_exit_code(std::string id, std::string bundle) = 0;

@@ -12,7 +12,8 @@
 
 namespace panal {
 
-// The agent sends AgentMessages, starting with a hello. The leader sends AssignmentNews or empty heartbeats.
+// The agent sends AgentMessages, starting with a hello. The leader sends AssignmentUpdate or empty
+// heartbeats.
 constexpr const char* kSessionMethod = "/panal.Dispatcher/Session";
 
 constexpr Duration kHeartbeatInterval = 3s;

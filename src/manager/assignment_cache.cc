@@ -224,7 +224,7 @@ void AssignmentCache::mark_affected(const std::string& scope, const std::string&
 // ---- Scopes
 
 static std::string encode_row(const std::string& scope, const std::string& key, const std::string& json) {
-  AssignmentNews out;
+  AssignmentUpdate out;
   AssignmentRow& row = *out.add_rows();
   row.set_scope(scope);
   row.set_key(key);
@@ -384,7 +384,7 @@ std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t
       subscriptions != subscriptions_.end() && wanted.contains(node_scope))
     for (const auto& [name, count] : subscriptions->second) add_scope(name);
 
-  AssignmentNews out;
+  AssignmentUpdate out;
   for (const auto& name : cursor.scopes)
     if (!wanted.contains(name)) out.add_dropped(name);
   std::set<std::string> scopes;

@@ -330,8 +330,8 @@ void Dispatcher::append_heartbeat_scale(Session& session, std::string& update) {
   session.stream->set_keepalive(keepalive_idle(scale));
   deps_.nodes.on_heartbeat_scaled(session.node_id, scale);
 
-  AssignmentNews message;
-  message.set_calm(scale);
+  AssignmentUpdate message;
+  message.set_heartbeat_factor(scale);
   update += message.SerializeAsString();  // Concatenated protobuf messages are merged.
 }
 

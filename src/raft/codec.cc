@@ -19,7 +19,7 @@ static void to_proto(const Snapshot& in, RaftSnapshot& out) {
   out.set_term(in.term);
   out.set_configuration_index(in.configuration_index);
   out.set_data(in.data);
-  out.set_apart(in.is_chunked);
+  out.set_is_chunked(in.is_chunked);
   for (const auto& s : in.configuration) {
     auto* server = out.add_configuration();
     server->set_id(s.id);
@@ -28,7 +28,7 @@ static void to_proto(const Snapshot& in, RaftSnapshot& out) {
   }
 }
 static Snapshot from_proto(const RaftSnapshot& in) {
-  Snapshot out{in.index(), in.term(), {}, in.configuration_index(), in.data(), nullptr, in.apart()};
+  Snapshot out{in.index(), in.term(), {}, in.configuration_index(), in.data(), nullptr, in.is_chunked()};
   for (const auto& s : in.configuration())
     out.configuration.push_back({s.id(), s.address(), s.role() == 1 ? Role::kVoter : Role::kStandby});
   return out;
@@ -52,7 +52,7 @@ std::string encode_batch(const std::vector<Message>& messages) {
     out->set_disrupt(m.disrupt);
     for (const auto& e : m.entries) to_proto(e, *out->add_entries());
     if (m.type == MessageType::kInstall) to_proto(m.snapshot, *out->mutable_snapshot());
-    out->set_fetches(m.supports_chunks);
+    out->set_supports_chunks(m.supports_chunks);
   }
   return batch.SerializeAsString();
 }
@@ -81,7 +81,7 @@ Result<std::vector<Message>> decode_batch(const std::string& bytes) {
       m.entries.push_back(from_proto(e));
     }
     if (in.has_snapshot()) m.snapshot = from_proto(in.snapshot());
-    m.supports_chunks = in.fetches();
+    m.supports_chunks = in.supports_chunks();
     out.push_back(std::move(m));
   }
   return out;

@@ -117,7 +117,7 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
 }
 
 Result<> AssignmentView::apply(const std::string& bytes) {
-  AssignmentNews update;
+  AssignmentUpdate update;
   if (!update.ParseFromString(bytes) || update.index() == 0)
     return fail(Code::kInvalid, "malformed assignments");
   if (update.base() == 0) current_ = {};
@@ -125,7 +125,8 @@ Result<> AssignmentView::apply(const std::string& bytes) {
   for (const auto& scope : update.dropped()) drop_scope(scope);
   for (const auto& row : update.rows()) TRYV(apply_row(row.scope(), row.key(), row.json()));
   current_.index = update.index();
-  if (update.calm() > 0) heartbeat_factor_ = std::min(update.calm(), kMaxHeartbeatFactor);
+  if (update.heartbeat_factor() > 0)
+    heartbeat_factor_ = std::min(update.heartbeat_factor(), kMaxHeartbeatFactor);
   return {};
 }
 

@@ -78,7 +78,7 @@ Task<lifecycle::Input> ContainerAdopter::reattach(LivePtr live) {
   // The previous daemon may have died after it recorded the run and before it started the process. Otherwise
   // this fails without any effect.
   if (c.state.phase == Phase::kRunning) (void)co_await runtime.start(c.id);
-  runtime.watch_orphan(c.id, deps_.paths.dir(c), c.state.pid);
+  runtime.watch_container(c.id, deps_.paths.dir(c), c.state.pid);
   deps_.mounts.adopt(c);
   deps_.logs.adopt(live);
   log::info("reattached to a running container", {{"container", c.id}, {"pid", c.state.pid}});

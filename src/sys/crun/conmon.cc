@@ -282,7 +282,7 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
     co_return std::unexpected(runtime_error(
         response.message.empty() ? "the runtime failed without an error message" : response.message,
         spec.program));
-  watch_orphan(pending->id, pending->bundle, static_cast<int>(response.data));
+  watch_container(pending->id, pending->bundle, static_cast<int>(response.data));
   // With the annotation, the file holds the cached program or the user's own, and not the compiled profile.
   if (uses_crun && !spec.seccomp.empty() && !spec.annotations.contains(kFilterAnnotation))
     if (const auto compiled = read_file(paths_.state + "/" + pending->id + "/seccomp.bpf", kMaxFilterBytes);

@@ -52,7 +52,7 @@ class CrunRuntime final : public Runtime {
   void on_oom(std::function<void(std::string)> fn) override { on_oom_ = std::move(fn); }
   void on_log_rotation(std::function<void(std::string)> fn) override { on_log_rotation_ = std::move(fn); }
   Result<> watch_exits() override;
-  void watch_orphan(const std::string& id, const std::string& bundle, int pid) override;
+  void watch_container(const std::string& id, const std::string& bundle, int pid) override;
   Task<int> wait_for_exit_code(std::string id, std::string bundle) override;
   void clear_exit(const std::string& id) override;
   std::optional<int> recorded_exit(const std::string& id) override;

@@ -45,8 +45,8 @@ void CrunRuntime::read_events(std::string_view events) {
     events.remove_prefix(sizeof(inotify_event) + event->len);
     const std::string name = event->len ? event->name : "";
     if (event->mask & IN_Q_OVERFLOW) {  // events were lost, so check every container
-      for (const auto& [id, life] : runs_) exited.insert(id);
-      for (const auto& [watch_orphan, id] : bundle_watches_) rotated.insert(id);
+      for (const auto& [id, run] : runs_) exited.insert(id);
+      for (const auto& [watch, id] : bundle_watches_) rotated.insert(id);
     } else if (event->mask & IN_IGNORED) {
       bundle_watches_.erase(event->wd);
       memory_watches_.erase(event->wd);
@@ -136,7 +136,7 @@ void CrunRuntime::unwatch_memory(int watch) {
   if (memory_watches_.erase(watch)) ::inotify_rm_watch(inotify_->get(), watch);
 }
 
-void CrunRuntime::watch_orphan(const std::string& id, const std::string& bundle, int pid) {
+void CrunRuntime::watch_container(const std::string& id, const std::string& bundle, int pid) {
   int memory_watch = -1;
   if (inotify_) {
     memory_watch = watch_memory(id, pid);

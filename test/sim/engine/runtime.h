@@ -46,7 +46,7 @@ class SimRuntime final : public Runtime {
   Task<Result<std::string>> ps(std::vector<std::string>) override { co_return ""; }
   void on_oom(std::function<void(std::string)>) override {}
   void on_log_rotation(std::function<void(std::string)>) override {}
-  void watch_orphan(const std::string&, const std::string&, int) override {}
+  void watch_container(const std::string&, const std::string&, int) override {}
   bool was_oom_killed(const std::string&) override { return false; }
   const std::vector<std::string>& capabilities() const override { return capabilities_; }
   const std::string& version() const override { return version_; }
