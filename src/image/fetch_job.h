@@ -8,12 +8,16 @@
 namespace panal {
 
 struct FetchJob {
-  std::string method, url, body, send_file, save_file, certs_dir;
+  std::string method, url, body;
+  std::string send_file;  // If set, the request body is read from this file.
+  std::string save_file;  // If set, the response body is written to this file.
+  std::string certs_dir;
   // An empty directory that becomes the sandbox's root. Only the files for name resolution are added to it.
   std::string dir;
   std::map<std::string, std::string> headers;
   int64_t limit_bytes = 0;
   bool resume = false, skip_verify = false;
+  // If set, send_file is a layer with this diff ID, and it is compressed with gzip while it is sent.
   std::string gzip_of;
   int64_t response_timeout_seconds = 60;
   std::string ca_certificates, certificate, key;  // PEM

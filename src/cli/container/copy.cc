@@ -49,7 +49,8 @@ std::string parent_dir(const std::string& path) {
 
 void report_copied(const Session& session, int64_t bytes, const std::string& to) {
   if (!session.args.get_bool("quiet") && ::isatty(2))
-    std::fprintf(stderr, "Successfully copied %s to %s\n", format_size(static_cast<double>(bytes), 3).c_str(),
+    std::fprintf(stderr, "Successfully copied %s to %s\n",
+                 format_size(static_cast<double>(bytes), /*digits=*/3).c_str(),
                  escape_control_characters(to).c_str());
 }
 

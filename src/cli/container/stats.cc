@@ -23,7 +23,8 @@ namespace {
 std::string format_percent(double percent) { return fmt::format("{:.2f}%", percent); }
 
 std::string format_size_pair(int64_t first, int64_t second) {
-  return format_size(static_cast<double>(first), 3) + " / " + format_size(static_cast<double>(second), 3);
+  return format_size(static_cast<double>(first), /*digits=*/3) + " / " +
+         format_size(static_cast<double>(second), /*digits=*/3);
 }
 
 JsonObject stats_row(const std::string& requested_name, const client::ContainerStats& stats, bool no_trunc) {

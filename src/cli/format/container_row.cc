@@ -57,9 +57,10 @@ std::string format_mounts(const std::vector<client::ContainerMount>& mounts, boo
 }
 
 std::string format_container_size(const client::ContainerSummary& container) {
-  std::string writable = format_size(static_cast<double>(container.writable_bytes), 3);
+  std::string writable = format_size(static_cast<double>(container.writable_bytes), /*digits=*/3);
   if (container.total_bytes <= 0) return writable;
-  return writable + " (virtual " + format_size(static_cast<double>(container.total_bytes), 3) + ")";
+  return writable + " (virtual " + format_size(static_cast<double>(container.total_bytes), /*digits=*/3) +
+         ")";
 }
 
 }  // namespace

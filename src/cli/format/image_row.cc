@@ -15,11 +15,11 @@ JsonObject image_row(const client::ImageSummary& image, const client::ImageRefer
       {"Digest", reference.digest},
       {"ID", no_trunc ? image.id : short_id(image.id)},
       {"Repository", reference.repository},
-      {"SharedSize", shared < 0 ? "N/A" : format_size(shared, 4)},
-      {"Size", format_size(size, 3)},
+      {"SharedSize", shared < 0 ? "N/A" : format_size(shared, /*digits=*/4)},
+      {"Size", format_size(size, /*digits=*/3)},
       {"Tag", reference.tag},
-      {"UniqueSize", shared < 0 ? "N/A" : format_size(size - shared, 4)},
-      {"VirtualSize", format_size(size, 4)},
+      {"UniqueSize", shared < 0 ? "N/A" : format_size(size - shared, /*digits=*/4)},
+      {"VirtualSize", format_size(size, /*digits=*/4)},
   };
 }
 

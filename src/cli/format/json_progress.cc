@@ -32,7 +32,7 @@ std::string JsonProgressPrinter::format_bar(const Json& message) const {
   if (current <= 0 && total <= 0) return "";
   const std::string units = string_at(message, {"progressDetail", "units"});
   const auto format_amount = [&](double n) {
-    return units.empty() ? format_size(n, 4) : fmt::format("{}", n);
+    return units.empty() ? format_size(n, /*digits=*/4) : fmt::format("{}", n);
   };
   if (total <= 0 || current > total)
     return fmt::format("{:>8}{}", format_amount(current), units.empty() ? "" : " " + units);

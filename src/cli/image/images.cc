@@ -89,8 +89,8 @@ static JsonObject history_row(client::ImageLayer layer, bool no_trunc, bool huma
           {"CreatedBy", no_trunc ? layer.created_by : ellipsize(layer.created_by, 45)},
           {"CreatedSince", human ? format_time_since(layer.created) + " ago" : created_at},
           {"ID", no_trunc ? layer.id : short_id(layer.id)},
-          {"Size",
-           human ? format_size(static_cast<double>(layer.size_bytes), 3) : std::to_string(layer.size_bytes)}};
+          {"Size", human ? format_size(static_cast<double>(layer.size_bytes), /*digits=*/3)
+                         : std::to_string(layer.size_bytes)}};
 }
 
 Result<int> show_history(Session& session) {

@@ -27,8 +27,8 @@ constexpr ColumnLayout kColumns[] = {
     {"ID", 12, false}, {"DISK USAGE", 10, true}, {"CONTENT SIZE", 12, true}, {"EXTRA", 5, false}};
 
 std::array<std::string, 4> make_cells(std::string_view id, int64_t size, int64_t content, bool is_used) {
-  return {short_id(id), format_size(static_cast<double>(size), 3),
-          format_size(static_cast<double>(content), 3), is_used ? "U" : ""};
+  return {short_id(id), format_size(static_cast<double>(size), /*digits=*/3),
+          format_size(static_cast<double>(content), /*digits=*/3), is_used ? "U" : ""};
 }
 
 // Sorts the longest tag first. The last tag shares its row with the other columns.

@@ -29,12 +29,12 @@ struct UsageSummary {
 };
 
 JsonObject summary_row(const char* type, const UsageSummary& summary) {
-  std::string reclaimable = format_size(static_cast<double>(summary.reclaimable), 4);
+  std::string reclaimable = format_size(static_cast<double>(summary.reclaimable), /*digits=*/4);
   if (summary.has_percent && summary.bytes > 0)
     reclaimable += " (" + std::to_string(summary.reclaimable * 100 / summary.bytes) + "%)";
   return {{"Active", std::to_string(summary.active)},
           {"Reclaimable", reclaimable},
-          {"Size", format_size(static_cast<double>(summary.bytes), 4)},
+          {"Size", format_size(static_cast<double>(summary.bytes), /*digits=*/4)},
           {"TotalCount", std::to_string(summary.total)},
           {"Type", type}};
 }
@@ -88,7 +88,7 @@ std::vector<JsonObject> container_rows(const client::DiskUsage& usage) {
   std::vector<JsonObject> out;
   for (const client::ContainerSummary& container : usage.containers) {
     out.push_back(container_row(container, /*no_trunc=*/false));
-    out.back()["Size"] = format_size(static_cast<double>(container.writable_bytes), 3);
+    out.back()["Size"] = format_size(static_cast<double>(container.writable_bytes), /*digits=*/3);
   }
   return out;
 }
@@ -99,7 +99,7 @@ std::vector<JsonObject> volume_rows(const client::DiskUsage& usage) {
   for (const client::VolumeSummary& volume : usage.volumes)
     out.push_back({{"Links", std::to_string(volume.reference_count)},
                    {"Name", volume.name},
-                   {"Size", format_size(static_cast<double>(volume.size_bytes), 4)}});
+                   {"Size", format_size(static_cast<double>(volume.size_bytes), /*digits=*/4)}});
   return out;
 }
 
@@ -112,7 +112,7 @@ std::vector<JsonObject> build_cache_rows(const client::DiskUsage& usage) {
                    {"ID", short_id(record.id) + (record.is_in_use ? "*" : "")},
                    {"LastUsedSince", record.last_used ? format_time_since(record.last_used) + " ago" : ""},
                    {"Shared", record.is_shared ? "true" : "false"},
-                   {"Size", format_size(static_cast<double>(record.size_bytes), 4)},
+                   {"Size", format_size(static_cast<double>(record.size_bytes), /*digits=*/4)},
                    {"UsageCount", std::to_string(record.usage_count)}});
   return out;
 }
@@ -162,7 +162,8 @@ Result<int> show_verbose_usage(Session& session, const client::DiskUsage& usage)
       {"Local Volumes space usage:",
        volumes,
        {{"VOLUME NAME", "Name"}, {"LINKS", "Links"}, {"SIZE", "Size"}}},
-      {"Build cache usage: " + format_size(static_cast<double>(summarize_build_cache(usage).bytes), 4),
+      {"Build cache usage: " +
+           format_size(static_cast<double>(summarize_build_cache(usage).bytes), /*digits=*/4),
        build_cache,
        {{"CACHE ID", "ID"},
         {"CACHE TYPE", "CacheType"},

@@ -72,7 +72,7 @@ bool confirm_prune(const Session& session, const std::string& warning) {
 
 Result<int> print_reclaimed_space(const Result<int64_t>& bytes) {
   if (!bytes) return fail(bytes.error());
-  std::printf("Total reclaimed space: %s\n", format_size(static_cast<double>(*bytes), 4).c_str());
+  std::printf("Total reclaimed space: %s\n", format_size(static_cast<double>(*bytes), /*digits=*/4).c_str());
   return 0;
 }
 

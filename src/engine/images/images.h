@@ -38,10 +38,10 @@ class Images {
   struct IncomingImage {
     std::string manifest, config, index;
     std::vector<std::string> tags, repo_digests;
-    std::string pushed;
+    std::string pushed;       // see Image::pushed_manifest
     bool for_builds = false;  // it becomes part of the build cache
     bool from_peer = false;
-    bool for_tasks = false;
+    bool for_tasks = false;  // it is pulled for a swarm task
   };
 
   enum class TaggedBy { kUser, kSwarm };

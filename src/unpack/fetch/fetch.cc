@@ -316,6 +316,7 @@ void record_curl_error(HttpExchange& exchange, CURLcode code, const char* detail
   }
 }
 
+// Opens the files of the response and request bodies. A resumed download first hashes the part that it has.
 Result<> open_files(HttpExchange& exchange) {
   if (!exchange.job.save_file.empty()) {
     exchange.save = Fd(::open(exchange.job.save_file.c_str(),
