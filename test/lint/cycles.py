@@ -17,7 +17,7 @@ import cpp_text  # noqa: E402
 # The definition of a method outside of its class. clang-format starts it in the first column.
 METHOD = re.compile(r"^(?![\s}])[^(=;\n]*?\b([A-Z]\w*)::~?\w+\(", re.M)
 NAMESPACE = re.compile(r"^namespace ([\w:]+) \{", re.M)
-MAX_METHODS = 40
+MAX_METHODS = 37
 
 
 def read_sources(root: str) -> dict[str, str]:
@@ -57,7 +57,7 @@ def class_errors(sources: dict[str, str]) -> list[str]:
     for path, text in sources.items():
         namespace = NAMESPACE.search(text)
         for name in METHOD.findall(cpp_text.blank(text)):
-            if declared[name] and not re.search(rf"^(?:class|struct) {name}\b.*\{{", text, re.M):
+            if declared[name] and not re.search(rf"^(?:class|struct) {name}\b(?!::).*\{{", text, re.M):
                 directories[namespace[1] if namespace else "", name].append(os.path.dirname(path))
     errors = []
     for (_, name), places in sorted(directories.items()):

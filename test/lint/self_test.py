@@ -63,7 +63,7 @@ class Cycles(Tree):
         methods = [f"void Node::method_{number}() {{\n  Node::call();\n}}\n" for number in range(cycles.MAX_METHODS + 1)]
         self.write("src/node/node.cc", "".join(methods[1:]))
         self.assertEqual(cycles.check(self.root)[2], [])
-        self.write("src/node/more.cc", methods[0])
+        self.write("src/node/more.cc", "class Node::Nested {\n};\n" + methods[0])
         self.assertIn(f"class Node has {len(methods)} methods", cycles.check(self.root)[2][0])
 
 

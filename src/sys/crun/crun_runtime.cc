@@ -39,6 +39,8 @@ CrunRuntime::CrunRuntime(AsioLoop& loop, CrunPaths paths)
       paths_(std::move(paths)),
       program_(paths_.crun),
       custom_runtimes_(paths_.custom_runtimes),
+      exits_(loop, scope_, paths_.exits,
+             [this](std::string id) { return wait_for_conmon_pid_file(std::move(id)); }),
       capabilities_(own_capabilities()),
       slim_(loop, scope_, paths_.slim, {paths_.conmon, paths_.crun}) {}
 CrunRuntime::~CrunRuntime() = default;
@@ -82,6 +84,13 @@ SpawnOptions CrunRuntime::conmon_command(const std::string& container, const std
   command.env = {"_OCI_SYNCPIPE=3", kLocale, kTmpDir};
   if (!custom) slim_.add_to(command);
   return command;
+}
+
+Result<> CrunRuntime::watch_exits() {
+  TRYV(make_dirs(paths_.state, 0700));
+  TRYV(exits_.start());
+  slim_.start_probe();
+  return {};
 }
 
 void CrunRuntime::prepare_for_start() {

@@ -8,6 +8,7 @@
 #include "io/runtime.h"
 #include "sys/crun/cgroups.h"
 #include "sys/crun/custom_runtimes.h"
+#include "sys/crun/exit_watcher.h"
 #include "sys/crun/runtime_binary.h"
 #include "sys/crun/runtime_wrapper.h"
 #include "sys/crun/slim_library.h"
@@ -48,25 +49,29 @@ class CrunRuntime final : public Runtime {
   Result<CgroupStats> usage(const std::string& cgroup) override;
   std::set<int> processes(const std::string& cgroup) override;
   Task<Result<std::string>> ps(std::vector<std::string> args) override;
-  void on_exit(std::function<void(std::string, int)> fn) override { on_exit_ = std::move(fn); }
-  void on_oom(std::function<void(std::string)> fn) override { on_oom_ = std::move(fn); }
-  void on_log_rotation(std::function<void(std::string)> fn) override { on_log_rotation_ = std::move(fn); }
+  void on_exit(std::function<void(std::string, int)> fn) override { exits_.on_exit = std::move(fn); }
+  void on_oom(std::function<void(std::string)> fn) override { exits_.on_oom = std::move(fn); }
+  void on_log_rotation(std::function<void(std::string)> fn) override {
+    exits_.on_log_rotation = std::move(fn);
+  }
   Result<> watch_exits() override;
-  void watch_container(const std::string& id, const std::string& bundle, int pid) override;
-  Task<int> wait_for_exit_code(std::string id, std::string bundle) override;
-  void clear_exit(const std::string& id) override;
-  std::optional<int> recorded_exit(const std::string& id) override;
+  void watch_container(const std::string& id, const std::string& bundle, int pid) override {
+    exits_.watch_container(id, bundle, pid);
+  }
+  Task<int> wait_for_exit_code(std::string id, std::string bundle) override {
+    return exits_.wait_for_exit_code(std::move(id), std::move(bundle));
+  }
+  void clear_exit(const std::string& id) override { exits_.clear_exit(id); }
+  std::optional<int> recorded_exit(const std::string& id) override { return exits_.recorded_exit(id); }
   bool was_oom_killed(const std::string& bundle) override;
-  uint64_t process_start_time(int pid) override;
+  uint64_t process_start_time(int pid) override { return ExitWatcher::process_start_time(pid); }
   const std::vector<std::string>& capabilities() const override { return capabilities_; }
   const std::string& version() const override { return version_; }
 
-  void stop();
+  void stop() { exits_.stop(); }
   auto join() { return scope_.join(); }
 
  private:
-  Task<void> exit_loop();
-  Task<void> watch_process(std::string id, std::string bundle, int pid, int memory_watch, uint64_t run);
   std::vector<std::string> crun_arguments() const;
   Task<Result<>> run_command(std::string id, std::vector<std::string> args);
   Task<Result<>> remove_with_custom_runtime(std::string id, std::string cgroup);
@@ -89,19 +94,7 @@ class CrunRuntime final : public Runtime {
   RuntimeBinary program_;
   CustomRuntimes custom_runtimes_;
   bool preparing_cgroups_ = false;
-  void read_events(std::string_view events);
-  int watch_memory(const std::string& id, int pid);
-  void report_oom_kills(int watch);
-  void unwatch_memory(int watch);
-  std::function<void(std::string, int)> on_exit_;
-  std::function<void(std::string)> on_log_rotation_, on_oom_;
-  int exits_watch_ = -1;
-  std::map<int, std::string> bundle_watches_;  // container IDs by the inotify watch of their bundle
-  // container ID and path by memory.events watch
-  std::map<int, std::pair<std::string, std::string>> memory_watches_;
-  std::unique_ptr<AsyncFd> inotify_;
-  std::map<std::string, uint64_t> runs_;  // the run of each container whose exit is not recorded yet
-  uint64_t next_run_ = 1;
+  ExitWatcher exits_;
   std::multiset<std::string> abandoned_;  // IDs whose unused conmon is exiting
   Event abandoned_changed_;
   std::multiset<std::string> daemonizing_;  // IDs whose conmon.pid may not be written yet

@@ -1,6 +1,5 @@
-// Detects container exits, OOM kills and log rotations with inotify. conmon renames a file with the exit code
-// into the exits directory, even while no daemon runs. A killed conmon records nothing, so the daemon also
-// watches the container's pidfd and records 137 in that case.
+#include "sys/crun/exit_watcher.h"
+
 #include <sys/inotify.h>
 
 #include <array>
@@ -8,27 +7,25 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "sys/crun/cgroup_usage.h"
-#include "sys/crun/crun_runtime.h"
+#include "sys/process/spawn.h"
 
 namespace panal {
 
 // See engine/logs/log_files.h.
 static bool is_log_name(const std::string& name) { return name == "output" || name == "container.log"; }
 
-Result<> CrunRuntime::watch_exits() {
-  TRYV(make_dirs(paths_.exits, 0700));
-  TRYV(make_dirs(paths_.state, 0700));
+Result<> ExitWatcher::start() {
+  TRYV(make_dirs(exits_dir_, 0700));
   Fd fd(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
   if (!fd) return fail(sys_error(errno, "inotify_init1"));
-  exits_watch_ = ::inotify_add_watch(fd.get(), paths_.exits.c_str(), IN_MOVED_TO);
-  if (exits_watch_ < 0) return fail(sys_error(errno, "inotify_add_watch", paths_.exits));
+  exits_watch_ = ::inotify_add_watch(fd.get(), exits_dir_.c_str(), IN_MOVED_TO);
+  if (exits_watch_ < 0) return fail(sys_error(errno, "inotify_add_watch", exits_dir_));
   inotify_ = std::make_unique<AsyncFd>(loop_, std::move(fd));
-  scope_.spawn(exit_loop());
-  slim_.start_probe();
+  scope_.spawn(event_loop());
   return {};
 }
 
-Task<void> CrunRuntime::exit_loop() {
+Task<void> ExitWatcher::event_loop() {
   alignas(inotify_event) std::array<char, 16384> buffer;
   for (;;) {
     const auto ready = co_await inotify_->readable();
@@ -38,7 +35,7 @@ Task<void> CrunRuntime::exit_loop() {
   }
 }
 
-void CrunRuntime::read_events(std::string_view events) {
+void ExitWatcher::read_events(std::string_view events) {
   std::set<std::string> exited, rotated;
   while (!events.empty()) {
     const auto* event = reinterpret_cast<const inotify_event*>(events.data());
@@ -57,33 +54,33 @@ void CrunRuntime::read_events(std::string_view events) {
     } else if (const auto it = bundle_watches_.find(event->wd); it != bundle_watches_.end()) {
       if (is_log_name(name))
         rotated.insert(it->second);
-      else if (name == "oom" && on_oom_)
-        on_oom_(it->second);
+      else if (name == "oom" && on_oom)
+        on_oom(it->second);
     }
   }
   for (const auto& id : rotated)
-    if (on_log_rotation_) on_log_rotation_(id);
+    if (on_log_rotation) on_log_rotation(id);
   for (const auto& id : exited)
-    if (auto code = recorded_exit(id); code && on_exit_) on_exit_(id, *code);
+    if (auto code = recorded_exit(id); code && on_exit) on_exit(id, *code);
 }
 
-void CrunRuntime::stop() {
+void ExitWatcher::stop() {
   if (inotify_) inotify_->close();
 }
 
-void CrunRuntime::clear_exit(const std::string& id) {
+void ExitWatcher::clear_exit(const std::string& id) {
   runs_.erase(id);
-  ::unlink((paths_.exits + "/" + id).c_str());
+  ::unlink((exits_dir_ + "/" + id).c_str());
 }
 
-std::optional<int> CrunRuntime::recorded_exit(const std::string& id) {
-  auto text = read_file(paths_.exits + "/" + id, 64);
+std::optional<int> ExitWatcher::recorded_exit(const std::string& id) {
+  auto text = read_file(exits_dir_ + "/" + id, 64);
   if (!text) return std::nullopt;
   auto code = parse_int(trim(*text));
   return code ? std::optional<int>(static_cast<int>(*code)) : std::nullopt;
 }
 
-uint64_t CrunRuntime::process_start_time(int pid) {
+uint64_t ExitWatcher::process_start_time(int pid) {
   auto text = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
   if (!text) return 0;
   const size_t close = text->rfind(')');
@@ -104,7 +101,7 @@ static int conmon_pid(const std::string& id, const std::string& bundle) {
              : 0;
 }
 
-Task<int> CrunRuntime::wait_for_exit_code(std::string id, std::string bundle) {
+Task<int> ExitWatcher::wait_for_exit_code(std::string id, std::string bundle) {
   if (const int conmon = conmon_pid(id, bundle); conmon && !recorded_exit(id))
     (void)co_await wait_pid(loop_, conmon, 5s);
   co_return recorded_exit(id).value_or(137);
@@ -113,7 +110,7 @@ Task<int> CrunRuntime::wait_for_exit_code(std::string id, std::string bundle) {
 // With cgroup v2, conmon 2.1 stops watching at the first event that is not a kill, and a cgroup that reaches
 // its limit has such events. conmon would report a kill only at the exit, so the daemon watches memory.events
 // itself.
-int CrunRuntime::watch_memory(const std::string& id, int pid) {
+int ExitWatcher::watch_memory(const std::string& id, int pid) {
   const std::string cgroup =
       unified_cgroup(read_file("/proc/" + std::to_string(pid) + "/cgroup").value_or(""));
   const std::string file = "/sys/fs/cgroup" + cgroup + "/memory.events";
@@ -124,19 +121,19 @@ int CrunRuntime::watch_memory(const std::string& id, int pid) {
   return watch;
 }
 
-void CrunRuntime::report_oom_kills(int watch) {
+void ExitWatcher::report_oom_kills(int watch) {
   const auto cgroup = memory_watches_.find(watch);
-  if (cgroup != memory_watches_.end() && oom_kill_count(cgroup->second.second) && on_oom_)
-    on_oom_(cgroup->second.first);
+  if (cgroup != memory_watches_.end() && oom_kill_count(cgroup->second.second) && on_oom)
+    on_oom(cgroup->second.first);
 }
 
 // Unlike an ordinary directory, a removed cgroup does not release its watches.
-void CrunRuntime::unwatch_memory(int watch) {
+void ExitWatcher::unwatch_memory(int watch) {
   report_oom_kills(watch);
   if (memory_watches_.erase(watch)) ::inotify_rm_watch(inotify_->get(), watch);
 }
 
-void CrunRuntime::watch_container(const std::string& id, const std::string& bundle, int pid) {
+void ExitWatcher::watch_container(const std::string& id, const std::string& bundle, int pid) {
   int memory_watch = -1;
   if (inotify_) {
     memory_watch = watch_memory(id, pid);
@@ -152,13 +149,13 @@ void CrunRuntime::watch_container(const std::string& id, const std::string& bund
   scope_.spawn(watch_process(id, bundle, pid, memory_watch, next_run_++));
 }
 
-Task<void> CrunRuntime::watch_process(std::string id, std::string bundle, int pid, int memory_watch,
+Task<void> ExitWatcher::watch_process(std::string id, std::string bundle, int pid, int memory_watch,
                                       uint64_t run) {
   const uint64_t start = process_start_time(pid);
   while (start != 0 && process_start_time(pid) == start)
     if (!co_await wait_pid(loop_, pid)) co_await loop_.sleep(1s);  // out of file descriptors, so poll
   unwatch_memory(memory_watch);
-  co_await wait_for_conmon_pid_file(id);
+  co_await wait_for_pid_file_(id);
   // A running conmon records the exit, however long it drains the output. One that exits without a record was
   // killed.
   const auto is_unreported = [&] { return runs_.contains(id) && runs_[id] == run; };
@@ -168,7 +165,7 @@ Task<void> CrunRuntime::watch_process(std::string id, std::string bundle, int pi
   runs_.erase(id);
   if (recorded_exit(id)) co_return;  // inotify reports it
   log::warn("conmon was killed; the container's exit code is unknown", {{"container", id}});
-  if (auto written = write_file_atomic(paths_.exits + "/" + id, "137"); !written)
+  if (auto written = write_file_atomic(exits_dir_ + "/" + id, "137"); !written)
     log::warn("failed to record the container's exit",
               {{"container", id}, {"error", written.error().message}});
 }
