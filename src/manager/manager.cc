@@ -58,6 +58,7 @@ void Manager::shutdown() {
   key_rotator_.stop();
 }
 
+// Waits for the coroutines of all components, as a thread is joined. It is unrelated to joining a swarm.
 Task<void> Manager::join() {
   co_await proposer_.join();
   co_await attachments_.join();

@@ -383,10 +383,11 @@ void Replica::change(uint64_t now_ms, Server server, bool remove, Done done) {
   submit(now_ms, EntryType::kChange, core_->encode(next), std::move(done));
 }
 
+// Asks the core to make `to` the leader.
 void Replica::transfer(uint64_t now_ms, Id to) {
   if (deferred_) return;
   run(now_ms, [this, to](Effects& out) -> Result<> {
-    (void)core_->transfer(now_ms_, to, out);
+    (void)core_->transfer(now_ms_, to, out);  // After a failure, this replica remains the leader.
     return {};
   });
 }

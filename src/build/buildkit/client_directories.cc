@@ -23,7 +23,7 @@ Task<Result<std::map<std::string, std::string>>> ClientDirectories::receive_file
     co_return co_await receive_small_files(*session, request, [&](int64_t total) { bytes = total; });
   };
   auto files = co_await receive();
-  deps_.progress.report_status(vertex, status, bytes, 0, true);
+  deps_.progress.report_status(vertex, status, bytes, /*total=*/0, /*completed=*/true);
   deps_.progress.finish_vertex(vertex, files ? "" : files.error().message);
   co_return files;
 }
@@ -111,7 +111,7 @@ Task<Result<BuildContext>> ClientDirectories::sync(std::string name,
     bytes = total;
     if (deps_.loop.now() - last_report < 100ms) return;
     last_report = deps_.loop.now();
-    deps_.progress.report_status(vertex, "transferring context:", bytes, 0, false);
+    deps_.progress.report_status(vertex, "transferring context:", bytes, /*total=*/0, /*completed=*/false);
   };
   const DirectoryRequest request{name, std::move(paths), directory.ignore};
   auto known_entries = directory.entries ? *std::exchange(directory.entries, std::nullopt)
@@ -119,7 +119,7 @@ Task<Result<BuildContext>> ClientDirectories::sync(std::string name,
   const bool is_first_transfer = known_entries.empty();
   auto received = co_await receive_directory(deps_.loop, *session, request, directory.copy.path,
                                              std::move(known_entries), on_progress);
-  deps_.progress.report_status(vertex, "transferring context:", bytes, 0, true);
+  deps_.progress.report_status(vertex, "transferring context:", bytes, /*total=*/0, /*completed=*/true);
   deps_.progress.finish_vertex(vertex, received ? "" : received.error().message);
   if (!received) co_return std::unexpected(received.error());
   directory.entries = std::move(received->entries);

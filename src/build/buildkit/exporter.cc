@@ -64,13 +64,14 @@ Task<Result<>> ResultExporter::export_output(const BuildOutput& output, size_t e
 
 Result<> ResultExporter::report_image_export(const BuildOutput& output, buildkit::SolveResponse& out) {
   const std::string vertex = progress_.start_vertex("exporting to image");
-  progress_.report_status(vertex, "exporting layers", 0, 0, true);
-  for (const auto& image : images_) progress_.report_status(vertex, "writing image " + image.id, 0, 0, true);
+  progress_.report_status(vertex, "exporting layers", 0, /*total=*/0, /*completed=*/true);
+  for (const auto& image : images_)
+    progress_.report_status(vertex, "writing image " + image.id, 0, /*total=*/0, /*completed=*/true);
   std::vector<std::string> names;
   for (const auto& name : output.names) {
     TRY(const ImageRef ref, parse_reference(name));
     names.push_back(ref.full());
-    progress_.report_status(vertex, "naming to " + names.back(), 0, 0, true);
+    progress_.report_status(vertex, "naming to " + names.back(), 0, /*total=*/0, /*completed=*/true);
   }
   progress_.finish_vertex(vertex);
   auto& response = *out.mutable_exported();
@@ -114,7 +115,7 @@ Task<Result<>> ResultExporter::export_files(const BuildOutput& output, size_t ex
   const std::string status = as_tar ? "sending tarball" : "copying files";
   int64_t bytes = 0;
   const auto on_progress = [&](int64_t total) {
-    progress_.report_status(vertex, status, bytes = total, 0, false);
+    progress_.report_status(vertex, status, bytes = total, /*total=*/0, /*completed=*/false);
   };
   const auto work = [&]() -> Task<Result<>> {
     std::map<std::string, std::string> roots;
@@ -130,7 +131,7 @@ Task<Result<>> ResultExporter::export_files(const BuildOutput& output, size_t ex
     co_return co_await send_archive(*session_, exporter_index, write_archive, on_progress);
   };
   auto result = co_await work();
-  progress_.report_status(vertex, status, bytes, 0, true);
+  progress_.report_status(vertex, status, bytes, /*total=*/0, /*completed=*/true);
   progress_.finish_vertex(vertex, result ? "" : result.error().message);
   co_return result;
 }
@@ -146,13 +147,13 @@ Task<Result<>> ResultExporter::export_archive(const BuildOutput& output, size_t 
   }
   int64_t bytes = 0;
   const auto on_progress = [&](int64_t total) {
-    progress_.report_status(vertex, "sending tarball", bytes = total, 0, false);
+    progress_.report_status(vertex, "sending tarball", bytes = total, /*total=*/0, /*completed=*/false);
   };
   const auto write_archive = [&](Sink sink) {
     return save_image_archive(deps_.images, deps_.layers, {entry}, std::move(sink));
   };
   auto result = co_await send_archive(*session_, exporter_index, write_archive, on_progress);
-  progress_.report_status(vertex, "sending tarball", bytes, 0, true);
+  progress_.report_status(vertex, "sending tarball", bytes, /*total=*/0, /*completed=*/true);
   progress_.finish_vertex(vertex, result ? "" : result.error().message);
   co_return result;
 }

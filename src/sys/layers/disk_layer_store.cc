@@ -190,6 +190,8 @@ Task<Result<>> DiskLayerStore::sync() {
   co_return co_await blocking(loop_, work, Lane::kLong);
 }
 
+// The rename comes first, so that a crash never leaves a partial layer. If it fails, the layer is deleted in
+// place.
 Task<Result<>> DiskLayerStore::remove_layer(int64_t number) {
   const std::string dir = layer_dir(number);
   const std::string trash = new_ingest_dir();
