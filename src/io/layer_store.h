@@ -30,6 +30,11 @@ struct StoredLayer {
   UnpackedLayer unpacked;
 };
 
+// Whether a blob is hashed while it is unpacked. kSkip is only for a file whose digest open_archive() or
+// save_blob() has computed in the same operation. A stored blob may have been corrupted since, and the
+// process that downloads a blob is not trusted to vouch for it.
+enum class BlobVerification { kVerify, kSkip };
+
 // Computes a SHA-256 digest incrementally.
 class Hasher {
  public:
@@ -52,7 +57,8 @@ class LayerStore {
   virtual Task<Result<ArchiveFile>> save_blob(Source source, std::string file) = 0;
   // Unpacks a blob into the directory of layer `number`. Fails if the blob does not match `digest`.
   // `progress` receives the number of blob bytes processed so far.
-  virtual Task<Result<UnpackedLayer>> unpack(std::string blob_file, std::string digest, int64_t number,
+  virtual Task<Result<UnpackedLayer>> unpack(std::string blob_file, std::string digest,
+                                             BlobVerification verification, int64_t number,
                                              std::function<void(int64_t)> progress) = 0;
   // Stores a stream as the blob `file` and unpacks it into the directory of layer `number` at the same time.
   virtual Task<Result<StoredLayer>> save_layer(Source source, std::string file, int64_t number) = 0;

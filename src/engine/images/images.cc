@@ -125,12 +125,16 @@ void Images::schedule_sync(const std::string& id) {
   });
 }
 
-Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<std::string> tags) {
+Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<std::string> tags,
+                                                      std::set<std::string> new_blobs) {
   if (image.diff_ids.size() != image.layer_digests.size())
     co_return fail(Code::kInvalid,
                    "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
                        " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
-  const LayerWork unpack = [this, &image](size_t index) { return layers_.unpack(image, index); };
+  const LayerWork unpack = [this, &image, &new_blobs](size_t index) {
+    const bool is_new = new_blobs.contains(image.layer_digests[index]);
+    return layers_.unpack(image, index, is_new ? BlobVerification::kSkip : BlobVerification::kVerify);
+  };
   CO_TRYV(co_await for_each_layer(image.chain_ids.size(), unpack));
   for (const auto& chain_id : image.chain_ids) image.size_bytes += layers_.all().at(chain_id).size_bytes;
 
@@ -164,12 +168,16 @@ Task<Result<std::string>> Images::add(Image image, std::vector<ArchiveFile> blob
   const auto add_pinned = [&]() -> Task<Result<std::string>> {
     const Pin blob_pin(*this, digests);
     const Pin layer_pin(*this, chain_ids);
-    // A file is missing if an earlier image of the same archive has moved it.
-    for (const auto& blob : blobs)
-      if (exists(blob.file)) CO_TRYV(files_.adopt_blob(blob.file, blob.digest));
+    std::set<std::string> new_blobs;
+    for (const auto& blob : blobs) {
+      // A file is missing if an earlier image of the same archive has moved it.
+      if (!exists(blob.file)) continue;
+      if (!files_.has_blob(blob.digest)) new_blobs.insert(blob.digest);
+      CO_TRYV(files_.adopt_blob(blob.file, blob.digest));
+    }
     CO_TRYV(files_.write_blob(image.id, image.config_json));
     CO_TRYV(files_.write_blob(image.manifest_digest, image.manifest));
-    co_return co_await unpack_and_register(std::move(image), std::move(tags));
+    co_return co_await unpack_and_register(std::move(image), std::move(tags), std::move(new_blobs));
   };
   auto id = co_await add_pinned();
   if (!id) co_await discard(chain_ids, digests);

@@ -79,7 +79,8 @@ class Images {
   bool is_pinned(const std::string& id) const { return pinned_.contains(id); }
 
   // Moves `blobs` into the content store, unpacks the missing layers and stores the record. The other layer
-  // blobs must be in the content store already. Returns the image ID.
+  // blobs must be in the content store already. The digests of `blobs` must have been computed from their
+  // files. Returns the image ID.
   Task<Result<std::string>> add(Image image, std::vector<ArchiveFile> blobs, std::vector<std::string> tags);
   // Verifies the documents and adds the image. Its layer blobs must be in the content store.
   Task<Result<std::string>> add_incoming(IncomingImage incoming);
@@ -98,7 +99,9 @@ class Images {
   void publish_event(std::string action, const std::string& id, std::string name);
 
  private:
-  Task<Result<std::string>> unpack_and_register(Image image, std::vector<std::string> tags);
+  // `new_blobs` has the digests of the blobs that this operation has hashed and moved into the content store.
+  Task<Result<std::string>> unpack_and_register(Image image, std::vector<std::string> tags,
+                                                std::set<std::string> new_blobs);
   void schedule_sync(const std::string& id);
   bool is_referenced(const std::string& name) const { return is_pinned(name) || catalog_.references(name); }
   void repoint_layer_blob(const std::string& chain_id);

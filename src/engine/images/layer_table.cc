@@ -57,7 +57,8 @@ Task<void> LayerTable::remove_dir(int64_t number) {
   (void)co_await files_.remove_layer(number);
 }
 
-Task<Result<>> LayerTable::unpack(const Image& image, size_t index, std::function<void(int64_t)> progress) {
+Task<Result<>> LayerTable::unpack(const Image& image, size_t index, BlobVerification verification,
+                                  std::function<void(int64_t)> progress) {
   const std::string chain_id = image.chain_ids[index];
   const std::string diff_id = image.diff_ids[index];
   const std::string digest = image.layer_digests[index];
@@ -67,7 +68,8 @@ Task<Result<>> LayerTable::unpack(const Image& image, size_t index, std::functio
   unpacking_.insert(chain_id);
   const int64_t number = next_number_++;
   log::debug("unpacking a layer", {{"digest", digest}, {"chain_id", chain_id}, {"number", number}});
-  auto unpacked = co_await files_.unpack(files_.blob_path(digest), digest, number, std::move(progress));
+  auto unpacked =
+      co_await files_.unpack(files_.blob_path(digest), digest, verification, number, std::move(progress));
   if (unpacked && unpacked->diff_id != diff_id)
     unpacked = fail(Code::kInvalid, "layer " + digest + " has the diff ID " + unpacked->diff_id +
                                         ", but the image config lists " + diff_id);
@@ -92,7 +94,8 @@ Task<Result<LayerTable::Staged>> LayerTable::stage(Source source, std::string bl
   } else {
     // A client's stream is untrusted, so a process without other privileges stores it before it is unpacked.
     CO_TRY(stored.blob, co_await files_.save_blob(std::move(source), blob_file));
-    CO_TRY(stored.unpacked, co_await files_.unpack(stored.blob.file, stored.blob.digest, number, {}));
+    CO_TRY(stored.unpacked,
+           co_await files_.unpack(stored.blob.file, stored.blob.digest, BlobVerification::kSkip, number, {}));
   }
   const std::string& diff_id = stored.unpacked.diff_id;
   const std::string chain_id =
@@ -164,8 +167,8 @@ Task<bool> LayerTable::recover_layer(Layer record) {
   const int64_t old_number = std::exchange(record.number, next_number_++);
   Result<UnpackedLayer> unpacked = fail(Code::kInvalid, "its blob is missing");
   if (files_.has_blob(record.blob_digest))
-    unpacked =
-        co_await files_.unpack(files_.blob_path(record.blob_digest), record.blob_digest, record.number, {});
+    unpacked = co_await files_.unpack(files_.blob_path(record.blob_digest), record.blob_digest,
+                                      BlobVerification::kVerify, record.number, {});
   if (unpacked && unpacked->diff_id != record.diff_id)
     unpacked = fail(Code::kInvalid, "its content does not match its digest");
 

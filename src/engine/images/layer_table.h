@@ -29,7 +29,8 @@ class LayerTable {
   int64_t total_bytes() const;
 
   // Unpacks one layer of an image unless it exists. Its blob must be in the content store.
-  Task<Result<>> unpack(const Image& image, size_t index, std::function<void(int64_t)> progress = {});
+  Task<Result<>> unpack(const Image& image, size_t index, BlobVerification verification,
+                        std::function<void(int64_t)> progress = {});
 
   // A new layer whose blob and directory exist, but which has no record yet.
   struct Staged {

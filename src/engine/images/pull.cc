@@ -229,7 +229,8 @@ Task<Result<>> ImagePuller::unpack_layer(Job& job, size_t layer_index) {
     job.report_status(id, "Extracting", std::max<int64_t>(1, bytes), size);
   };
   progress(0);
-  const Result<> unpacked = co_await images_.layers().unpack(job.image, layer_index, progress);
+  const Result<> unpacked =
+      co_await images_.layers().unpack(job.image, layer_index, BlobVerification::kVerify, progress);
   if (!unpacked) {
     job.abort(wrap("failed to register layer", unpacked.error()));
     co_return job.result;

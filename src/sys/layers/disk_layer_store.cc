@@ -125,9 +125,11 @@ Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::str
   co_return std::unexpected(done.error());
 }
 
-Task<Result<UnpackedLayer>> DiskLayerStore::unpack(std::string blob_file, std::string digest, int64_t number,
+Task<Result<UnpackedLayer>> DiskLayerStore::unpack(std::string blob_file, std::string digest,
+                                                   BlobVerification verification, int64_t number,
                                                    std::function<void(int64_t)> progress) {
-  CO_TRY(auto done, co_await unpack_into_layer({"layer", std::move(blob_file), std::move(digest)}, number, {},
+  const char* command = verification == BlobVerification::kVerify ? "layer" : "hashed-layer";
+  CO_TRY(auto done, co_await unpack_into_layer({command, std::move(blob_file), std::move(digest)}, number, {},
                                                std::move(progress)));
   co_return std::move(done.unpacked);
 }

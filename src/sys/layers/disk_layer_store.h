@@ -24,8 +24,8 @@ class DiskLayerStore final : public LayerStore {
 
   Task<Result<std::vector<ArchiveFile>>> open_archive(Source source, std::string ingest_dir) override;
   Task<Result<ArchiveFile>> save_blob(Source source, std::string file) override;
-  Task<Result<UnpackedLayer>> unpack(std::string blob_file, std::string digest, int64_t number,
-                                     std::function<void(int64_t)> progress) override;
+  Task<Result<UnpackedLayer>> unpack(std::string blob_file, std::string digest, BlobVerification verification,
+                                     int64_t number, std::function<void(int64_t)> progress) override;
   Task<Result<StoredLayer>> save_layer(Source source, std::string file, int64_t number) override;
   Task<Result<>> write_archive(std::vector<ArchiveFile> files, Sink sink) override;
   Task<Result<>> sync() override;

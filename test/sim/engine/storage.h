@@ -63,7 +63,7 @@ class SimLayers final : public LayerStore {
     return not_simulated<std::vector<ArchiveFile>>();
   }
   Task<Result<ArchiveFile>> save_blob(Source, std::string) override { return not_simulated<ArchiveFile>(); }
-  Task<Result<UnpackedLayer>> unpack(std::string, std::string, int64_t,
+  Task<Result<UnpackedLayer>> unpack(std::string, std::string, BlobVerification, int64_t,
                                      std::function<void(int64_t)>) override {
     return not_simulated<UnpackedLayer>();
   }
