@@ -70,6 +70,38 @@ class LoadTest(EngineCase):
         self.docker("load", input=data).check()
         self.assertEqual(self.docker("run", "--rm", "alpine", "echo", "ok").check().out, "ok\n")
 
+    def load_with_layer(self, convert):
+        """Loads alpine with convert(tar) in place of its layer."""
+        data = rewrite(lab.image_archive("alpine"), lambda name, data: (name, convert(data) if name.endswith("layer.tar") else data))
+        return self.docker("load", input=data)
+
+    def test_a_layer_of_several_gzip_members(self):
+        self.load_with_layer(lambda tar: b"".join(gzip.compress(tar[at:at + 100_001], 1) for at in range(0, len(tar), 100_001))).check()
+        self.assertEqual(self.docker("run", "--rm", "alpine", "echo", "ok").check().out, "ok\n")
+
+    def test_a_truncated_gzip_layer(self):
+        for missing_bytes in (4, 100_000):
+            with self.subTest(missing_bytes):
+                self.assertFails(self.load_with_layer(lambda tar: gzip.compress(tar, 1)[:-missing_bytes]), "layer: ")
+                self.assertEqual(self.docker("images", "-aq").out, "")
+
+    @unittest.skipIf(lab.IS_DOCKERD, "it changes a file of Panal's content store")
+    def test_a_stored_blob_is_verified_when_another_image_unpacks_it(self):
+        self.host.load("alpine")
+        manifest, config = manifest_of(lab.image_archive("alpine"))
+        with open(self.host.data_root + "/blobs/sha256/" + config["rootfs"]["diff_ids"][0][7:], "r+b") as blob:
+            _, corrupted = spoil_layer("layer.tar", blob.read())
+            blob.seek(0)
+            blob.write(corrupted)
+
+        # The second copy of the layer has a new chain ID, so the daemon must unpack it.
+        config["rootfs"]["diff_ids"] *= 2
+        config["history"] *= 2
+        manifest["Layers"] *= 2
+        changed = {"manifest.json": json.dumps([manifest]).encode(), manifest["Config"]: json.dumps(config).encode()}
+        data = rewrite(lab.image_archive("alpine"), lambda name, data: (name, changed.get(name, data)))
+        self.assertFails(self.docker("load", input=data), "digest mismatch")
+
     def test_twice_changes_nothing(self):
         self.host.load("alpine")
         before = self.docker("images", "--no-trunc", "-q").check().out
