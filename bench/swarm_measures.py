@@ -76,6 +76,11 @@ class Process:
             found = re.search(r"^Rss:\s+(\d+)", file.read(), re.M)
         return int(found[1]) / 1024 if found else 0
 
+    def peak_megabytes(self) -> float:
+        with open(f"/proc/{self.pid}/status", encoding="utf-8") as file:
+            found = re.search(r"^VmHWM:\s+(\d+)", file.read(), re.M)
+        return int(found[1]) / 1024 if found else 0
+
 
 @contextmanager
 def sleeper(megabytes: float) -> Iterator[Process]:
@@ -164,6 +169,8 @@ class Swarm:
             share, idle = ((one.seconds() - before) / (time.monotonic() - begin) for one, before in zip((self.process, peer), used, strict=True))
         self.note(f"leader at rest, {self.services} services", share * 100, "%")
         self.note("   a process of its size that only wakes once a second", idle * 100, "%")
+        self.note("   the leader's resident memory", self.process.megabytes(), "MB")
+        self.note("   the leader's peak resident memory so far", self.process.peak_megabytes(), "MB")
         return share
 
     def changes(self, count: int) -> None:
