@@ -15,19 +15,19 @@ namespace panal {
 static constexpr Duration kOldIdentityGracePeriod = 30s;
 static constexpr Duration kDialTimeout = 10s;
 static constexpr size_t kMaxTlsRecordBytes = 16 << 10;  // A single read never returns more.
-// Managers send each other snapshots. A worker's largest message holds the statuses of all its tasks, and
-// little data may wait for its socket, because a leader writes to thousands of workers at once. A peer
+// Managers send each other snapshots. A worker's largest message holds the statuses of all its tasks. A peer
 // without a certificate only needs to request one.
 static constexpr H2Limits kManagerLimits = {
     .message_bytes = 64 << 20, .streams = 1000, .buffered_bytes = 96 << 20, .read_bytes = kMaxTlsRecordBytes};
-static constexpr H2Limits kWorkerLimits = {.message_bytes = 16 << 20,
-                                           .streams = 256,
-                                           .buffered_bytes = 32 << 20,
-                                           .read_bytes = kMaxTlsRecordBytes,
-                                           .unsent_bytes = 64 << 10};
+static constexpr H2Limits kWorkerLimits = {
+    .message_bytes = 16 << 20, .streams = 256, .buffered_bytes = 32 << 20, .read_bytes = kMaxTlsRecordBytes};
 static constexpr H2Limits kAnonymousLimits = {
     .message_bytes = 64 << 10, .streams = 8, .buffered_bytes = 128 << 10, .read_bytes = kMaxTlsRecordBytes};
 static constexpr H2Limits kClientLimits = {.read_bytes = kMaxTlsRecordBytes};  // For outgoing connections.
+// A leader writes to thousands of agent sessions at once, so little data may wait for each socket. Other
+// calls, such as image transfers, are faster with a deeper queue.
+static constexpr std::string_view kDispatcherMethodPrefix = "/panal.Dispatcher/";
+static constexpr size_t kMaxUnsentDispatcherBytes = 64 << 10;
 static constexpr Duration kAnonymousTimeout = 60s;
 // A removed node stays connected long enough to learn that it has no tasks.
 static constexpr Duration kRemovedNodeGracePeriod = 5s;
@@ -196,6 +196,7 @@ Task<void> GrpcTransport::serve_connection(Fd fd, std::string address) {
 Task<void> GrpcTransport::serve_call(std::shared_ptr<H2Connection> connection,
                                      std::shared_ptr<H2Stream> stream, Peer peer) {
   co_await loop_.yield();  // Leave nghttp2's callback first.
+  if (stream->path.starts_with(kDispatcherMethodPrefix)) stream->max_unsent = kMaxUnsentDispatcherBytes;
   connection->start_response(*stream);
   ServerStream rpc(connection, stream);
   const Result<> result = co_await methods_.run(loop_, stream->path, std::move(peer), rpc);

@@ -289,8 +289,8 @@ void H2Connection::flush() {
   if (!outgoing_.frames.empty()) output_ready_.notify(loop_);
 }
 
-bool H2Connection::is_write_blocked(const H2Stream& stream) const {
-  return stream.out.size() - stream.out_offset > kMaxQueued || stream.unsent > limits_.unsent_bytes;
+static bool is_write_blocked(const H2Stream& stream) {
+  return stream.out.size() - stream.out_offset > kMaxQueued || stream.unsent > stream.max_unsent;
 }
 
 void H2Connection::release_unsent(const Output& written) {

@@ -25,8 +25,6 @@ struct H2Limits {
   uint32_t streams = 1000;
   size_t buffered_bytes = SIZE_MAX;  // Unread data of all streams. The call that exceeds it is reset.
   size_t read_bytes = 64 << 10;      // The size of the read buffer of a busy connection.
-  // A writer waits while its stream has more data than this that the socket has not accepted.
-  size_t unsent_bytes = SIZE_MAX;
 };
 
 struct H2Stream {
@@ -35,9 +33,10 @@ struct H2Stream {
   std::multimap<std::string, std::string> headers;
   std::string path, out;  // `out` holds framed messages, which are sent up to out_offset.
   size_t out_offset = 0;
-  size_t unsent = 0;        // Bytes in `out` and in the connection's output that the socket has not accepted.
-  size_t header_bytes = 0;  // Received so far.
-  std::string partial;      // The received part of an incomplete message.
+  size_t unsent = 0;  // Bytes in `out` and in the connection's output that the socket has not accepted.
+  size_t max_unsent = SIZE_MAX;  // A writer waits while `unsent` exceeds it.
+  size_t header_bytes = 0;       // Received so far.
+  std::string partial;           // The received part of an incomplete message.
   std::deque<std::string> inbox;
   size_t unconsumed = 0;  // Bytes of inbox and partial that flow control still counts.
   size_t buffered = 0;    // All bytes of inbox and partial.
@@ -89,7 +88,6 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
   };
 
   void flush();
-  bool is_write_blocked(const H2Stream& stream) const;
   void release_unsent(const Output& written);
   void return_flow_credit(H2Stream& stream, size_t bytes);
   void release_buffered(H2Stream& stream, size_t bytes);

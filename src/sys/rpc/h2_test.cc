@@ -56,13 +56,13 @@ class MemoryPipeStream final : public Stream {
 
 // Both ends of a connection with one open call.
 struct OpenH2Call {
-  OpenH2Call(AsioLoop& loop, Scope& scope, H2Limits server_limits)
+  OpenH2Call(AsioLoop& loop, Scope& scope)
       : client(std::make_shared<H2Connection>(loop,
                                               std::make_shared<MemoryPipeStream>(loop, to_client, to_server),
                                               H2Connection::Side::kClient)),
         server(std::make_shared<H2Connection>(loop,
                                               std::make_shared<MemoryPipeStream>(loop, to_server, to_client),
-                                              H2Connection::Side::kServer, server_limits)) {
+                                              H2Connection::Side::kServer)) {
     server->on_stream = [this](std::shared_ptr<H2Stream> stream) { server_stream = std::move(stream); };
     scope.spawn(client->run());
     scope.spawn(server->run());
@@ -82,8 +82,8 @@ struct H2Fixture {
   Task<void> settle() {
     for (int i = 0; i < 20; ++i) co_await loop.yield();
   }
-  Task<OpenH2Call*> open(H2Limits server_limits = {}) {
-    OpenH2Call& call = calls.emplace_back(loop, scope, server_limits);
+  Task<OpenH2Call*> open() {
+    OpenH2Call& call = calls.emplace_back(loop, scope);
     co_await settle();
     call.server->start_response(*call.server_stream);
     co_return &call;
@@ -123,7 +123,8 @@ size_t allocated_heap_bytes() {
 
 TEST_CASE_FIXTURE(H2Fixture, "messages arrive intact at the boundaries of buffers, frames and windows") {
   run([&]() -> Task<void> {
-    OpenH2Call* call = co_await open({.unsent_bytes = 64 << 10});
+    OpenH2Call* call = co_await open();
+    call->server_stream->max_unsent = 64 << 10;
     for (const size_t boundary : {size_t{256}, size_t{16} << 10, size_t{64} << 10, size_t{1} << 20}) {
       // The prefix of a message has 5 bytes, and the header of a frame has 9.
       for (const size_t overhead : {0, 4, 5, 6, 13, 14, 15}) {
@@ -156,7 +157,8 @@ TEST_CASE_FIXTURE(H2Fixture, "a writer waits until the socket has accepted its e
   run([&]() -> Task<void> {
     for (const Outcome outcome :
          {Outcome::kSocketDrains, Outcome::kCallCancelled, Outcome::kConnectionClosed}) {
-      OpenH2Call* call = co_await open({.unsent_bytes = 64 << 10});
+      OpenH2Call* call = co_await open();
+      call->server_stream->max_unsent = 64 << 10;
       call->to_client.is_paused = true;
       const auto first = co_await call->server->write(call->server_stream, std::string(100 << 10, 'x'));
       CHECK(first.has_value());
