@@ -36,7 +36,7 @@ namespace {
 
 using Times = std::array<timespec, 2>;
 
-std::string quoted(const std::string& text) { return dump(Json(to_utf8(text))); }
+std::string quote_path(const std::string& text) { return dump(Json(to_utf8(text))); }
 
 class TreeExtractor {
  public:
@@ -86,7 +86,7 @@ Result<Fd> TreeExtractor::open_directory(const std::string& path) {
   Fd fd = open_resolved(target_dir_.get(), path, O_PATH | O_DIRECTORY,
                         RESOLVE_NO_MAGICLINKS | (confined ? RESOLVE_BENEATH : 0));
   if (!fd && errno == EXDEV)
-    return fail(Code::kInvalid, quoted(path) + " is outside of " + quoted(target_path_));
+    return fail(Code::kInvalid, quote_path(path) + " is outside of " + quote_path(target_path_));
   if (!fd) return fail(sys_error(errno, "open", path));
   return fd;
 }
@@ -139,18 +139,19 @@ Result<> TreeExtractor::remove_existing(const Location& location, bool is_dir) {
   const bool was_dir = S_ISDIR(existing.st_mode);
   if (was_dir && is_dir) return {};
   if (job_.no_overwrite_dir_non_dir && was_dir)
-    return fail(Code::kInvalid, "cannot overwrite directory " + quoted(location.path) +
-                                    " with non-directory " + quoted(target_path_));
+    return fail(Code::kInvalid, "cannot overwrite directory " + quote_path(location.path) +
+                                    " with non-directory " + quote_path(target_path_));
   if (job_.no_overwrite_dir_non_dir && is_dir)
-    return fail(Code::kInvalid, "cannot overwrite non-directory " + quoted(location.path) +
-                                    " with directory " + quoted(target_path_));
+    return fail(Code::kInvalid, "cannot overwrite non-directory " + quote_path(location.path) +
+                                    " with directory " + quote_path(target_path_));
   return remove(location.dir, location.name, location.path, 0);
 }
 
 Result<> TreeExtractor::create_hard_link(const std::string& target, const Location& location) {
   const auto inside = confined_path(target);
   if (!inside || inside->empty())
-    return fail(Code::kInvalid, "invalid hardlink " + quoted(location.path) + " -> " + quoted(target));
+    return fail(Code::kInvalid,
+                "invalid hardlink " + quote_path(location.path) + " -> " + quote_path(target));
   const size_t slash = inside->rfind('/');
   const auto dir = open_directory(slash == std::string::npos ? "" : inside->substr(0, slash));
   if (!dir) return fail(wrap("link " + target + " " + location.path, dir.error()));
@@ -200,7 +201,7 @@ Result<> TreeExtractor::create_entry(archive* reader, archive_entry* entry, cons
     if (::mknodat(location.dir, name, kind | archive_entry_perm(entry), archive_entry_rdev(entry)) != 0)
       return fail(sys_error(errno, "mknod", location.path));
   } else {
-    return fail(Code::kInvalid, "unsupported file type in the archive: " + quoted(location.path));
+    return fail(Code::kInvalid, "unsupported file type in the archive: " + quote_path(location.path));
   }
   if (::fchownat(location.dir, name, uid(entry), gid(entry), AT_SYMLINK_NOFOLLOW) != 0)
     return fail(sys_error(errno, "chown", location.path));
@@ -213,7 +214,7 @@ Result<> TreeExtractor::extract_entry(archive* reader, archive_entry* entry) {
   if (!name) return fail(Code::kInvalid, "archive/tar: invalid tar header");
   // At the root, ".." has no effect, so "../a" is "a".
   const auto path = target_path_ == "/" ? std::optional(clean_path(name)) : confined_path(name);
-  if (!path) return fail(Code::kInvalid, quoted(name) + " is outside of " + quoted(target_path_));
+  if (!path) return fail(Code::kInvalid, quote_path(name) + " is outside of " + quote_path(target_path_));
   if (path->empty()) return {};  // the target directory is left unchanged
   // As in Docker, devices are skipped in a user namespace, which cannot create them.
   const auto kind = archive_entry_filetype(entry);
