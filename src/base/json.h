@@ -48,6 +48,13 @@ const Json* find_field(const JsonObject& object, std::string_view name);
 // Returns true for null, false, 0, "", [], and objects that contain only such values.
 bool is_blank(const Json& value);
 
+// An enum that is encoded as a string through name_of() and from_name().
+template <class E>
+concept NamedEnum = std::is_enum_v<E> && requires(E e, std::string_view s) {
+  { name_of(e) } -> std::convertible_to<std::string_view>;
+  { from_name(s, e) } -> std::same_as<bool>;
+};
+
 }  // namespace panal
 
 #include "base/json_codec.h"
