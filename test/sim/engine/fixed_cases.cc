@@ -107,13 +107,13 @@ void exit_during_daemon_startup(Script& script) {
   HostConfig host;
   host.binds = {kDeviceVolume + ":/device"};
   script.run("stays", host);
-  host.restart_policy.name = "always";
   script.run("exits", host);
   const int pid = script.find("exits") ? script.find("exits")->record.state.pid : 0;
   script.kill_daemon();
+  script.machine.faults.slow_bridges = true;
   script.start_daemon();
   script.machine.exit_after(0s, pid, 1);
-  script.run_for(5s);
+  script.run_for(10s);
   script.run_until_idle();
 }
 

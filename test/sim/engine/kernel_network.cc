@@ -16,6 +16,7 @@ Task<Result<>> SimKernelNetwork::remove_namespace(std::string path) {
 }
 
 Task<Result<>> SimKernelNetwork::ensure_bridge(BridgePlan plan) {
+  if (machine_.faults.slow_bridges) co_await io_.delay(2s);
   CO_TRYV(co_await io_.slow_call("create bridge", plan.name));
   machine_.bridges[plan.name] = plan;
   co_return Result<>{};

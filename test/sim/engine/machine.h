@@ -21,6 +21,7 @@ struct Faults {
   double failed_call = 0;      // the probability that acquiring a resource fails
   bool disk_full = false;      // all writes that need space fail
   bool process_exits = false;  // processes exit on their own
+  bool slow_bridges = false;   // setting up a bridge takes seconds, which delays the daemon's startup
 };
 
 struct Process {
@@ -96,6 +97,8 @@ class IoGate {
   Result<> call(std::string_view name, std::string_view object, Kind kind = Kind::kRelease);
   // The same after a random delay.
   Task<Result<>> slow_call(std::string name, std::string object, Kind kind = Kind::kRelease);
+
+  Task<void> delay(Duration duration) { co_await loop_.sleep(duration); }
 
   uint64_t calls = 0;
   uint64_t crash_at = 0;  // 0 for never
