@@ -85,7 +85,8 @@ class TarExtractor {
         preserve_owner_ && ::fchownat(dir.get(), name.c_str(), uid, gid, AT_SYMLINK_NOFOLLOW) != 0;
     const mode_t allowed = has_wrong_owner ? mode & ~static_cast<mode_t>(S_ISUID | S_ISGID) : mode;
     // If this fails, as on FAT, the file keeps the private mode that it was created with.
-    if (type != AE_IFLNK && !archive_entry_hardlink(entry)) ::fchmodat(dir.get(), name.c_str(), allowed, 0);
+    if (type != AE_IFLNK && !archive_entry_hardlink(entry))
+      (void)::fchmodat(dir.get(), name.c_str(), allowed, 0);
     const timespec times[] = {time, time};
     ::utimensat(dir.get(), name.c_str(), times, AT_SYMLINK_NOFOLLOW);
     return {};
