@@ -1,5 +1,7 @@
 #include "engine/containers/remover.h"
 
+#include <algorithm>
+
 #include "base/log.h"
 
 namespace panal {
@@ -32,13 +34,18 @@ Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers lefto
 }
 
 Task<void> ContainerRemover::remove_anonymous_volumes(const Container& c) {
-  for (const auto& mount : c.mounts) {
-    if (mount.type != "volume") continue;
+  const auto is_removable = [this](const auto& mount) {
+    if (mount.type != "volume") return false;
     const auto volume = deps_.volumes.find(mount.name);
-    if (!volume || !(*volume)->anonymous || !deps_.records.containers_using_volume(mount.name).empty())
-      continue;
-    (void)co_await deps_.volumes.remove(mount.name, true);  // the next daemon removes it as an orphan
-  }
+    return volume && (*volume)->anonymous && deps_.records.containers_using_volume(mount.name).empty();
+  };
+  if (std::ranges::none_of(c.mounts, is_removable)) co_return;
+  // Otherwise a power loss could bring the container back without its volumes. The removal continues after a
+  // failure, because it may be what frees a full disk.
+  (void)co_await deps_.records.wait_for_sync(deps_.records.begin_sync());
+  for (const auto& mount : c.mounts)
+    if (is_removable(mount))
+      (void)co_await deps_.volumes.remove(mount.name, true);  // the next daemon removes it as an orphan
 }
 
 Task<Result<>> ContainerRemover::remove_files(std::string id) {

@@ -24,6 +24,15 @@ class Script : public Harness {
   LivePtr find(const std::string& name) const { return containers().records().find(name).value_or(nullptr); }
 
   void run(const std::string& name, HostConfig host = {}) { send(create_and_start(name, std::move(host))); }
+  // Loses power at the request's I/O call number `call`. Returns false if the request makes fewer calls.
+  bool send_with_power_loss(Task<Result<>> request, uint64_t call) {
+    daemon().io.crash_at = daemon().io.calls + call;
+    power_fails_with_next_crash = true;
+    daemon().requests.spawn(ignore_result(std::move(request)));
+    run_until_idle();
+    daemon().io.crash_at = 0;
+    return !std::exchange(power_fails_with_next_crash, false);
+  }
   void send(Task<Result<>> request) {
     daemon().requests.spawn(expect_success(machine, std::move(request)));
     run_until_idle();
@@ -33,6 +42,7 @@ class Script : public Harness {
   }
 
  private:
+  static Task<void> ignore_result(Task<Result<>> request) { (void)co_await std::move(request); }
   static Task<void> expect_success(Machine& machine, Task<Result<>> request) {
     if (const auto result = co_await std::move(request); !result) machine.violate(result.error().message);
   }
@@ -117,6 +127,23 @@ void exit_during_daemon_startup(Script& script) {
   script.run_until_idle();
 }
 
+// A container whose removal was not durable comes back after a power loss, and still needs its volume.
+void power_loss_during_removal(Script& script) {
+  HostConfig host;
+  host.binds = {"/anonymous"};
+  for (uint64_t call = 1; script.machine.violation().empty(); ++call) {
+    const std::string name = fmt::format("box{}", call);
+    script.run(name, host);
+    if (!script.find(name)) return;
+    const std::string volume = script.find(name)->record.mounts.at(0).name;
+    auto removal =
+        script.containers().lifecycle().remove(script.find(name), /*force=*/true, /*volumes=*/true);
+    if (!script.send_with_power_loss(std::move(removal), call)) return;
+    script.expect(!script.find(name) || script.daemon().volumes.find(volume).has_value(),
+                  "the container is back without its volume");
+  }
+}
+
 struct FixedCase {
   const char* name;
   void (*run)(Script&);
@@ -127,6 +154,7 @@ constexpr FixedCase kFixedCases[] = {
     {"disconnect on a full disk", disconnect_on_full_disk},
     {"restart after a restored interface", restart_after_restored_interface},
     {"exit during the daemon's startup", exit_during_daemon_startup},
+    {"power loss during a removal", power_loss_during_removal},
 };
 
 }  // namespace
