@@ -6,11 +6,13 @@
 
 #include "base/text.h"
 #include "cli/compose/commands/commands.h"
+#include "cli/compose/commands/selection.h"
 #include "cli/format/table.h"
 #include "client/credentials.h"
 #include "client/image_reference.h"
 #include "client/images.h"
 #include "compose/dependencies.h"
+#include "compose/load/finalize.h"
 #include "compose/load/interpolation.h"
 #include "compose/print/config_hash.h"
 #include "compose/print/print.h"
@@ -136,6 +138,21 @@ YamlNode image_overrides(const YamlNode& services) {
   return out;
 }
 
+// Reduces the project to the services on the command line, their dependencies and the resources that they
+// use.
+Result<> keep_selected_services(const CommandContext& ctx, Project& project) {
+  if (ctx.args.positional.empty()) return {};
+  TRY(const std::vector<std::string> names,
+      select_services(project, ctx.args.positional, Dependencies::kIncluded));
+  const std::set<std::string> selected(names.begin(), names.end());
+  std::erase_if(project.model.at("services").entries,
+                [&](const YamlEntry& service) { return !selected.contains(service.key); });
+  // Without interpolation, a variable can hide the use of a resource.
+  if (!ctx.load_options.keep_unused_resources && !ctx.args.get_bool("no-interpolate"))
+    drop_unused(project.model, project.dialect, read_project_file);
+  return {};
+}
+
 Result<std::string> render_config(const CommandContext& ctx, Project& project) {
   const Args& args = ctx.args;
   if (args.get_bool("services")) {
@@ -143,7 +160,10 @@ Result<std::string> render_config(const CommandContext& ctx, Project& project) {
     for (const std::string& name : dependency_order(project.section("services"))) out += name + "\n";
     return out;
   }
-  if (args.get_bool("images")) return image_lines(project);
+  if (args.get_bool("images")) {
+    TRYV(keep_selected_services(ctx, project));
+    return image_lines(project);
+  }
   if (args.get_bool("volumes")) return key_lines(project.section("volumes"));
   if (args.get_bool("networks")) return key_lines(project.section("networks"));
   if (args.get_bool("models")) return model_lines(project);
@@ -159,16 +179,7 @@ Result<std::string> render_config(const CommandContext& ctx, Project& project) {
   const std::string format = args.get("format");
   if (format != "yaml" && format != "json")
     return fail(Code::kInvalid, "unsupported format \"" + format + "\": must be yaml or json");
-  if (!args.positional.empty()) {
-    YamlNode& services = project.model.at("services");
-    for (const std::string& name : args.positional) {
-      if (!services.find(name)) return fail(Code::kNotFound, "no such service: " + name);
-    }
-    std::vector<std::string> selection = args.positional;
-    std::erase_if(services.entries, [&](const YamlEntry& entry) {
-      return std::ranges::find(selection, entry.key) == selection.end();
-    });
-  }
+  TRYV(keep_selected_services(ctx, project));
   const bool locks = args.get_bool("lock-image-digests");
   if (locks || args.get_bool("resolve-image-digests")) TRYV(pin_images(ctx, project.model.at("services")));
   if (locks) project.model = image_overrides(project.section("services"));
