@@ -1,10 +1,12 @@
 """Client against client: what `docker compose` and `panal compose` do to running projects."""
 
 import json
+import os
 import signal
 
 from clients import ClientSuite, decoded, exit_status
 from proxy import Cut, Reply
+from suite import PANAL, lab
 from talk import until
 
 LABEL = "com.docker.compose."
@@ -151,3 +153,84 @@ class Projects(ClientSuite):
                 return {key: body.get(key) for key in ("Cmd", "Entrypoint", "Env", "User", "WorkingDir", "OpenStdin", "StdinOnce", "AttachStdin", "Tty")} | {
                     key: body["HostConfig"].get(key) for key in ("CapAdd", "CapDrop", "PortBindings", "Binds", "AutoRemove")}
             self.compare(check, "run", observe)
+
+    def case_pause_and_remove(self, check):
+        def observe(side):
+            self.define({"db": service(), "web": service(), "old": service()})
+            self.compose(side, "up -d")
+            result = {line: self.step(side, line) for line in ("pause db", "unpause db", "rm -f", "stop web")}
+            for answer in ("n", "y"):
+                self.compose(side, "rm", input=answer + "\n")
+                result[f"rm, answered with {answer}"] = self.states()
+            result["rm -sf db"] = self.step(side, "rm -sf db")
+            return result
+        self.compare(check, "pause and remove", observe)
+
+    def case_removed_images(self, check):
+        def observe(side):
+            self.define({"built": {"build": "."}, "named": {"image": "named"}})
+            for name in ("shop-built", "named"):
+                self.host.docker("tag", "alpine", name).check()
+            result = {}
+            for scope in ("some", "local", "all"):
+                code = self.compose(side, "down --rmi " + scope).returncode
+                result[scope] = [code, sorted(self.host.docker("images", "--format", "{{.Repository}}").lines)]
+            return result
+        self.compare(check, "removed images", observe)
+
+    def case_changed_resources(self, check):
+        def define(network_label, volume_label):
+            self.define({"web": service(network_mode="", networks=["back"], volumes=["data:/data"])},
+                        networks={"back": {"labels": {"version": network_label}}}, volumes={"data": {"labels": {"version": volume_label}}})
+
+        def observe(side):
+            result = {}
+            for line, *labels in (("up -d", "1", "1"), ("up -d", "2", "1"), ("up -d --yes", "2", "2")):
+                define(*labels)
+                code = self.compose(side, line).returncode
+                web = self.containers()["web"]
+                versions = [self.host.api("GET", path).json["Labels"]["version"] for path in ("/networks/shop_back", "/volumes/shop_data")]
+                result[f"{line} {labels}"] = [code, versions, web["State"]["Status"], list(web["NetworkSettings"]["Networks"])]
+            return result
+        self.compare(check, "changed resources", observe)
+
+    def case_foreign_resources(self, check):
+        def observe(side):
+            result = {}
+            self.host.docker("network", "create", "taken").check()
+            for label, network, volume in (("missing network", {"external": True}, {}), ("missing volume", {}, {"external": True}), ("unlabeled network", {"name": "taken"}, {})):
+                self.define({"web": service(network_mode="", networks=["back"], volumes=["data:/data"])}, networks={"back": network}, volumes={"data": volume})
+                result[label] = self.step(side, "create")
+            return result
+        self.compare(check, "foreign resources", observe)
+
+    def case_config_selections(self, check):
+        self.define({"db": service(), "web": service(depends_on=["db"]), "built": {"build": ".", "volumes": ["data:/data"]}}, volumes={"data": {}})
+
+        def observe(side):
+            result = {}
+            for names in ("", "db", "web", "built", "nosuch"):
+                done = self.compose(side, "config --format json " + names)
+                result[f"config {names}"] = [done.returncode, json.loads(done.stdout or "null")]
+                result[f"images {names}"] = sorted(self.compose(side, "config --images " + names).stdout.split())
+            result["environment"] = "INHERITED=from the shell" in self.compose(side, "config --environment").stdout.splitlines()
+            result["unknown format"] = self.compose(side, "config --format toml").returncode
+            path = self.write("written.json", "")
+            printed = self.compose(side, "config --format json --output written.json").stdout
+            with open(path) as file:
+                result["output"] = [printed, json.load(file)]
+            return result
+        self.compare(check, "config", observe)
+
+    def case_standalone_program(self, check):
+        """Under the name docker-compose, a client takes the options of `docker` and of `compose` before the command."""
+        self.write("other.yaml", json.dumps({"services": {"web": service()}}))
+        programs = {"docker": os.path.join(lab.CLIENTS, lab.PLUGINS, "docker-compose"), "panal": os.path.join(self.host.folder, "docker-compose")}
+        if not os.path.exists(programs["panal"]):
+            os.symlink(PANAL, programs["panal"])
+
+        def observe(side):
+            arguments = ["--host", self.proxy.url, "-f", "other.yaml", "--project-name=alone", "create"]
+            done = self.run(programs[side], arguments, DOCKER_HOST=f"unix://{self.host.folder}/missing.sock")
+            return [done.returncode, [container["Name"] for container in self.containers().values()]]
+        self.compare(check, "standalone", observe)

@@ -74,6 +74,17 @@ class Stacks(SwarmCase):
         done = subprocess.run(command, cwd=folder, env=host.environment(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=60 * lab.SLOW)
         return lab.Result(command, done.returncode, done.stdout, done.stderr)
 
+    def test_unavailable_secret_fails_only_if_a_service_mounts_it(self) -> None:
+        template = "services: {web: {image: alpine, scale: 0, secrets: [%s]}}\nsecrets: {absent: {external: true}, unset: {environment: NO_SUCH_VARIABLE}, path: {environment: PATH}}"
+        for secret, message in (("absent", "declared as external, but could not be found"), ("unset", "NO_SUCH_VARIABLE is not set")):
+            self.text = template % secret
+            self.assertFails(self.panal("up", "--swarm", "-d"), message)
+        self.text = template % "path"
+        self.assertIn("Skipping secrets.absent, which no service mounts", self.panal("--all-resources", "up", "--swarm", "-d").check().err)
+        self.assertEqual(self.type("secret", "ls", "--format", "{{.Name}}").check().lines, ["shop_path"])
+        self.panal("down", "--swarm").check()
+        self.assertEqual(self.type("secret", "ls", "-q").check().lines, [])
+
     def test_a_file_comes_up_in_order_on_all_nodes_and_is_updated(self):
         self.text = SHOP
         self.panal("up", "--swarm").check()
