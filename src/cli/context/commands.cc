@@ -1,6 +1,7 @@
 // Implements the `context` commands. A context is a named daemon connection that is stored in the
 // configuration directory.
 #include <fcntl.h>
+#include <sys/mman.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -62,6 +63,25 @@ Result<Json> read_meta(const client::Config& config, const std::string& name) {
   return parse_json(*text);
 }
 
+// Without its certificates, the new context would connect in plain text.
+Result<> copy_tls_files(const client::Config& config, const std::string& from, const std::string& to) {
+  const std::string source = tls_dir(config, from), target = tls_dir(config, to);
+  for (const std::string& file : list_dir(source)) {
+    TRY(const std::string pem, read_file(source + "/" + file));
+    TRYV(make_dirs(target));
+    TRYV(write_file_atomic(target + "/" + file, pem));
+  }
+  return {};
+}
+
+// Returns the endpoint of the context `from`, and copies its TLS files to the context `to`.
+Result<JsonObject> copy_endpoint(Session& session, const std::string& from, const std::string& to) {
+  if (from == "default") return JsonObject{{"Host", session.client.address().host}, {"SkipTLSVerify", false}};
+  TRY(const Json meta, read_meta(session.config, from));
+  TRYV(copy_tls_files(session.config, from, to));
+  return object_at(meta, {"Endpoints", "docker"});
+}
+
 Result<> write_context(Session& session, const std::string& name, JsonObject meta) {
   if (session.args.has("description"))
     meta["Metadata"] = JsonObject{{"Description", session.args.get("description")}};
@@ -80,7 +100,9 @@ Result<> write_context(Session& session, const std::string& name, JsonObject met
         TRY(const std::string pem, read_file(value));
         TRYV(make_dirs(dir));
         TRYV(write_file_atomic(dir + "/" + key + ".pem", pem));
-      } else if (key != "from") {
+      } else if (key == "from") {
+        TRY(endpoint, copy_endpoint(session, value, name));
+      } else {
         return fail(Code::kInvalid, "unrecognized config key: " + key);
       }
     }
@@ -102,9 +124,7 @@ Result<int> create_context(Session& session) {
   if (const std::string from = session.args.get("from"); !from.empty() && from != "default") {
     TRY(const Json source_meta, read_meta(session.config, from));
     meta = source_meta.as_object();
-    std::error_code ignored_error;
-    std::filesystem::copy(tls_dir(session.config, from), tls_dir(session.config, name),
-                          std::filesystem::copy_options::recursive, ignored_error);
+    TRYV(copy_tls_files(session.config, from, name));
   }
   TRYV(write_context(session, name, meta));
   std::puts(name.c_str());
@@ -248,13 +268,39 @@ Result<int> export_context(Session& session) {
   return 0;
 }
 
+// Returns true if the archive ends exactly after the content of a file. The Docker CLI exports a context like
+// that, without the padding to a whole block, and libarchive would reject it as truncated.
+bool lacks_final_padding(const std::string& archive) {
+  constexpr size_t kBlockBytes = 512, kSizeOffset = 124, kSizeDigits = 11;
+  for (size_t offset = 0; offset + kBlockBytes <= archive.size();) {
+    const size_t size = std::strtoull(archive.substr(offset + kSizeOffset, kSizeDigits).c_str(), nullptr, 8);
+    if (size > archive.size()) return false;
+    if (offset + kBlockBytes + size == archive.size()) return size % kBlockBytes != 0;
+    offset += kBlockBytes + (size + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+  }
+  return false;
+}
+
+// Returns a descriptor from which the archive at `path`, or on stdin for "-", can be read with its padding.
+Result<Fd> open_context_archive(const std::string& path) {
+  const Fd in(path == "-" ? ::dup(0) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!in) return fail(sys_error(errno, "open", path));
+  TRY(std::string archive, read_all(in.get()));
+  constexpr size_t kPaddingAndEndMarkerBytes = 1536;
+  if (lacks_final_padding(archive)) archive.append(kPaddingAndEndMarkerBytes, '\0');
+  Fd copy(::memfd_create("context", MFD_CLOEXEC));
+  if (!copy) return fail(sys_error(errno, "memfd_create"));
+  TRYV(write_all(copy.get(), archive));
+  if (::lseek(copy.get(), 0, SEEK_SET) != 0) return fail(sys_error(errno, "lseek", path));
+  return copy;
+}
+
 Result<int> import_context(Session& session) {
   const std::string name = session.args.positional[0], from = session.args.positional[1];
   TRYV(validate_context_name(name));
   if (exists(meta_file(session.config, name)))
     return fail(Code::kConflict, "context \"" + name + "\" already exists");
-  const Fd in(from == "-" ? ::dup(0) : ::open(from.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!in) return fail(sys_error(errno, "open", from));
+  TRY(const Fd in, open_context_archive(from));
   const std::string temp_dir = session.config.dir() + "/contexts/import-" + std::to_string(::getpid());
   TRYV(make_dirs(temp_dir));
   auto result = extract_tar(in.get(), temp_dir, "", "", /*preserve_owner=*/false);

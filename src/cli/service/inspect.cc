@@ -211,16 +211,13 @@ class ServiceSummary {
     const Json* check = find_at(service_, {"Spec", "TaskTemplate", "ContainerSpec", "Healthcheck"});
     if (!check || !check->is_object()) return;
     add_line(" Healthcheck:");
-    for (const auto& [key, title] : {std::pair{"Interval", "Interval"},
-                                     {"Retries", "Retries"},
-                                     {"StartPeriod", "StartPeriod"},
-                                     {"Timeout", "Timeout"}}) {
-      const int64_t value = int_at(*check, {key});
-      if (value)
-        add_line("  " + std::string(title) + " = " +
-                 (std::string_view(key) == "Retries" ? std::to_string(value)
-                                                     : format_go_duration(Duration(value))));
-    }
+    const auto duration = [&](std::string_view key) {
+      return format_go_duration(Duration(int_at(*check, {key})));
+    };
+    add_line("  Interval = " + duration("Interval"));
+    add_line("  Retries = " + std::to_string(int_at(*check, {"Retries"})));
+    add_line("  StartPeriod =\t" + duration("StartPeriod"));
+    add_line("  Timeout =\t" + duration("Timeout"));
     const auto& test = array_at(*check, {"Test"});
     if (!test.empty()) add_line("  Tests:");
     for (const auto& item : test) add_line("\t Test = " + str(item));
