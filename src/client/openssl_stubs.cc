@@ -66,5 +66,10 @@ CALL(int, SSL_write_ex, (SSL * ssl, const void* data, size_t size, size_t* writt
      (ssl, data, size, written))
 CALL(int, SSL_shutdown, (SSL * ssl), (ssl))
 
+CALL(STACK_OF(X509) *, SSL_get_peer_cert_chain, (const SSL* ssl), (ssl))
+CALL(int, OPENSSL_sk_num, (const OPENSSL_STACK* stack), (stack))
+CALL(void*, OPENSSL_sk_pop, (OPENSSL_STACK * stack), (stack))
+CALL(void, X509_free, (X509 * certificate), (certificate))
+
 }  // extern "C"
 #pragma GCC visibility pop

@@ -49,7 +49,6 @@ if os.environ.get("PANAL_E2E_CLIENTS") == "fast" and os.path.exists(FAST_CLI):
 # The CLI lives for some milliseconds: a collector and threads for every processor cost it a quarter of its time.
 QUICK_GO = {"GOMAXPROCS": "1", "GOGC": "off", "GOMEMLIMIT": "256MiB"}
 NO_CURRENT_CLIENTS = "the current Docker clients need micromamba"
-COVERAGE_BUILD = "a coverage build keeps unused code and its libraries"
 PLUGINS = os.path.join("libexec", "docker", "cli-plugins")
 DOCKERD = os.path.join(REPO, "build", "peer", "usr", "sbin", "dockerd")  # bench/peer unpacks it
 DOCKERD_WRITES = ("/var/lib", "/opt")  # dockerd and containerd write here whatever the data root is

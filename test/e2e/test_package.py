@@ -90,7 +90,6 @@ class LiveCompletionTest(EngineCase):
 
 
 class StartTest(_Case):
-    @unittest.skipIf("PANAL_E2E_COVERAGE" in os.environ, lab.COVERAGE_BUILD)
     def test_a_short_command_loads_no_cryptography(self):
         """Loading it takes longer than all that `panal ps` does."""
         needed = subprocess.run(["readelf", "-d", PANAL], stdout=subprocess.PIPE, text=True, check=True).stdout
