@@ -12,6 +12,7 @@ Task<RegistryAuth> BaseImages::credentials_for(std::string domain) {
     if (auth && (!auth->username.empty() || !auth->identity_token.empty())) co_return *auth;
   }
   RegistryAuth match;
+  // A key is a domain or a URL. Docker Hub's key is "https://index.docker.io/v1/".
   for (const auto& [registry, auth] : request_.auths)
     if (registry == domain || registry == "https://" + domain || registry.contains("//" + domain + "/") ||
         (domain == "docker.io" && registry.contains("index.docker.io")))
@@ -49,6 +50,7 @@ Task<Result<std::string>> BaseImages::ensure(std::string name, std::optional<Ima
     if (!pulled) pull_error = pulled.error();
     co_return pulled;
   };
+  // Peers are asked only for an image that is missing here and whose platform matches this host.
   const bool use_peers = deps_.peers.has_peers() && !local && !request_.pull &&
                          (!platform || is_platform_compatible(host_platform(), *platform));
   auto id = use_peers ? co_await deps_.peers.ensure(name, from_registry, cancel_) : co_await from_registry();

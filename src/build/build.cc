@@ -47,6 +47,7 @@ Build::Build(BuildDeps& deps, CacheMounts& cache_mounts, CopyDigestCache& copy_d
 
 // ---- Opening
 
+// Validates the tags, rewrites them in their familiar form and creates the workspace.
 Result<> Build::prepare() {
   for (auto& tag : request_.tags) {
     TRY(const ImageRef ref, parse_tagged_reference(tag));

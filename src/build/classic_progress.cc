@@ -52,6 +52,7 @@ Task<void> ClassicProgress::on_container_created(size_t stage, std::string id) {
 }
 
 Task<void> ClassicProgress::on_output(size_t stage, int stream, std::string data) {
+  // Standard error is shown in red.
   return emit(stage, stream == 2 ? "\033[91m" + data + "\033[0m" : std::move(data));
 }
 

@@ -33,6 +33,7 @@ static Task<std::string> git_authorization(BuildClient& client, std::string url)
 // Checks out with the credentials of a BuildKit client: its secrets for HTTP, its default agent for SSH.
 static Task<Result<>> check_out_with_client_credentials(BuildDeps& deps, BuildClient& client,
                                                         GitCheckoutOptions options) {
+  // The private directory is a tmpfs of 1 MiB, so that credentials never reach the disk.
   const std::string directory = options.private_dir;
   CO_TRYV(deps.layers.mount_shm(directory, 1 << 20, LayerStore::IdMapping::kAsStored));
   std::unique_ptr<LocalListener> agent;

@@ -56,6 +56,7 @@ static std::pair<uint32_t, uint32_t> resolve_workdir_owner(const std::string& te
   return out;
 }
 
+// Converts a Last-Modified header to Unix seconds. Returns 0 if it is missing or malformed.
 static time_t parse_last_modified(const std::string& text) {
   tm time{};
   return ::strptime(text.c_str(), "%a, %d %b %Y %H:%M:%S", &time) ? ::timegm(&time) : 0;
@@ -85,6 +86,7 @@ static Result<> verify_download_checksum(const std::string& expected, const std:
   const std::string shown = expected.substr(0, 100);
   if (!expected.contains(':')) return fail(Code::kInvalid, "invalid checksum digest format: " + shown);
   if (!expected.starts_with("sha256:")) return fail(Code::kInvalid, "unsupported digest algorithm: " + shown);
+  // A digest is "sha256:" and 64 hex digits.
   if (expected.size() != 71) return fail(Code::kInvalid, "unsupported checksum: " + shown);
   if (actual != expected) return fail(Code::kInvalid, "digest mismatch " + actual + ": " + expected);
   return {};
@@ -141,6 +143,7 @@ Result<> CopyStep::parse_paths() {
     if (!is_add() && (is_url(path) || path.starts_with("git@")))
       return fail(Code::kInvalid, std::string("source can't be a ") +
                                       (is_git_repository(path) ? "git ref" : "URL") + " for COPY");
+    // The source is in tree 0. Without --unpack, ADD extracts local archives but not downloads.
     request_.sources.push_back({0, path, is_add() && (unpack.empty() ? !is_url(path) : unpack == "true")});
   }
   return {};
@@ -163,6 +166,7 @@ Result<> CopyStep::parse_flags() {
   return {};
 }
 
+// Adds the checkout to the request as a new tree, and returns the source that copies all of it.
 Task<Result<CopySource>> CopyStep::check_out(std::string remote) {
   CO_TRY(std::string commit, stage_.expand(instruction_.flag("checksum")));
   if (!commit.empty() &&
@@ -175,6 +179,7 @@ Task<Result<CopySource>> CopyStep::check_out(std::string remote) {
   co_return CopySource{request_.trees.size() - 1, "/", false};
 }
 
+// Adds the download to the request as a new tree, and returns the source that names the file.
 Task<Result<CopySource>> CopyStep::download(std::string url) {
   std::string name = url_file_name(url);
   if (name.empty() && deps_.is_buildkit()) name = "__unnamed__";
@@ -216,6 +221,7 @@ Task<Result<>> CopyStep::fetch_remote_sources() {
       CO_TRY(source, co_await download(source.pattern));
     }
   }
+  // A single tree means that no source was remote.
   if (request_.trees.size() == 1 && !instruction_.flag("checksum").empty())
     co_return fail(Code::kInvalid, "checksum requires HTTP(S) or Git sources");
   co_return Result<>{};
@@ -241,6 +247,7 @@ Task<Result<CopyDigest>> CopyStep::compute_digest() {
   co_return digest;
 }
 
+// Prefixes the errors that the user's input causes with "COPY failed" or "ADD failed".
 std::unexpected<Error> CopyStep::copy_error(Error error) const {
   if (error.code != Code::kInvalid && error.code != Code::kNotFound) return fail(std::move(error));
   return fail(wrap(std::string(keyword_name(instruction_.keyword)) + " failed", std::move(error)));
@@ -267,6 +274,7 @@ Task<Result<>> CopyStep::write_layer(BuildStepKeyProvider step, std::string chow
   co_return Result<>{};
 }
 
+// Hashes the sources and returns the step's history text and cache key.
 Task<Result<StageImage::Step>> CopyStep::compute_step(std::string chown) {
   const auto digest = co_await compute_digest();
   if (!digest) co_return copy_error(digest.error());

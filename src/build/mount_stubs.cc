@@ -46,6 +46,7 @@ void remove_mount_stubs(const std::string& upper_dir, const std::vector<std::str
     if (!S_ISREG(info.st_mode) || info.st_size != 0 || exists_in_lower_layer(path) ||
         ::unlink(path.c_str()) != 0)
       continue;
+    // The empty parent directories that were created only for the mount point are removed too.
     for (path.resize(path.rfind('/')); path.size() > upper_dir.size(); path.resize(path.rfind('/')))
       if (exists_in_lower_layer(path) || ::rmdir(path.c_str()) != 0) break;
   }

@@ -91,6 +91,7 @@ Task<Result<>> RunMounts::add_cache(const RunMount& mount) {
   if (id.empty()) id = (mount.target.starts_with('/') ? "/" : "") + clean_path(mount.target);
   const std::string cache_namespace = deps_.arguments.provided("BUILDKIT_CACHE_MOUNT_NS").value_or("");
   if (!cache_namespace.empty()) id = cache_namespace + "/" + id;
+  // The key is the first 32 hex digits of the ID's digest, after "sha256:".
   CO_TRY(const CacheDirectory cache,
          co_await deps_.cache_mounts.acquire(layers_.sha256(id).substr(7, 32), mount.sharing, deps_.cancel));
   cache_names_.push_back(cache.name);

@@ -46,6 +46,7 @@ ContainerConfig RunStep::container_config(std::vector<std::string> argv,
   ContainerConfig config;
   config.image = stage_.image().id();
   config.cmd = std::move(argv);
+  // These two values disable the image's ENTRYPOINT and HEALTHCHECK for the command.
   config.entrypoint = std::vector<std::string>{""};
   config.healthcheck = HealthConfig{.test = {"NONE"}};
   config.env = std::move(build_args);

@@ -61,6 +61,7 @@ Result<> merge_layer_dir(const std::string& from, const std::string& to, const s
     const bool replaces = !is_directory(info) || is_opaque(source) || (existing && !is_directory(existing));
     if (replaces && existing) TRYV(remove_tree(target));
     if (!is_directory(info)) {
+      // A whiteout is needed only to hide an entry of the base image.
       if (is_whiteout(*info) && !in_base) continue;
       if (::link(source.c_str(), target.c_str()) != 0) return fail(sys_error(errno, "link", target));
       continue;

@@ -26,6 +26,7 @@ Result<> StageImage::set_base(const std::string& id, const ImagePlatform& platfo
     draft_.author = image->author;
     platform_ = platform_of(*image);
   }
+  // The default PATH applies only if the base image sets none.
   set_env(draft_.config.env, kDefaultPathEnv, false);
   return {};
 }
@@ -198,6 +199,7 @@ Task<Result<>> StageImage::flush() {
     deferred_history_.clear();
     co_return Result<>{};
   }
+  // commit() adds the last step to the history itself, after the other deferred steps.
   deferred_history_.pop_back();
   co_return co_await commit(last, nullptr);
 }

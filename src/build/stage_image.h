@@ -32,6 +32,7 @@ class StageImage {
   Task<Result<>> commit_with_late_key(BuildStepKeyProvider step, LayerProducer write_layer);
   // Records a step that has changed only the draft. Its image may be deferred until flush().
   Task<Result<>> add_config_step(std::string created_by);
+  // Commits the deferred steps as one image, or takes that image from the cache.
   Task<Result<>> flush();
 
  private:

@@ -105,6 +105,7 @@ ExposedPort split_exposed_port(const std::string& text) {
   const size_t last = text.rfind(':');
   if (last != std::string::npos) {
     const size_t first = last == 0 ? std::string::npos : text.rfind(':', last - 1);
+    // If there is only one colon, `first` is npos and `first + 1` wraps around to 0.
     out.host = text.substr(first == std::string::npos ? 0 : first + 1, last - (first + 1));
     out.address = first == std::string::npos ? "" : text.substr(0, first);
   }
@@ -147,6 +148,7 @@ Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, ch
         if (key.empty() || key.find('=') != std::string::npos)
           return fail(invalid("ENV names can not be blank"));
         assignments.emplace_back(std::move(key), std::move(text));
+        // The assignments are applied together, in the last iteration.
         if (assignments.size() < instruction.pairs.size()) continue;
         for (const auto& [k, v] : assignments) set_env(draft.config.env, k + "=" + v, true);
       }

@@ -16,6 +16,7 @@ static Error invalid(std::string message) { return {Code::kInvalid, std::move(me
 // Matches the patterns of ${name#pattern} and ${name/pattern/text}: `*`, `?` and backslash escapes.
 static bool matches_shell_pattern(std::string_view pattern, std::string_view text) {
   const auto is_star = [&](size_t p) { return pattern[p] == '*'; };
+  // Returns how many pattern characters match text[t], or 0 if they do not match.
   const auto step = [&](size_t p, size_t t) -> size_t {
     if (pattern[p] == '\\') return p + 1 < pattern.size() && pattern[p + 1] == text[t] ? 2 : 0;
     return pattern[p] == '?' || pattern[p] == text[t];
@@ -66,6 +67,7 @@ class Expander {
   Expander(std::string_view text, char escape, const Variables& variables, bool handle_quotes)
       : text_(text), escape_(escape), variables_(variables), handle_quotes_(handle_quotes) {}
 
+  // Expands up to the character `until`, or to the end. The result is available as text and as words.
   Result<> run(char until = 0) {
     while (pos_ < text_.size() && text_[pos_] != until) {
       const char c = text_[pos_];
@@ -229,6 +231,7 @@ class Expander {
     const bool colon = text_[pos_] == ':';
     if (colon) ++pos_;
     const char modifier = pos_ < text_.size() ? text_[pos_] : '\0';
+    // With a colon, as in ${name:-word}, an empty value counts as unset.
     const bool missing = !current || (colon && current->empty());
     const auto is_doubled = [&] { return pos_ + 1 < text_.size() && text_[pos_ + 1] == modifier; };
     if (modifier == '-' || modifier == '+' || modifier == '?') {

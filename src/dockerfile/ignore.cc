@@ -44,6 +44,7 @@ static std::optional<bool> match_character_class(std::basic_string_view<Char> pa
   return found != negated;
 }
 
+// Rejects a malformed character class and a trailing backslash.
 static Result<> check_component(std::string_view pattern) {
   for (size_t p = 0; p < pattern.size();) {
     if (pattern[p] == '[') {
@@ -62,6 +63,7 @@ static Result<> check_component(std::string_view pattern) {
 template <class Char>
 static bool characters_match(std::basic_string_view<Char> pattern, std::basic_string_view<Char> name) {
   const auto is_star = [&](size_t p) { return pattern[p] == '*'; };
+  // Returns how many pattern characters match name[n], or 0 if they do not match.
   const auto step = [&](size_t p, size_t n) -> size_t {
     if (pattern[p] == '?') return 1;
     if (pattern[p] == '[') {

@@ -17,6 +17,7 @@ class Descriptions {
   explicit Descriptions(std::string_view text) : lines_(split(text, '\n')) {}
   std::string find(const std::string& name, int line) const {
     if (name.empty()) return "";
+    // `line` counts from 1, so the search starts at the line above it and moves up through the comments.
     for (int index = line - 2; index >= 0 && index < static_cast<int>(lines_.size()); --index) {
       std::string_view comment = trim(lines_[static_cast<size_t>(index)]);
       if (!comment.starts_with('#')) break;

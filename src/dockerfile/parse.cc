@@ -69,6 +69,7 @@ std::vector<std::string> instruction_names() {
 
 bool is_blank(char c) { return c == ' ' || c == '\t'; }
 
+// Removes the first word and the blanks around it from `text`, and returns the word.
 std::string_view next_word(std::string_view& text) {
   while (!text.empty() && is_blank(text[0])) text.remove_prefix(1);
   size_t end = 0;
@@ -171,6 +172,7 @@ Parsed check_onbuild(const Instruction& instruction, char escape) {
   return {};
 }
 
+// Checks the arguments. It also sets `args` for the instructions whose form is kText, except ONBUILD.
 Parsed validate_instruction(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
   const std::string keyword(syntax.name);
   const auto require_one_argument = [&]() -> Parsed {
@@ -259,6 +261,7 @@ Parsed parse_flag(Instruction& instruction, const InstructionSyntax& syntax, con
     return fail(invalid("unknown flag: " + written.substr(0, 128) + did_you_mean(key, known)));
   }
   const bool is_bool = kBoolFlags.contains(key);
+  // Only a boolean flag may omit "=", and only the other flags may have an empty value.
   if (equals == std::string::npos ? !is_bool : is_bool && value.empty())
     return fail(invalid("missing a value on flag: " + written));
   const auto has_same_name = [&key](const auto& other) { return other.first == key; };

@@ -84,6 +84,7 @@ static std::optional<std::string> context_path(const std::string& source, char e
   return clean.empty() ? std::nullopt : std::optional(clean);
 }
 
+// Adds the context paths that the step reads to `out`. Returns false if it may read any path.
 static bool collect_context_paths(const Instruction& step, char escape, std::set<std::string>& out) {
   std::vector<std::string> sources;
   if ((step.keyword == Keyword::kCopy || step.keyword == Keyword::kAdd) && step.flag("from").empty())

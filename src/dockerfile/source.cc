@@ -84,6 +84,7 @@ static bool is_digit(char c) { return c >= '0' && c <= '9'; }
 static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool& strip_tabs) {
   size_t i = 0;
   while (i < word.size() && is_digit(word[i])) ++i;
+  // The token may start with a file descriptor of up to three digits.
   if (i > 3 || word.compare(i, 2, "<<") != 0) return std::nullopt;
   Heredoc out;
   out.token = word;
@@ -135,6 +136,7 @@ static bool accepts_heredocs(const std::vector<std::string>& words) {
 
 // Reads the content of a here-document from line `i` to its delimiter. If the delimiter line ends in CRLF,
 // the content is converted to LF.
+// Returns false if the delimiter is missing. Otherwise `i` is left at the line after it.
 static bool read_heredoc(const std::vector<std::string_view>& raw_lines, size_t& i, bool strip_tabs,
                          Heredoc& heredoc) {
   std::vector<std::string_view> lines;

@@ -40,6 +40,7 @@ class FileReceiver {
       CO_TRY(const buildkit::Packet packet, parse_packet(message));
       if (packet.type() != buildkit::Packet::STAT)
         co_return fail(Code::kInvalid, "file transfer failed: the client did not send a file list");
+      // A STAT packet without an entry ends the list.
       if (!packet.has_stat()) co_return list;
       list.append(packet.stat());
     }

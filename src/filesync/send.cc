@@ -49,6 +49,7 @@ static Task<Result<>> send_file(Loop& loop, RpcStream& stream, const std::string
     }
     bytes += static_cast<int64_t>(data.size());
     if (!data.empty()) continue;
+    // An empty DATA packet ends the file.
     packet.clear_data();
     co_return co_await stream.write(packet.SerializeAsString());
   }
@@ -60,6 +61,7 @@ Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, S
     *packet.mutable_stat() = entry;
     CO_TRYV(co_await stream.write(packet.SerializeAsString()));
   }
+  // A default packet is a STAT packet without an entry, which ends the list.
   CO_TRYV(co_await stream.write(buildkit::Packet().SerializeAsString()));
   int64_t bytes = 0;
   for (;;) {

@@ -70,6 +70,7 @@ Result<Image> image_from_config(const std::string& config_json, const std::strin
     return fail(Code::kInvalid,
                 "image operating system \"" + image.os + "\" cannot be used on this platform");
   image.diff_ids = file.rootfs.diff_ids;
+  // An image may have at most 127 layers. The message is Docker's.
   if (image.diff_ids.size() > 127) return fail(Code::kInvalid, "max depth exceeded");
   // Chain IDs follow "Layer ChainID" in config.md of the OCI image specification.
   for (const auto& diff : image.diff_ids) {
@@ -241,6 +242,7 @@ static Result<ArchiveFile> require_file(const ArchiveFile* file, const std::stri
   return *file;
 }
 
+// Returns the image of a descriptor. It follows up to three nested indexes, which `depth` counts.
 static Result<ArchiveImage> from_oci_manifest(const ArchiveIndex& archive, const Descriptor& descriptor,
                                               const std::optional<ImagePlatform>& platform, int depth) {
   TRY(const ArchiveFile file, archive.blob(descriptor.digest));
@@ -280,6 +282,7 @@ static Result<std::vector<ArchiveImage>> from_oci_layout(const ArchiveIndex& arc
       out.push_back(std::move(image));
     }
     auto& tags = out[it->second].tags;
+    // A value without ":" or "/" is only a tag, such as "latest", and cannot name the image.
     for (const char* key : {"io.containerd.image.name", "org.opencontainers.image.ref.name"})
       if (auto it = descriptor.annotations.find(key);
           it != descriptor.annotations.end() && it->second.find_first_of(":/") != std::string::npos) {

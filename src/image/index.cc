@@ -88,6 +88,7 @@ Result<ImagePlatform> parse_platform(std::string_view text) {
 static int compatibility_score_32bit(const ImagePlatform& actual, const ImagePlatform& wanted) {
   if (wanted.architecture == "amd64" && actual.architecture == "386") return 1;
   if (wanted.architecture != "arm64" || actual.architecture != "arm" || actual.variant.size() < 2) return 0;
+  // The ARM variants v5 to v9 score 1 to 5.
   return std::clamp(actual.variant[1] - '4', 1, 5);
 }
 
@@ -98,12 +99,14 @@ static int compatibility_score(const ImagePlatform& image_platform, const ImageP
                       wanted = normalize_platform(target_platform);
   if (actual.os != wanted.os) return 0;
   if (actual.architecture != wanted.architecture) return compatibility_score_32bit(actual, wanted);
+  // An exact match ranks first, then the newest older variant, then an image without a variant.
   if (actual.variant == wanted.variant) return 100;
   if (wanted.architecture == "arm" && actual.variant < wanted.variant)
     return actual.variant.size() > 1 ? actual.variant[1] - '0' : 1;
   if (actual.variant.empty() && wanted.architecture != "arm") return 50;
   if (wanted.architecture == "amd64" && actual.variant.size() == 2 && actual.variant < wanted.variant)
     return 50 + std::clamp(actual.variant[1] - '0', 1, 9);
+  // If no variant is requested, any variant is a last resort, except on amd64, where "" means v1.
   return wanted.variant.empty() && wanted.architecture != "amd64" ? 10 : 0;
 }
 

@@ -42,6 +42,7 @@ Result<ModeChange> ModeChange::parse(std::string_view text) {
   if (text.size() > 1024) return invalid("the mode is too long");
   for (const auto& part : split(text, ',')) {
     std::string_view rest = part;
+    // `who` collects the bits that the classes own. For u and g, they include the set-ID bit.
     mode_t who = 0;
     for (const char c : consume_prefix(rest, "ugoa"))
       who |= c == 'u' ? 04700 : c == 'g' ? 02070 : c == 'o' ? 00007 : kWithoutSticky;
@@ -60,6 +61,7 @@ Result<ModeChange> ModeChange::parse(std::string_view text) {
       clause.bits = (has('r') ? 0444 : 0) | (has('w') ? 0222 : 0) | (has('x') ? 0111 : 0) |
                     (has('s') ? 06000 : 0) | (has('t') ? 01000 : 0);
       clause.execute_if_any = has('X');
+      // "t" has no effect in a clause that names only "o".
       const mode_t sticky = has('t') && (who == 0 || who & 06770) ? 01000 : 0;
       clause.allowed_mask = (who ? who : kWithoutSticky & ~kUmask) | sticky;
       clause.clear_mask = (who ? who : kWithoutSticky) | sticky;
@@ -74,6 +76,7 @@ mode_t ModeChange::apply(mode_t mode) const {
   for (const auto& clause : clauses_) {
     mode_t bits = clause.bits;
     if (clause.execute_if_any && (S_ISDIR(mode) || mode & 0111)) bits |= 0111;
+    // Multiplying by 0111 repeats the three bits of the source class for user, group and others.
     if (clause.copy_from)
       bits |= (current >> (clause.copy_from == 'u' ? 6 : clause.copy_from == 'g' ? 3 : 0) & 7) * 0111;
     bits &= clause.allowed_mask;

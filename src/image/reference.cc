@@ -77,6 +77,7 @@ Result<ImageRef> parse_reference(std::string_view text) {
   }
   const size_t first = text.find('/');
   const std::string_view head = text.substr(0, first);
+  // The first component is a registry if it has a dot, a port or an uppercase letter, or is "localhost".
   const bool has_domain =
       first != std::string_view::npos &&
       (head.find_first_of(".:") != std::string_view::npos || head == "localhost" || lower(head) != head);

@@ -59,6 +59,7 @@ bool contains(const IpNetwork& outer, const IpNetwork& inner) {
   return true;
 }
 
+// Returns whether the registry is on loopback or matches an insecure registry by name or by CIDR.
 bool is_insecure(const RegistryOptions& options, const std::string& domain,
                  std::vector<std::string> addresses) {
   const std::string host = host_part(domain);
@@ -78,6 +79,7 @@ bool is_insecure(const RegistryOptions& options, const std::string& domain,
   return false;
 }
 
+// Adds the HTTPS endpoint. An insecure registry skips verification and also gets an HTTP fallback.
 void add_https_and_http_endpoints(std::vector<RegistryEndpoint>& out, const RegistryOptions& options,
                                   const std::string& host, bool insecure) {
   out.push_back({"https://" + host, false, insecure, options.certs_dir + "/" + host});

@@ -58,6 +58,8 @@ struct TokenRequest {
   std::string url, form;  // `form` is the body of a POST; empty for GET
   bool with_basic = false;
 };
+// An identity token is exchanged with an OAuth2 POST, and other credentials use GET. `offline` also requests
+// a refresh token.
 Result<TokenRequest> make_token_request(const Challenge& bearer, const std::vector<std::string>& scopes,
                                         const RegistryAuth& auth, bool offline);
 struct RegistryToken {

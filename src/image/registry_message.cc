@@ -34,6 +34,7 @@ std::string printable_message(std::string_view text) {
   std::string line;
   for (size_t i = 0; i < utf8.size(); ++i) {
     const auto byte = static_cast<unsigned char>(utf8[i]);
+    // The control characters U+0080 to U+009F are 0xc2 0x80 to 0xc2 0x9f in UTF-8.
     const bool c1_control = byte == 0xc2 && static_cast<unsigned char>(utf8[i + 1]) < 0xa0;
     if (c1_control) ++i;
     if (byte > ' ' && byte != 0x7f && !c1_control)

@@ -66,6 +66,7 @@ Result<std::string> redirect_target(const std::string& url, std::string_view loc
   std::string target = escape_location(location.substr(0, location.find('#')));
   const size_t colon = target.find(':');
   const UrlParts base = split_url(url);
+  // A colon before the first "/" or "?" ends a scheme, so the location is an absolute URL.
   if (colon < target.find_first_of("/?")) {
     target.replace(0, colon, lower(target.substr(0, colon)));
   } else if (target.starts_with("//")) {

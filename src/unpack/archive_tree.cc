@@ -75,6 +75,7 @@ Result<> TreeArchiver::add(int dir, const std::string& name, const std::string& 
     return fail(sys_error(errno, "stat", path));
   }
   if (S_ISSOCK(info.st_mode)) return {};  // tar cannot represent sockets
+  // Overlayfs marks a deleted entry with the character device 0:0, and a layer with the file .wh.NAME.
   if (mode_ == Mode::kLayer && S_ISCHR(info.st_mode) && info.st_rdev == makedev(0, 0))
     return add_whiteout(path.substr(0, path.size() - name.size()) + ".wh." + name);
   if (mode_ == Mode::kLayer && is_runtime_mount_point(path, info)) return {};

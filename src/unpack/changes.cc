@@ -78,6 +78,7 @@ class Differ {
   bool has_output_ = false;
 };
 
+// Appends the change to the JSON array, after its unreported parents, which count as modified.
 Result<> Differ::emit_change(ChangeKind kind, const std::string& path) {
   const auto append = [this](ChangeKind k, const std::string& p) {
     out_ += has_output_ ? ",{\"Path\":" : "[{\"Path\":";
@@ -166,6 +167,7 @@ Result<> Differ::compare_directory(int upper, const std::string& path, const Low
   TRY(const auto names, list_names(upper));
   std::map<std::string, bool> all;  // whether each name is in the upper directory
   for (const auto& name : names) all[name] = true;
+  // An opaque directory hides the lower entries, so those that it lacks are deleted.
   if (opaque && !lower_entry.layer_indexes.empty()) {
     TRY(const auto hidden, list_lower_names(lower_entry.layer_indexes, path));
     for (const auto& name : hidden) all.try_emplace(name, false);

@@ -54,10 +54,12 @@ Result<> write_content(archive* reader, archive_entry* entry, int fd, const std:
     }
     end = offset;
     if (bytes > kMaxLayerBytes) return fail(Code::kInvalid, "the content exceeds the size limit");
+    // Filter 0 counts the decompressed bytes, and filter -1 counts the bytes of the input.
     TRYV(check_expansion(count_compressions(reader), fd, archive_filter_bytes(reader, 0),
                          archive_filter_bytes(reader, -1)));
   }
   if (end == archive_entry_size(entry)) return {};
+  // The file ends in a hole, which no data block covers.
   if (::ftruncate(fd, archive_entry_size(entry)) != 0) return fail(sys_error(errno, "truncate", path));
   return {};
 }

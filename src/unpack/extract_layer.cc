@@ -74,6 +74,7 @@ struct BlobReader {
   }
 };
 
+// The read callback of the tar reader. Returns the size of the next chunk, 0 at the end or -1 on an error.
 la_ssize_t read_plain(archive* a, void* data, const void** buffer) {
   auto* source = static_cast<BlobReader*>(data);
   if (source->raw_end) return 0;
@@ -300,6 +301,7 @@ Result<> LayerExtractor::extract_entry(archive* reader, archive_entry* entry) {
   return {};
 }
 
+// Directory times are set last, because creating entries changes them.
 Result<> LayerExtractor::finish() {
   for (auto it = dirs_.rbegin(); it != dirs_.rend(); ++it)
     ::utimensat(AT_FDCWD, it->path.c_str(), it->times, AT_SYMLINK_NOFOLLOW);
@@ -342,6 +344,7 @@ Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
   return extractor.finish();
 }
 
+// "digest" is the diff ID, which equals the blob's digest `compressed` if the layer is not compressed.
 Result<> print_layer_result(BlobReader& source, const std::string& compressed, int64_t bytes) {
   JsonObject line;
   line["digest"] = source.is_plain ? compressed : source.plain.finish();

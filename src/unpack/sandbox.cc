@@ -73,6 +73,7 @@ Result<Fd> ensure_mount_point(int root, const std::string& target, bool is_dir) 
 }
 
 Result<> mount_binds(int root, std::vector<TreeBind> binds) {
+  // Shallower targets are mounted first, so that they do not hide the mounts below them.
   std::ranges::stable_sort(binds, {},
                            [](const TreeBind& bind) { return std::ranges::count(bind.target, '/'); });
   for (const auto& bind : binds) {
@@ -135,6 +136,7 @@ Result<> keep_capabilities(uint64_t keep) {
   __user_cap_header_struct head{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
   std::array<__user_cap_data_struct, 2> sets{};
   if (::syscall(SYS_capget, &head, sets.data()) != 0) return fail(sys_error(errno, "capget"));
+  // The kernel splits each 64-bit capability set into two 32-bit words.
   for (size_t half = 0; half < 2; ++half) {
     sets[half].permitted &= static_cast<uint32_t>(keep >> (32 * half));
     sets[half].effective = sets[half].permitted;

@@ -19,6 +19,7 @@ Task<RpcStatus> serve_disk_usage(BuildCache& cache, IncomingCall& call) {
     buildkit::Usage& record = *out.add_records();
     record.set_id(usage.id);
     record.set_type(usage.type);
+    // "regular" is a step image. The other types are directories that later builds modify.
     record.set_is_mutable(usage.type != "regular");
     record.set_in_use(usage.in_use);
     record.set_shared(usage.shared);

@@ -91,6 +91,7 @@ Task<Result<>> ClientDirectories::acquire_copy(std::string name) {
   const std::string shared_key = session_->shared_key() + option("sharedkey:localdir:" + name);
   const std::vector<std::string> key_parts = {shared_key.empty() ? build_ref_ : shared_key, name,
                                               option("vcs:source"), option("vcs:localdir:" + name)};
+  // The key is the first 32 hex digits after "sha256:". Without a shared key, the copy is not kept.
   const std::string key = deps_.layers.sha256(join(key_parts, "\n")).substr(7, 32);
   CO_TRY(auto copy, co_await deps_.contexts.acquire(key, !shared_key.empty()));
   directories_[name] = {std::move(copy), std::nullopt, std::move(ignore)};
@@ -114,6 +115,7 @@ Task<Result<BuildContext>> ClientDirectories::sync(std::string name,
     deps_.progress.report_status(vertex, "transferring context:", bytes, /*total=*/0, /*completed=*/false);
   };
   const DirectoryRequest request{name, std::move(paths), directory.ignore};
+  // The file list is moved out and restored only on success, so that release() discards a partial copy.
   auto known_entries = directory.entries ? *std::exchange(directory.entries, std::nullopt)
                                          : std::exchange(directory.copy.entries, {});
   const bool is_first_transfer = known_entries.empty();

@@ -35,6 +35,7 @@ static std::string short_context_name(const std::string& name) {
 Task<Result<std::optional<NamedContext>>> ClientInputs::find_named_context(std::string name) {
   const std::string short_name = short_context_name(name);
   std::string value;
+  // A context for this platform, named NAME::PLATFORM, takes precedence.
   for (const std::string& key : {short_name + "::" + platform_.text(), name, short_name})
     if (value.empty()) value = frontend_option(shared_.options, "context:" + key);
   if (value.empty()) co_return std::nullopt;
@@ -49,6 +50,7 @@ Task<Result<std::optional<NamedContext>>> ClientInputs::find_named_context(std::
   } else if (const auto input = strip_prefix("input:")) {
     CO_TRY(out.image_id, co_await wait_for_input(*input));
   } else if (const auto layout = strip_prefix("oci-layout://"); layout && layout->contains('@')) {
+    // The value is STORE[:TAG]@DIGEST, and the client serves the directory as the store "oci:STORE".
     const ClientContentStore store(shared_.session, "oci:" + layout->substr(0, layout->find_first_of(":@")));
     const ClientOciLayout directory(shared_.deps.loop, shared_.deps.images, shared_.deps.layers, store);
     CO_TRY(out.image_id, co_await directory.import_image(layout->substr(layout->find('@') + 1), platform_));

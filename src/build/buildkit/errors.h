@@ -10,6 +10,7 @@ namespace panal {
 // Clients prefix a message with the name of any code other than "unknown", so all errors use that one.
 inline constexpr int kBuildKitErrorCode = 2;
 
+// The exception is a cancelled build, which has gRPC's code 1 (CANCELLED).
 inline RpcStatus cancelled_rpc_status() { return {1, "context canceled", ""}; }
 RpcStatus to_rpc_error(const Error& error);
 // Returns the failure in BuildKit's wording, without the "Dockerfile:7: " prefix.

@@ -98,6 +98,7 @@ Result<bool> apply_frontend_option(BuildRequest& out, const std::string& name, c
   } else if (name == "image-resolve-mode") {
     out.pull = value == "pull";
   } else if (name == "no-cache") {
+    // An empty value disables the cache for all stages. Otherwise the value lists the stages.
     out.no_cache = value.empty();
     for (const auto& stage : split(lower(value), ','))
       if (!stage.empty()) out.no_cache_stages.insert(stage);

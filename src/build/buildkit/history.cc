@@ -34,6 +34,7 @@ const std::map<std::string, buildkit::BuildRecord>& BuildHistory::records() {
 }
 
 void BuildHistory::record_started(buildkit::BuildRecord record) {
+  // The call loads the stored records on first use.
   (void)records();
   const std::string ref = record.ref();
   records_[ref] = std::move(record);
@@ -48,6 +49,7 @@ void BuildHistory::remove_files(const std::string& ref) {
 
 void BuildHistory::remove_expired() {
   std::vector<std::pair<int64_t, std::string>> by_age;
+  // The time is negated, so that the newest record sorts first.
   for (const auto& [ref, record] : records_)
     if (record.has_completed() && !record.pinned()) by_age.emplace_back(-record.completed().seconds(), ref);
   std::ranges::sort(by_age);

@@ -20,6 +20,7 @@ Task<std::optional<std::string>> BuildKitProgress::next() {
   co_return take_pending();
 }
 
+// Empties the buffer and returns it as one message, which is also recorded for the build history.
 std::string BuildKitProgress::take_pending() {
   std::string out = pending_.SerializeAsString();
   pending_.Clear();

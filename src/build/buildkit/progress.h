@@ -61,6 +61,7 @@ class BuildKitProgress {
   std::map<std::string, buildkit::Vertex> running_;
   std::map<std::string, buildkit::Time> status_start_times_;  // statuses in progress
   buildkit::Status pending_;
+  // `pending_bytes_` is an estimate: each update counts as 64 bytes plus its log data.
   size_t pending_bytes_ = 0, recorded_bytes_ = 0;
   int vertex_count_ = 0;
   bool closed_ = false, has_reader_ = false, reader_finished_ = false;

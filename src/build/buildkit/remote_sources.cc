@@ -23,6 +23,7 @@ static Result<std::string> remote_source_url(const buildkit::Definition& definit
   const auto url = sources[0].attributes().find("git.fullurl");
   if (!identifier.starts_with("git://") || url == sources[0].attributes().end())
     return fail(unsupported_definition());
+  // The fragment of the identifier, "#ref:subdir", is appended to the repository's URL.
   return url->second + identifier.substr(std::min(identifier.find('#'), identifier.size()));
 }
 

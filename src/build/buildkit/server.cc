@@ -159,6 +159,7 @@ Task<void> BuildKitServer::open_solve(SolvePtr solve) {
 Task<RpcStatus> BuildKitServer::handle_solve(IncomingCall& call) {
   auto request = co_await read_message<buildkit::SolveRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
+  // A request that names its frontend or has a definition is complete: no LLBBridge calls follow.
   const bool has_no_gateway = !request->frontend().empty() || request->has_definition();
   const auto solve = register_solve(std::move(*request));
   if (!solve) co_return to_rpc_error(solve.error());
@@ -254,6 +255,7 @@ Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const Inco
   co_return solve;
 }
 
+// Maps each input that is a placeholder from make_result_definition() to the outcome of that build.
 SolveInputs BuildKitServer::resolve_inputs(const buildkit::FrontendRequest& request) {
   SolveInputs out;
   for (const auto& [name, definition] : request.inputs())

@@ -10,6 +10,7 @@ std::string expand_for_display(std::string_view text, const Variables& variables
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
   };
   std::string out;
+  // `literal` is set inside single quotes, where nothing expands, and `quoted` inside double quotes.
   bool literal = false, quoted = false;
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
@@ -28,6 +29,7 @@ std::string expand_for_display(std::string_view text, const Variables& variables
       if (const auto value =
               is_simple_variable ? variables(std::string(text.substr(from, to - from))) : std::nullopt) {
         out += *value;
+        // The loop continues after the closing brace, or else after the last character of the name.
         i = to - !braces;
         continue;
       }

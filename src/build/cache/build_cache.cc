@@ -51,6 +51,7 @@ int64_t BuildCache::bytes_to_keep(const PruneOptions& options, int64_t total) co
   std::error_code error;
   const auto space = std::filesystem::space(std::filesystem::path(layers_.layer_dir(0)).parent_path(), error);
   const int64_t missing_bytes = error ? 0 : options.min_free_bytes - static_cast<int64_t>(space.available);
+  // Only free space is requested, and there is enough of it, so nothing is removed.
   if (options.min_free_bytes > 0 && missing_bytes <= 0 && keep == 0) return total;
   if (missing_bytes > 0) keep = keep == 0 ? total - missing_bytes : std::min(keep, total - missing_bytes);
   return std::max({keep, options.reserved_bytes, int64_t{0}});
@@ -72,6 +73,7 @@ Task<Result<BuildCache::PruneResult>> BuildCache::prune(PruneOptions options) {
   image_options.can_remove = [&](const Image& image) {
     return candidates.contains(cache_record_id(image.id)) && !has_container(image.id);
   };
+  // Step images are pruned first, down to the budget that the directories leave.
   image_options.keep_bytes = std::max<int64_t>(keep - dir_bytes, 0);
   CO_TRY(const StepCache::PruneResult pruned, co_await steps_.prune(std::move(image_options)));
   PruneResult out{.bytes = pruned.bytes};

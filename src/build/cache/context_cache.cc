@@ -87,6 +87,7 @@ Task<void> ContextCache::release(Copy copy, std::optional<EncodedFileList> entri
     const std::string file = copy.path + ".list";
     TRYV(write_file(file + ".new", context_list_header(boot_id_) + entries->encoded()));
     if (::rename((file + ".new").c_str(), file.c_str()) != 0) return fail(sys_error(errno, "rename", file));
+    // The copies beyond the limit are evicted. The negated mtime of each list sorts the newest first.
     std::vector<std::pair<int64_t, std::string>> by_age;
     for (const auto& name : list_dir(dir_)) {
       struct stat info{};

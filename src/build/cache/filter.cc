@@ -69,6 +69,7 @@ Result<Condition> parse_condition(const std::string& expression) {
 
 bool matches_condition(const Condition& condition, const CacheUsage& usage) {
   const std::string actual = cache_field(usage, condition.field).value_or("");
+  // A boolean field is "true" or "". A filter may also write these as "1", and as "false" or "0".
   const std::string expected = condition.value == "1" && actual == "true" ? "true" : condition.value;
   switch (condition.op) {
     case Operator::kPresent:

@@ -42,6 +42,7 @@ std::vector<CacheDirectory> CacheMounts::list() const {
 }
 
 Task<Result<>> CacheMounts::remove(std::string name) {
+  // The removal holds the directory exclusively, so that no build acquires it meanwhile.
   if (user_counts_[name] > 0) co_return fail(Code::kConflict, "cache " + name + " is in use");
   ++user_counts_[name];
   exclusive_[name] = true;

@@ -24,6 +24,7 @@ struct Expanded {
   std::set<std::string> found, missing;  // variable names
 };
 
+// Expands the text and records which variables it uses. Returns nullopt if the text is malformed.
 std::optional<Expanded> expand_with_names(const std::string& text, char escape, const Variables& variables) {
   Expanded out;
   const auto value = expand_word(text, escape, [&](const std::string& name) {
@@ -47,6 +48,7 @@ void check_platform(const Stage& stage, const Expanded& platform, const Variable
         "Setting platform to predefined " + flag + " in FROM is redundant as this is the default behavior");
   if (!platform.missing.empty() || !platform.found.empty()) return;
   const auto parsed = parse_platform(platform.text);
+  // A constant platform is accepted in a stage that is named after it, such as "build-arm64".
   if (!parsed || stage.name.contains(parsed->os) || stage.name.contains(parsed->architecture)) return;
   warnings.add("FromPlatformFlagConstDisallowed", line,
                "FROM --platform flag should not use constant value \"" + platform.text + "\"");

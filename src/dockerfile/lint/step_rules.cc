@@ -163,6 +163,7 @@ void StepChecks::run() {
   }
 }
 
+// A discarded result of expand() is intended: the call itself reports undefined variables.
 void StepChecks::check_instruction(const Instruction& instruction) {
   switch (instruction.keyword) {
     case Keyword::kEnv:

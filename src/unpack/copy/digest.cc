@@ -56,6 +56,7 @@ Result<> TreeDigest::add_content(int fd, int64_t size, const std::string& path) 
     digest_.add({chunk_->data(), static_cast<size_t>(n)});
     remaining -= n;
   }
+  // The file shrank while it was read, so the digest records how many bytes are missing.
   if (remaining > 0) add_fields({"short", std::to_string(remaining)});
   return {};
 }
@@ -98,6 +99,7 @@ Result<> TreeDigest::add_archive(const std::string& name, size_t tree, const std
 
 Result<CopyDigestLine> digest_copy(const CopyJob& job, const std::vector<Fd>& trees) {
   TRY(const auto sources, resolve_sources(job, trees));
+  // The plan has no base (-1), so the digest depends on neither the image nor the destination.
   TRY(CopyPlan plan, CopyPlan::make(job, trees, -1));
   TreeDigest digest(job, trees);
   for (const auto& source : sources) {

@@ -34,6 +34,7 @@ Result<CopyPlan> CopyPlan::make(const CopyJob& job, const std::vector<Fd>& trees
   TRY(const Existing existing, plan.find_existing(plan.destination_));
   plan.is_dir_ = existing.kind == S_IFDIR || requested_path.ends_with('/') ||
                  base_name(requested_path) == "." || job.parents;
+  // A job without sources is WORKDIR, which only creates the destination.
   if (job.sources.empty() && job.heredocs.empty()) {
     if (existing.kind && existing.kind != S_IFDIR)
       return fail(Code::kInvalid, "Cannot mkdir: " + job.destination + " is not a directory");
@@ -65,6 +66,7 @@ Result<CopyPlan::Existing> CopyPlan::find_existing(const std::string& path) cons
   return fail(sys_error(errno, "stat", "/" + path));
 }
 
+// Returns the target if `path` is a symlink in the plan or the base. One in the plan sets `via_planned_link`.
 std::optional<std::string> CopyPlan::read_link(const std::string& path, bool& via_planned_link) const {
   if (const auto it = items_.find(path); it != items_.end()) {
     if (!S_ISLNK(it->second.kind)) return std::nullopt;

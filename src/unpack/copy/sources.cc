@@ -93,6 +93,7 @@ std::unexpected<Error> SourceResolver::not_found(size_t tree, const std::string&
                   "stat " + path + ": file does not exist");
 }
 
+// Returns the file type, such as S_IFREG, without following a symlink. Returns 0 if the path is missing.
 Result<mode_t> file_type_at(int root, const std::string& path) {
   struct stat info;
   if (::fstatat(root, path.c_str(), &info, path.empty() ? AT_EMPTY_PATH : AT_SYMLINK_NOFOLLOW) == 0)
@@ -120,6 +121,7 @@ Result<std::optional<SourceResolver::Found>> SourceResolver::follow(size_t tree,
 Result<> SourceResolver::expand(size_t tree, const std::string& dir, const Components& pattern, size_t at,
                                 bool deep, std::set<std::string>& out) {
   const bool last = at + 1 == pattern.size(), is_double_star = deep && pattern[at] == "**";
+  // Several ** can reach the same directory at the same component, which is expanded only once.
   if (deep && !expanded_.emplace(dir, at).second) return {};
   if (++file_count_ > kMaxEntries) return fail(Code::kInvalid, "too many files to copy");
   if (is_double_star && !last) TRYV(expand(tree, dir, pattern, at + 1, deep, out));
@@ -265,6 +267,7 @@ Result<> SourceResolver::resolve_with_parents(const CopyJobSource& source) {
   return {};
 }
 
+// Appends the matches of `pattern` below `root` to `nodes`, each after its parent directories.
 Result<> SourceResolver::collect_with_parents(size_t tree, const std::string& root,
                                               const std::string& pattern, std::vector<CopyNode>& nodes) {
   if (pattern.empty()) return walk_from(tree, {root, "", S_IFDIR}, "", nodes);
@@ -290,6 +293,7 @@ Result<> SourceResolver::collect_with_parents(size_t tree, const std::string& ro
       copied_dirs.insert(path);
       TRYV(walk_from(tree, node, relative, nodes));
     }
+    // An ignored directory without included content is dropped, along with the parents added for it.
     if (skipped && nodes.size() == size) nodes.resize(start_size);
     for (size_t i = start_size; i < nodes.size() && nodes[i].implied; ++i)
       implied.insert(nodes[i].destination);
@@ -319,6 +323,7 @@ Result<std::vector<ResolvedSource>> SourceResolver::resolve() {
       return fail(Code::kInvalid, "invalid here-document name: " + name);
     resolved_.push_back({ResolvedSource::Kind::kHeredoc, i, {{"", name, S_IFREG}}});
   }
+  // Only the classic builder has the remaining restrictions.
   if (job_.buildkit_semantics) return std::move(resolved_);
   if (resolved_.empty() && !job_.sources.empty())
     return fail(Code::kInvalid, "no source files were specified");

@@ -74,6 +74,7 @@ struct HttpExchange {
   bool body_started = false;
   Clock::time_point last_report;
 
+  // Keeps the first failure. It always returns false, so that a callback can return the result to abort.
   bool record_failure(std::string kind, std::string reason) {
     if (failure.empty()) {
       failure = std::move(reason);
@@ -86,6 +87,7 @@ struct HttpExchange {
     curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &code);
     return code;
   }
+  // Prints at most one progress line in 100 ms. Returns false if the transfer must be aborted.
   bool report_progress(int64_t bytes) {
     const auto now = Clock::now();
     if (bytes == reported_bytes || now - last_report < std::chrono::milliseconds(100)) return true;
@@ -147,6 +149,7 @@ size_t on_body(char* data, size_t, size_t count, void* user) {
 size_t on_header(char* data, size_t, size_t count, void* user) {
   auto* exchange = static_cast<HttpExchange*>(user);
   const std::string_view line = trim({data, count});
+  // A status line starts a new response, so the headers of an interim response are discarded.
   if (line.starts_with("HTTP/")) {
     exchange->response.headers.clear();
     exchange->header_bytes = 0;
@@ -204,6 +207,7 @@ bool HttpExchange::check_stall(int64_t received, int64_t sent) {
 }
 
 // libcurl calls this at least once a second, even when no data is transferred.
+// A nonzero result aborts the transfer.
 int on_progress(void* user, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
   auto* exchange = static_cast<HttpExchange*>(user);
   if (!exchange->check_stall(received, sent)) return 1;
@@ -385,6 +389,7 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
     headers = exchange.curl.slist_append(headers, line.c_str());
   };
   for (const auto& [name, value] : job.headers) header(name + ": " + value);
+  // A header without a value removes the one that libcurl would add by default.
   header("Expect:");
   if (!exchange.send && job.method != "GET" && !job.headers.contains("Content-Type")) header("Content-Type:");
   set(CURLOPT_HTTPHEADER, headers);

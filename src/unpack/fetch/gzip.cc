@@ -8,6 +8,7 @@
 namespace panal {
 
 static constexpr int kLevel = 4;  // the default of 6 takes twice as long and saves 4%
+// Adding this to zlib's window bits selects the gzip format.
 static constexpr int kGzipHeader = 16;
 
 Result<> GzipReader::open() {

@@ -27,6 +27,7 @@ Task<Result<>> ClientContentStore::write_blob(std::string digest, int64_t size_b
     co_return written;
   };
   const auto started = co_await send();  // an interrupted write restarts at offset 0
+  // kConflict means that the store already has the blob.
   if (!started && started.error().code == Code::kConflict) co_return Result<>{};
   CO_TRYV(started);
   request.set_action(buildkit::BlobWrite::WRITE);

@@ -62,6 +62,7 @@ Task<Result<std::string>> ClientOciLayout::import_image(std::string digest, Imag
   co_return found.image.id;
 }
 
+// Stores the text as a blob and returns its digest.
 Task<Result<std::string>> ClientOciLayout::write_text(std::string text) {
   const std::string digest = layers_.sha256(text);
   const auto size = static_cast<int64_t>(text.size());

@@ -14,6 +14,7 @@ static bool is_ascii(const std::vector<std::string>& values) {
 static Result<std::unique_ptr<RpcStream>> request_directory(BuildKitSession& session,
                                                             const DirectoryRequest& request) {
   RpcHeaders headers{{"dir-name", request.name}};
+  // gRPC metadata must be printable ASCII. Other values are URL-encoded, which "KEY-encoded" announces.
   const auto add = [&headers](const std::string& key, const std::vector<std::string>& values) {
     const bool ascii = is_ascii(values);
     for (const auto& value : values) headers.emplace(key, ascii ? value : url_encode(value));

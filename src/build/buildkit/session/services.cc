@@ -28,6 +28,7 @@ Task<Result<RegistryAuth>> get_session_credentials(BuildKitSession& session, std
   RegistryAuth out;
   out.server_address = registry;
   out.username = credentials.username();
+  // A secret without a username is an identity token.
   (out.username.empty() ? out.identity_token : out.password) = credentials.secret();
   co_return out;
 }

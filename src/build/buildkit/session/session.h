@@ -23,6 +23,7 @@ class BuildKitSession {
   }
   // Identifies the client's directory across builds. It is empty if the client sent no key.
   const std::string& shared_key() const { return shared_key_; }
+  // Returns a token that is cancelled when the session ends.
   const std::shared_ptr<CancelToken>& closed() const { return closed_; }
 
  private:
