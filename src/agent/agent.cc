@@ -199,6 +199,7 @@ Task<void> Agent::send_loop(Session& session) {
       const Duration heartbeat = time_to_next_heartbeat(session.view.heartbeat_factor());
       (void)co_await wake_.wait(loop, std::min<Duration>(heartbeat, session.deadline() - loop.now()));
     } else if (!connected_) {
+      // Statuses wait for the first assignments. Without this pause, the loop would spin until then.
       (void)co_await wake_.wait(loop, 200ms);
     }
   }

@@ -25,6 +25,7 @@ void ClusterNetworks::set_interrupted(bool interrupted) {
 
 // ---- Applying tables
 
+// Lists the management and data addresses of all nodes. Saved tables have the index 0 and are not current.
 static VxlanPeers vxlan_peers(const Assignments& assignments, uint16_t port) {
   VxlanPeers peers{.port = port, .addresses = {}, .is_current = assignments.index != 0};
   for (const auto& node : assignments.mesh_nodes) {
@@ -140,6 +141,7 @@ Task<Result<>> ClusterNetworks::prepare_task(const ClusterTask& task) {
     if (!table)
       co_return fail(Code::kUnavailable,
                      "network " + attachment.network_id + " is not known on this node yet");
+    // The ingress network has no overlay of its own; the routing mesh carries its traffic.
     if (!table->network.network.ingress) {
       CO_TRYV(co_await overlays_.ensure(table->network));
       continue;

@@ -46,6 +46,7 @@ Task<Result<ClusterAttachment>> ContainerAttachments::attach(const Container& co
                         .address = endpoint.ipam.ipv4_address,
                         .aliases = endpoint.aliases,
                         .ipv6_disabled = disables_ipv6(container.host.sysctls)};
+  // The container's short ID and its hostname are DNS names, too.
   for (const std::string& name : {container.id.substr(0, 12), container.hostname}) {
     const bool is_known =
         name == container.name || std::ranges::find(request.aliases, name) != request.aliases.end();

@@ -25,6 +25,7 @@ Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
     CO_TRY(preexisted_, co_await networks_.kernel().ensure_mesh(table));
     placement_ = placement;
   }
+  // The mesh that an earlier daemon left in the kernel may be newer than the saved tables.
   if (tables_.is_saved_copy() && preexisted_) co_return Result<>{};
   co_return co_await networks_.kernel().set_mesh(table);
 }

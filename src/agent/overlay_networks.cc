@@ -48,6 +48,7 @@ Task<Result<>> OverlayNetworks::apply(NetworkTable table) {
   const ClusterNetwork& network = table.network;
   if (network.network.ingress || !spans_nodes(network)) co_return Result<>{};
   CO_TRYV(co_await ensure(network));
+  // The peers that an earlier daemon left in the kernel may be newer than the saved tables.
   if (tables_.is_saved_copy() && preexisting_.contains(network.meta.id)) co_return Result<>{};
 
   std::vector<OverlayPeer> peers;

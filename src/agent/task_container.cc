@@ -31,6 +31,7 @@ std::vector<std::string> extra_hosts(const std::vector<std::string>& lines) {
   return out;
 }
 
+// Converts a service's privileges to the values of `docker run --security-opt`.
 std::vector<std::string> security_options(const Privileges& p) {
   std::vector<std::string> out;
   if (p.seccomp.mode == "unconfined") out.push_back("seccomp=unconfined");
@@ -57,10 +58,12 @@ void set_limits(const TaskSpec& spec, HostConfig& host) {
   host.nano_cpus = spec.limits.nano_cpus;
   host.memory = spec.limits.memory_bytes;
   if (spec.limits.pids > 0) host.pids_limit = spec.limits.pids;
+  // The spec limits swap alone, whereas `memory_swap` limits memory plus swap. -1 means unlimited.
   if (spec.swap_bytes) host.memory_swap = *spec.swap_bytes < 0 ? -1 : host.memory + *spec.swap_bytes;
   host.memory_swappiness = spec.memory_swappiness;
 }
 
+// Leaves the Go templates in the spec as they are; make_task_container() expands them.
 TaskContainer make_unexpanded_container(const ClusterTask& task, const std::string& node_id) {
   const ContainerSpec& spec = task.spec.container;
   TaskContainer out;
@@ -77,6 +80,7 @@ TaskContainer make_unexpanded_container(const ClusterTask& task, const std::stri
   config.healthcheck = spec.health;
   config.env = spec.env;
   for (auto& variable : resource_variables(task.generic_resources)) config.env.push_back(std::move(variable));
+  // The grace period is in nanoseconds, and the timeout in seconds, rounded up.
   if (spec.stop_grace_period)
     config.stop_timeout = static_cast<int>((*spec.stop_grace_period + 999'999'999) / 1'000'000'000);
   if (!spec.command.empty()) config.entrypoint = spec.command;
@@ -144,6 +148,7 @@ Result<> check_runnable(const ServiceSpec& spec) {
   node.hostname = "node";
   TRYV(check_templates(make_unexpanded_container(sample, ""), {sample, sample.meta.id, node}));
   const TaskContainer container = make_task_container(sample, sample.meta.id, node);
+  // Assume the optional host features, because some node may have them.
   HostFeatures any_machine;
   any_machine.apparmor = any_machine.recursive_read_only = true;
   TRYV(validate_container(container.config, container.host, any_machine));

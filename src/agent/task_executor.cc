@@ -214,6 +214,7 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
       co_return unhealthy_exit(container.state.exit_code);
     }
 
+    // Health is reported only once the task accepts connections. Without a health check, it is healthy.
     if (container.state.phase == Phase::kRunning) {
       if (poll_interval &&
           is_accepting_connections(container, tables_.assignments, cluster_networks_.is_on_overlay(container),
@@ -239,6 +240,7 @@ Task<Result<>> TaskExecutor::stop(std::string container_id) {
 }
 
 Task<void> TaskExecutor::run_stop(LivePtr live, std::shared_ptr<std::optional<Result<>>> result) {
+  // Without a timeout and a signal, the container's own settings apply.
   *result = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
   live->changed.notify(deps_.loop);
 }

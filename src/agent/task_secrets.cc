@@ -102,6 +102,7 @@ Result<> TaskSecrets::write_file_as(const std::string& path, const std::string& 
   return {};
 }
 
+// Truncates all secret and config files of a task to zero bytes.
 static Result<> empty_files(const std::string& task_dir) {
   for (const auto& kind : list_dir(task_dir))
     for (const auto& name : list_dir(task_dir + "/" + kind)) {

@@ -148,6 +148,7 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
   set_status(*local, TaskState::kReady, "prepared");
   set_status(*local, TaskState::kStarting, kTaskStartingMessage);
   const auto started = co_await executor_.start(local->container_id);
+  // kNotModified means that the container is already running.
   if (!started && started.error().code != Code::kNotModified)
     set_status(*local, TaskState::kFailed, kTaskStartingMessage,
                "starting container failed: " + started.error().message);
@@ -205,6 +206,7 @@ Task<void> Worker::stop_container(std::string task_id, std::string container_id)
   if (stopping_) co_return;
   log::debug("stopping task", {{"task", task_id}, {"container", container_id}});
   const auto stopped = co_await executor_.stop(container_id);
+  // kNotModified means that the container has already stopped.
   if (!stopped && stopped.error().code != Code::kNotModified)
     log::warn("failed to stop a task", {{"task", task_id}, {"error", stopped.error().message}});
 }
@@ -258,6 +260,7 @@ void Worker::report_attachments() {
     if (attachment == Executor::AttachmentState::kPending) continue;
     const bool is_running = attachment == Executor::AttachmentState::kRunning;
     const TaskState state = is_running ? TaskState::kRunning : TaskState::kShutdown;
+    // A task's state only moves forward.
     if (state <= status.state) continue;
 
     status.state = state;

@@ -49,6 +49,7 @@ static std::string sanitize_message(std::string text) {
 
 std::string make_cfssl_request(const std::string& csr, const Crypto::Subject& subject) {
   const std::string role = "swarm-" + subject.role;
+  // `hosts` become the certificate's subject alternative names. Managers also serve as the CA.
   JsonArray hosts{Json(role), Json(subject.node_id)};
   if (subject.role == "manager") hosts.emplace_back("swarm-ca");
   return dump(JsonObject{

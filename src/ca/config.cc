@@ -90,6 +90,7 @@ Result<> update_ca_settings(Crypto& crypto, const CaConfig& config, const std::s
   const std::string& requested_root = config.root.certificate;
   settings.external_cas = config.external;
   if (requested_root.empty() && !config.generate_root) return {};
+  // Requesting the current root cancels a pending rotation. Requesting the next root only sets its key.
   if (requested_root == settings.ca_certificate) {
     settings.ca_key = config.root.key;
     settings.next_ca_certificate.clear();  // The next root has not issued a certificate yet.

@@ -24,6 +24,8 @@ Result<CaConfig> normalize_ca_config(Crypto& crypto, CaConfig config, WallTime n
 struct ExternalRoot {
   std::string certificate, name;  // The name is "current", "next" or "desired".
 };
+// Returns the roots whose external CAs must be checked before `config` is accepted: a requested root without
+// a key or, if only the list of external CAs changes, the swarm's own roots without a key.
 std::vector<ExternalRoot> required_external_roots(const ClusterSettings& settings, const CaConfig& config);
 
 // Returns the URLs of the external CAs that sign with this root.

@@ -45,6 +45,7 @@ Result<JoinToken> parse_join_token(const std::string& text) {
       fields[3].size() != 25 || !is_base36(fields[2]) || !is_base36(fields[3]))
     return fail(Code::kInvalid, "invalid join token");
   const std::string fingerprint = convert_base(fields[2], 36, 16, 64);
+  // Fifty digits in base 36 can exceed 256 bits, which are 64 hex digits.
   if (fingerprint.size() != 64) return fail(Code::kInvalid, "invalid join token");
   return JoinToken{fingerprint, fields[3]};
 }

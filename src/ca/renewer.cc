@@ -80,6 +80,7 @@ Task<void> CertificateRenewer::renew_now() {
 }
 
 Task<Result<>> CertificateRenewer::renew(NodeRole role) {
+  // The empty argument generates a new private key. `csr.certificate` holds the CSR.
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   Result<Issued> issued = co_await (can_self_sign(role) ? self_sign(csr, role) : request_renewal(csr, role));
   // An expired certificate is renewed even if the managers know the node in another role.

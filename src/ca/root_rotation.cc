@@ -45,6 +45,7 @@ void RootRotation::set_desired_bundle(const std::string& bundle) {
 void RootRotation::schedule() {
   if (stopping_ || timer_) return;
   const bool is_outdated = is_bundle_outdated();
+  // A current bundle with a single root means that no rotation is in progress.
   if (!is_outdated && split_certificates(deps_.identity.credentials().ca_bundle).size() < 2) return;
   timer_ =
       deps_.loop.call_after((is_outdated ? kBundleUpdateDelay : kRotationPollInterval) + backoff_, [this] {

@@ -9,6 +9,8 @@ static constexpr std::string_view kSealedKeyBegin = "-----BEGIN SEALED PRIVATE K
                                   kSealedKeyEnd = "\n-----END SEALED PRIVATE KEY-----\n",
                                   kPlainKeyBegin = "-----BEGIN PRIVATE KEY-----";
 
+// The PEM block holds the seal's name on one line, and the encrypted key in base64 on the next. The name
+// begins with a NUL byte, which the file omits.
 struct SealedKey {
   std::string certificate, name, key;
 };

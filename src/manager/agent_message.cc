@@ -49,6 +49,7 @@ void fields(A& a, AgentMessage& m) {
     a("RaftID", m.raft_id);
     a.opt("DataAddress", m.data_address);
   }
+  // These two keys differ from the field names, and are fixed by the wire format.
   a.opt("RunsOn", m.containers_keep_running);
   a.opt("Calms", m.supports_scaling);
   usage_field(a, m);

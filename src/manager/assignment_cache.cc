@@ -22,6 +22,7 @@ static std::string task_name(const ClusterTask& t) {
   return t.service_name + "." + (t.slot ? std::to_string(t.slot) : t.node_id) + "." + t.meta.id;
 }
 
+// Returns true from the task's assignment until it ends. During that time, its addresses are in the tables.
 static bool has_endpoint(const ClusterTask& t) {
   return t.status.state == TaskState::kRunning ||
          (t.status.state >= TaskState::kAssigned && !is_terminal(t.status.state));
@@ -112,6 +113,7 @@ static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
   }
 }
 
+// Returns the scopes that the task's node must receive. A stopping task needs only its networks.
 static std::set<std::string> required_scopes(const ClusterTask& t) {
   std::set<std::string> subscriptions;
   if (t.node_id.empty() || t.status.state < TaskState::kAssigned || is_terminal(t.status.state))
@@ -123,6 +125,7 @@ static std::set<std::string> required_scopes(const ClusterTask& t) {
   return subscriptions;
 }
 
+// Adds the DNS names of a stack's service to each of its overlay networks. See StackServiceRow.
 static void add_stack_names(const Store& store, const Service& s, Rows& rows) {
   const std::string stack = stack_of(s.spec.task.container);
   if (stack.empty()) return;
@@ -159,6 +162,7 @@ static void add_rows(const ClusterNetwork& n, Rows& rows) {
     rows[{kGlobalScope, "mesh"}] = encode_json(n.network.pools[0].subnet);
 }
 
+// Derives the rows and subscriptions of one object again, and deletes those that it no longer has.
 void AssignmentCache::update_rows(const Store& store, Kind kind, const std::string& id) {
   Rows rows;
   Source next;
@@ -191,6 +195,7 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
 
 // ---- Subscriptions
 
+// Returns the ID in "node/ID".
 static std::string node_of(const std::string& node_scope) { return node_scope.substr(5); }
 
 void AssignmentCache::subscribe(const std::string& node_scope, const std::string& scope) {
@@ -232,6 +237,7 @@ static std::string encode_row(const std::string& scope, const std::string& key, 
   return out.SerializeAsString();
 }
 
+// An empty `json` deletes the row by making it a tombstone. Writing an unchanged value does nothing.
 void AssignmentCache::set_row(uint64_t index, const std::string& name, const std::string& key,
                               const std::string& json) {
   const auto [at, is_new_scope] = scopes_.try_emplace(name);
@@ -251,6 +257,7 @@ void AssignmentCache::set_row(uint64_t index, const std::string& name, const std
   mark_affected(name, key);
 }
 
+// Drops the changed scopes that have only tombstones, and the oldest tombstones of those with too many.
 void AssignmentCache::compact() {
   for (const auto& name : std::exchange(dirty_, {})) {
     Scope& scope = scopes_.at(name);
@@ -295,6 +302,7 @@ void AssignmentCache::rebuild(const Store& store) {
   compact();
 }
 
+// If the default log driver has changed, this adds all tasks to `tasks`, because their rows include it.
 void AssignmentCache::update_cluster_rows(const Store& store, std::set<std::string>& tasks) {
   update_rows(store, Kind::kCluster, "");
   if (std::exchange(log_driver_, store.cluster.log_driver) == store.cluster.log_driver) return;
@@ -304,6 +312,7 @@ void AssignmentCache::update_cluster_rows(const Store& store, std::set<std::stri
 void AssignmentCache::update(const Store& store, const Touched& touched) {
   std::set<std::string> tasks;
   for (const auto& [kind, ids] : touched) {
+    // "*" means that the whole store was replaced; see Store::touch_all().
     if (ids.contains("*")) return rebuild(store);
     if (kind == Kind::kTask)
       tasks.insert(ids.begin(), ids.end());
@@ -324,6 +333,8 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
 
 // ---- Building updates
 
+// Returns null if the scope or its head row is missing. The head row is "role" for a node, and otherwise has
+// the name of the scope's kind, such as "network".
 const AssignmentCache::Scope* AssignmentCache::find_readable(const std::string& name) const {
   auto it = scopes_.find(name);
   if (it == scopes_.end()) return nullptr;
@@ -393,6 +404,7 @@ std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t
     scopes.insert(name);
     const bool known = cursor.scopes.contains(name),
                is_incremental = known && cursor.sent_index >= scope->compacted_index;
+    // The node has missed tombstones, so it drops the scope and receives all its rows again.
     if (known && !is_incremental) out.add_dropped(name);
     if (name == kGlobalScope)
       rows += is_incremental ? global_changes(cursor.sent_index) : global_rows();
@@ -401,6 +413,7 @@ std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t
     else
       append_live_rows(scope->rows, rows);
   }
+  // The first update of a session is sent even if it is empty.
   if (cursor.sent_index != 0 && rows.empty() && out.dropped_size() == 0) return std::nullopt;
   out.set_base(cursor.sent_index);
   out.set_index(index);

@@ -54,6 +54,7 @@ class AssignmentCache {
     uint64_t compacted_index = 0;  // Tombstones up to this index have been dropped.
     size_t tombstones = 0;
   };
+  // The rows and subscriptions that were derived from one object of the store.
   struct Source {
     std::vector<std::pair<std::string, std::string>> row_keys;
     std::string node_scope;
@@ -82,6 +83,7 @@ class AssignmentCache {
   std::string global_rows_;  // Empty if outdated.
   std::optional<std::pair<uint64_t, std::string>> global_changes_;
   std::set<std::string> dirty_;
+  // Counts the rebuilds. A cursor of an earlier generation starts over.
   uint64_t generation_ = 0;
   std::optional<LogDriver> log_driver_;  // The default for tasks.
 };

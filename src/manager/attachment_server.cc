@@ -56,6 +56,7 @@ static Command create_attachment_task(const AttachRequest& request, const std::s
 
   Command command;
   command.time = now;
+  // The base version 0 requires that the task does not exist yet.
   command.put(Kind::kTask, std::move(task), 0);
   return command;
 }

@@ -114,6 +114,7 @@ Command LeaderLoop::next_command(WallTime now) {
   return plan.command.empty() ? plan_policies(now, agents) : std::move(plan.command);
 }
 
+// Returns an empty command if the policies have run within the last kPolicyInterval.
 Command LeaderLoop::plan_policies(WallTime now, const AgentProgress& agents) {
   if (deps_.loop.now() < next_policy_run_) return {};
   next_policy_run_ = deps_.loop.now() + kPolicyInterval;

@@ -33,6 +33,7 @@ void NodeMonitor::on_connected(const std::string& node_id, AgentMessage hello, M
 
 void NodeMonitor::on_heartbeat(const std::string& node_id, MonoTime now) {
   if (const auto it = connections_.find(node_id); it != connections_.end()) it->second.last_heartbeat = now;
+  // A node that had timed out with an open session is ready again.
   if (disconnected_since_.contains(node_id)) pending_.dirty_nodes.insert(node_id);
 }
 
@@ -105,6 +106,8 @@ Duration NodeMonitor::time_to_next_timeout(MonoTime now, Duration limit) const {
 
 // ---- Updating node objects
 
+// Consumes the dirty nodes, and adds the managers, the disconnected nodes whose state may still change, and
+// the connected nodes whose heartbeats have timed out.
 std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
   std::set<std::string> ids = std::exchange(pending_.dirty_nodes, {});
   for (const auto& [raft_id, managers] : store_.indexes.nodes_by_raft_id.all())

@@ -53,6 +53,7 @@ Task<Result<>> RaftMembership::update_node(std::string node_id, raft::Server ser
     command.time = loop_.wall_now();
     command.put(Kind::kNode, std::move(node), stored->meta.version);
     const auto appended = co_await raft_.append(std::move(command));
+    // A concurrent write fails with kInvalid. After a success, the next iteration finds nothing to change.
     if (!appended && (appended.error().code != Code::kInvalid || attempt == kMaxNodeUpdateRetries))
       co_return appended;
   }
@@ -92,6 +93,7 @@ Result<> RaftMembership::check_can_demote(const Node& node) const {
     return fail(
         Code::kInvalid,
         "rpc error: code = FailedPrecondition desc = attempting to demote the last manager of the swarm");
+  // The reachable managers must be a majority of the members that remain.
   if (node.raft_id != 0 && reachable < (members - 1) / 2 + 1)
     return fail(Code::kInvalid,
                 "rpc error: code = FailedPrecondition desc = can't remove member from the raft: this would "
@@ -107,6 +109,8 @@ bool RaftMembership::has_manager_node(raft::Id id) const {
   return std::ranges::any_of(store.indexes.nodes_by_raft_id(std::to_string(id)), is_manager);
 }
 
+// Returns the first change that is due: removing a member without a manager node, promoting a standby that
+// has caught up, or adding a ready manager as a standby.
 std::optional<RaftMembership::MemberChange> RaftMembership::next_change() const {
   for (const raft::Server& server : raft_.replica().configuration()) {
     const bool is_obsolete = server.id != raft_.id() && !has_manager_node(server.id);

@@ -146,6 +146,7 @@ Task<Result<>> RaftNode::change_member(raft::Server server, bool remove) {
                      "the managers did not confirm the membership change within 30 seconds; check them with "
                      "docker node ls");
     if (*proposal->result) co_return Result<>{};
+    // kConflict means that another membership change is in progress.
     if (proposal->result->error().code != Code::kConflict || loop.now() >= deadline)
       co_return std::unexpected(proposal->result->error());
     co_await loop.sleep(kMemberChangeRetryDelay);

@@ -16,6 +16,7 @@ static bool is_ipv6_text(const std::string& address) { return address.find(':') 
 
 // Returns an empty string if there is no such interface.
 static Result<std::string> interface_address(const HostAddresses& host, const std::string& interface) {
+  // An IPv4 address takes precedence over IPv6 addresses.
   for (const bool ipv6 : {false, true}) {
     std::vector<std::string> found;
     for (const auto& [name, address] : host)

@@ -39,6 +39,7 @@ void add_changes(Attributes& attributes, const Service& before, const Service& a
   if (after.update) add_change(attributes, "updatestate", update_state(before), update_state(after));
 }
 
+// Updates of networks, secrets and configs have no change attributes, and always emit an event.
 template <class T>
 void add_changes(Attributes&, const T&, const T&) {}
 
@@ -48,6 +49,7 @@ bool should_emit(const T&, const T&, const Attributes&) {
 }
 // A change of only the node's routing mesh index or address emits no event.
 bool should_emit(const Node& before, const Node& after, const Attributes& attributes) {
+  // `attributes` always has the name, so any further attribute describes a change.
   return attributes.size() > 1 || before.meta.user_version != after.meta.user_version ||
          before.description != after.description || before.address != after.address ||
          before.manager_address != after.manager_address || before.message != after.message;

@@ -23,6 +23,7 @@ static JoinResponse make_join_response(const Store& store, const std::string& no
 }
 
 void JoinServer::serve(Transport& transport) {
+  // The empty role admits callers without a certificate.
   transport.serve(kJoinMethod, {"", "worker", "manager"}, [this](Peer peer, std::string bytes) {
     return on_join(std::move(peer), std::move(bytes));
   });
@@ -51,6 +52,7 @@ Task<Result<std::string>> JoinServer::on_join(Peer peer, std::string bytes) {
 Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, JoinRequest request) {
   const Store& store = manager->store();
   CO_TRY(const NodeRole role, CaServer::authenticate_secret(store.cluster, request.secret));
+  // Releases up to 0.4.0 do not send their version.
   if (role == NodeRole::kManager)
     CO_TRYV(check_manager_release(store, "this node", request.version.empty() ? "0.4.0" : request.version));
 

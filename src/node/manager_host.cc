@@ -61,6 +61,7 @@ Result<> ManagerHost::start(RaftStartMode mode) {
   return started;
 }
 
+// Returns the peer's address from the list of managers, or else its source address with the default port.
 std::string ManagerHost::address_of(const Peer& peer) const {
   for (const auto& [id, address] : deps_.identity.membership().managers)
     if (id == peer.node_id) return address;

@@ -17,6 +17,7 @@ class SwarmRoster final : public Roster {
   // Returns true if a node was added or removed, or changed its role.
   bool update(const Assignments& assignments);
   void clear();
+  // Returns "manager", "worker", or an empty string for a peer that is not in the swarm.
   std::string role_of(const Peer& peer, const std::string& method) const override;
   // A manager without a leader accepts expired certificates. Renewal needs a leader, and the election may
   // need the peer's vote.

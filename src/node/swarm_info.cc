@@ -49,6 +49,8 @@ Json tls_info(const SwarmNode& swarm) {
   return out;
 }
 
+// Returns the Error field of /info. On a manager without a leader, the lost quorum explains the agent's
+// error.
 static std::string swarm_error(const SwarmNode& swarm) {
   if (const auto locked = swarm.lock_error()) return locked->message;
   const std::string reason = swarm.agent_error();

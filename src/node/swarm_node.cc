@@ -390,6 +390,7 @@ void SwarmNode::on_assignments(const Assignments& assignments) {
   roles_.set_desired_role(assignments.role);
 }
 
+// Updates the managers from which this node fetches images, and the nodes that may connect to it.
 void SwarmNode::update_peers(const Assignments& assignments) {
   if (deps_.images) {
     const auto& nodes = assignments.mesh_nodes;  // Sorted by ID.

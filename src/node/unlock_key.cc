@@ -19,6 +19,7 @@ std::string make_unlock_key(Entropy& entropy) { return format_unlock_key(entropy
 Result<std::string> parse_unlock_key(const std::string& input) {
   const auto invalid = [] { return fail(Code::kInvalid, "invalid key string"); };
   std::string text;
+  // Keep only printable ASCII, which drops whitespace and a byte order mark.
   for (const char c : input)
     if (c > ' ' && c < 127) text += c;
   if (text.size() < kUnlockKeyPrefix.size() ||

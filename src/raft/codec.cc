@@ -12,6 +12,7 @@ static void to_proto(const Entry& in, RaftEntry& out) {
 static Entry from_proto(const RaftEntry& in) {
   return {in.term(), static_cast<EntryType>(in.type()), in.data()};
 }
+// The range is that of EntryType, from kCommand to kChange.
 static bool is_valid_entry(const RaftEntry& in) { return in.type() >= 1 && in.type() <= 3; }
 
 static void to_proto(const Snapshot& in, RaftSnapshot& out) {
@@ -62,6 +63,7 @@ Result<std::vector<Message>> decode_batch(const std::string& bytes) {
   if (!batch.ParseFromString(bytes)) return fail(Code::kInvalid, "raft: malformed message");
   std::vector<Message> out;
   for (const auto& in : batch.messages()) {
+    // The range is that of MessageType, from kAppend to kTimeoutNow.
     if (in.type() < 1 || in.type() > 6) return fail(Code::kInvalid, "raft: unknown message type");
     Message m;
     m.type = static_cast<MessageType>(in.type());

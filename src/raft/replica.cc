@@ -29,6 +29,7 @@ Replica::Replica(std::unique_ptr<Core> core, Id id, Disk& disk, StateMachine& ma
                         .is_leader = [this] { return is_leader(); },
                         .send = [this](Message message) { send_(std::move(message)); }}) {}
 
+// Stops the replica permanently after an unrecoverable error, and fails all pending proposals.
 void Replica::fail_stop(std::string reason) {
   if (failed_) return;
   failed_ = true;
@@ -48,6 +49,7 @@ void Replica::stop() {
 
 Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
   TRY(PersistentState stored, disk_.load());
+  // A new cluster starts in term 1 without a vote, and its first entry is the configuration.
   if (stored.term == 0 && stored.entries.empty() && !stored.snapshot && !bootstrap.empty()) {
     stored.term = 1;
     stored.entries.push_back({1, EntryType::kChange, core_->encode(bootstrap)});
@@ -122,6 +124,8 @@ Result<> Replica::start_alone(uint64_t now_ms, const std::string& address) {
   return start(now_ms, {});
 }
 
+// Passes an event to the core, carries out its effects and applies the newly committed entries. An event that
+// arrives during another one, or while effects are deferred, waits in the queue.
 void Replica::run(uint64_t now_ms, const std::function<Result<>(Effects&)>& event) {
   if (failed_) return;
   now_ms_ = std::max(now_ms_, now_ms);
@@ -146,6 +150,7 @@ void Replica::run(uint64_t now_ms, const std::function<Result<>(Effects&)>& even
   if (!is_leader()) {
     fail_pending();
   } else if (barrier_term_ != core_->term()) {
+    // A new leader is ready once its barrier is applied, because all entries of earlier terms precede it.
     barrier_term_ = core_->term();
     const Term term = barrier_term_;
     barrier(now_ms_, [this, term](Result<Index> done) {
@@ -164,6 +169,7 @@ void Replica::defer_effects(Effects effects, const Error& reason) {
   next_retry_ms_ = now_ms_ + kRetryMs;
 }
 
+// Retries the deferred effects if that is due. Returns true if none remain.
 bool Replica::retry_deferred(uint64_t now_ms) {
   if (!deferred_) return true;
   if (now_ms < next_retry_ms_) return false;
@@ -175,6 +181,7 @@ bool Replica::retry_deferred(uint64_t now_ms) {
   return true;
 }
 
+// Each completed step is cleared in `effects`, so that a retry after a failed disk write does not repeat it.
 void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
   if (effects.term_or_vote)
     if (auto saved = disk_.save_vote(core_->term(), core_->vote()); !saved)
@@ -245,6 +252,7 @@ void Replica::send_append(Message message, uint32_t count) {
       if (sent >= kMaxBurstBytes) return;
     }
     part.entries.push_back(*e);
+    // The 32 bytes are an allowance for the entry's term, type and encoding.
     bytes += e->data.size() + 32;
   }
   send_(std::move(part));
@@ -320,6 +328,7 @@ void Replica::receive(uint64_t now_ms, const Message& message) {
 }
 
 void Replica::tick(uint64_t now_ms) {
+  // An empty event makes run() retry the deferred effects.
   if (deferred_) return run(now_ms, [](Effects&) { return Result<>(); });
   if (is_leader()) last_leader_tick_ms_ = now_ms;
   run(now_ms, [this](Effects& out) { return core_->timeout(now_ms_, out); });

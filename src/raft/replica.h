@@ -55,6 +55,7 @@ class Replica {
   using Done = std::function<void(Result<Index>)>;
   void propose(uint64_t now_ms, std::string command, Done done);
   // Adds one server as a standby, promotes it, or removes it.
+  // If the configuration needs no change, `done` receives the index 0.
   void change(uint64_t now_ms, Server server, bool remove, Done done);
   // Calls `done` once every previously acknowledged write is applied here.
   void barrier(uint64_t now_ms, Done done);

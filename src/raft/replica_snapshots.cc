@@ -26,6 +26,7 @@ void Replica::commit_snapshot(Result<Snapshot> written) {
       written = fail(saved.error());
   if (!written) {
     log::warn("failed to create a Raft snapshot", {{"error", written.error().message}});
+    // Retry after an eighth of the snapshot interval.
     snapshot_taker_.postpone_until(applied_ + retention().snapshot_every / 8 + 1);
     return;
   }
@@ -83,6 +84,8 @@ Result<> SnapshotDownload::finish() {
   return {};
 }
 
+// The leader repeats its offer with every heartbeat. The first offer starts the download, and the core
+// receives one only when the download is complete or unnecessary.
 void Replica::handle_snapshot_offer(uint64_t now_ms, const Message& message) {
   const Snapshot& offered = message.snapshot;
   if (failed_ || message.term < core_->term()) return;

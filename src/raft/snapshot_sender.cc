@@ -33,6 +33,7 @@ void SnapshotSender::offer(uint64_t now_ms, Message message, const Snapshot& lat
 void SnapshotSender::send_in_one_message(uint64_t now_ms, Message message, const Snapshot& latest) {
   const auto file = latest.file;
   if (now_ms < next_legacy_snapshot_ms_[message.to]) return;
+  // Wait one second plus the time that the transfer takes at 10 MB/s.
   next_legacy_snapshot_ms_[message.to] = now_ms + 1000 + file->bytes() / 10'000;
   if (file->bytes() > kMaxLegacySnapshotBytes) {
     log::warn("the Raft snapshot is too large for a manager that runs an older release; upgrade that manager",

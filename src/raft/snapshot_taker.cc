@@ -14,6 +14,7 @@ bool SnapshotTaker::is_due(Index applied, const std::optional<Snapshot>& latest,
   const Index latest_index = latest ? latest->index : 0;
   const uint64_t latest_bytes = latest ? latest->file->bytes() : 0;
   const bool is_large = std::max(bytes_since_snapshot_, latest_bytes) >= kLargeStateBytes;
+  // Four quarters are the normal thresholds: `interval` entries, and a quarter of the latest snapshot's size.
   const uint64_t quarters = 4 + (is_large ? position : 0);
   return applied >= latest_index + interval * quarters / 4 &&
          bytes_since_snapshot_ >= latest_bytes / 16 * quarters;

@@ -10,6 +10,7 @@ std::unexpected<Error> out_of_sequence() {
 
 Result<> check_ports(const Store& store, const std::string& service_id,
                      const std::vector<PortConfig>& ports) {
+  // Two host-mode ports do not conflict, because their tasks can run on different nodes.
   const auto find_conflict = [&](const std::vector<PortConfig>& existing) -> const PortConfig* {
     for (const auto& t : existing)
       for (const auto& p : ports)
@@ -105,6 +106,7 @@ const ClusterTask* find_task_using(const Store& store, const ClusterNetwork& net
 }
 
 const Service* find_service_using(const Store& store, const ClusterNetwork& network) {
+  // A spec may have the network's ID or its name. The service with the lowest ID is returned.
   const std::string* first = nullptr;
   for (const auto* target : {&network.meta.id, &network.network.name}) {
     const auto& ids = store.indexes.services_by_network(*target);

@@ -7,6 +7,7 @@ namespace panal {
 // Copying one chunk takes about a millisecond.
 static constexpr size_t kChunkBytes = 1 << 20;
 
+// Returns a rough size in bytes, which only decides where a chunk ends.
 template <class T>
 static size_t estimate_size(const T& object) {
   if constexpr (std::is_same_v<T, SecretObject>)
@@ -75,6 +76,7 @@ bool StoreSnapshotSource::copy_table(const std::map<std::string, T>& current, st
   return true;
 }
 
+// Returns true when the chunk is complete: it is full, or it has the cluster settings, which come last.
 bool StoreSnapshotSource::copy_current_table(Store& out) {
   switch (current_kind_) {
     case Kind::kNode:
@@ -130,6 +132,7 @@ Result<> StoreSnapshotBuilder::add_chunk(const std::string& chunk) {
 
 void StoreSnapshotBuilder::swap_into(Store& store) {
   std::swap(store, store_);
+  // After the swap, `store_` is the old state. Loading the first state reports no changes.
   if (store_.index != 0) store.replaced = differences(store_, store);
   store.touch_all();
 }

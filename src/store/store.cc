@@ -108,6 +108,7 @@ Meta* Store::find_meta(Kind kind, const std::string& id) {
   return nullptr;
 }
 
+// Appends the object's current value to `replaced`. Removing an object that does not exist records nothing.
 template <class T>
 void Store::record_replaced(const std::map<std::string, T>& table, const Change& c, WallTime time) {
   const auto it = table.find(c.id);
@@ -148,6 +149,7 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
       object.meta.create_index = old ? old->create_index : new_index;
       object.meta.updated = command.time;
       object.meta.version = new_index;
+      // Only a user's change has a base version. The leader's own writes keep the user version.
       object.meta.user_version = c.base_version ? new_index : old ? old->user_version : 0;
       indexes.add(c.kind, c.id, object);
       table[c.id] = std::move(object);

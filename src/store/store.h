@@ -93,6 +93,7 @@ class Store {
   NonCopiedPointer<StoreObserver> observer;
 
   // The IDs that apply() has touched, by kind. The consumer clears them.
+  // The ID "*" stands for the whole table.
   std::map<Kind, std::set<std::string>> touched;
   // The objects that the last apply() or restore() replaced, except tasks and cluster settings. Empty after
   // the first restore().

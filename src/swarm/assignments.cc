@@ -23,6 +23,7 @@ const std::string& id_of(const MeshRow& r) { return r.task_id; }
 const std::string& id_of(const std::pair<std::string, std::string>& p) { return p.first; }
 const auto kById = [](const auto& item) -> const std::string& { return id_of(item); };
 
+// These overloads store the decoded value of a row in a list element.
 void assign_value(const std::string& id, std::string text, std::pair<std::string, std::string>& out) {
   out = {id, std::move(text)};
 }
@@ -37,12 +38,14 @@ void erase_by_id(std::vector<T>& list, const std::string& id) {
   std::erase_if(list, [&](const T& item) { return id_of(item) == id; });
 }
 
+// The list is sorted by ID. A new element is empty, so the caller must assign it, including its ID.
 template <class T>
 T& find_or_insert(std::vector<T>& list, const std::string& id) {
   auto it = std::ranges::lower_bound(list, id, {}, kById);
   return it != list.end() && id_of(*it) == id ? *it : *list.insert(it, T{});
 }
 
+// Decodes `json` as a Value, and inserts or replaces the element with this ID. An empty `json` removes it.
 template <class Value, class T>
 Result<> apply_value(std::vector<T>& list, const std::string& id, const std::string& json) {
   if (json.empty()) {
@@ -58,6 +61,7 @@ Result<> apply_json(std::vector<T>& list, const std::string& id, const std::stri
   return apply_value<T>(list, id, json);
 }
 
+// Splits "KIND/ID". The ID is empty if there is no slash.
 std::pair<std::string, std::string> split_key(const std::string& text) {
   const size_t slash = text.find('/');
   return slash == std::string::npos ? std::pair{text, std::string()}
@@ -77,6 +81,7 @@ void AssignmentView::drop_scope(const std::string& scope) {
   }
 }
 
+// manager/assignment_cache.cc defines the scopes and keys. An empty `json` is a tombstone.
 Result<> AssignmentView::apply_row(const std::string& scope, const std::string& key,
                                    const std::string& json) {
   const auto [scope_kind, owner] = split_key(scope);
@@ -120,6 +125,7 @@ Result<> AssignmentView::apply(const std::string& bytes) {
   AssignmentUpdate update;
   if (!update.ParseFromString(bytes) || update.index() == 0)
     return fail(Code::kInvalid, "malformed assignments");
+  // `base` is the index that the update builds on. An update with the base 0 is a full snapshot.
   if (update.base() == 0) current_ = {};
   if (update.base() != current_.index) return fail(Code::kConflict, "assignments arrived out of sequence");
   for (const auto& scope : update.dropped()) drop_scope(scope);

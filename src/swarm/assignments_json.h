@@ -85,6 +85,7 @@ void fields(A& a, VipRow& r) {
   a("Service", r.service);
   a("Address", r.address);
 }
+// Encodes or decodes a list of pairs as objects of type R, which has the members `service` and `address`.
 template <class R, class A>
 void pairs_field(A& a, std::string_view key, std::vector<std::pair<std::string, std::string>>& list) {
   std::vector<R> rows;
@@ -122,6 +123,7 @@ void fields(A& a, Assignments& s) {
   mesh_nodes_field(a, "MeshNodes", s.mesh_nodes);
   a("MeshRows", s.mesh_rows);
   a("MeshServices", s.mesh_services);
+  // Managers reuse VipRow, so their node IDs are under the key "Service".
   pairs_field<VipRow>(a, "Managers", s.managers);
   a("Role", s.role);
   a.opt("Authorities", s.ca_bundle);

@@ -28,6 +28,7 @@ static bool is_same_for_scheduling(const Node& a, const Node& b) {
          a.spec.availability == b.spec.availability && a.restart_grace_until == b.restart_grace_until;
 }
 
+// Takes the old object out of the inventory, once per pass. process_writes() adds the new one.
 void Planner::before_write(Kind kind, const std::string& id) {
   if (kind == Kind::kCluster) needs_full_pass_ = true;
   if (needs_rebuild_ || !written_.insert({kind, id}).second) return;
@@ -115,6 +116,7 @@ void Planner::rebuild() {
 
 void Planner::enqueue_all() {
   for (const auto& [id, s] : store_.services) queue_.insert(id);
+  // This adds removed services that still have tasks, and attachments, which have the service ID "".
   for (const auto& [id, tasks] : store_.indexes.tasks_by_service.all())
     if (id.empty())
       queue_.insert(tasks.begin(), tasks.end());

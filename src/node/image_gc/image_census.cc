@@ -68,6 +68,7 @@ Task<Result<CensusResponse>> ImageCensus::query(CensusRequest request) {
   co_return decode_json<CensusResponse>(*response);
 }
 
+// Returns the credentials of the node's unfinished tasks, by registry domain.
 static std::map<std::string, std::string> registry_auth_on(const Store& store, const std::string& node_id) {
   std::map<std::string, std::string> auth;
   for (const auto& id : store.indexes.tasks_by_node(node_id)) {

@@ -50,6 +50,8 @@ Task<void> ImageCollector::run() {
   }
 }
 
+// Returns true for an image that the swarm fetched, and that is not pinned, is not the parent of another
+// image, and has no container.
 bool ImageCollector::is_candidate(const std::string& id) const {
   const auto& all = deps_.images.all();
   const auto found = all.find(id);
@@ -72,6 +74,8 @@ CensusImage ImageCollector::describe(const std::string& id) const {
   return {id, ImagePeers::image_names(deps_.images.all().at(id), deps_.layers)};
 }
 
+// Removes unused candidates that can be fetched again, until the disk is kHysteresisPercent below the
+// watermark.
 Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
   std::set<std::string> unreachable;  // registries
   for (auto next = candidates.begin(); next != candidates.end();) {
@@ -91,6 +95,8 @@ Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
   co_return Result<>{};
 }
 
+// Returns true if a registry confirms one of the image's digests. It skips the registries in `unreachable`,
+// and adds those that do not respond.
 Task<bool> ImageCollector::is_in_registry(std::string id, const CensusResponse& census,
                                           std::set<std::string>& unreachable) {
   const std::vector<std::string> names = deps_.images.all().at(id).repo_digests;

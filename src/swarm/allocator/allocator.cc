@@ -26,6 +26,7 @@ static std::vector<Cidr> routed_ranges(const Store& store, const std::vector<std
   return out;
 }
 
+// Returns a free subnet of the default pools. It overlaps the nodes' routes only if there is no other.
 static std::optional<Cidr> default_subnet(const Store& store, const std::vector<Cidr>& taken,
                                           const std::vector<std::string>& local_routes) {
   std::vector<Cidr> default_pools;
@@ -43,6 +44,7 @@ static std::optional<Cidr> default_subnet(const Store& store, const std::vector<
   return found ? found : find_free_subnet(default_pools, store.cluster.subnet_size, taken);
 }
 
+// Validates `pool` and fills in its subnet and gateway if they are missing. Returns the subnet.
 static Result<Cidr> choose_pool(const Store& store, const std::vector<Cidr>& taken,
                                 const std::vector<std::string>& local_routes, IpamPool& pool) {
   if (pool.subnet.empty()) {
@@ -51,6 +53,7 @@ static Result<Cidr> choose_pool(const Store& store, const std::vector<Cidr>& tak
     pool.subnet = format_cidr(*found);
   }
   const auto subnet = parse_cidr(pool.subnet);
+  // A subnet smaller than /30 has no room for host addresses.
   if (!subnet || subnet->prefix > 30) return fail(Code::kInvalid, "invalid CIDR address: " + pool.subnet);
   if (std::ranges::any_of(taken, [&](const Cidr& t) { return t.overlaps(*subnet); }))
     return fail(Code::kForbidden, "invalid pool request: Pool overlaps with other one on this address space");
@@ -102,6 +105,7 @@ class AddressLeases {
   AddressLeases(const AddressLeases&) = delete;
   AddressLeases& operator=(const AddressLeases&) = delete;
 
+  // Returns a free address in CIDR notation, or nullopt if the network has none.
   std::optional<std::string> acquire(const std::string& network_id) {
     const NetworkAddresses* space = draft_.inventory.addresses(network_id);
     for (size_t i = 0; space && i < space->pools.size(); ++i) {
@@ -119,6 +123,7 @@ class AddressLeases {
     }
     return std::nullopt;
   }
+  // Returns nullopt if the address is taken, or is not a host address in one of the network's subnets.
   std::optional<std::string> acquire_requested(const std::string& network_id, const std::string& requested) {
     const NetworkAddresses* space = draft_.inventory.addresses(network_id);
     const auto ip = parse_ip4(requested.substr(0, requested.find('/')));
@@ -173,6 +178,7 @@ std::vector<PortConfig> assign_ports(Inventory& inventory, const Service& servic
     taken.push_back({port.protocol, port.published});
     inventory.acquire_port(taken.back());
   };
+  // The service's own ports count as free during the search. The inventory is restored at the end.
   const auto held = Inventory::ports_of(service);
   for (const auto& port : held) inventory.release_port(port);
   std::vector<PortConfig> ports = service.spec.ports;
@@ -198,6 +204,7 @@ std::vector<PortConfig> assign_ports(Inventory& inventory, const Service& servic
   return ports;
 }
 
+// Updates the service's published ports and virtual IPs. If one is unavailable, the service waits for it.
 void allocate_service(Draft& draft, AddressLeases& leases, const Service& current,
                       const ClusterNetwork* ingress) {
   Service service = current;
@@ -239,6 +246,7 @@ void allocate_service(Draft& draft, AddressLeases& leases, const Service& curren
   leases.commit();
 }
 
+// Gives a new task an address on each network and makes it pending. It gets either all addresses or none.
 void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const ClusterNetwork* ingress) {
   const Service* service = draft.service(task.service_id);
   if (!service) return;
@@ -318,6 +326,7 @@ bool is_node_allocated(const Node& node, const ClusterNetwork* ingress) {
   });
 }
 
+// Gives the node a mesh index and an ingress address. A new node keeps its index even if no address is free.
 void allocate_node(Draft& draft, AddressLeases& leases, const ClusterNetwork* ingress, Node node) {
   const bool is_new = node.mesh_index == 0;
   if (is_new)
@@ -354,6 +363,7 @@ void allocate(Draft& draft, std::set<std::string>& nodes) {
   for (const auto& id : nodes)
     if (!draft.is_full()) allocate_node(draft, leases, ingress, *draft.node(id));
   add_port_conflicts(draft);
+  // Once an address or a port has become free, the subjects that wait for one join this pass.
   auto add_waiting_once = [&, added_waiting = false]() mutable {
     if (added_waiting || !draft.inventory.has_freed_allocation()) return;
     added_waiting = true;

@@ -15,6 +15,7 @@ Result<EncryptionKeys> create_encryption_keys(const Store& store, uint16_t data_
   if (keys.port >= kFirstEncryptedPort + kEncryptedPorts)
     return fail(Code::kUnavailable, "the swarm has reached the limit of " + std::to_string(kEncryptedPorts) +
                                         " encrypted networks");
+  // These are the previous, the current and the next key.
   while (keys.keys.size() < 3) keys.keys.push_back(new_key(entropy));
   return keys;
 }

@@ -12,6 +12,7 @@ std::vector<IpamPool> all_pools(const ClusterNetwork& network) {
   return out;
 }
 
+// Returns a /64 unique local subnet: the byte 0xfd, followed by 56 random bits.
 static std::string random_ula_subnet(Entropy& entropy) {
   constexpr int kRandomBytes = 7, kHostBits = 64;
   IpSubnet out{{true, 0xfd}, 64};

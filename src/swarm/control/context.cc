@@ -20,6 +20,7 @@ Result<> check_version(const Meta& current, uint64_t version) {
 Command creation(const Context& context, Kind kind, Object object) {
   Command command;
   command.time = context.now;
+  // The base version 0 requires that the object does not exist yet.
   command.put(kind, std::move(object), 0);
   return command;
 }

@@ -19,6 +19,7 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   TRY(const Node* current, find_node(context.store, name));
   TRYV(check_role_change(context, *current, spec.role));
   TRYV(check_label_scope(spec.labels, current->spec.labels, LabelScope::kNode));
+  // This only validates the value of the label panal.manager.
   if (spec.labels != current->spec.labels) TRYV(is_manager_candidate(spec.labels));
   Node node = *current;
   node.spec = spec;

@@ -111,6 +111,7 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
       roll_out_version(s, std::move(spec), time);
     command.put(Kind::kService, std::move(s), service.meta.version);
   }
+  // Make room for the version that was just renamed. A version that is still in use stays beyond the limit.
   while (earlier.size() >= *limit) {
     const std::string& id = earlier.begin()->second->meta.id;
     if (!is_used(store, kind, id)) command.remove(kind, id);
@@ -121,6 +122,7 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
   return command;
 }
 
+// Adds a change that turns a previous version into an ordinary object.
 static void detach(Kind kind, SecretObject version, Command& command) {
   version.labels.erase(kVersionOfLabel);
   const uint64_t base = version.meta.version;

@@ -266,6 +266,7 @@ static Result<> check_tasks_can_start(const Context& context, const ServiceSpec&
   return context.check_runnable ? context.check_runnable(spec) : Result<>{};
 }
 
+// An error that the previous spec already had is tolerated, because an older release may have accepted it.
 static Result<> check_spec_change(const Context& context, const ServiceSpec& before,
                                   const ServiceSpec& next) {
   if (next.name != before.name)
@@ -286,6 +287,7 @@ static Result<> check_job_spec(const Store& store, const ServiceSpec& spec) {
   return check_managers_support(store, "jobs");
 }
 
+// Adds SwarmKit's gRPC prefix to the validation errors of check_policies().
 static Result<> check_policy_labels(const Store& store, const ServiceSpec& spec, const ServiceSpec* before) {
   auto result = check_policies(store, spec, before);
   if (!result && result.error().code == Code::kInvalid) return invalid_argument(result.error().message);
@@ -305,6 +307,7 @@ Result<> validate_service(const Context& context, const ServiceSpec& spec, const
 std::vector<std::string> ignored_options(const ServiceSpec& spec) {
   std::vector<std::string> warnings;
   for (const auto& key : spec.task.placement.spread)
+    // A preference has the same keys as a constraint, so a dummy constraint validates its key.
     if (!parse_constraints({key + "==x"}))
       warnings.push_back("the placement preference spread=" + key +
                          " has no effect: use node.labels.NAME or engine.labels.NAME");

@@ -18,6 +18,7 @@ void prune_history(ServiceSlots& slots) {
   if (slots.service.spec.mode == ServiceMode::kReplicated)
     for (auto& [key, slot] : slots.all) clear_removed_slot(slots, slot);
   const int64_t limit = slots.draft.base.cluster.task_history;
+  // A negative limit keeps all tasks.
   if (limit < 0) return;
   for (auto& [key, slot] : slots.all) {
     const ClusterTask* newest = slots.current_task(slot);
@@ -40,6 +41,7 @@ static bool can_delete_orphan(Draft& draft, const ClusterTask& task, const Node*
   // An attachment lasts until its node reports that the container is gone, or until the node is removed.
   if (!node) return true;
   if (!is_terminal(task.status.state)) return false;
+  // A rejected attachment stays for a while, so that the AttachmentServer can respond with its error.
   const Duration retention = task.status.state == TaskState::kRejected ? 30s : 0s;
   return draft.has_elapsed(task.meta.id, task.status.time, retention);
 }
@@ -59,6 +61,7 @@ void remove_orphans(Draft& draft, const AgentProgress& agents) {
     }
     if (is_attachment(task) || task.desired_state == TaskState::kRemove) continue;
     const bool is_reachable = task.status.state == TaskState::kRunning && node->state == NodeState::kReady;
+    // Withdraw the task from the endpoint tables first, and stop it once the nodes have applied that.
     if (is_reachable && task.serving) {
       task.serving = false;
     } else if (!is_reachable || !should_run(task) || agents.is_endpoint_withdrawn(task)) {

@@ -31,6 +31,7 @@ static bool stop_unusable_tasks(ServiceSlots& slots, Slot& slot) {
   return slots.has_live_task(slot);
 }
 
+// `active` is the number of slots that have a live task.
 static void reconcile_replicated_job(ServiceSlots& slots, uint64_t active) {
   const ServiceSpec& spec = slots.service.spec;
   for (uint64_t number = 1; number <= spec.total_completions && active < spec.max_concurrent; ++number) {

@@ -10,6 +10,7 @@ namespace panal {
 static bool is_step_in_progress(ServiceSlots& slots, const Slot& slot) {
   const ClusterTask* task = slots.current_task(slot);
   if (!task) {
+    // A stop-first step has begun if the slot had a task on a node, but no task serves any more.
     bool ran = false, is_serving = false;
     for (const auto* old : slot.tasks) {
       if (old->desired_state == TaskState::kRemove) continue;
@@ -28,6 +29,7 @@ static bool is_step_in_progress(ServiceSlots& slots, const Slot& slot) {
   return !slots.draft.has_elapsed(slots.service.meta.id, since, delay);
 }
 
+// A parallelism of 0 updates all slots at once.
 UpdateBudget::UpdateBudget(ServiceSlots& slots)
     : limit_(slots.config.parallelism ? slots.config.parallelism : slots.desired.size()) {
   for (const Slot* slot : slots.desired) in_use_ += is_step_in_progress(slots, *slot);

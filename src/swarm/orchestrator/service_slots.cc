@@ -16,6 +16,7 @@ ServiceSlots::ServiceSlots(Draft& target_draft, const AgentProgress& agents, con
       sync_usage_reporting(*draft.task(id));
       found.push_back(draft.task(id));
     }
+  // Sort the oldest first. A task that is not in the store yet has no create index, and comes last.
   std::ranges::sort(found, {}, [](const ClusterTask* task) {
     return std::tuple(task->meta.create_index ? task->meta.create_index : UINT64_MAX, task->spec_version,
                       task->attempt, task->meta.id);
@@ -163,6 +164,7 @@ void ServiceSlots::stop_task(Slot& slot, const ClusterTask& original, TaskState 
     return draft.wait_for_drain(task);
   task.serving = false;
   task.desired_state = desired_state;
+  // No agent has received the task, so none would report its shutdown.
   if (task.status.state < TaskState::kAssigned) {
     task.status.state = TaskState::kShutdown;
     task.status.message = "shutdown";
@@ -195,6 +197,7 @@ bool ServiceSlots::waits_for_prefetch(const ClusterTask& task) {
 
 void ServiceSlots::remove_slot(Slot& slot) {
   for (const auto* task : TaskList(slot.tasks)) {
+    // The last task always gets the desired state `remove`, which marks the slot as free.
     const bool is_last = task->meta.id == slot.tasks.back()->meta.id;
     if (is_last || should_run(*task) || !is_finished(*task)) stop_task(slot, *task, TaskState::kRemove);
   }

@@ -9,6 +9,7 @@ namespace panal {
 
 bool produce_same_tasks(const TaskSpec& a, const std::vector<PortConfig>& a_ports, const TaskSpec& b,
                         const std::vector<PortConfig>& b_ports) {
+  // Ingress ports are routed outside the task, which only needs to be on the ingress network.
   const auto host_ports = [](const std::vector<PortConfig>& ports) {
     std::vector<PortConfig> out;
     std::ranges::copy_if(ports, std::back_inserter(out),

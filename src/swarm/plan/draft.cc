@@ -103,6 +103,7 @@ bool Draft::has_elapsed(const std::string& subject, WallTime since, Duration dur
 }
 void Draft::wait_for_drain(const ClusterTask& t) {
   wait_condition(subject_of(t)).draining.insert(t.meta.id);
+  // This is the timeout after which the leader's DrainTracker stops waiting for acknowledgements.
   wake_at(subject_of(t), t.meta.updated + 5s);
 }
 

@@ -6,6 +6,7 @@ namespace panal {
 
 // ---- Addresses
 
+// Returns the first address in [from, end) that may be allocated, or `end` if there is none.
 uint64_t NetworkAddresses::next_free(uint64_t from, uint64_t end) const {
   while (from < end) {
     const uint64_t next = reserved.next_free(held.next_free(from, end), end);
@@ -17,6 +18,7 @@ uint64_t NetworkAddresses::next_free(uint64_t from, uint64_t end) const {
 }
 
 std::optional<Ip4> NetworkAddresses::next_free(const Pool& pool, Ip4 after) const {
+  // The range [low, high) excludes the subnet's network and broadcast addresses.
   const uint64_t low = std::max(uint64_t{pool.subnet.first()} + 1, uint64_t{pool.range.first()});
   const uint64_t high = std::min(uint64_t{pool.subnet.last()}, uint64_t{pool.range.last()} + 1);
   if (low >= high) return std::nullopt;

@@ -7,6 +7,7 @@ namespace panal {
 
 void NumberPool::acquire(uint32_t number) {
   if (++ref_counts_[number] > 1) return;
+  // Merge the number with the runs directly after and before it.
   uint32_t first = number, last = number;
   auto next = runs_.upper_bound(number);
   if (next != runs_.end() && next->first == number + 1) {

@@ -18,6 +18,7 @@ void Autoscaler::record_usage(const std::string& task_id, const TaskUsage& usage
   while (samples.size() > 2 && now - samples[1].at >= kWindow) samples.pop_front();
 }
 
+// Returns the task's rates over about `window`, or nullopt if its samples are stale or too close together.
 std::optional<Autoscaler::Load> Autoscaler::load_of(const std::string& task_id, MonoTime now,
                                                     Duration window) const {
   const auto entry = samples_.find(task_id);

@@ -63,6 +63,7 @@ void reconcile_manager_count(Draft& draft) {
         draft.has_elapsed(id, node.meta.updated, kReplaceAfter))
       lost = &node;
   }
+  // A lost manager's replacement is promoted first. A later call then demotes the lost one as a surplus.
   Node next;
   if (managers > *desired && lost) {
     next = *lost;

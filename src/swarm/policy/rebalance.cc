@@ -52,6 +52,7 @@ static bool is_stable_target(Draft& draft, const Service& service, const std::st
   });
 }
 
+// Creates a replacement on the target node. Once that is healthy, the orchestrator stops the old task.
 static void start_move(Draft& draft, const AgentProgress& agents, const Service& service,
                        const TaskMove& task_move) {
   ServiceSlots slots(draft, agents, service);
@@ -69,6 +70,7 @@ static void start_move(Draft& draft, const AgentProgress& agents, const Service&
 
 // ---- One-time rebalance
 
+// An empty `failure` means that the rebalance has succeeded.
 static void finish_rebalance(Draft& draft, Service service, std::string failure) {
   service.rebalance->completed = draft.now;
   service.rebalance->failure = std::move(failure);
@@ -108,6 +110,7 @@ static void step_manual_rebalance(Draft& draft, const AgentProgress& agents, con
 }
 
 void rebalance_services(Draft& draft, const AgentProgress& agents) {
+  // Only one task in the swarm moves at a time.
   if (!draft.base.indexes.replacement_tasks.members().empty()) return;
   for (const auto& id : draft.base.indexes.services_by_label(kRebalanceLabel)) {
     const Service& service = *draft.service(id);

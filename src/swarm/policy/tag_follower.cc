@@ -13,6 +13,7 @@ static std::optional<FollowTagPolicy> follow_policy(const Service& service) {
 
 static bool is_window_open(const FollowTagPolicy& policy, WallTime now) {
   if (!policy.window_start) return true;
+  // The window is open if it has started within the last `window_length`.
   const auto opened = policy.window_start->next(now - policy.window_length);
   return opened && *opened <= now;
 }
@@ -67,6 +68,7 @@ std::optional<TagFollower::LookupRequest> TagFollower::next_lookup(const Store& 
 
 void TagFollower::record_result(const std::string& image, const std::string& digest) {
   const auto lookup = lookups_.find(image);
+  // Without a recorded lookup, the maximum index makes the result cover every service.
   results_[image] = {digest, lookup == lookups_.end() ? Lookup{{}, UINT64_MAX, {}} : lookup->second};
 }
 

@@ -30,6 +30,7 @@ class TagFollower {
     MonoTime started;
     uint64_t index = 0;            // the store's index when the lookup started
     std::set<std::string> pinned;  // the digests that services had for the image then
+    // Returns true if the service's spec or its pinned `digest` predates the lookup.
     bool covers(const Service& service, const std::string& digest) const {
       return service.meta.user_version <= index || pinned.contains(digest);
     }

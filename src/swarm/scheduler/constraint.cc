@@ -54,6 +54,7 @@ std::string node_attribute(const std::string& attribute, const Node& node) {
     auto it = labels.find(attribute.substr(prefix_length));
     return it == labels.end() ? std::string() : it->second;
   };
+  // 12 and 14 are the lengths of the prefixes. The label's own name is case-sensitive.
   if (key.starts_with("node.labels.")) return label(node.spec.labels, 12);
   if (key.starts_with("engine.labels.")) return label(node.description.engine_labels, 14);
   return {};

@@ -9,6 +9,7 @@
 
 namespace panal {
 
+// The messages are in the order of SchedulingFilter.
 static constexpr std::array<const char*, kFilterCount> kDockerMessages = {
     "not available for new tasks",  "Panal release too old for this service",
     "unsupported platform",         "scheduling constraints not satisfied",
@@ -61,6 +62,7 @@ std::string explain_availability(const Node& node) {
   return node.spec.availability == Availability::kDrain ? "are drained" : "are paused";
 }
 
+// Turns the key "node.labels.zone" and the value "a" into "zone=a".
 static std::string format_label(const std::string& key, const std::string& value) {
   constexpr std::string_view kLabel = ".labels.";
   return key.substr(key.find(kLabel) + kLabel.size()) + "=" + value;
@@ -87,6 +89,7 @@ static std::string format_memory(int64_t bytes) {
 
 static std::string format_free_cpus(int64_t nano_cpus) {
   std::string text = std::to_string(nano_cpus / 1'000'000'000);
+  // Adding 1000 and dropping the first digit pads the thousandths to three digits.
   std::string fraction = std::to_string(1000 + nano_cpus / 1'000'000 % 1000).substr(1);
   while (fraction.ends_with('0')) fraction.pop_back();
   if (!fraction.empty()) text += "." + fraction;

@@ -120,6 +120,7 @@ void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const Cl
 
 // ---- Suggested commands
 
+// Returns the command that makes the node satisfy a node label constraint. It is empty for any other key.
 static std::string label_command(const Constraint& constraint, const std::string& node) {
   constexpr std::string_view kLabels = "node.labels.";
   if (!lower(constraint.key).starts_with(kLabels)) return "";
@@ -138,6 +139,7 @@ std::string PendingReasons::suggest_command(const Obstacle& obstacle, const Clus
   if (obstacle.code == ObstacleCode::kMaxReplicas)
     return fmt::format("docker service update --replicas-max-per-node {} {}", obstacle.needed + 1,
                        task.service_name);
+  // 4 MiB is the smallest valid memory reservation.
   if (obstacle.code == ObstacleCode::kMemory && obstacle.free >= 4 << 20)
     return fmt::format("docker service update --reserve-memory {}m {}",
                        static_cast<int64_t>(obstacle.free) >> 20, task.service_name);

@@ -136,6 +136,7 @@ class Scheduler {
     distribution_of(task.service_id).add(task.node_id, task.slot);
     if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
       tree->second.add(task.node_id);
+    // The reservation changes what is free, so the cached explanation is outdated.
     if (reserves_resources(task)) requirements_->no_node_message.clear();
     draft_.put(std::move(task));
   }
@@ -217,6 +218,7 @@ class Scheduler {
     return nullptr;
   }
 
+  // Returns the first filter that rejects the node, or nullopt if it fits. Call cache_requirements() first.
   std::optional<SchedulingFilter> failed_filter(const ClusterTask& task, const Node& node) {
     if (!is_schedulable(node)) return SchedulingFilter::kAvailability;
     if (!supports_task(node, task)) return SchedulingFilter::kRelease;
@@ -268,11 +270,13 @@ class Scheduler {
       const Node* node = draft_.node(id);
       const auto filter = node ? failed_filter(task, *node) : SchedulingFilter::kAvailability;
       if (!filter) return node;
+      // The filters up to the constraints do not depend on the node's load, so their result can be cached.
       if (*filter <= SchedulingFilter::kConstraints) requirements_->ineligible.insert(id);
     }
     return nullptr;
   }
 
+  // Returns the best node among those that have tasks or repeated failures of the service, or null.
   const Node* choose_used_node(const ClusterTask& task) {
     const ServiceDistribution& distribution = distribution_of(task.service_id);
     const Node* best = nullptr;
@@ -297,6 +301,7 @@ class Scheduler {
     return it->second;
   }
 
+  // Ranks nodes like choose_node(), but compares the spread branches directly after the failures.
   const Node* choose_by_preferences(const ClusterTask& task) {
     const ServiceDistribution& distribution = distribution_of(task.service_id);
     const SpreadTree& tree = spread_tree_of(task.service_id, task.spec.placement.spread);
@@ -394,6 +399,7 @@ static std::vector<std::string> schedulable_tasks(Draft& draft) {
     if (task.status.state != TaskState::kPending || !should_run(task)) return;
     const Duration delay = std::max(clamped_duration(task.spec.restart.delay),
                                     restart_backoff(task.spec.restart, task.failures));
+    // This waits until `not_before`. Passing the delay lets has_elapsed() detect a clock that was set back.
     if (draft.has_elapsed(task.service_id, task.not_before - delay, delay))
       (task.verdict == Verdict::kPending ? updating : others).push_back(task.meta.id);
   });

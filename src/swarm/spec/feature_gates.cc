@@ -24,6 +24,7 @@ static bool is_older(const Node& node, const Release& since) {
   return !version.empty() && version != kVersion && parse_release(version) < since;
 }
 
+// Returns the name of a feature in the spec that requires release 0.4.0, or an empty string.
 static std::string release4_feature(const TaskSpec& task) {
   if (task.container.privileges != Privileges{}) return "Privileges";
   if (task.container.oom_score_adj != 0) return "OomScoreAdj";

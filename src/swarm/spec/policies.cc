@@ -180,6 +180,7 @@ static Result<std::optional<FollowTagPolicy>> parse_follow_tag(const ServiceSpec
   if (is_job(spec.mode))
     return label.error("jobs do not need automatic updates, because each run resolves the image tag again");
   const auto image = std::string_view(spec.task.container.image);
+  // Look for the tag after the last slash, because an earlier colon belongs to the registry's port.
   if (image.contains('@') && !image.substr(0, image.find('@')).substr(image.rfind('/') + 1).contains(':'))
     return label.error("the service's image has a digest but no tag, so it can never change: add a tag");
   FollowTagPolicy out;
@@ -196,6 +197,7 @@ static Result<std::optional<FollowTagPolicy>> parse_follow_tag(const ServiceSpec
         Cron::parse(std::to_string(*from % 60) + " " + std::to_string(*from / 60) + " * * *", zone);
     if (!window_start) return label.error(window_start.error().message);
     out.window_start = std::move(*window_start);
+    // The window may span midnight.
     out.window_length = std::chrono::minutes((*to - *from + 24 * 60) % (24 * 60));
   } else if (!zone.empty()) {
     return label.error("zone= sets the time zone of window=, which is missing");

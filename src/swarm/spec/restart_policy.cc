@@ -26,6 +26,7 @@ Duration restart_backoff(const TaskRestartPolicy& policy, uint64_t failures) {
   return remaining < kFailuresOnPlateau ? std::min(backoff, kPlateau) : kMaxBackoff;
 }
 
+// Returns the number of consecutive failures, including that of `last`.
 static uint64_t count_failures(const ClusterTask& last) {
   if (last.status.state == TaskState::kComplete) return 0;
   return ran_longer_than(last, kStableRun.count()) ? 1 : last.failures + 1;
@@ -42,6 +43,7 @@ std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const Clust
   const WallTime started = has_started ? std::min(last.started_at, last.status.time) : last.status.time;
   next.not_before = std::max(last.status.time + clamped_duration(policy.delay),
                              started + restart_backoff(policy, next.failures));
+  // Without a window, all attempts count. A `max_attempts` of 0 means no limit.
   if (policy.window <= 0) {
     if (policy.max_attempts > 0 && last.attempt >= policy.max_attempts) return std::nullopt;
     next.attempt = last.attempt + 1;

@@ -13,6 +13,7 @@ static Json template_data(const TemplateScope& scope) {
   const ClusterTask& task = scope.task;
   const std::string slot = task.slot ? std::to_string(task.slot) : scope.node_id;
   const std::string& architecture = scope.node.architecture;
+  // Templates see the kernel's names for architectures, as `uname -m` prints them.
   const JsonObject platform{{"Architecture", architecture == "amd64"   ? "x86_64"
                                              : architecture == "arm64" ? "aarch64"
                                                                        : architecture},
@@ -87,6 +88,7 @@ Result<> check_file_template(const std::string& text) {
 
 ClusterTask make_sample_task(const ServiceSpec& spec) {
   ClusterTask task;
+  // Swarm IDs have 25 characters.
   task.meta.id = task.service_id = std::string(25, 'x');
   task.service_name = spec.name;
   task.service_labels = spec.labels;
