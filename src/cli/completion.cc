@@ -43,6 +43,8 @@ const NameSource* find_name_source(std::string_view placeholder) {
   return found == std::end(kSources) ? nullptr : found;
 }
 
+// Adds the names in the object's `source.field`. The field is a string, a list of tags or container names
+// (which start with a slash), or the labels of a service, which name its stack.
 void add_names(std::set<std::string>& out, const Json& object, const NameSource& source) {
   const Json* current = &object;
   for (const auto field : source.field) {
@@ -68,10 +70,12 @@ void add_object_names(std::set<std::string>& out, std::string_view placeholder, 
   client::Client client(*address, config.headers(), "");
   const auto response = client.get(std::string(source->path));
   if (!response) return;
+  // Only the volume list is wrapped in an object.
   const JsonArray& objects = response->is_array() ? response->get_array() : array_at(*response, {"Volumes"});
   for (const auto& object : objects) add_names(out, object, *source);
 }
 
+// Adds the subcommands of `group`, or the top-level commands if `group` is empty.
 void add_commands(std::set<std::string>& out, const std::string& group) {
   for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
@@ -102,6 +106,7 @@ int complete_daemon(const std::string& program, const std::string& prefix) {
     const std::string_view text = trim(line);
     // The line may start as in "-H, --host".
     const size_t flag = text.starts_with("--") ? 0 : text.find(", --") + 2;
+    // `flag` is 1 if the line has no long flag, because npos + 2 wraps around.
     if (!text.starts_with('-') || flag == 1) continue;
     const std::string_view name = text.substr(flag, text.find_first_of(" =", flag) - flag);
     if (name.starts_with(prefix)) std::printf("%.*s\n", static_cast<int>(name.size()), name.data());

@@ -36,6 +36,7 @@ std::string find_plugin(const std::string& name, const client::Config& config) {
   return "";
 }
 
+// Runs the plugin's metadata command, with which a Docker CLI plugin identifies itself.
 Result<> check_metadata(const std::string& program) {
   const auto run = client::capture_output(
       {.argv = {program, "docker-cli-plugin-metadata"}, .stderr_fd = client::kNullStream});
@@ -68,6 +69,7 @@ class CancelSocket {
   }
 
   void cancel() {
+    // Each temporary Fd closes the connection that it has just accepted.
     while (Fd(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC))) continue;
     listener_.reset();
   }

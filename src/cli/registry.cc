@@ -76,6 +76,7 @@ ArgumentCount argument_count(const Command& command) {
   ArgumentCount out;
   for (const auto& token : split(command.arguments, ' ')) {
     if (token.empty()) continue;
+    // "OPTIONS]" is the second half of "[ps OPTIONS]", which is optional and takes any number of arguments.
     if (token[0] != '[' && token != "OPTIONS]") ++out.min;
     ++out.max;
     if (token.ends_with("...") || token.ends_with("...]") || token == "OPTIONS]") {

@@ -28,6 +28,8 @@ class StreamRelay {
   Result<StreamEnd> run() {
     bool is_open = connection_.buffered.empty() || copier_.feed(connection_.buffered);
     while (is_open && !detached_) {
+      // The relay reads more of stdin only after it has sent the previous input; poll() ignores descriptor
+      // -1.
       pollfd poll_fds[] = {
           {connection_.fd.get(), static_cast<short>(POLLIN | (pending_input_.empty() ? 0 : POLLOUT)), 0},
           {signals_.fd(), POLLIN, 0},
@@ -65,6 +67,7 @@ class StreamRelay {
       return;
     }
     stdin_open_ = false;
+    // The half-close passes the end of input on to the process, whose output can still arrive.
     ::shutdown(connection_.fd.get(), SHUT_WR);
   }
 
@@ -78,6 +81,7 @@ class StreamRelay {
     }
   }
 
+  // Copies the available output. Returns false when the stream has ended or failed.
   bool read_output() {
     char data[32768];
     const ssize_t n = ::recv(connection_.fd.get(), data, sizeof data, MSG_DONTWAIT);
@@ -106,6 +110,7 @@ void resize_tty(const TtyResizer& resize, int attempts, int extra) {
   if (size.rows == 0 && size.columns == 0) return;
   for (int attempt = 1; attempt <= attempts; ++attempt) {
     if (resize(size.rows + extra, size.columns + extra)) return;
+    // The delay grows by 10 ms with each attempt.
     ::usleep(10'000 * attempt);
   }
 }

@@ -81,6 +81,7 @@ struct Command {
   std::string_view arguments;  // such as "CONTAINER [CONTAINER...]"; determines the argument count
   std::string_view help;
   std::array<Flags, 4> flags;
+  // The handler returns the exit code. If it returns an error, the CLI prints it and exits with 1.
   Result<int> (*run)(Session&);
   bool stops_at_positional = false;  // Flag parsing stops at the first positional argument.
 };
@@ -98,8 +99,10 @@ const Command* find_command(std::vector<std::string>& args);
 std::string shortest_name(const Command& command);
 
 struct ArgumentCount {
+  // `max` is std::string::npos if there is no limit.
   size_t min = 0, max = 0;
 };
+// Derives the number of positional arguments from `Command::arguments`.
 ArgumentCount argument_count(const Command& command);
 
 }  // namespace panal::cli

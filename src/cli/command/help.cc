@@ -77,6 +77,8 @@ static std::string wrap_description(std::string_view text, size_t column) {
   return out + std::string(text);
 }
 
+// Appends a line with two columns. `width` is that of the left one, without the indent of two spaces and the
+// gap of three.
 static void add_row(std::string& out, const std::string& left, size_t width, std::string_view right) {
   std::string start = "  " + left;
   start.resize(std::max(width, left.size()) + 5, ' ');

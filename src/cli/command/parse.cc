@@ -14,6 +14,8 @@ namespace {
 
 std::string double_quoted(std::string_view text) { return "\"" + std::string(text) + "\""; }
 
+// The check functions return an empty string for a valid value. Their messages, such as "strconv.ParseInt",
+// are those that the Docker CLI passes on from Go's libraries.
 std::string check_integer(std::string_view value, bool is_unsigned) {
   const std::string call = is_unsigned ? "strconv.ParseUint: parsing " : "strconv.ParseInt: parsing ";
   const bool digits = value.find_first_not_of("0123456789", value.starts_with('-') ? 1 : 0) == value.npos;
@@ -58,6 +60,7 @@ std::string check_flag_value(const Flag& flag, const std::string& value) {
     case FlagType::kDuration:
       return check_duration(value);
     case FlagType::kBytes:
+      // Flags such as --memory-swap take -1 for unlimited.
       return value == "-1" || parse_bytes(value) ? "" : "invalid size: '" + value + "'";
     case FlagType::kCpus:
       return check_cpus(value);
@@ -218,6 +221,7 @@ void Args::set_defaults(std::span<const Flags> flag_sets) {
 
 std::optional<int64_t> parse_cpus(std::string_view text) {
   if (const size_t slash = text.find('/'); slash != text.npos) {
+    // A fraction must be a whole number of nano-CPUs. The limit on the numerator prevents an overflow.
     const auto numerator = parse_int(text.substr(0, slash)), denominator = parse_int(text.substr(slash + 1));
     if (!numerator || !denominator || *denominator <= 0 || *numerator < 0 || *numerator > 1'000'000)
       return std::nullopt;

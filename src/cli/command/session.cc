@@ -20,6 +20,7 @@ int print_errors(const std::vector<std::string>& errors) {
   return errors.empty() ? 0 : 1;
 }
 
+// This signal handler ends the prompt's line and exits. A declined prompt is not a failure.
 static void cancel_prompt(int) { ::_exit(::write(1, "\n", 1) == 1 ? 0 : 1); }
 
 bool confirm(const std::string& question) {

@@ -53,6 +53,8 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
   StreamOptions stream_options{.send_stdin = options.attach_stdin,
                                .has_tty = options.has_tty,
                                .detach_keys = options.has_tty ? keys : ""};
+  // `start` has no --sig-proxy flag, so an absent value means true. As in the Docker CLI, `attach` forwards
+  // no signals to a container with a TTY.
   const bool forwards_signals =
       session.args.get("sig-proxy") != "false" && (options.start || !options.has_tty);
   if (forwards_signals) {
@@ -73,6 +75,8 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
   TRY(client::PendingResponse pending_wait, containers.begin_wait(options.id, wait_condition(options)));
   if (options.start) TRYV(containers.start(options.id));
   if (options.has_tty && ::isatty(1)) {
+    // The first call sends a size that is one row and column too large, and the second sends the real size in
+    // up to 10 attempts.
     if (!options.start) resize_tty(resize, 1, 1);  // A size change makes full-screen programs redraw.
     resize_tty(resize, 10);
   }

@@ -33,6 +33,7 @@ Result<client::PathStat> stat_container_path(const Session& session, const CopyP
   return session.client.containers().stat_path(copy_path.container, copy_path.path);
 }
 
+// A source that ends with "/." means the directory's contents instead of the directory itself.
 bool selects_contents(const std::string& path) { return path == "." || path.ends_with("/."); }
 
 std::string base_name(const std::string& path) {
@@ -79,11 +80,13 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
   struct stat info{};
   const bool destination_exists = ::stat(to.c_str(), &info) == 0,
              into_dir = destination_exists && S_ISDIR(info.st_mode);
+  // A trailing slash requires a directory: an existing one, or one that the copy of a directory creates.
   if (!into_dir && to.ends_with('/') && !(source_stat.is_directory && !destination_exists))
     return fail(Code::kInvalid, destination_exists ? "not a directory" : "no such directory");
   if (destination_exists && !into_dir && source_stat.is_directory)
     return fail(Code::kInvalid, "cannot copy directory");
   const std::string dir = into_dir ? to : parent_dir(to);
+  // `name` is what the copy is called in `dir`. If it is empty, the contents go directly into `dir`.
   std::string name = into_dir ? base_name(from.path) : base_name(std::filesystem::absolute(to).string());
   if (into_dir && (selects_contents(from.path) || name.empty())) name = "";
   if (!into_dir && !std::filesystem::is_directory(dir))
@@ -103,6 +106,7 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
 }
 
 Result<int> copy_to_container(Session& session, const std::string& from, CopyPath to) {
+  // If the stat fails, the destination is treated as a new path, and the upload reports any real error.
   auto target = stat_container_path(session, to);
   if (target && follow_symlink(to, *target)) target = stat_container_path(session, to);
   const bool into_dir = target && target->is_directory;
@@ -110,6 +114,7 @@ Result<int> copy_to_container(Session& session, const std::string& from, CopyPat
     return session.client.containers().upload_archive(to.container, dir, fd,
                                                       session.args.get_bool("archive"));
   };
+  // The source "-" is a tar archive on stdin.
   if (from == "-") {
     if (!into_dir)
       return fail(Code::kInvalid, "destination \"" + to.container + ":" + to.path + "\" must be a directory");

@@ -55,6 +55,7 @@ Result<> add_streams(const Args& args, JsonObject& body) {
   body["AttachStderr"] = attach_stderr;
   body["Tty"] = args.get_bool("tty");
   body["OpenStdin"] = open_stdin;
+  // StdinOnce makes the daemon close the container's stdin when the attached client disconnects.
   body["StdinOnce"] = open_stdin && attach_stdin;
   return {};
 }
@@ -80,6 +81,7 @@ Result<> add_process_config(const Session& session, JsonObject& body) {
                      {"stop-signal", "StopSignal"}});
   if (args.has("stop-timeout")) body["StopTimeout"] = args.get_int("stop-timeout");
   TRY(const auto env, collect_env(args, "env", /*keep_unset=*/true));
+  // The proxy settings in config.json supply the variables that the user has not set.
   auto full_env = env;
   for (const auto& [key, value] : client::proxy_variables(session.config, session.client.address().host))
     if (std::ranges::none_of(env, [&](const auto& entry) { return entry.substr(0, entry.find('=')) == key; }))
@@ -218,6 +220,7 @@ Result<> add_networks(const Args& args, JsonObject& body, JsonObject& host) {
   }
   if (args.has("link")) {
     host["Links"] = to_json_array(args.get_list("link"));
+    // On a user-defined network, links are a setting of the endpoint.
     if (is_user_defined_network(first.name))
       endpoints[first.name].get_object()["Links"] = to_json_array(args.get_list("link"));
   }
@@ -245,6 +248,7 @@ Result<> add_security_options(const Args& args, JsonObject& host) {
       TRY(const Json json, parse_json(*profile));
       option = "seccomp=" + dump(json);
     } else if (text == "systempaths=unconfined") {
+      // The daemon has no such option. Empty lists turn off its default masked and read-only paths.
       host["MaskedPaths"] = JsonArray{};
       host["ReadonlyPaths"] = JsonArray{};
       continue;
@@ -304,6 +308,8 @@ Result<> validate_modes(const Args& args) {
   return {};
 }
 
+// Returns the HostConfig. It also adds volumes, exposed ports and endpoints to `body`, because the API keeps
+// those outside the HostConfig.
 Result<JsonObject> make_host_config(const Session& session, JsonObject& body) {
   const Args& args = session.args;
   winsize size{};

@@ -17,6 +17,7 @@ bool is_cdi_name(const std::string& text) {
   return !text.starts_with('/') && text.contains('/') && text.contains('=');
 }
 
+// Parses "HOST_PATH[:CONTAINER_PATH][:MODE]". The mode combines r (read), w (write) and m (mknod).
 Result<Json> parse_device(const std::string& text) {
   const auto parts = split(text, ':');
   if (parts.empty() || parts[0].empty() || parts.size() > 3)
@@ -49,6 +50,8 @@ Result<Json> parse_device_rate(const std::string& text, const char* key, bool in
   return Json(JsonObject{{"Path", path}, {key, *value}});
 }
 
+// Converts a --gpus value to a DeviceRequest. A field without a key is the count, and the API uses -1 for all
+// GPUs.
 Result<Json> parse_gpu_request(const std::string& text) {
   JsonArray capabilities = {"gpu"};
   JsonObject out;

@@ -20,6 +20,7 @@ namespace panal::cli {
 
 namespace {
 
+// 127 and 126 are the shell's codes for a missing and a non-executable command. 125 is any other failure.
 int exit_code_for_start_error(const Error& error) {
   if (error.is(client::kCommandNotFound)) return 127;
   return error.is(client::kCommandNotExecutable) ? 126 : 125;
@@ -112,6 +113,7 @@ int run_attached(Session& session, const std::string& id, const JsonObject& body
                               .has_tty = body_flag("Tty"),
                               .auto_remove = session.args.get_bool("rm"),
                               .start = true};
+  // As in the Docker CLI, the container's ID is printed if none of its output is attached.
   if (!options.attach_stdout && !options.attach_stderr) {
     std::puts(id.c_str());
     std::fflush(stdout);

@@ -91,6 +91,7 @@ class StatsCollector {
     const std::lock_guard lock(mutex_);
     return streaming_.empty();
   }
+  // A container without a sample gets a placeholder row, unless a stream has failed.
   std::vector<JsonObject> rows(bool no_trunc) {
     const std::lock_guard lock(mutex_);
     std::vector<JsonObject> out;
@@ -153,6 +154,8 @@ Result<int> show_stats(Session& session) {
     }
     const std::string text = value_or_exit(
         format_list(stats_list_spec(), format, collector.rows(session.args.get_bool("no-trunc"))));
+    // The escape sequences redraw in place: H moves the cursor to the top left, K erases the rest of a line,
+    // and J erases the rest of the screen.
     std::string screen = "\x1b[H";
     for (const auto& line : split(escape_control_characters(text), '\n')) screen += line + "\x1b[K\n";
     screen.pop_back();

@@ -82,6 +82,7 @@ Result<JsonObject> copy_endpoint(Session& session, const std::string& from, cons
   return object_at(meta, {"Endpoints", "docker"});
 }
 
+// Applies --description and --docker to `meta`, and writes it and the TLS files that --docker names.
 Result<> write_context(Session& session, const std::string& name, JsonObject meta) {
   if (session.args.has("description"))
     meta["Metadata"] = JsonObject{{"Description", session.args.get("description")}};
@@ -219,6 +220,7 @@ Result<int> remove_contexts(Session& session) {
   });
 }
 
+// Returns the object that `context inspect` prints. The default context has no files.
 Result<Json> describe_context(Session& session, const std::string& name) {
   const auto storage = [&](const std::string& meta, const std::string& tls) {
     return JsonObject{{"MetadataPath", meta}, {"TLSPath", tls}};
@@ -271,6 +273,7 @@ Result<int> export_context(Session& session) {
 // Returns true if the archive ends exactly after the content of a file. The Docker CLI exports a context like
 // that, without the padding to a whole block, and libarchive would reject it as truncated.
 bool lacks_final_padding(const std::string& archive) {
+  // A tar header fills one block and holds the size of the file in octal.
   constexpr size_t kBlockBytes = 512, kSizeOffset = 124, kSizeDigits = 11;
   for (size_t offset = 0; offset + kBlockBytes <= archive.size();) {
     const size_t size = std::strtoull(archive.substr(offset + kSizeOffset, kSizeDigits).c_str(), nullptr, 8);
@@ -286,6 +289,7 @@ Result<Fd> open_context_archive(const std::string& path) {
   const Fd in(path == "-" ? ::dup(0) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!in) return fail(sys_error(errno, "open", path));
   TRY(std::string archive, read_all(in.get()));
+  // The padding needs at most one block of 512 bytes, and the end marker needs two.
   constexpr size_t kPaddingAndEndMarkerBytes = 1536;
   if (lacks_final_padding(archive)) archive.append(kPaddingAndEndMarkerBytes, '\0');
   Fd copy(::memfd_create("context", MFD_CLOEXEC));

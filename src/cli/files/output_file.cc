@@ -59,6 +59,7 @@ class TempFileGuard {
   TempFileGuard(const TempFileGuard&) = delete;
 
  private:
+  // Installs `handler` only if the current one is `expected`, so an ignored or handled signal stays so.
   static void replace_handler(int signal_number, sighandler_t expected, sighandler_t handler) {
     struct sigaction current{};
     if (::sigaction(signal_number, nullptr, &current) == 0 && current.sa_handler == expected)

@@ -34,6 +34,7 @@ class TarWriter {
       : options_(options), archive_(archive_write_new(), archive_write_free) {
     archive_write_set_format_pax_restricted(archive_.get());
     archive_write_set_bytes_per_block(archive_.get(), 65536);
+    // The value 1 turns off the padding of the last block.
     archive_write_set_bytes_in_last_block(archive_.get(), 1);
     archive_write_open_fd(archive_.get(), output_fd);
   }
@@ -47,12 +48,14 @@ class TarWriter {
   }
 
  private:
+  // Adds the local `path` recursively as `name`. `relative_path` is empty for the root of the tree.
   Result<> add(const std::string& path, const std::string& name, const std::string& relative_path) {
     struct stat info{};
     const bool follows = relative_path.empty() && options_.follow_root_symlink;
     if ((follows ? ::stat(path.c_str(), &info) : ::lstat(path.c_str(), &info)) != 0)
       return fail(sys_error(errno, "lstat", path));
     const bool is_dir = S_ISDIR(info.st_mode);
+    // The tar format cannot represent sockets.
     if (S_ISSOCK(info.st_mode)) return {};
     const bool excluded =
         !relative_path.empty() && options_.is_excluded && options_.is_excluded(relative_path, is_dir);
@@ -130,6 +133,7 @@ Result<std::string> make_tar(const std::vector<TarFile>& files) {
   };
   const ArchivePtr writer(archive_write_new(), archive_write_free);
   archive_write_set_format_gnutar(writer.get());  // It stores names as bytes, whatever the locale.
+  // The value 1 turns off the padding of the last block.
   archive_write_set_bytes_in_last_block(writer.get(), 1);
   archive_write_open(writer.get(), &out, nullptr, append, nullptr);
   for (const TarFile& file : files) {

@@ -51,6 +51,7 @@ class TarExtractor {
     gid_t gid;
   };
 
+  // Returns an entry's path in the destination, with the leading `archive_root_` replaced by `name_`.
   std::string map_path(const char* entry_path) const {
     std::string path = clean_path(entry_path ? entry_path : "");
     std::string rest = path;
@@ -98,6 +99,7 @@ class TarExtractor {
     int status = 0;
     if (const char* link = archive_entry_hardlink(entry)) {
       TRY(const Fd target, open_in_root(root_, map_path(link), O_PATH | O_NOFOLLOW));
+      // Linking through /proc uses the target that was resolved inside the root, and needs no capability.
       const std::string proc_path = "/proc/self/fd/" + std::to_string(target.get());
       status = ::linkat(AT_FDCWD, proc_path.c_str(), dir, name.c_str(), AT_SYMLINK_FOLLOW);
     } else if (type == AE_IFLNK) {

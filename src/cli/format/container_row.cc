@@ -42,6 +42,7 @@ std::string format_image(const client::ContainerSummary& container, bool no_trun
 }
 
 std::string format_names(std::vector<std::string> names, bool no_trunc) {
+  // A legacy link gives a container an additional name of the form "PARENT/ALIAS".
   const auto is_link_alias = [](const std::string& name) { return name.contains('/'); };
   if (!no_trunc) std::erase_if(names, is_link_alias);
   return join(names, ",");

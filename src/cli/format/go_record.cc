@@ -14,10 +14,12 @@ namespace {
 
 Json convert(const Json& value, std::string_view type);
 
+// Wraps a value so that a template prints it as `text`, while `json` still encodes the value itself.
 Json printed_as(const Json& value, const std::string& text) {
   return JsonObject{{kTemplateValue, value}, {kTemplateText, text}};
 }
 
+// Emulates Go's time.Time with its Unix and UnixNano methods. The year 1 is Go's zero time.
 Json time_value(const Json& value) {
   const std::string text = value.is_null() ? "0001-01-01T00:00:00Z" : str(value);
   if (text.starts_with("0001-")) return printed_as(Json(text), "0001-01-01 00:00:00 +0000 UTC");
@@ -34,6 +36,7 @@ Json duration_value(int64_t nanoseconds) {
   return out;
 }
 
+// Emulates Go's os.FileMode, which prints as in "-r--r--r--".
 Json mode_value(int64_t mode) {
   std::string text = "-rwxrwxrwx";
   for (size_t bit = 0; bit < 9; ++bit)
@@ -41,6 +44,7 @@ Json mode_value(int64_t mode) {
   return printed_as(mode, text);
 }
 
+// Emulates Go's []byte, which is base64 in JSON and prints as a list of numbers.
 Json bytes_value(const Json& value) {
   std::vector<std::string> numbers;
   for (const char byte : base64_decode(str(value)).value_or(""))
@@ -50,12 +54,14 @@ Json bytes_value(const Json& value) {
   return out;
 }
 
+// Marks a value as a non-nil Go pointer.
 Json pointer_to(Json value) {
   if (value.is_number() || value.is_bool()) value = printed_as(value, dump(value));
   if (find_at(value, {kTemplateValue})) value.get_object()[kTemplatePointer] = true;
   return value;
 }
 
+// Reports whether Go's `omitempty` leaves the field out of the JSON. It never omits a struct or a time.
 bool is_omitted(const GoField& field, const Json& value) {
   if (!field.omits_empty || field.type == "time" || go_fields(field.type)) return false;
   if (field.type.starts_with('*')) return value.is_null();
@@ -63,6 +69,8 @@ bool is_omitted(const GoField& field, const Json& value) {
   return value.is_array() ? value.get_array().empty() : is_blank(value);
 }
 
+// Converts a JSON object to the template value of a Go struct. The fields of an embedded struct become fields
+// of the outer one, and are also reachable under the embedded struct's name.
 class RecordBuilder {
  public:
   RecordBuilder(const Json& value, const std::vector<GoField>& fields) : value_(value) {
@@ -107,6 +115,7 @@ class RecordBuilder {
 };
 
 Json convert(const Json& value, std::string_view type) {
+  // The syntax of `type` is described at GoField::type. A null value becomes Go's zero value of the type.
   if (type.starts_with('*')) return value.is_null() ? value : pointer_to(convert(value, type.substr(1)));
   if (type.starts_with("[]")) {
     if (!value.is_array()) return printed_as(value, "[]");

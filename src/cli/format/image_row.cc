@@ -6,6 +6,7 @@ namespace panal::cli {
 
 JsonObject image_row(const client::ImageSummary& image, const client::ImageReference& reference,
                      bool no_trunc) {
+  // The daemon reports a negative container count or shared size if it has not computed the value.
   const auto size = static_cast<double>(image.size_bytes);
   const auto shared = static_cast<double>(image.shared_bytes);
   return {

@@ -41,6 +41,7 @@ Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fall
       Template::parse("", as_json ? "" : format, value_functions(/*escape_html=*/false));
   if (!parsed_template) {
     print_error("template parsing error: " + parsed_template.error().message);
+    // The Docker CLI exits with 64 (EX_USAGE) for an invalid template.
     return 64;
   }
   JsonArray objects;

@@ -38,6 +38,7 @@ std::string JsonProgressPrinter::format_bar(const Json& message) const {
     return fmt::format("{:>8}{}", format_amount(current), units.empty() ? "" : " " + units);
   std::string out;
   const int columns = terminal_size().columns;
+  // As in the Docker CLI, only a wide terminal gets the bar of 50 characters.
   if (columns > 110) {
     const auto filled = std::min<size_t>(50, static_cast<size_t>(current / total * 50));
     const std::string padding(50 - filled, ' ');
@@ -52,6 +53,7 @@ void JsonProgressPrinter::update_row(const std::string& id, const std::string& t
   const auto [row, is_new] = rows_.try_emplace(id, rows_.size());
   if (is_new) std::fputc('\n', out_);
   const size_t up = rows_.size() - row->second;
+  // The escape sequences move the cursor up to the row (A), erase it (2K) and move back down (B).
   std::fprintf(out_, "\x1b[%zuA\x1b[2K\r%s\r\x1b[%zuB", up, text.c_str(), up);
 }
 
@@ -73,6 +75,7 @@ void JsonProgressPrinter::print_message(const Json& message) {
     return;
   }
   const std::string id = string_at(message, {"id"}), counts = format_bar(message);
+  // Without a terminal, each progress update would be a new line, so updates are dropped.
   if (!is_terminal_ && !counts.empty()) return;
   const std::string text = escape_control_characters((id.empty() ? "" : id + ": ") + status +
                                                      (counts.empty() ? "" : " " + counts));

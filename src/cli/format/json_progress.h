@@ -13,6 +13,7 @@ namespace panal::cli {
 class JsonProgressPrinter {
  public:
   explicit JsonProgressPrinter(FILE* out, bool quiet = false);
+  // Prints each complete line. It always returns true to keep the stream going; result() has any error.
   bool feed(std::string_view data);
   // Returns a function that calls feed(). It must not outlive the printer.
   std::function<bool(std::string_view)> sink() {
@@ -20,6 +21,7 @@ class JsonProgressPrinter {
   }
   // Returns the first error that the daemon reported, or an error if the stream was cut off.
   Result<> result() const;
+  // Returns the exit code for a failed result(): the code in the daemon's error, or 1.
   int exit_code() const { return exit_code_; }
   // Receives the `aux` field of messages, such as the ID of a built image.
   std::function<void(const Json&)> on_aux;

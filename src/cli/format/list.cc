@@ -16,6 +16,7 @@ namespace {
 
 constexpr size_t kMinColumnWidth = 10;  // as in the Docker CLI
 
+// Returns the name of a column's field. For a template such as "{{.ID}} *", that is its first field.
 std::string field_name(std::string_view field) {
   if (!field.starts_with("{{.")) return std::string(field);
   return std::string(field.substr(3, field.find_first_of(" }", 3) - 3));
@@ -31,6 +32,7 @@ std::string default_table_format(const ListSpec& list_spec) {
   return out;
 }
 
+// Returns a row whose values are the headings. Running the row template on it produces the table's header.
 Json make_header_row(const ListSpec& list_spec) {
   JsonObject out;
   for (const auto* columns : {&list_spec.columns, &list_spec.extra_columns})

@@ -11,6 +11,8 @@ namespace {
 
 using Arguments = std::vector<Json>;
 
+// Wraps `transform` with checks that it gets `count` arguments and that the first is a string. Only `join`
+// takes a list first.
 TemplateFunction make_string_function(const char* name, size_t count,
                                       std::string (*transform)(const Arguments&)) {
   return [=](const Arguments& args) -> Result<Json> {
@@ -29,6 +31,7 @@ Result<Json> split_function(const Arguments& args) {
     return fail(Code::kInvalid, "error calling split: expected a string and a separator");
   const std::string text = str(args[0]), separator = str(args[1]);
   JsonArray out;
+  // As in Go, an empty separator splits the text into UTF-8 characters.
   if (separator.empty()) {
     for (size_t offset = 0; offset < text.size();) {
       const size_t length = std::max<size_t>(1, utf8_length(std::string_view(text).substr(offset)));
@@ -100,6 +103,7 @@ TemplateFunctions make_value_functions(bool escape_html) {
 
 Result<Json> identity_function(const Arguments& args) { return args.empty() ? Json("") : args[0]; }
 
+// Returns the heading for `.Label KEY`: the last part of the key, so "com.example.build-id" gives "build id".
 Result<Json> label_heading(const Arguments& args) {
   std::string name = args.size() > 1 ? str(args[1]) : "";
   if (const size_t dot = name.rfind('.'); dot != name.npos) name = name.substr(dot + 1);

@@ -144,6 +144,7 @@ Result<int> inspect_images(Session& session) {
   });
 }
 
+// Docker Hub has deprecated the "automated" attribute, so IsAutomated is always false.
 static JsonObject search_row(client::SearchResult result, bool no_trunc, bool as_json) {
   std::ranges::replace_if(result.description, [](char c) { return c == '\n' || c == '\r'; }, ' ');
   const auto format_mark = [as_json](bool is_set) -> std::string {

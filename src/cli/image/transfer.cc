@@ -104,6 +104,8 @@ Result<int> import_image(Session& session) {
   return 0;
 }
 
+// Takes the credentials from the flags and stdin. Without a username, it tries the stored credentials. It
+// prompts for whatever is still missing.
 static Result<client::Credentials> collect_credentials(const Session& session, const std::string& registry) {
   const Args& args = session.args;
   if (args.has("password") && args.get_bool("password-stdin"))
@@ -137,6 +139,7 @@ Result<int> log_in(Session& session) {
       client::registry_key(session.args.positional.empty() ? "" : session.args.positional[0]);
   TRY(client::Credentials credentials, collect_credentials(session, registry));
   TRY(const client::LoginResult login, session.client.system().log_in(registry, credentials));
+  // If the registry issues an identity token, the client stores that instead of the password.
   if (!login.identity_token.empty()) credentials = {credentials.user, "", login.identity_token};
   TRYV(client::store_credentials(session.config, registry, credentials));
   if (client::is_stored_unencrypted(session.config, registry))

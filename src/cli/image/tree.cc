@@ -39,6 +39,8 @@ std::vector<std::string> sorted_tags(const client::ImageSummary& image) {
   return out;
 }
 
+// Appends a row for each tag of the image, followed by a row for each platform. The escaped characters draw
+// the branches of the tree; U+2514 is the corner for the last one.
 void add_image(std::vector<Row>& rows, const client::ImageSummary& image) {
   std::vector<Row> platform_rows;
   int64_t content = 0;

@@ -95,6 +95,7 @@ Result<int> list_networks(Session& session) {
   return print_list(session, list_spec, rows);
 }
 
+// Returns the IPAM config whose subnet contains `address`. `kind` names the address in the error.
 Result<JsonObject*> find_subnet(JsonArray& configs, const std::string& kind, const std::string& address) {
   for (Json& config : configs)
     if (subnet_contains(string_at(config, {"Subnet"}), address)) return &config.get_object();

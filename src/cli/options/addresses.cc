@@ -14,6 +14,7 @@ static std::string address_bytes(const std::string& text) {
   return ::inet_pton(is_v6 ? AF_INET6 : AF_INET, address.c_str(), out.data()) == 1 ? out : "";
 }
 
+// Returns the number after the slash, or -1 if it is missing or invalid.
 static int64_t prefix_length(const std::string& subnet) {
   const size_t slash = subnet.find('/');
   return slash == subnet.npos ? -1 : parse_int(subnet.substr(slash + 1)).value_or(-1);

@@ -78,6 +78,7 @@ Result<std::vector<std::string>> split_csv_fields(const std::string& text) {
   std::vector<std::string> out(1);
   bool quoted = false;
   for (size_t i = 0; i < text.size(); ++i) {
+    // Inside quotes, two quote characters stand for one.
     if (text[i] == '"' && quoted && i + 1 < text.size() && text[i + 1] == '"')
       out.back() += text[i++];
     else if (text[i] == '"')
@@ -117,6 +118,7 @@ Result<Json> parse_ulimit(const std::string& text) {
   const auto soft = parse_int(limits.substr(0, colon));
   const auto hard = colon == limits.npos ? soft : parse_int(limits.substr(colon + 1));
   if (!soft || !hard) return fail(Code::kInvalid, "invalid ulimit argument: " + text);
+  // A limit of -1 means unlimited.
   if (*hard != -1 && (*soft == -1 || *soft > *hard))
     return fail(Code::kInvalid, "ulimit soft limit must be less than or equal to hard limit: " +
                                     std::to_string(*soft) + " > " + std::to_string(*hard));

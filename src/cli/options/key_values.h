@@ -20,6 +20,7 @@ Json to_json_array(const std::vector<std::string>& values);
 // Parses a value such as "nofile=1024:2048".
 Result<Json> parse_ulimit(const std::string& text);
 // Converts "NET_ADMIN" or "cap_net_admin" to "CAP_NET_ADMIN".
+// The keywords ALL and RESET get no prefix.
 std::string normalize_capability(const std::string& text);
 // Splits the value of a flag such as --entrypoint into arguments.
 Result<std::vector<std::string>> parse_command_flag(const std::string& text);

@@ -29,6 +29,7 @@ Result<bool> parse_bool_option(const MountField& option) {
   return *value;
 }
 
+// Applies one volume-* option. The last branch handles volume-label and volume-opt, which take KEY=VALUE.
 Result<> set_volume_option(const MountField& option, JsonObject& mount) {
   JsonObject& options = option_group(mount, "VolumeOptions");
   if (option.key == "volume-nocopy") {
@@ -47,6 +48,7 @@ Result<> set_volume_option(const MountField& option, JsonObject& mount) {
   return {};
 }
 
+// Applies one bind-* option. The branches that test only the value handle bind-recursive.
 Result<> set_bind_option(const MountField& option, JsonObject& mount) {
   JsonObject& options = option_group(mount, "BindOptions");
   if (option.key == "bind-propagation") {
@@ -68,6 +70,7 @@ Result<> set_bind_option(const MountField& option, JsonObject& mount) {
   return {};
 }
 
+// Applies tmpfs-size, or tmpfs-mode, whose value is octal.
 Result<> set_tmpfs_option(const MountField& option, JsonObject& mount) {
   JsonObject& options = option_group(mount, "TmpfsOptions");
   if (option.key == "tmpfs-size") {
@@ -120,6 +123,7 @@ Result<> apply_mount_option(const MountField& option, JsonObject& mount) {
   return {};
 }
 
+// Sets the default type, and rejects a missing target and options that contradict each other.
 Result<> normalize_mount(JsonObject& mount) {
   if (!mount.contains("Type")) mount["Type"] = "volume";
   const std::string type = str(mount["Type"]);

@@ -5,6 +5,7 @@
 
 namespace panal::cli {
 
+// Removes the "/PROTOCOL" suffix from `text` and returns the protocol, which is tcp by default.
 static Result<std::string> take_protocol(std::string& text) {
   const size_t slash = text.find('/');
   if (slash == text.npos) return "tcp";

@@ -10,6 +10,7 @@
 
 namespace panal::cli {
 
+// If `published` is 0, the field is omitted and a free port is assigned.
 static Json make_port_config(int64_t target, int64_t published, const std::string& protocol,
                              const std::string& mode) {
   JsonObject out{{"Protocol", protocol}, {"TargetPort", target}, {"PublishMode", mode}};

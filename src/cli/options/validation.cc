@@ -46,6 +46,7 @@ Result<> check_link(const std::string& value) {
   return require(!value.empty() && std::ranges::count(value, ':') < 2, "bad format for links: " + value);
 }
 
+// Allows only the sysctls that belong to a namespace, because the others would change the host.
 Result<> check_sysctl(const std::string& value) {
   constexpr std::string_view kPrefixes[] = {"net.",       "fs.mqueue.",        "kernel.msg", "kernel.sem",
                                             "kernel.shm", "kernel.domainname", "user."};
@@ -56,6 +57,7 @@ Result<> check_sysctl(const std::string& value) {
                  "sysctl '" + value + "' is not allowed");
 }
 
+// Checks the shape "TYPE MAJOR:MINOR PERMISSIONS", such as "c 42:* rwm".
 Result<> check_device_rule(const std::string& value) {
   const std::vector<std::string> fields = split(value, ' ');
   return require(fields.size() == 3 && fields[0].size() == 1 && fields[1].contains(':'),
@@ -70,6 +72,7 @@ Result<> check_non_negative_duration(const std::string& value) {
   return require(flag_nanoseconds(value) >= 0, "duration cannot be negative");
 }
 
+// Checks a --secret or --config value: a plain name, or KEY=VALUE fields that include the source.
 Result<> check_file_reference(const std::string& value) {
   constexpr std::string_view kKeys[] = {"source", "src", "target", "uid", "gid", "mode"};
   if (!value.contains('=')) return {};

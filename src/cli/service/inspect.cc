@@ -86,6 +86,7 @@ class ServiceSummary {
       add_line(" Max Replicas Per Node:   " + std::to_string(max_per_node));
   }
 
+  // Adds the UpdateConfig or RollbackConfig at `path`. `order` is the label of its last line.
   void add_update_config(Path path, const char* title, const char* order) {
     const Json* config = find_at(service_, path);
     if (!config || !config->is_object()) return;
@@ -96,6 +97,7 @@ class ServiceSummary {
     if (const int64_t monitor = int_at(*config, {"Monitor"}))
       add_line(" Monitoring Period: " + format_go_duration(Duration(monitor)));
     const std::string ratio = string_at(*config, {"MaxFailureRatio"});
+    // Boost.JSON serializes the floating-point zero as "0E0".
     add_line(" Max failure ratio: " + (ratio.empty() || ratio == "0E0" ? "0" : ratio));
     add_line(" " + std::string(order) + string_at(*config, {"Order"}));
   }
@@ -203,6 +205,7 @@ class ServiceSummary {
       add_line(" PublishedPort = " + std::to_string(int_at(port, {"PublishedPort"})) + "\n  Protocol = " +
                string_at(port, {"Protocol"}) + "\n  TargetPort = " + string_at(port, {"TargetPort"}) +
                "\n  PublishMode = " + string_at(port, {"PublishMode"}));
+    // The Docker CLI ends the last port line with a space.
     if (!ports.empty()) out_.insert(out_.size() - 1, " ");
     add_health_check();
   }

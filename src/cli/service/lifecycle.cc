@@ -21,6 +21,7 @@ client::Headers registry_auth(Session& session, const JsonObject& spec) {
   return client::auth_header_for_image(session.config, client::split_reference(image).repository);
 }
 
+// Applies --mode to a new spec. Replicated mode needs no entry, because it is the daemon's default.
 Result<> set_initial_mode(const Args& args, JsonObject& spec) {
   const std::string mode = args.get("mode");
   for (const auto& [name, key] :
@@ -111,6 +112,7 @@ Result<int> update_service(Session& session) {
     return session.args.has("image") ? set_image(session, session.args.get("image"), spec) : Result<>{};
   };
   std::string id;
+  // --rebalance on its own leaves the spec unchanged.
   if (!session.args.get_bool("rebalance") || has_spec_flags(session.args)) {
     TRY(id, update_spec(session, name, edit));
   }
@@ -124,6 +126,7 @@ Result<int> update_service(Session& session) {
 
 Result<int> roll_back_service(Session& session) {
   const std::string name = session.args.positional[0];
+  // The spec needs no edit, because update_spec() requests a rollback for this command.
   TRY(const std::string id, update_spec(session, name, [](JsonObject&) { return Result<>{}; }));
   std::puts(name.c_str());
   std::fflush(stdout);

@@ -21,6 +21,7 @@ std::string_view format_mode(const client::ServiceInfo& service) {
 std::string format_replicas(const client::ServiceInfo& service) {
   std::string counts = fmt::format("{}/{}", service.running_tasks, service.desired_tasks);
   if (service.is_job()) {
+    // A global job has no fixed total, so the total is the sum of its remaining and completed tasks.
     const int64_t total =
         service.is_global() ? service.desired_tasks + service.completed_tasks : service.total_completions;
     return fmt::format("{} ({}/{} completed)", counts, service.completed_tasks, total);

@@ -42,6 +42,7 @@ LogDetails parse_details(const std::string& text) {
 
 class PrefixCache {
  public:
+  // `slots` is the highest slot number. Prefixes with shorter numbers are padded to its width.
   PrefixCache(Session& session, size_t slots)
       : session_(session), names_(session.client), slot_width_(std::to_string(slots).size()) {}
 
@@ -97,6 +98,7 @@ class LogPrinter {
     write_or_exit(stream == client::StreamId::kStderr ? 2 : 1, line);
     return true;
   }
+  // Removes the text up to and including the first space, and returns it without the space.
   static std::string take_field(std::string& text) {
     const size_t space = std::min(text.find(' '), text.size());
     const std::string field = text.substr(0, space);

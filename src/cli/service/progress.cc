@@ -25,6 +25,7 @@ using client::TaskInfo;
 constexpr size_t kMaxRows = 20;
 constexpr size_t kBarWidth = 50;
 constexpr int kPollIntervalMs = 200;
+// A final outcome counts once this many consecutive polls have seen one.
 constexpr int kFinalPolls = 5;
 
 // The progress of a service, computed from one poll of the service, its tasks and the nodes.
@@ -54,6 +55,7 @@ std::string format_task_progress(const TaskInfo& task) {
 std::vector<const TaskInfo*> newest_task_per_slot(const std::vector<TaskInfo>& tasks) {
   std::map<std::pair<int64_t, std::string>, const TaskInfo*> by_slot;
   for (const TaskInfo& task : tasks) {
+    // The tasks of a global service all have slot 0.
     const TaskInfo*& newest = by_slot[{task.slot, task.slot == 0 ? task.node_id : ""}];
     if (!newest || task.created > newest->created) newest = &task;
   }
@@ -120,6 +122,7 @@ class ProgressPrinter {
   void show(const std::vector<std::string>& lines) {
     if (quiet_ || lines == last_lines_) return;
     if (is_terminal_) {
+      // The escape sequences move the cursor up (A) and erase a line (2K).
       if (!last_lines_.empty()) std::fprintf(stderr, "\x1b[%zuA", last_lines_.size());
       for (const auto& line : lines) std::fprintf(stderr, "\x1b[2K%s\n", line.c_str());
       for (size_t i = lines.size(); i < last_lines_.size(); ++i) std::fputs("\x1b[2K\n", stderr);

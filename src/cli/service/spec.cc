@@ -9,11 +9,13 @@
 namespace panal::cli {
 
 JsonObject& ensure_object(JsonObject& parent, std::string_view key) {
+  // No object in a spec has 64 members, so later insertions never reallocate.
   parent.reserve(64);
   if (!parent.contains(key) || !parent[key].is_object()) parent[key] = JsonObject{};
   return parent[key].get_object();
 }
 JsonArray& ensure_array(JsonObject& parent, std::string_view key) {
+  // No object in a spec has 64 members, so later insertions never reallocate.
   parent.reserve(64);
   if (!parent.contains(key) || !parent[key].is_array()) parent[key] = JsonArray{};
   return parent[key].get_array();
@@ -52,6 +54,7 @@ static void set_restart_policy(const Args& args, JsonObject& task) {
   if (!has_any_flag(args, {"restart-condition", "restart-delay", "restart-max-attempts", "restart-window"}))
     return;
   JsonObject& policy = ensure_object(task, "RestartPolicy");
+  // The API takes durations in nanoseconds, so the default delay is five seconds.
   if (policy.empty()) policy = {{"Condition", "any"}, {"Delay", 5'000'000'000}};
   if (args.has("restart-condition")) policy["Condition"] = args.get("restart-condition");
   if (args.has("restart-max-attempts")) policy["MaxAttempts"] = args.get_int("restart-max-attempts");
@@ -143,6 +146,7 @@ Result<> apply_scalar_flags(const Args& args, JsonObject& spec) {
     TRY(const JsonObject options, collect_key_values(args, "log-opt"));
     task["LogDriver"] = JsonObject{{"Name", args.get("log-driver")}, {"Options", options}};
   }
+  // Incrementing the counter changes the task spec, which makes the orchestrator replace all tasks.
   if (args.get_bool("force")) task["ForceUpdate"] = int_at(Json(task), {"ForceUpdate"}) + 1;
   return set_mode(args, spec);
 }

@@ -31,11 +31,13 @@ void replace_by_key(JsonArray& list, const KeyFunction& key, Json item) {
 }
 
 std::string identity_key(const Json& item) { return str(item); }
+// Returns the NAME of a NAME=VALUE entry.
 std::string name_key(const Json& item) { return str(item).substr(0, str(item).find('=')); }
 KeyFunction field_key(std::string name) {
   return [name](const Json& item) { return string_at(item, {name}); };
 }
 
+// Applies --FLAG, --FLAG-add and --FLAG-rm to the list `parent[name]`. `key` identifies an entry.
 void update_strings(const Args& args, const std::string& flag, JsonObject& parent, const char* name,
                     const KeyFunction& key = identity_key) {
   const auto& to_add = values_to_add(args, flag);
@@ -46,6 +48,8 @@ void update_strings(const Args& args, const std::string& flag, JsonObject& paren
   for (const auto& text : to_add) replace_by_key(list, key, Json(text));
 }
 
+// Applies --FLAG, --FLAG-add and --FLAG-rm to the map `parent[name]`. Only --sysctl-rm also accepts
+// KEY=VALUE, whose value it ignores.
 void update_map(const Args& args, const std::string& flag, JsonObject& parent, const char* name) {
   const auto& to_add = values_to_add(args, flag);
   const auto& to_remove = args.get_list(flag + "-rm");

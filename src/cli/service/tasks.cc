@@ -115,6 +115,7 @@ Result<int> list_service_tasks(Session& session) {
         session.client.tasks().list(parse_filter_flags(session.args).add("service", service->id)));
     tasks.insert(tasks.end(), service_tasks.begin(), service_tasks.end());
   }
+  // The table is printed only if at least one service was found.
   if (errors.size() < session.args.positional.size())
     TRYV(print_tasks(session, std::move(tasks), TaskIdFormat::kFull));
   return print_errors(errors);

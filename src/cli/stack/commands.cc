@@ -101,6 +101,7 @@ Result<int> remove_stacks(Session& session) {
   std::vector<std::string> errors;
   for (const auto& stack : session.args.positional) {
     auto result = compose::remove_stack(session.client, stack, compose::print_line, print_error);
+    // The result is false if the stack had nothing to remove.
     if (result && *result && !session.args.get_bool("detach"))
       if (auto stopped = wait_for_tasks_to_stop(session, stack); !stopped) result = fail(stopped.error());
     if (!result) errors.push_back(result.error().message);

@@ -70,6 +70,7 @@ Result<int> deploy_stack(Session& session) {
 Result<int> show_stack_config(Session& session) {
   compose::LoadOptions options = stack_load_options(session.args);
   const bool skip_interpolation = session.args.get_bool("skip-interpolation");
+  // The profile "*" enables the services of all profiles.
   if (skip_interpolation) options.profiles = {"*"};
   options.skip_interpolation = skip_interpolation;
   // The names of networks and volumes depend on the name under which the output is deployed.

@@ -75,6 +75,7 @@ Result<int> back_up_swarm(Session& session) {
   return 0;
 }
 
+// Returns the content of a backup file. If the file is encrypted, this reads the unlock key from stdin.
 Result<std::string> decode_backup(const std::string& text) {
   if (text.starts_with(kPlainHeader)) return text.substr(kPlainHeader.size());
   const size_t name_end =
@@ -106,6 +107,7 @@ Result<int> restore_swarm(Session& session) {
   return 0;
 }
 
+// Prints or sets the swarm label that holds the desired number of managers. The count 0 removes the label.
 Result<int> set_managers(Session& session) {
   constexpr const char* kLabel = "panal.managers";
   TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());

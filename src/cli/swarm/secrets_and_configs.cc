@@ -93,6 +93,7 @@ void print_summary(const Json& object, bool is_secret) {
   if (is_secret) out += "Driver:            " + string_at(object, {"Spec", "Driver", "Name"}) + "\n";
   for (const auto& [title, key] :
        {std::pair{"Created at:            ", "CreatedAt"}, {"Updated at:            ", "UpdatedAt"}})
+    // For a secret, the title is cut to the 19 columns of the other titles.
     out += (is_secret ? std::string(title).substr(0, 19) : std::string(title)) + gap +
            lower(rfc3339_to_go_time(string_at(object, {key}))) + "\n";
   if (!is_secret) out += "Data:\n" + base64_decode(string_at(object, {"Spec", "Data"})).value_or("") + "\n";

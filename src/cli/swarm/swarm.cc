@@ -272,6 +272,7 @@ Result<int> show_ca(Session& session) {
         TRY(const std::string pem, read_file(args.get(flag)));
         ca[key] = pem;
       }
+      // A change of this counter makes the managers rotate the root CA.
       ca["ForceRotate"] = int_at(Json(ca), {"ForceRotate"}) + 1;
       return {};
     };
@@ -283,6 +284,7 @@ Result<int> show_ca(Session& session) {
         return fail(Code::kInvalid,
                     "`--" + std::string(flag) + "` flag requires the `--rotate` flag to update the CA");
   }
+  // With --rotate, the client polls until the rotation has finished, and then prints the new root.
   for (bool is_notice_printed = args.get_bool("quiet");; ::usleep(200'000)) {
     TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
     if (!args.get_bool("rotate") || !swarm.is_rotating_root) {

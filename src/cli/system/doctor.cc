@@ -30,6 +30,8 @@ Result<> ping(const Session& session) {
   return {};
 }
 
+// Returns the shell command that undoes whatever selects another daemon: a flag, a variable or a context. If
+// nothing does, the command starts the default daemon.
 std::string command_to_select_default(const Session& session) {
   if (!session.connection.host.empty() || !session.connection.context.empty()) return "panal doctor";
   if (!client::get_env("DOCKER_HOST").empty()) return "unset DOCKER_HOST";
@@ -64,6 +66,7 @@ Problem connection_problem(const Session& session, const Error& error) {
       {"systemctl restart panal", "journalctl -u panal -n 20"}};
 }
 
+// Describes a daemon that responds but has no /panal/doctor route.
 Problem foreign_daemon_problem(Session& session) {
   const std::string& host = session.client.address().host;
   const auto version = session.client.system().version();

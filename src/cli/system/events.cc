@@ -23,6 +23,7 @@ static std::string format_event(const Json& event) {
   std::snprintf(decimals, sizeof decimals, ".%09lld",
                 static_cast<long long>(time.time_since_epoch().count() % 1'000'000'000));
   std::string out = format_local_rfc3339(time);
+  // The fraction follows the 19 characters of "YYYY-MM-DDTHH:MM:SS" and precedes the zone.
   out.insert(19, decimals);
   out += " " + string_at(event, {"Type"}) + " " + string_at(event, {"Action"}) + " " +
          string_at(event, {"Actor", "ID"});
@@ -39,6 +40,7 @@ Result<int> show_events(Session& session) {
       Template::parse("", format == "json" ? "" : format, value_functions(/*escape_html=*/false));
   if (!parsed_template) {
     print_error("Error parsing format: " + parsed_template.error().message);
+    // The Docker CLI exits with 64 (EX_USAGE) for an invalid template.
     return 64;
   }
   TRY(const client::TimeRange range, parse_time_range(session.args));

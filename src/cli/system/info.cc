@@ -171,6 +171,7 @@ Result<int> show_info(Session& session) {
     const auto parsed = Template::parse("", format, value_functions(/*escape_html=*/false));
     if (!parsed) {
       print_error("template parsing error: " + parsed.error().message);
+      // The Docker CLI exits with 64 (EX_USAGE) for an invalid template.
       return 64;
     }
     if (!info) return fail(info.error());

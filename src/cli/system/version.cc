@@ -18,6 +18,7 @@ static constexpr const char* kArchitecture = "arm64";
 static constexpr const char* kArchitecture = "amd64";
 #endif
 
+// Prints a name and its value. The name is padded to `width` columns, which aligns the values.
 static void print_line(const char* indent, const char* name, const std::string& value, int width) {
   std::printf("%s%-*s %s\n", indent, width, name, escape_control_characters(value).c_str());
 }
@@ -68,6 +69,7 @@ Result<int> show_version(Session& session) {
       const auto parsed = Template::parse("", format, value_functions(/*escape_html=*/false));
       if (!parsed) {
         print_error("template parsing error: " + parsed.error().message);
+        // The Docker CLI exits with 64 (EX_USAGE) for an invalid template.
         return 64;
       }
       const auto text = render_inspect_template(*parsed, document, RawFallback::kNo);

@@ -24,6 +24,7 @@ SignalPipe::SignalPipe(Set set) {
   // Signals for faults, child processes and job control concern only the client itself.
   constexpr std::array kNeverForwarded = {SIGKILL, SIGSTOP, SIGCHLD, SIGPIPE, SIGURG,  SIGSEGV, SIGBUS,
                                           SIGFPE,  SIGILL,  SIGTTIN, SIGTTOU, SIGTSTP, SIGCONT};
+  // The standard signals are 1 to 31. Real-time signals are not caught.
   for (int signal_number = 1; signal_number < 32; ++signal_number) {
     const bool is_interrupt = signal_number == SIGINT || signal_number == SIGTERM;
     const bool is_forwardable = std::ranges::find(kNeverForwarded, signal_number) == kNeverForwarded.end();

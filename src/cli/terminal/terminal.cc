@@ -50,6 +50,7 @@ TerminalSize terminal_size() {
 Result<std::string> parse_detach_keys(const std::string& text) {
   std::string out;
   for (const auto& key : split(text, ',')) {
+    // In ASCII, ctrl-a to ctrl-z are 1 to 26, ctrl-@ is 0, and ctrl-[ to ctrl-_ are 27 to 31.
     constexpr std::string_view kControlSymbols = "@[\\]^_";
     if (key.size() == 1) {
       out += key;

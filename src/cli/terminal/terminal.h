@@ -29,6 +29,7 @@ std::string prompt_line(const std::string& prompt, bool hide_input);
 struct TerminalSize {
   int rows = 0, columns = 0;
 };
+// Returns the size of the first terminal among stdout, stdin and stderr, or zeros if there is none.
 TerminalSize terminal_size();
 
 // Converts a list such as "ctrl-p,ctrl-q", "a" or "DEL" to bytes.

@@ -64,6 +64,8 @@ void draw_view(const TopView& view, SortOrder order) {
   const auto rows = static_cast<size_t>(std::max(size.rows, 4)),
              columns = static_cast<size_t>(std::max(size.columns, 20));
   const auto lines = split(escape_control_characters(render_view(view, order, rows - 1)), '\n');
+  // The escape sequences move the cursor (H), erase the rest of a line (K) or of the screen (J), and dim the
+  // key help on the last row (2m).
   std::string out = "\x1b[H";
   for (size_t i = 0; i < std::min(lines.size(), rows - 1); ++i)
     out += truncate_line(lines[i], columns) + "\x1b[K\r\n";
@@ -76,6 +78,7 @@ void draw_view(const TopView& view, SortOrder order) {
 // Returns false if the user wants to quit.
 bool handle_top_key(SortOrder& order) {
   char key = 0;
+  // In raw mode, Ctrl-C and Ctrl-D arrive as the bytes 3 and 4.
   if (::read(0, &key, 1) != 1 || key == 'q' || key == 3 || key == 4) return false;
   if (key == 'n') order = SortOrder::kName;
   if (key == 'c') order = SortOrder::kCpu;
@@ -110,6 +113,7 @@ Result<int> run_cluster_top(Session& session) {
     if (::poll(fds, 3, -1) < 0) continue;
     char byte = 0;
     if (fds[2].revents) (void)!::read(wake_pipe[0], &byte, 1);
+    // A resize only redraws the view. SIGINT and SIGTERM end it.
     if (fds[1].revents && ::read(signals.fd(), &byte, 1) == 1) keep_running = byte == SIGWINCH;
     if (keep_running && fds[0].revents) keep_running = handle_top_key(order);
   }

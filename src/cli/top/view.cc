@@ -161,6 +161,7 @@ std::string render_section(const TopSection& section, size_t max_rows) {
 // Returns the number of rows that each section may show.
 std::vector<size_t> allocate_rows(const std::vector<TopSection>& sections, size_t max_lines) {
   std::vector<size_t> out;
+  // The summary takes the first line.
   size_t used = 1;
   for (const TopSection& section : sections) {
     out.push_back(section.rows.size());

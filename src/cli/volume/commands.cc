@@ -36,6 +36,7 @@ Result<int> list_volumes(Session& session) {
   TRY(const auto volumes, session.client.volumes().list(parse_filter_flags(session.args)));
   std::vector<JsonObject> rows;
   for (const client::VolumeSummary& volume : volumes)
+    // The Docker CLI's templates have fields for cluster volumes and disk usage, which this list lacks.
     rows.push_back({{"Availability", "N/A"},
                     {"Driver", volume.driver},
                     {"Group", "N/A"},
