@@ -18,6 +18,8 @@ void Api::route(std::string method, std::string pattern, Handler handler, RouteS
   routes_.push_back({std::move(method), split(pattern.substr(1), '/'), std::move(handler), scope});
 }
 
+// Returns the first matching route, or null, and stores its placeholders' values in `args`. A GET route also
+// matches a HEAD request.
 const Api::Route* Api::match_route(const std::string& method, const std::string& path,
                                    std::vector<std::string>& args) const {
   const auto segments = split(std::string_view(path).substr(1), '/');
@@ -137,6 +139,7 @@ Task<void> Api::handle(HttpExchange& http, Origin origin) {
   if (!result) {
     co_await send_error(http, result.error());
   } else if (!http.has_started()) {
+    // A handler that succeeds without sending a response gets "204 No Content".
     co_await http.reply(204, "");
   }
 

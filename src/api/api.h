@@ -139,6 +139,7 @@ void add_volume_routes(Api&);
 void add_build_routes(Api&);
 void add_buildkit_routes(Api&);
 void add_unsupported_routes(Api&);
+// Serves the RPC through which managers forward task requests to this node. It adds no HTTP route.
 void add_task_request_routes(Api&);
 
 // Returns the body of an error response.

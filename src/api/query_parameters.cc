@@ -133,6 +133,7 @@ std::string parse_detach_keys(const std::string& spec, std::string& error) {
       out += '\x7f';
     else if (key.starts_with("ctrl-") && key.size() == 6 &&
              ((key[5] >= 'a' && key[5] <= 'z') || std::string_view("@[\\]^_").contains(key[5])))
+      // A control character is the low five bits of its key's ASCII code.
       out += static_cast<char>(key[5] & 0x1f);
     else
       error = "Unknown character: '" + key + "'";

@@ -5,7 +5,8 @@
 
 namespace panal {
 
-// Converts a key list such as "ctrl-p,ctrl-q" to the bytes that a terminal sends.
+// Converts a key list such as "ctrl-p,ctrl-q" to the bytes that a terminal sends. An empty list means those
+// two keys. An invalid key sets `error`.
 std::string parse_detach_keys(const std::string& text, std::string& error);
 
 struct LogQuery {

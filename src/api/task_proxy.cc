@@ -78,6 +78,7 @@ static const ClusterTask* find_task_by_container(const Store& store, std::string
   return best;
 }
 
+// An error with an empty message means that the name matches no task.
 static Result<TaskLocation> locate_container(const Store& store, const std::string& name) {
   const ClusterTask* task = find_task_by_container(store, name);
   if (!task) return fail(Code::kNotFound, "");
@@ -90,12 +91,15 @@ static Result<TaskLocation> locate_container(const Store& store, const std::stri
   return location_on(store, task->node_id, name, task->status.container_id);
 }
 
+// Parses "NODE.EXEC", which qualified_exec_id() returns. Any other name is an error with an empty message.
 static Result<TaskLocation> locate_exec(const Store& store, const std::string& name) {
   const size_t dot = name.find('.');
   if (dot == std::string::npos) return fail(Code::kNotFound, "");
   return location_on(store, name.substr(0, dot), "the exec instance", name.substr(dot + 1));
 }
 
+// Returns whether this node knows the container or exec. An error other than "not found" also counts as
+// local.
 static bool is_local(Api& api, const Call& call, const std::vector<std::string>& pattern) {
   const Containers& containers = api.deps().containers;
   if (is_exec(pattern)) return containers.execs().find(call.arg()).has_value();
@@ -163,6 +167,8 @@ class Tunnel {
     }
     node_.close_write();
   }
+  // Fails only if the first read does. After that, the client has part of a response and cannot be sent an
+  // error.
   Task<Result<>> pump_response() {
     std::string chunk(kChunkBytes, '\0');
     for (bool first = true;; first = false) {

@@ -53,12 +53,15 @@ HostFeatures host_limits(int cpus) {
   limits.blkio_weight_device = cgroup_is_v2() ? has_bfq() : limits.blkio_weight;
   limits.cpu_realtime = !cgroup_is_v2() && exists("/sys/fs/cgroup/cpu/cpu.rt_runtime_us");
   utsname kernel{};
+  // Linux 5.12 added mount_setattr(), which makes a tree of mounts read-only.
   if (::uname(&kernel) == 0) limits.recursive_read_only = ::strverscmp(kernel.release, "5.12") >= 0;
   limits.apparmor = apparmor_enabled();
   limits.apparmor_default = limits.apparmor && apparmor_parser_exists();
   return limits;
 }
 
+// Joins the namespace of any conmon that still runs, and returns false if there is none. The command line
+// must name the container, because the recorded PID may have been reused.
 static bool join_conmon_mount_namespace(const std::string& containers_dir) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(containers_dir, error)) {
@@ -89,6 +92,8 @@ Result<> prepare_cgroup_view(const std::string& containers_dir) {
     return fail(sys_error(errno, "mount", staging_dir));
   TRY(const std::string table, read_file("/proc/self/cgroup"));
   for (const auto& line : split(table, '\n')) {
+    // Each line is "ID:CONTROLLERS:PATH". ID 0 is the v2 hierarchy, and "name=NAME" is one without
+    // controllers.
     const auto fields = split(line, ':');
     if (fields.size() < 3 || fields[0] == "0") continue;
     const std::string name = fields[1].starts_with("name=") ? fields[1].substr(5) : fields[1];

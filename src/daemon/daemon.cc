@@ -51,6 +51,7 @@ Task<Result<>> Daemon::start_services() {
   CO_TRYV(co_await deps_.networks.setup(has_running_containers));
   co_await deps_.api.deps().images.recover();
   const DaemonOptions& options = deps_.options;
+  // Without live-restore, the containers that still run are stopped with this timeout.
   CO_TRYV(co_await deps_.containers.adopt(
       options.live_restore ? std::nullopt : std::optional(options.shutdown_timeout_seconds)));
   scope_.spawn(deps_.builder.remove_stale_dirs());
@@ -124,6 +125,7 @@ Task<void> Daemon::handle_signals() {
   }
 }
 
+// Sends systemd's keep-alive notifications. It returns at once if the unit has no watchdog.
 Task<void> Daemon::run_watchdog() {
   while (deps_.supervisor.watchdog_interval()) {
     deps_.supervisor.notify("WATCHDOG=1");

@@ -51,7 +51,7 @@ void add_cgroup_facts(KernelFacts& facts) {
     if (parameter.starts_with(kDisable))
       for (const auto& name : split(parameter.substr(kDisable.size()), ','))
         facts.disabled_controllers.insert(name);
-  // Older Raspberry Pi kernels disable the memory controller without a parameter.
+  // Older Raspberry Pi kernels disable the memory controller without a parameter. Column 3 is "enabled".
   for (const auto& row : read_table("/proc/cgroups", 4))
     if (row[3] == "0") facts.disabled_controllers.insert(row[0]);
 }
@@ -98,6 +98,8 @@ HostFacts read_host_facts(const DaemonOptions& options) {
 // Reads the IPv4 routes of the main table, including the default route.
 std::vector<HostRoute> read_routes() {
   std::vector<HostRoute> routes;
+  // Columns 0, 1 and 7 are the interface, the destination and the netmask. The last two are hex numbers whose
+  // bytes are in network order.
   for (const auto& row : read_table("/proc/self/net/route", 8)) {
     if (row[0] == "Iface" || row[0] == "*") continue;  // the header or a blackhole route
     const auto number = [](const std::string& hex) {
@@ -139,6 +141,7 @@ bool is_loopback_host(const std::string& host) {
   return host.starts_with("tcp://127.") || host.starts_with("tcp://[::1]");
 }
 
+// Returns true if the daemon does not run as panal.service, because there is then no unit to check.
 bool starts_at_boot() {
   const bool is_systemd_unit = (read_trimmed("/proc/self/cgroup") + "\n").contains("/panal.service\n");
   const auto is_enabled_in = [](const char* directory) {
@@ -217,6 +220,7 @@ int print_host_report(const std::vector<std::string>& args) {
     if (const auto flag = std::ranges::find(args, "--config-file");
         flag != args.end() && flag + 1 != args.end())
       options->config_file = *(flag + 1);
+    // A file that this user may not read is not a problem of the configuration.
     if (::access(options->config_file.c_str(), R_OK) != 0 && errno == EACCES) config_error.clear();
   }
   if (::geteuid() != 0) report.notes.emplace_back("Run the command as root to check the kernel, too.");

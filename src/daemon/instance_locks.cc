@@ -8,6 +8,7 @@
 
 namespace panal {
 
+// Creates and locks a file without waiting. The lock lasts until the returned descriptor is closed.
 static Result<Fd> lock_file(const std::string& path, int mode,
                             const std::function<std::string(const std::string& holder)>& conflict_message) {
   Fd fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, mode));

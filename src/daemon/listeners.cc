@@ -21,6 +21,8 @@ std::string insecure_warning(const std::string& host, bool is_encrypted) {
          "         more information: https://docs.docker.com/go/attack-surface/";
 }
 
+// Takes the sockets that fd://SELECTOR names: all for "" or "*", or else those with that descriptor number or
+// name. systemd numbers the descriptors from 3.
 Result<std::vector<BoundSocket>> take_activated_sockets(const std::string& selector, Systemd& supervisor,
                                                         const DaemonOptions& options,
                                                         std::vector<std::string>& warnings) {

@@ -181,6 +181,8 @@ void export_proxy_variables(const DaemonOptions& options) {
   }
 }
 
+// Logs the warnings and exports the proxy settings. It may also unmount directories below /var/lib/docker,
+// and change `options.data_root` to a subdirectory.
 void apply_to_process(DaemonOptions& options) {
   for (auto& warning : docker_config_warnings(options)) options.warnings.push_back(std::move(warning));
   for (const auto& warning : options.warnings) log::warn("ignoring a setting", {{"setting", warning}});
@@ -393,6 +395,7 @@ int main(int argc, char** argv) {
   auto options = parse_options(args);
   if (!options) {
     std::fprintf(stderr, "panald: %s\nSee 'panal daemon --help'.\n", options.error().message.c_str());
+    // 125 is Docker's exit code for invalid usage.
     return 125;
   }
   if (options->help) {

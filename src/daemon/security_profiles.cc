@@ -35,6 +35,7 @@ bool apparmor_parser_exists() { return exists(kParser); }
 Task<Result<>> ensure_apparmor_profile(AsioLoop& loop, std::string profile) {
   if (profile == "unconfined") co_return Result<>{};
   const auto loaded = read_file(kProfiles);
+  // Each line of the list is "NAME (MODE)".
   if (loaded && ("\n" + *loaded).find("\n" + profile + " (") != std::string::npos) co_return Result<>{};
   if (profile != kDefaultAppArmorProfile || !apparmor_parser_exists())
     co_return fail(Code::kInvalid, "AppArmor profile " + profile +
@@ -43,6 +44,7 @@ Task<Result<>> ensure_apparmor_profile(AsioLoop& loop, std::string profile) {
   const std::string label = read_file("/proc/self/attr/current", 4096).value_or("unconfined");
   // The label has the form "panald (enforce)".
   const std::string daemon_profile(trim(label.substr(0, label.find(" ("))));
+  // -K skips the profile cache, and -r loads or replaces the profile, which the parser reads from stdin.
   auto result = co_await run_program(loop, {kParser, "-Kr"}, default_apparmor_profile(daemon_profile));
   if (result && result->status != 0) result = fail(Code::kInternal, std::string(trim(result->err)));
   if (!result)

@@ -17,6 +17,7 @@ namespace panal {
 std::string file_system_of(const std::string& path) {
   struct statfs stats{};
   if (::statfs(path.c_str(), &stats) != 0) return "<unknown>";
+  // The cases are the file systems' magic numbers; see statfs(2).
   switch (static_cast<uint32_t>(stats.f_type)) {
     case 0xEF53:
       return "extfs";

@@ -18,6 +18,7 @@ static Result<> run_command(std::vector<std::string> argv) {
   const std::string name = argv[0];
   SpawnOptions command;
   command.argv = std::move(argv);
+  // The command writes its errors to the daemon's stderr.
   command.fds = {{2, 2}};
   TRY(const int pid, spawn(command));
   int status = 0;
@@ -47,6 +48,8 @@ static Result<RemapUser> find_remap_user(const std::string& setting) {
   return resolve_remap_user(setting, passwd, group);
 }
 
+// Reads the subordinate IDs of the configured user. It first creates dockremap if that user is needed and
+// missing.
 static Result<IdMap> read_remap(const std::string& setting) {
   auto user = find_remap_user(setting);
   if (!user && user.error().code == Code::kNotFound && create_dockremap_user())

@@ -38,6 +38,7 @@ std::vector<std::string> commands_to_allow(const PortRule& rule, const InputFilt
   std::vector<InputFilters::Chain> native;
   for (const auto& chain : filters.chains) {
     if (chain.family != "inet" && chain.family != (rule.ipv6 ? "ip6" : "ip")) continue;
+    // iptables-nft keeps its rules in an INPUT chain of the ip or ip6 family.
     if (chain.table == "firewalld")
       firewalld = true;
     else if (chain.family != "inet" && chain.name == "INPUT")

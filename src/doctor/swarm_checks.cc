@@ -87,6 +87,7 @@ Problem node_down(const Node& node) {
   return problem;
 }
 
+// Suggests commands for the node's own filters, or for a default nftables setup if the node was not checked.
 Problem closed_port(const NodeSurvey& survey, const PortRule& rule, std::string message) {
   Problem problem{"ports", std::move(message)};
   const std::string elsewhere = "any firewall between the nodes, such as a cloud security group";

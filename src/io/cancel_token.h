@@ -16,7 +16,7 @@ class CancelToken {
     for (const auto& [key, callback] : callbacks) callback();
   }
   // Registers a callback that cancel() calls once, unless it is removed first. If the token is already
-  // cancelled, the callback runs immediately.
+  // cancelled, the callback runs immediately. `key` identifies the callback for remove_callback().
   void on_cancel(const void* key, std::function<void()> callback) {
     if (cancelled_)
       callback();

@@ -39,6 +39,7 @@ class DurableFiles {
   virtual Result<std::vector<std::string>> list(const std::string& dir) = 0;
   virtual Result<std::string> read(const std::string& path, size_t limit_bytes) = 0;
   virtual Result<std::shared_ptr<const Reader>> open_to_read(const std::string& path) = 0;
+  // Opens an existing file for appending.
   virtual Result<std::shared_ptr<File>> open(const std::string& path) = 0;
   // Creates or truncates a file that only its owner can access.
   virtual Result<std::shared_ptr<File>> create(const std::string& path) = 0;

@@ -58,6 +58,8 @@ struct HttpRequest {
     auto it = query.find(name);
     return it == query.end() ? fallback : it->second;
   }
+  // Reads a boolean query parameter. Every value is true except "", "0", "no", "false" and "none", in any
+  // case.
   bool flag(const std::string& name, bool fallback = false) const {
     auto it = query.find(name);
     if (it == query.end()) return fallback;

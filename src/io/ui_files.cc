@@ -16,6 +16,7 @@ Result<std::string> read_ui_file(const std::string& name) {
   TRY(const UiFile* file, find_ui_file(name));
   std::string out(file->size_bytes, '\0');
   z_stream stream{};
+  // Adding 16 to the window bits selects the gzip format.
   if (::inflateInit2(&stream, 16 + MAX_WBITS) != Z_OK)
     return fail(Code::kInternal, "failed to decompress " + name + ": out of memory");
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(file->compressed.data()));

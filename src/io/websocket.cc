@@ -16,6 +16,7 @@ static constexpr int kPing = 9;
 static constexpr int kPong = 10;
 
 std::string websocket_accept(const std::string& key) {
+  // RFC 6455, section 1.3, defines this GUID.
   const std::string text = key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   boost::uuids::detail::sha1 hash;
   hash.process_bytes(text.data(), text.size());
@@ -38,6 +39,8 @@ Task<Result<Stream*>> accept_websocket(HttpExchange& http) {
   co_return co_await http.upgrade("websocket");
 }
 
+// Encodes an unmasked, final (0x80) frame. A size above 125 is written as the marker 126 or 127, followed by
+// the size in 2 or 8 big-endian bytes.
 std::string websocket_frame(int opcode, std::string_view payload) {
   std::string out(1, static_cast<char>(0x80 | opcode));
   const size_t size = payload.size();
@@ -50,6 +53,8 @@ std::string websocket_frame(int opcode, std::string_view payload) {
 Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   const auto byte = [this](size_t at) { return static_cast<unsigned char>(buffer_[at]); };
   if (buffer_.size() < 2) return std::nullopt;
+  // Byte 0 holds the FIN bit, three extension bits (0x70) and the opcode. Byte 1 holds the mask bit (0x80)
+  // and the size, where 126 and 127 mean that it follows in 2 or 8 bytes. The 4-byte masking key comes last.
   const int opcode = byte(0) & 15;
   if (byte(0) & 0x70 || !(byte(1) & 0x80))
     return fail(Code::kInvalid, "websocket: the frame is unmasked or uses an unsupported extension");
@@ -65,6 +70,7 @@ Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   for (size_t i = 0; i < message.payload.size(); ++i)
     message.payload[i] = static_cast<char>(message.payload[i] ^ buffer_[header_size - 4 + i % 4]);
   buffer_.erase(0, header_size + size);
+  // Binary frames and continuation frames (opcode 0) remain kData.
   if (opcode == kClose)
     message.kind = Kind::kClose;
   else if (opcode == kPing)

@@ -5,6 +5,8 @@
 namespace panal {
 
 inline constexpr const char* kApiVersion = "1.51";
+// Tools compare this with their minimum Docker version. It has no suffix, because cAdvisor rejects a string
+// with two version numbers and minikube parses each part as a number.
 inline constexpr const char* kDockerRelease = "28.5.2";
 
 }  // namespace panal

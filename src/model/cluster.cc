@@ -38,7 +38,7 @@ static constexpr std::array<std::string_view, 14> kTaskStates = {
     "new",     "pending",  "assigned", "accepted", "preparing", "ready",  "starting",
     "running", "complete", "shutdown", "failed",   "rejected",  "remove", "orphaned"};
 
-// a pending verdict is not stored
+// A pending verdict has an empty name, so it is not stored.
 static constexpr std::array<std::string_view, 3> kVerdicts = {"", "passed", "failed"};
 
 std::string_view name_of(NodeRole value) { return kRoles[static_cast<size_t>(value)]; }

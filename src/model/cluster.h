@@ -118,6 +118,7 @@ bool from_name(std::string_view, RestartCondition&);
 
 struct TaskRestartPolicy {
   OpenEnum<RestartCondition> condition = RestartCondition::kAny;
+  // Both durations are in nanoseconds.
   int64_t delay = 5'000'000'000, window = 0;
   uint64_t max_attempts = 0;
   bool operator==(const TaskRestartPolicy&) const = default;
@@ -173,6 +174,7 @@ bool from_name(std::string_view, UpdateOrder&);
 
 struct UpdateConfig {
   uint64_t parallelism = 1;  // 0: update all tasks at once
+  // Both durations are in nanoseconds.
   int64_t delay = 0, monitor = 5'000'000'000;
   OpenEnum<FailureAction> failure_action = FailureAction::kPause;
   OpenEnum<UpdateOrder> order = UpdateOrder::kStopFirst;
@@ -399,6 +401,7 @@ struct ClusterSettings {
   Meta meta;
   std::string name = "default";
   Labels labels;
+  // By default, heartbeats are 5 seconds apart and node certificates are valid for 90 days.
   int64_t task_history = 5, heartbeat_ns = 5'000'000'000, cert_expiry_ns = 7'776'000'000'000'000;
   std::string worker_secret, manager_secret;  // the secret parts of the join tokens
   std::string ca_certificate, ca_key;         // PEM

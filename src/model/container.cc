@@ -16,6 +16,7 @@ bool Mount::operator==(const Mount&) const = default;
 
 static constexpr std::array<std::string_view, 7> kPhases = {"created",  "running", "paused", "restarting",
                                                             "removing", "exited",  "dead"};
+// These names are stored in container records, in the order of DesiredState.
 static constexpr std::array<std::string_view, 5> kDesiredStates = {"none", "up", "down", "again", "gone"};
 
 template <class E>

@@ -238,6 +238,7 @@ void fields(A& a, EndpointIpam& i) {
 }
 template <class A>
 void fields(A& a, Endpoint& e) {
+  // The keys that start with "Panal" are only for the stored record. API responses omit them.
   a("IPAMConfig", e.ipam);
   a("Aliases", e.aliases);
   a("NetworkID", e.network_id);

@@ -46,6 +46,7 @@ static Task<Result<>> handle_backup(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// Parses and validates the first line of a backup. `header_end` is the position of its newline, or npos.
 static Result<BackupHeader> read_header(const std::string& text, size_t header_end) {
   if (header_end == std::string::npos)
     return fail(Code::kInvalid,

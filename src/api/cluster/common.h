@@ -23,7 +23,7 @@ Task<Result<>> propose_with_retry(ApiDeps& deps, Manager& manager, CommandBuilde
 
 // Parses ?version=, which updates require. `kind` names the object in the error message.
 Result<uint64_t> parse_version_param(const HttpRequest& request, std::string_view kind);
-// Parses ?rollback=, which is "previous", "none" or absent.
+// Parses ?rollback=, which is "previous", "none" or absent. Returns true for "previous".
 Result<bool> parse_rollback_param(const HttpRequest& request);
 // Replaces the node name "self" with this node's ID.
 std::string resolve_self(const ApiDeps& deps, const std::string& name);

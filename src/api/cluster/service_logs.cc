@@ -15,6 +15,8 @@
 
 namespace panal {
 
+// A manager's request for one task's log. A `tail` of -1 means all lines. `since` and `until` are in Unix
+// nanoseconds, or 0 if they are not set.
 struct LogRequest {
   std::string task;
   bool stdout_enabled = true, stderr_enabled = true, follow = false, details = false;
@@ -132,6 +134,7 @@ class TaskLogReader {
   // The error that ended the stream early, if any. A removed container is not an error.
   const std::optional<Error>& failure() const { return failure_; }
 
+  // Opens the stream and reads the first line. An error is reported through failure().
   Task<void> open(Transport& transport, LogRequest request) {
     request.task = source_.task.meta.id;
     ended_ = false;
@@ -149,6 +152,7 @@ class TaskLogReader {
     if (const int64_t from = lines_.rewind()) request.since = from;
     co_await open(transport, std::move(request));
   }
+  // Advances line() to the next complete line.
   Task<void> next() {
     line_.reset();
     while (!line_ && !ended_) {
@@ -186,6 +190,7 @@ class TaskLogReader {
 // The tasks whose logs can be read now. With `follow`, the list is recomputed after each change to the store.
 struct Sources {
   std::vector<TaskSource> tasks;
+  // If false, no more tasks can appear, so a follower stops looking for them.
   bool may_grow = true;
   std::set<std::string> missing;  // the reasons why other tasks cannot be read
 };
@@ -271,6 +276,7 @@ class LogStream {
   // Sends lines as they arrive, including those of tasks that start later.
   Task<void> follow(const FindSources& find) {
     Scope readers;
+    // The tail limit applies only to the tasks of the first pass. Later tasks are read from their beginning.
     for (auto tail = query_.tail; !call_.http.is_closed(); tail.reset()) {
       const ManagerPtr manager = deps_.swarm->manager();
       if (!manager) break;
@@ -318,6 +324,7 @@ Task<Result<>> stream_logs(Api& api, Call& call, FindSources find, bool tty) {
 
 }  // namespace
 
+// Adds the task, or the reason that its log is unavailable. A task that has not begun to start has no log.
 static void add_source(const Manager& manager, const ClusterTask& task, Sources& out) {
   const Node* node = manager.store().node(task.node_id);
   if (!node || task.status.state < TaskState::kStarting) return;

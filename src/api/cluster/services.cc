@@ -121,6 +121,7 @@ static Result<ServiceSpec> parse_service_spec(const control::Context& context, c
   return spec;
 }
 
+// Validates X-Registry-Auth and returns it still encoded, or "" if it holds no credentials.
 static Result<std::string> registry_auth_header(const Call& call) {
   const std::string header = call.request().header("x-registry-auth");
   TRY(const RegistryAuth auth, parse_registry_auth(header));
@@ -149,6 +150,7 @@ static std::vector<std::string> spec_warnings(ApiDeps& deps, const ServiceSpec& 
   return warnings;
 }
 
+// Drops empty strings, which stand for "no warning", and returns null if nothing is left.
 static Json warnings_json(std::vector<std::string> warnings) {
   std::erase(warnings, "");
   return warnings.empty() ? Json(nullptr) : to_json(warnings);

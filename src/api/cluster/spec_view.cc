@@ -44,6 +44,7 @@ std::vector<Section> sections_of(const ServiceSpec& spec) {
   return sections;
 }
 
+// Parses an array index in a section's path. Any other key yields an index that is out of range.
 size_t index_of(const std::string& key) { return static_cast<size_t>(parse_int(key).value_or(-1)); }
 
 bool is_present(const Json& request, const Section& section) {
@@ -84,6 +85,7 @@ void keep_sent(Json& spec, const std::vector<Section>& sections, const std::set<
   }
 }
 
+// Fills in the defaults that ?insertDefaults shows, including the stop grace period of 10 seconds.
 void insert_defaults(ServiceSpec& spec) {
   auto& grace_period = spec.task.container.stop_grace_period;
   if (!grace_period) grace_period = 10'000'000'000;

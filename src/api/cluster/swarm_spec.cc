@@ -90,6 +90,8 @@ static Result<> apply_raft_settings(const RaftSection& raft, ClusterSettings& se
     if (value < 0 || value > kMaxRaftLogEntries)
       return fail(Code::kInvalid,
                   "Spec.Raft." + name + " must be a number from 1 to " + std::to_string(kMaxRaftLogEntries));
+    // `setting.value` is the default, which is stored as 0 or not at all. A setting without a field has no
+    // effect, and is kept only so that the API can return it.
     if (setting.field)
       settings.*setting.field = value == setting.value ? 0 : static_cast<uint32_t>(value);
     else if (value == setting.value)

@@ -15,6 +15,7 @@
 
 namespace panal {
 
+// Returns a suffix for a task's error if repeated failures delay it beyond its restart delay, or else "".
 static std::string backoff_note(const ClusterTask& task) {
   if (task.desired_state > TaskState::kRunning ||
       restart_backoff(task.spec.restart, task.failures) <= clamped_duration(task.spec.restart.delay))
@@ -128,6 +129,8 @@ static Result<std::set<TaskState>> desired_states(const Filters& filters) {
   return states;
 }
 
+// Applies one value of the desired-state filter. "accepted" selects the tasks that should run but do not run
+// yet, and "running" omits the tasks of a job that have ended.
 static bool has_desired_state(const Store& store, const ClusterTask& task, TaskState state) {
   if (is_stranded(store, task)) return state == TaskState::kShutdown;
   if (state == TaskState::kAccepted)
@@ -156,6 +159,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
     const Service* service = manager->store().service(task.service_id);
     return service ? service->spec.labels : task.spec.container.labels;
   };
+  // An unknown node is an error, unless tasks still refer to that ID.
   for (const auto& name : filters.get("node"))
     if (const auto node = control::find_node(manager->store(), resolve_self(api.deps(), name));
         !node && node.error().code == Code::kNotFound)

@@ -65,6 +65,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   }
   std::map<std::string, Endpoint> endpoints;
   for (auto& [name, e] : request.networking.endpoints) endpoints[name] = e.value_or(Endpoint{});
+  // The endpoint settings under "default" belong to the network that NetworkMode names.
   if (endpoints.contains("default") && request.host.network_mode != "default" &&
       request.host.network_mode != "") {
     endpoints[request.host.network_mode] = endpoints["default"];
@@ -259,6 +260,8 @@ static Task<Result<>> inspect(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// Parses ?t=, the seconds to wait before the container is killed. Returns nullopt if it is absent, and -1,
+// which means no limit, for any negative value.
 static Result<std::optional<int>> parse_stop_timeout(const HttpRequest& request) {
   const std::string text = request.param("t");
   if (text.empty()) return std::nullopt;
@@ -375,6 +378,7 @@ static Result<int> parse_dimension(const HttpRequest& request, const char* key, 
   const std::string text = request.param(key);
   const auto n = parse_int(text);
   const std::string prefix = std::string("invalid resize ") + name + " \"" + text.substr(0, 64) + "\": ";
+  // A run of digits that does not parse has overflowed. The search skips a leading minus sign.
   if (!n && (text.empty() || text.find_first_not_of("0123456789", text[0] == '-') != std::string::npos))
     return fail(Code::kInvalid, prefix + "invalid syntax");
   if (!n || *n < 0 || *n > UINT32_MAX) return fail(Code::kInvalid, prefix + "value out of range");

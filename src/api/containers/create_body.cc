@@ -5,6 +5,7 @@ namespace panal {
 
 Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::string, Endpoint>& endpoints) {
   const std::string& mode = body.host.network_mode;
+  // Before API 1.44, only the container-wide field sets a MAC address, so those of the endpoints are ignored.
   if (body.mac_address.empty()) {
     if (minor < 44)
       for (auto& [name, e] : endpoints) e.mac_address.clear();

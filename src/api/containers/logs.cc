@@ -106,6 +106,7 @@ class LogStreamer {
     for (const auto& line : split(converted.pending_lines, '\n'))
       if (auto entry = parse_log_line(line); entry && matches(*entry)) pending_.push_back(std::move(*entry));
   }
+  // Trims `pending_` to the requested tail, and returns how many of its lines will be sent.
   size_t count_pending() {
     if (query_.follow && is_up(live_->record.state.phase))
       pending_.clear();  // they will arrive through the file
@@ -116,6 +117,7 @@ class LogStreamer {
   void watch() {
     if (query_.follow && !json_) watch_ = deps_.watch_file(path_);
   }
+  // Wakes run() at the `until` time, so that the stream ends even if the container writes nothing.
   void wake_at_until() {
     if (!query_.follow || !query_.until) return;
     deps_.loop.call_after(std::max<Duration>(*query_.until - deps_.loop.wall_now(), Duration{0}),
@@ -164,7 +166,9 @@ class LogStreamer {
   LogReader reader_;
   const std::string details_;
   std::unique_ptr<FileWatch> watch_;
+  // The matching output that is not in the JSON file yet.
   std::vector<LogLine> pending_;
+  // Whether the next chunk of each stream (1 is stdout, 2 is stderr) begins a line and so gets the prefix.
   bool line_start_[3] = {true, true, true};
   size_t lines_ = 0;
 };

@@ -130,6 +130,7 @@ static Task<Result<>> stats(Api& api, Call& call) {
   Sample previous;
   if (!stream) {
     const bool running = is_up(live->record.state.phase);
+    // Clients compute CPU usage from the difference between two samples.
     if (!one_shot && running) {
       previous = take_sample(deps, live->record);
       co_await deps.loop.sleep(1s);
@@ -160,6 +161,7 @@ static Task<Result<>> top(Api& api, Call& call) {
   if (!is_up(phase)) co_return fail(Code::kConflict, "container " + live->record.id + " is not running");
   const std::set<int> pids = deps.containers.runtime().processes(cgroup_of(live->record));
   std::string list;
+  // Builds "-qPID,PID,...", which restricts ps to the container's processes.
   for (const int pid : pids) list += (list.empty() ? "-q" : ",") + std::to_string(pid);
   auto args_with_pids = args;
   args_with_pids.push_back(list);

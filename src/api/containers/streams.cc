@@ -39,6 +39,7 @@ Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_
         on_detach();
         co_return;
       }
+      // Hold back a suffix that may be the beginning of the detach keys, until the next read decides.
       for (size_t keep = std::min(detach_keys.size() - 1, data.size()); keep > 0; --keep)
         if (data.ends_with(detach_keys.substr(0, keep))) {
           partial_keys = data.substr(data.size() - keep);
@@ -87,6 +88,7 @@ enum class AttachProtocol { kStream, kWebSocket };
 
 static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transport, bool tty,
                                                std::unique_ptr<WebSocketStream>& socket) {
+  // A WebSocket's stream is owned by `socket`, which the caller keeps alive. A plain stream leaves it null.
   if (transport == AttachProtocol::kStream) {
     // dockerode repeats its options as a body, which is not input for the container. A chunked body is not
     // awaited: clients declare one that they never end, and send raw input after the upgrade.
@@ -103,6 +105,7 @@ static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transp
 static Task<void> wait_for_recorded_exit(ApiDeps& deps, LivePtr live, uint64_t run, const bool& client_gone) {
   const MonoTime deadline = deps.loop.now() + 30s;
   const ContainerState& state = live->record.state;
+  // A start time that differs from the recorded one means that the process is gone.
   while (!client_gone && live->exit_count == run && is_up(state.phase) && deps.loop.now() < deadline &&
          deps.containers.runtime().process_start_time(state.pid) != state.pid_start)
     (void)co_await live->changed.wait(deps.loop, deadline - deps.loop.now());
@@ -136,7 +139,7 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
   CO_TRY(const std::string keys, detach_keys_param(request));
   CO_TRYV(check_can_attach(live->record));
   const bool tty = live->record.config.tty, stream = request.flag("stream"), logs = request.flag("logs");
-  // these versions cannot select streams
+  // Before API 1.42, a WebSocket client cannot select streams.
   const bool all_streams = transport == AttachProtocol::kWebSocket && api_minor_version(request) < 42;
   const bool in = (all_streams || request.flag("stdin")) && live->record.config.open_stdin;
   const bool out = all_streams || request.flag("stdout");

@@ -9,10 +9,12 @@ namespace panal {
 
 Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_keys,
                       std::function<void()> on_detach);
+// Copies the selected streams to the client until the output ends. Unless `raw` is set, each chunk is framed.
 Task<void> pump_output(Stream& client, AttachStream& process, bool raw, bool want_out, bool want_err);
 // Closes a hijacked connection gracefully: shuts down the write side and lets the client finish first,
 // because closing a socket with unread input resets the connection.
 Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input);
+// Returns the Content-Type of a container's output. API 1.42 added a separate type for multiplexed streams.
 std::string stream_type(const HttpRequest& request, bool tty);
 // Delays the first output for clients that lose data which arrives together with the response headers.
 Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request);

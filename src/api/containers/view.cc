@@ -137,6 +137,8 @@ static std::string requested_mac(const Container& c) {
   const auto primary = c.networks.find(c.host.network_mode);
   if (primary == c.networks.end()) return "";
   const Endpoint& e = primary->second;
+  // An endpoint that is not connected (index -1) has no generated address, so its address is the requested
+  // one.
   return e.requested_mac.empty() && e.index < 0 ? e.mac_address : e.requested_mac;
 }
 
@@ -249,6 +251,7 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
   for (auto [at, end] = links.equal_range(c.name); at != end; ++at) names.push_back(at->second);
   const auto image = deps.images.all().find(c.image_id);
   auto by_name = deps.images.find(c.image_ref);
+  // The list shows the image's ID once its name has been removed or has moved to another image.
   const bool name_is_current = by_name && (*by_name)->id == c.image_id && image != deps.images.all().end();
   JsonObject host{{"NetworkMode", c.host.network_mode}};
   if (!c.host.annotations.empty()) host["Annotations"] = to_json(c.host.annotations);

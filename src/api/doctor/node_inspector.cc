@@ -79,6 +79,8 @@ void NodeInspector::add_network_facts(DaemonFacts& facts) const {
     facts.port_conflicts.push_back(warning.substr(warning.find(' ') + 1));  // without "WARNING:"
 }
 
+// Returns false only if the host certainly lacks the address. host_addresses() omits loopback and link-local
+// addresses, so those count as present.
 bool NodeInspector::has_address(const std::string& address) const {
   const auto addresses = deps_.networks.kernel().host_addresses();
   const bool is_unlisted = address.starts_with("127.") || address == "::1" || address.starts_with("169.254.");

@@ -50,6 +50,7 @@ class Survey {
  private:
   using Step = Task<void> (Survey::*)(Member&);
 
+  // Runs the step for all members, at most kConcurrentRequests at a time. The workers share the index `next`.
   Task<void> for_each_member(Step step) {
     size_t next = 0;
     Scope scope;

@@ -27,6 +27,7 @@ Result<T> read_json_param(const HttpRequest& request, const std::string& name) {
   return *parsed;
 }
 
+// Leaves `out` unchanged if the parameter is absent.
 Result<> read_int_param(const HttpRequest& request, const std::string& name, int64_t& out) {
   const std::string text = request.param(name);
   if (text.empty()) return {};
@@ -80,6 +81,7 @@ Result<> read_run_limits(const HttpRequest& request, HostConfig& host) {
   TRY(host.security_opt, read_json_param<std::vector<std::string>>(request, "securityopt"));
   for (auto [it, end] = request.query.equal_range("extrahosts"); it != end; ++it) {
     if (it->second.empty()) continue;
+    // Each value is either one "HOST:IP" entry or a JSON array of them.
     if (!it->second.starts_with('['))
       host.extra_hosts.push_back(it->second);
     else {

@@ -49,6 +49,8 @@ Result<> add_exporter(const HttpRequest& request, const std::vector<std::string>
 // Adds the options that the linter and the build history read. The others stay in the BuildRequest.
 void add_options(const BuildRequest& request, buildkit::SolveRequest& out) {
   auto& options = *out.mutable_attributes();
+  // `remote` is a URL, or says how the context arrives: in this request (""), in a separate request
+  // ("upload-request"), or through the BuildKit session ("client-session").
   const bool has_body = request.remote.empty() || request.remote == "upload-request";
   if (request.remote != "client-session")
     options["context"] = has_body ? "http://buildkit-session/body" : request.remote;

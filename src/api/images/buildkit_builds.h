@@ -24,7 +24,9 @@ class BuildKitBuilds {
     bool upload_taken = false, upload_done = false;
     Event changed;
   };
+  // A job lives as long as a request holds it. An empty ID yields a job that no other request can find.
   std::shared_ptr<Job> find_or_create_job(const std::string& id);
+  // Offers the request's body as the context of build `id`, and responds once the build has read it.
   Task<Result<>> offer_upload(Call& call, std::string id);
   Task<Result<Source>> wait_for_upload(Job& job);
   Task<Result<>> respond(Call& call, BuildKitServer::SolvePtr solve, bool quiet);

@@ -105,6 +105,7 @@ static Task<Result<>> list_images(Api& api, Call& call) {
       container_count += container->record.image_id == image->id;
     std::vector<std::string> tags = image->tags;
     std::erase_if(tags, [&](const std::string& tag) { return !matches_reference_filter(filters, tag); });
+    // In SharedSize and Containers, -1 means that the value was not computed.
     JsonObject row{{"Id", image->id},
                    {"ParentId", image->parent},
                    {"RepoTags", string_array_json(sort_by_full_name(tags))},
@@ -142,6 +143,7 @@ static Json graph_driver_data(ApiDeps& deps, const Image& image) {
 
 static Task<Result<>> inspect_image(Api& api, Call& call) {
   const int minor = api_minor_version(call.request());
+  // API 1.49 added the parameter.
   CO_TRY(const auto platform, read_platform_param(call.request(), 49));
   if (platform && minor >= 48 && call.request().flag("manifests"))
     co_return fail(Code::kInvalid, "conflicting options: manifests and platform options cannot both be set");
@@ -263,6 +265,7 @@ static Task<Result<>> tag_image(Api& api, Call& call) {
 static Task<Result<>> remove_image(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   if (trim(call.arg()).empty()) co_return fail(Code::kInvalid, "image name cannot be blank");
+  // API 1.50 added the parameter.
   CO_TRY(const auto platform, read_platform_param(call.request(), 50, "platforms"));
   if (platform) {
     CO_TRY(const Image* image, deps.images.find(call.arg()));
@@ -303,6 +306,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
   CO_TRY(const auto dangling_filter, filters.get_bool("dangling"));
   CO_TRY(const auto until, filters.until(deps.loop.wall_now()));
   const bool dangling = dangling_filter.value_or(true);
+  // Each candidate is the ID of an unused image with the bytes that it frees, or a tag of an image in use.
   std::vector<std::pair<std::string, int64_t>> candidates;
   for (const auto& [id, image] : deps.images.all()) {
     bool running = false;
@@ -324,6 +328,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
       running |= !user.empty();  // a stopped container also prevents pruning
       return user;
     };
+    // Removal by ID is forced, so that it also succeeds for an image with several tags.
     const bool by_id = name.starts_with("sha256:");
     auto removed = co_await deps.images.remove(name, by_id, Images::Parents::kRemove, in_use);
     if (!removed) continue;

@@ -63,6 +63,7 @@ class ProgressStream {
     done_ = true;
     line_added_.notify(loop_);
   }
+  // A byte count replaces the layer's last queued line if that is a byte count with the same status.
   void enqueue(ProgressLine line) {
     if (line.current > 0)
       for (auto it = pending_.rbegin(); it != pending_.rend(); ++it) {
@@ -196,6 +197,7 @@ Task<Result<>> commit_container(Api& api, Call& call) {
     for (const auto& line : split(it->second, '\n'))
       if (!trim(line).empty()) options.changes.push_back(line);
   CO_TRY(options.config, from_json<ContainerConfig>(body));
+  // The request inherits unset fields from the container, as a new container does from its image.
   Image container_image;
   container_image.config = container->record.config;
   CO_TRYV(merge_image_config(options.config, container_image));
@@ -228,6 +230,7 @@ Task<Result<>> push_image(Api& api, Call& call) {
   const HttpRequest& request = call.request();
   const std::string tag = request.param("tag");
   CO_TRY(const ImageRef ref, parse_reference(call.arg() + (tag.empty() ? "" : ":" + tag)));
+  // API 1.46 added the parameter.
   CO_TRY(const auto platform, read_platform_param(request, 46));
   if (platform) {
     CO_TRY(const Image* image, deps.images.find(ref.familiar()));

@@ -16,6 +16,8 @@ FailureReason reason_of(const TaskStatus& status) {
   return FailureReason::kExited;
 }
 
+// Returns the failure that writing `after` adds to the store, if any. A task that is shut down because its
+// node is down also counts as failed.
 std::optional<FailureReason> failure_in(const Store& store, const ClusterTask& after) {
   const bool failed = after.status.state == TaskState::kFailed || after.status.state == TaskState::kRejected;
   if (!failed && after.desired_state <= TaskState::kRunning) return std::nullopt;

@@ -88,6 +88,7 @@ Task<Result<NodeSample>> NodeSampler::request_sample(std::string address) {
   co_return decode_json<NodeSample>(response);
 }
 
+// Replaces the target's sample, or clears it on failure. Without an address, it samples this node.
 Task<void> NodeSampler::refresh(std::shared_ptr<Target> target, std::optional<std::string> address) {
   target->in_flight = true;
   const MonoTime started = deps_.loop.now();

@@ -49,6 +49,7 @@ Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOpt
          control::new_network(control_context(deps, *manager), std::move(options.network)));
   for (int retries = 0;; ++retries) {
     CO_TRY(Command command, control::create_network(control_context(deps, *manager), network));
+    // A command with a base index conflicts with concurrent writes, so it is built again after a conflict.
     const bool is_exclusive = command.base_index.has_value();
     auto result = co_await manager->propose(std::move(command));
     if (result) co_return network.meta.id;

@@ -11,6 +11,7 @@ struct NetworkCreateOptions {
   std::optional<bool> enable_ipv4, enable_ipv6;
 };
 
+// Returns the networks in the store, or none if this node is not a manager.
 std::vector<Network> cluster_networks(ApiDeps& deps);
 Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options);
 // Waits up to `timeout` for containers that are still detaching from the network.

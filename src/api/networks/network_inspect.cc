@@ -30,6 +30,7 @@ JsonArray network_peers(const Store& store, const std::string& network_id) {
   return out;
 }
 
+// Returns a service's entry without its tasks. "<nil>" is how Go prints a missing IP address.
 static JsonObject empty_service(const Store& store, const std::string& service_id,
                                 const std::string& network_id) {
   JsonObject out{{"VIP", "<nil>"}, {"Ports", JsonArray{}}, {"LocalLBIndex", 0}, {"Tasks", JsonArray{}}};

@@ -136,6 +136,7 @@ static Task<Result<>> list_networks(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// Looks for a full ID, then a name, then a unique ID prefix. An empty `scope` matches all scopes.
 static Result<Network> find_network(ApiDeps& deps, const std::string& name, const std::string& scope) {
   const auto networks = visible_networks(deps);
   for (const auto& network : networks)

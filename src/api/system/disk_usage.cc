@@ -52,6 +52,7 @@ static Json image_usage(ApiDeps& deps, const Image& image, const LayerUsages& la
                     {"Containers", container_count}};
 }
 
+// Returns the visible images, and adds the size of their layers to `layers_size`, counting each layer once.
 static Json image_usages(ApiDeps& deps, int64_t& layers_size) {
   JsonArray out;
   const LayerUsages layers = layer_usages(deps);

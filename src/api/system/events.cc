@@ -13,6 +13,7 @@ static Json event_json(const EngineEvent& event) {
   JsonObject attributes;
   for (const auto& [key, value] : event.attributes) attributes[key] = value;
   JsonObject out;
+  // "status", "id" and "from" are the legacy forms of Action, Actor.ID and the image attribute.
   if (event.type == "container" || event.type == "image") {
     out["status"] = event.action;
     out["id"] = event.id;
@@ -109,6 +110,7 @@ static Task<Result<>> events(Api& api, Call& call) {
   co_return co_await call.http.end_chunked();
 }
 
+// Also publishes the swarm's changes as events.
 void add_event_routes(Api& api) {
   api.deps().swarm->on_applied = [&events = api.deps().events](const Store& store) {
     for (auto& event : cluster_events(store)) events.publish(std::move(event));

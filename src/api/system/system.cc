@@ -14,13 +14,10 @@
 
 namespace panal {
 
-// The Docker release that corresponds to kApiVersion. Tools compare it with their minimum Docker version. It
-// has no suffix, because cAdvisor rejects a string with two version numbers and minikube parses each part as
-// a number.
-
 static Task<Result<>> ping(Api& api, Call& call) {
   // Every docker command starts with a ping, so a container start or an exec may follow.
   api.deps().containers.runtime().prepare_for_start();
+  // Version 2 tells clients to build with BuildKit.
   call.http.add_header("Builder-Version", "2");
   call.http.add_header("Cache-Control", "no-cache, no-store, must-revalidate");
   call.http.add_header("Pragma", "no-cache");
@@ -141,6 +138,7 @@ static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
   co_return warnings;
 }
 
+// Adds the CDI devices, which API 1.50 introduced, and appends a warning for each error in a spec file.
 static void add_cdi_devices(const CdiDevices& cdi, int minor, JsonObject& out) {
   JsonArray devices;
   for (const auto& [name, spec] : cdi.by_name())
@@ -173,6 +171,7 @@ static void add_container_counts(ApiDeps& deps, JsonObject& out) {
 
 static JsonObject runtimes_json(const NamedRuntimes& runtimes) {
   JsonObject out;
+  // The built-in runtime also goes by the names of Docker's default runtime.
   for (const char* name : {"crun", "runc", "io.containerd.runc.v2"}) out[name] = JsonObject{{"path", "crun"}};
   for (const auto& [name, program] : runtimes) {
     JsonObject entry{{"path", program.path}};

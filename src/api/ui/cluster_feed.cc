@@ -8,6 +8,7 @@ static uint64_t leader_of(Manager& manager) { return manager.replica().leader_id
 
 // ---- Subscribers
 
+// Returns the number of the next line to be appended, at which the new subscriber starts to read.
 uint64_t ClusterFeed::subscribe(Manager& manager) {
   if (subscribers_++ == 0) leader_ = leader_of(manager);
   return dropped_lines_ + lines_.size();
@@ -35,6 +36,7 @@ Result<ClusterFeed::Line> ClusterFeed::Subscription::next() {
   return feed_.lines_[offset];
 }
 
+// Drops the oldest lines beyond kMaxBufferBytes, but never the new one.
 void ClusterFeed::append_line(std::string line) {
   buffered_bytes_ += line.size();
   lines_.push_back(std::make_shared<const std::string>(std::move(line)));

@@ -11,6 +11,7 @@ class LineStream {
   // change.
   LineStream(Loop& loop, Stream& client, std::function<void()> on_disconnect);
   bool is_disconnected() const { return disconnected_; }
+  // `line` must include its newline.
   Task<Result<>> send(std::string_view line);
   // The time until an idle stream must send "{}" to show that the connection is alive.
   Duration time_until_heartbeat() const;

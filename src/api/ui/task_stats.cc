@@ -59,6 +59,8 @@ class TaskStatsSampler {
     return out;
   }
 
+  // A task's first sample has no rates. "cpu" is in CPUs, "requests" is new connections per second, and
+  // "answered" is counted requests per second.
   Json row(const Sample& sample) const {
     Row out;
     out.with("memory", sample.stats.memory_bytes);

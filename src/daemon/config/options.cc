@@ -272,6 +272,8 @@ Result<> parse_flags(std::vector<std::string> args, JsonObject& values, DaemonOp
   return {};
 }
 
+// Reads the configuration file, and rejects unknown keys and those that `flags` also sets. Only the default
+// file may be missing.
 Result<JsonObject> read_config(const DaemonOptions& options, const JsonObject& flags) {
   auto text = read_file(options.config_file, 1 << 20);
   if (!text) {

@@ -191,6 +191,7 @@ std::string options_help() {
     if (!entry.flag[0]) continue;
     std::string line = (entry.shorthand ? std::string("  -") + entry.shorthand + ", --" : "      --") +
                        entry.flag + (entry.value_name[0] ? std::string(" ") + entry.value_name : "");
+    // Pads the flag to 38 columns, which aligns its help with the lines above.
     line.resize(std::max<size_t>(line.size() + 1, 38), ' ');
     out += line + entry.help + "\n";
   }

@@ -71,6 +71,8 @@ Result<> normalize_tls(DaemonOptions& options) {
   return {};
 }
 
+// Uses the subnet of bip6 as fixed-cidr-v6 unless that is set, and warns if the bridge may get another
+// address.
 Result<> apply_bip6(DaemonOptions& options) {
   if (options.bip6.empty()) return {};
   const auto subnet = parse_subnet(options.bip6);
@@ -102,6 +104,7 @@ Result<> normalize_networks(DaemonOptions& options) {
         domain.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") !=
             std::string::npos)
       return fail(Code::kInvalid, domain + " is not a valid domain");
+  // 68 is the smallest MTU that IPv4 allows, and 0 selects the default.
   if (options.mtu < 0 || (options.mtu > 0 && options.mtu < 68) || options.mtu > 65535)
     return fail(Code::kInvalid, "invalid default MTU: " + std::to_string(options.mtu));
   if (options.mtu == 0) options.mtu = 1500;
@@ -158,6 +161,7 @@ Result<> normalize_container_defaults(DaemonOptions& options) {
                           "nofile", "nproc", "rss", "rtprio", "rttime", "sigpending", "stack"}))
       return fail(Code::kInvalid, "invalid ulimit type: " + name);
     limit.name = name;
+    // -1 means unlimited.
     if (limit.hard != -1 && (limit.soft > limit.hard || limit.soft == -1))
       return fail(Code::kInvalid, "ulimit soft limit must be less than or equal to hard limit: " + name);
   }

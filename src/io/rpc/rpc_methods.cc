@@ -59,6 +59,7 @@ Task<Result<std::string>> RpcMethods::authorize(Loop& loop, std::string method, 
   const auto it = methods_.find(method);
   if (it == methods_.end()) co_return fail(Code::kUnsupported, "unknown method " + method);
   const std::shared_ptr<Method> entry = it->second;
+  // The empty role admits all peers.
   if (entry->allows("")) co_return peer.role;
   if (!entry->allows(peer.role)) co_return permission_denied(peer.role, method);
   if (!roster_) co_return peer.role;
