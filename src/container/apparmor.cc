@@ -43,6 +43,7 @@ std::string default_apparmor_profile(const std::string& daemon_profile) {
   out += "  deny mount,\n";
   // In /proc, a container may write only to the process directories and to the shared memory limits of its
   // own namespace.
+  // The permission letters are r (read), w (write), k (lock), l (link) and x (execute).
   out += deny_all_except("/proc/", "sys/kernel/shm", "1-9", "wl");
   out += "  deny /proc/{kcore,sysrq-trigger} rwklx,\n";
   out += deny_all_except("/sys/", "fs/cgroup/", "", "wklx");

@@ -89,10 +89,12 @@ void rename_references(Container& c, const std::string& id, const std::string& o
                        const std::string& new_name) {
   for (auto& text : c.host.links) {
     if (text.starts_with("/" + old_name + ":")) text = "/" + new_name + text.substr(old_name.size() + 1);
+    // A link has the form "/TARGET:/OWNER/ALIAS". The line above renames the target, and this one the owner.
     if (c.id == id) text = text.substr(0, text.find(':')) + ":/" + new_name + text.substr(text.rfind('/'));
   }
   for (auto& [network, e] : c.networks)
     for (auto& text : e.links)
+      // An endpoint's link is "NAME" or "NAME:ALIAS". Without an alias, the old name becomes the alias.
       if (links_to(text, old_name))
         text = new_name + ":" + (text == old_name ? old_name : text.substr(old_name.size() + 1));
   for (std::string* mode : namespace_modes(c))

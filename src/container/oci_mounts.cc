@@ -55,6 +55,7 @@ static Json mount_point_json(const MountPoint& m, const OciInputs& inputs) {
       if (flag != "ro") options.push_back(flag);
       rw &= flag != "ro";
     }
+  // "rro" also makes the submounts read-only.
   options.push_back(rw ? "rw" : !m.rw && m.ro_recursive ? "rro" : "ro");
   return bind(m.destination,
               source_override == inputs.source_overrides.end() ? m.source : source_override->second,
@@ -89,6 +90,7 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
   std::set<std::string> destinations;
   for (const auto& m : c.mounts) destinations.insert(m.destination);
   for (const auto& m : inputs.edits.mounts) {
+    // A device's mount yields to a user's mount at the same target, but replaces a default one.
     if (!destinations.insert(m.target).second) continue;
     for (auto existing = out.begin(); existing != out.end();)
       existing = str(existing->at("destination")) == m.target ? out.erase(existing) : existing + 1;

@@ -116,6 +116,8 @@ static Json capabilities_json(const std::vector<std::string>& caps, bool is_root
   return out;
 }
 
+// Returns the rules of the device cgroup. An unprivileged container may create any node ("m"), but may open
+// only the standard devices and those that it has requested.
 static JsonArray device_rules_json(bool privileged, const std::vector<DeviceNode>& nodes,
                                    const std::vector<std::string>& rules) {
   JsonArray devices;
@@ -128,6 +130,7 @@ static JsonArray device_rules_json(bool privileged, const std::vector<DeviceNode
     struct DeviceId {
       int64_t major, minor;
     };
+    // These are null, zero, full, random, urandom, tty and ptmx. Major number 136 is /dev/pts/*.
     for (const DeviceId d : {DeviceId{1, 3}, {1, 5}, {1, 7}, {1, 8}, {1, 9}, {5, 0}, {5, 2}})
       devices.push_back(JsonObject{
           {"allow", true}, {"type", "c"}, {"major", d.major}, {"minor", d.minor}, {"access", "rwm"}});
@@ -230,6 +233,7 @@ std::string oci_config(const Container& c, const OciInputs& inputs) {
   process["cwd"] = c.config.working_dir.empty() ? "/" : c.config.working_dir;
   process["capabilities"] = capabilities_json(caps, inputs.user.uid == 0);
   process["noNewPrivileges"] = no_new_privileges(c.host.security_opt);
+  // The runtime cannot lower the score in a user namespace, so the engine does that after the creation.
   if (c.host.oom_score_adj > 0 || (c.host.oom_score_adj < 0 && inputs.user_ns.empty()))
     process["oomScoreAdj"] = c.host.oom_score_adj;
   if (!inputs.apparmor.empty()) process["apparmorProfile"] = inputs.apparmor;

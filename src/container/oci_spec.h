@@ -67,8 +67,11 @@ std::optional<std::string> env_value(const std::vector<std::string>& env, const 
 std::vector<std::string> process_env(const Container& c, const ResolvedUser& user,
                                      const std::vector<std::string>& link_env = {}, bool tty = false);
 bool is_known_capability(const std::string& name);
+// Applies --privileged, --cap-add and --cap-drop to Docker's default capabilities. The result contains only
+// capabilities that the daemon has.
 std::vector<std::string> capability_set(const HostConfig& host,
                                         const std::vector<std::string>& daemon_capabilities);
+// Returns the content of the bundle's config.json.
 std::string oci_config(const Container& c, const OciInputs& inputs);
 
 struct ExecConfig {
@@ -76,6 +79,7 @@ struct ExecConfig {
   std::string user, working_dir;
   bool tty = false, privileged = false;
 };
+// Returns the OCI "process" object of an exec as JSON. `rows` is 0 if the terminal size is unknown.
 std::string oci_process(const Container& c, const ExecConfig& exec, const ResolvedUser& user,
                         const std::vector<std::string>& daemon_capabilities, int rows, int columns,
                         const std::vector<std::string>& link_env = {}, const std::string& apparmor = {});

@@ -93,6 +93,7 @@ static std::string unsupported(std::string_view feature, std::string_view outcom
          std::string(outcome) + ".";
 }
 
+// A memory_swap of -1 means unlimited swap, and a swappiness of -1 means that it is not set.
 static void discard_unsupported_memory_limits(HostConfig& host, const HostFeatures& machine, bool cgroup_v2,
                                               std::vector<std::string>& warnings) {
   if (host.memory > 0 && !machine.memory) {
@@ -198,6 +199,7 @@ Result<HostConfig> apply_update(HostConfig host, const UpdateRequest& request, c
   if (request.write_bps) host.blkio.write_bps = *request.write_bps;
   if (request.read_iops) host.blkio.read_iops = *request.read_iops;
   if (request.write_iops) host.blkio.write_iops = *request.write_iops;
+  // The swap limit includes the memory, and defaults to twice the memory limit, as in Docker.
   if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
   TRYV(check_resources(host, machine));
   return host;
@@ -244,6 +246,7 @@ Json resources_json(const HostConfig& host, bool cgroup_v2, const DeviceNumbers&
   JsonObject memory;
   if (host.memory > 0) {
     memory["limit"] = host.memory;
+    // The swap limit includes the memory, and defaults to twice the memory limit, as in Docker.
     const int64_t swap = host.memory_swap == 0 ? host.memory * 2 : host.memory_swap;
     memory["swap"] = swap;
   }
@@ -255,6 +258,8 @@ Json resources_json(const HostConfig& host, bool cgroup_v2, const DeviceNumbers&
   JsonObject cpu;
   if (host.cpu_shares > 0) cpu["shares"] = host.cpu_shares;
   if (host.nano_cpus > 0) {
+    // Both values are microseconds. One CPU (1e9 nano CPUs) is a quota of one whole period, and the kernel's
+    // minimum quota is 1 ms.
     cpu["period"] = 100000;
     cpu["quota"] = std::max<int64_t>(host.nano_cpus / 10000, 1000);
   }

@@ -143,6 +143,7 @@ bool kernel_at_least(const std::string& text, const SeccompHost& m) {
   const auto wanted = parse_kernel_version(text);
   return wanted && std::pair<int64_t, int64_t>{m.kernel_major, m.kernel_minor} >= *wanted;
 }
+// A rule applies if none of its "excludes" conditions and all of its "includes" conditions hold.
 bool rule_applies(const Rule& r, const std::vector<std::string>& caps, const SeccompHost& m) {
   const std::vector<std::string> arch = {m.architecture};
   const Condition &includes = r.includes, &excludes = r.excludes;

@@ -131,6 +131,8 @@ JsonObject deny(std::string_view calls, int error = EPERM) {
   return {{"names", split_names(calls)}, {"action", "SCMP_ACT_ERRNO"}, {"errnoRet", error}};
 }
 
+// These two add an "includes" or "excludes" condition. `kind` is "caps" or "arches", and `values` is
+// separated by spaces.
 JsonObject only_with(JsonObject rule, const char* kind, std::string_view values) {
   rule["includes"].emplace_object()[kind] = split_names(values);
   return rule;
@@ -143,6 +145,8 @@ JsonObject only_without(JsonObject rule, const char* kind, std::string_view valu
   return rule;
 }
 
+// Limits a rule to calls whose argument `index` compares to `value`. With SCMP_CMP_MASKED_EQ, `value` is the
+// mask and `masked` is the expected result.
 JsonObject if_argument(JsonObject rule, int index, const char* op, uint64_t value, uint64_t masked = 0) {
   rule["args"].emplace_array().push_back(
       JsonObject{{"index", index}, {"op", op}, {"value", value}, {"valueTwo", masked}});

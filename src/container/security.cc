@@ -42,6 +42,8 @@ Result<SecurityOptions> parse_security_options(const std::vector<std::string>& o
   SecurityOptions out;
   for (const auto& option : options) {
     const auto [key, value] = key_and_value(option);
+    // The digits in the error messages are Docker's: 1 means that a value is missing, and 2 that the key or
+    // the value is invalid.
     const std::string quoted = ": \"" + option.substr(0, 256) + "\"";
     if (key == "no-new-privileges" || key == "writable-cgroups") {
       if (value && !parse_bool(*value)) return fail(Code::kInvalid, "invalid --security-opt 2" + quoted);
@@ -82,6 +84,7 @@ Result<std::string> SeccompProfiles::config(const SecurityOptions& options, bool
   if (auto it = translated_.find(key); it != translated_.end()) return it->second;
   TRY(std::string translated,
       seccomp_config(builtin ? builtin_seccomp_profile() : text_, capabilities, machine_));
+  // Clients can request any number of capability sets, so the cache is bounded.
   if (translated_.size() >= 64) translated_.clear();
   return translated_[key] = std::move(translated);
 }

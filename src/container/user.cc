@@ -38,6 +38,7 @@ Result<uint32_t> parse_id_column(const Row& row, size_t column, const std::strin
 }
 
 // A number is always an ID. Otherwise an image could make `--user 1000` root with an entry named "1000".
+// `name` receives the name of the matching entry, and stays unchanged for an ID without one.
 Result<ResolvedUser> find_user(const std::vector<Row>& users, const std::string& user, std::string& name) {
   ResolvedUser out;
   const bool by_id = is_number(user);

@@ -43,6 +43,7 @@ Result<std::string> resolve_group_name(const std::string& group, const std::stri
   return fail(Code::kInvalid, "Error during gid lookup for \"" + wanted + "\": no such group");
 }
 
+// Parses a "NAME:START:COUNT" row as a range that begins at `container_id` in the container.
 Result<IdRange> parse_range(const std::string& line, const std::vector<std::string>& row,
                             uint32_t container_id) {
   const auto start = parse_int(row[1]), count = parse_int(row[2]);
@@ -81,6 +82,7 @@ Result<RemapUser> resolve_remap_user(const std::string& setting, const std::stri
 Result<std::vector<IdRange>> parse_subordinate_ids(const RemapUser& user, const std::string& file,
                                                    const std::string& text) {
   std::vector<IdRange> out;
+  // An entry names its user by UID or by name. Entries by name are used only if there are none by UID.
   for (const auto& name : {std::to_string(user.uid), user.name}) {
     uint32_t container_id = 0;
     for (const auto& raw : split(text, '\n')) {

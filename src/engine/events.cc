@@ -33,6 +33,7 @@ Events::Reader::Reader(Events& events, StartAt start_at) : events_(events) {
 Result<const EngineEvent*> Events::Reader::next() {
   const EngineEvent* earliest = nullptr;
   for (const auto& [scope, buffer] : events_.buffers_) {
+    // Events that were evicted before this reader was created do not count as lost.
     if (buffer.last_dropped >= next_ && buffer.last_dropped > dropped_before_start_[scope])
       return fail(Code::kCancelled, "events were dropped because the client reads too slowly");
     const auto it = std::ranges::lower_bound(buffer.events, next_, {}, &EngineEvent::number);

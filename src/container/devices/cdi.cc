@@ -285,6 +285,7 @@ std::map<std::string, const CdiSpec*> CdiDevices::by_name(
         known = &spec;
       }
     }
+  // A conflict does not matter if a spec of a higher priority defines the name, too.
   std::erase_if(out, [&](const auto& entry) {
     const auto it = conflicting.find(entry.first);
     return it != conflicting.end() && it->second == entry.second->priority;

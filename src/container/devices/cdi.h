@@ -53,11 +53,13 @@ struct CdiDevices {
   std::vector<CdiSpec> specs;
   std::map<std::string, std::vector<std::string>> errors;  // by file
 
+  // Parses the content of a spec file. A read or parse error is recorded in `errors`.
   void add(const std::string& file, int priority, const Result<std::string>& text);
   // Returns the spec of each qualified name ("vendor.com/class=name"). A name that two files of the same
   // priority define is omitted and reported in `conflicts` for both.
   std::map<std::string, const CdiSpec*> by_name(
       std::map<std::string, std::vector<std::string>>* conflicts = nullptr) const;
+  // Merges the edits of the devices with these qualified names. Fails if a name is unknown.
   Result<OciEdits> edits(const std::vector<std::string>& names) const;
 };
 

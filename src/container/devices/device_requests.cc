@@ -27,6 +27,8 @@ const Strings* first_supported(const std::vector<Strings>& any_of, bool (*suppor
   return it == any_of.end() ? nullptr : &*it;
 }
 
+// Returns the values for NVIDIA_VISIBLE_DEVICES or AMD_VISIBLE_DEVICES. A negative count (--gpus all) selects
+// every device, and "void" selects none.
 Result<Strings> requested_ids(const DeviceRequest& request) {
   if (request.count != 0 && !request.device_ids.empty())
     return fail(Code::kInvalid, "cannot set both Count and DeviceIDs on device request");
@@ -41,6 +43,8 @@ Result<Strings> requested_ids(const DeviceRequest& request) {
   return out;
 }
 
+// Prefers NVIDIA's CDI specs, and falls back to the prestart hook, which reads the variables that are set
+// here. `matched` is the list of capabilities that the driver supports.
 Result<OciEdits> nvidia_edits(const DeviceRequest& request, const Strings& matched,
                               const DeviceDrivers& drivers, const CdiDevices& cdi) {
   TRY(const Strings ids, requested_ids(request));

@@ -13,6 +13,7 @@ static Duration duration_or(int64_t ns, Duration fallback) { return ns > 0 ? Dur
 
 std::vector<std::string> health_check_command(const ContainerConfig& config) {
   const std::vector<std::string>& test = config.healthcheck->test;
+  // The test is either ["CMD", program, arguments...] or ["CMD-SHELL", script].
   if (test[0] != "CMD-SHELL") return {test.begin() + 1, test.end()};
   std::vector<std::string> command = config.shell;
   if (command.empty()) command = {"/bin/sh", "-c"};
@@ -35,6 +36,7 @@ void record_health_result(Container& c, const HealthResult& result) {
   const HealthConfig& check = *c.config.healthcheck;
   ContainerState& state = c.state;
   state.health_log.push_back(result);
+  // As in Docker, the log keeps the last five results, and the default number of retries is three.
   if (state.health_log.size() > 5) state.health_log.erase(state.health_log.begin());
   if (result.exit_code == 0) {
     state.health = "healthy";

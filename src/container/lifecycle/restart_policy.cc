@@ -17,6 +17,7 @@ bool should_restart(const Container& c, Trigger trigger) {
   const RestartPolicy& policy = c.host.restart_policy;
   const bool desired_running = c.desired_state == DesiredState::kRunning;
   if (policy.name == "always") {
+    // As in Docker, "always" also restarts a manually stopped container when the daemon starts.
     const bool has_run = c.state.started_at != WallTime{};
     return desired_running || (trigger == Trigger::kDaemonStart && has_run);
   }

@@ -228,6 +228,7 @@ Result<> Step::on(const StopRequested& input) {
   if (const Duration grace = startup_grace_left(stored_, context_.now); grace > Duration{0})
     then(Sleep{grace});
   send_signal({signal});
+  // The timeout defaults to Docker's 10 seconds. A negative one waits without a limit.
   AwaitExit await{.run = memory().exit_count};
   if (const int seconds = input.timeout_seconds.value_or(stored_.config.stop_timeout.value_or(10));
       seconds >= 0)
@@ -257,6 +258,7 @@ Result<> Step::on(const KillRequested& input) {
     return fail(wrap("cannot kill container: " + stored_.name, not_running_error(stored_)));
 
   if (terminates) set_desired_state(DesiredState::kStopped);
+  // The signal must be delivered: unlike a stop, a kill reports a failure to the client.
   send_signal({signal, true});
   if (terminates && phase() == Phase::kPaused) then(Unfreeze{});
   if (signal == kSigkill) await_exit_after_sigkill("kill");
@@ -294,6 +296,7 @@ Result<> Step::on(const Frozen&) {
 
 Result<> Step::on(const UnpauseRequested&) {
   if (state() != State::kPaused) return fail(Code::kConflict, "Container " + stored_.id + " is not paused");
+  // The unfreeze is `requested`, so a failure is reported and a success emits "unpause".
   then(Unfreeze{true});
   return {};
 }

@@ -47,6 +47,8 @@ std::map<std::string, std::string> journal_fields(const Container& c) {
   return out;
 }
 
+// A field is "KEY=value\n". A value that contains a newline is written as "KEY\n", its length as a 64-bit
+// little-endian number, the value and "\n".
 static void append_field(std::string& out, const std::string& key, const std::string& value) {
   if (value.find('\n') == std::string::npos) {
     out += key + "=" + value + "\n";
@@ -60,6 +62,7 @@ static void append_field(std::string& out, const std::string& key, const std::st
 std::string journal_record(const std::map<std::string, std::string>& fields, const LogEntry& entry) {
   std::string out;
   append_field(out, "MESSAGE", entry.text);
+  // The priorities are syslog's severities: 3 is "err" and 6 is "info".
   append_field(out, "PRIORITY", entry.is_stderr ? "3" : "6");
   append_field(out, "SYSLOG_TIMESTAMP", rfc3339_nano(entry.time));
   if (entry.partial) append_field(out, "CONTAINER_PARTIAL_MESSAGE", "true");
@@ -68,6 +71,7 @@ std::string journal_record(const std::map<std::string, std::string>& fields, con
 }
 
 SyslogOptions syslog_options(const Container& c, const std::string& hostname, int pid) {
+  // The default facility, 3, is "daemon".
   return {log_option(c, "syslog-format"), parse_syslog_facility(log_option(c, "syslog-facility")).value_or(3),
           pid, log_tag_of(c), hostname};
 }
@@ -83,12 +87,14 @@ std::string syslog_record(const SyslogOptions& options, const LogEntry& entry) {
   };
   std::string zone = format_time("%z");
   if (zone.size() == 5) zone.insert(3, ":");
+  // The PRI field is the facility times 8 plus the severity, which is 3 (err) or 6 (info).
   const std::string head = "<" + std::to_string(options.facility * 8 + (entry.is_stderr ? 3 : 6)) + ">",
                     pid = std::to_string(options.pid);
   if (options.format.starts_with("rfc5424")) {
     char micro[16] = "";
     if (options.format == "rfc5424micro")
       std::snprintf(micro, sizeof micro, ".%06d", static_cast<int>(ns % 1'000'000'000 / 1000));
+    // RFC 5424: <PRI>VERSION TIMESTAMP HOSTNAME APP-NAME PROCID MSGID STRUCTURED-DATA MSG.
     return head + "1 " + format_time("%Y-%m-%dT%H:%M:%S") + micro + zone + " " + options.hostname + " " +
            options.tag + " " + pid + " " + options.tag + " - " + entry.text;
   }
@@ -119,6 +125,7 @@ std::string gelf_record(const std::string& fields, const LogEntry& entry) {
   char time[32];
   std::snprintf(time, sizeof time, "%lld.%03d", static_cast<long long>(ms / 1000),
                 static_cast<int>(ms % 1000));
+  // The level is a syslog severity: 3 is "err" and 6 is "info".
   return fields + ",\"short_message\":" + dump(Json(to_utf8(entry.text))) + ",\"timestamp\":" + time +
          ",\"level\":" + (entry.is_stderr ? "3}" : "6}");
 }
@@ -134,6 +141,7 @@ FluentdSource fluentd_source(const Container& c) {
 static void append_number(std::string& out, uint64_t value, int bytes) {
   while (bytes-- > 0) out += static_cast<char>(value >> (8 * bytes));
 }
+// The type byte is the shortest that fits: fixstr (0xa0), str 8 (0xd9), str 16 (0xda) or str 32 (0xdb).
 static void append_string(std::string& out, const std::string& text) {
   if (text.size() < 32) {
     out += static_cast<char>(0xa0 | text.size());
@@ -149,6 +157,7 @@ static void append_string(std::string& out, const std::string& text) {
   }
   out += text;
 }
+// The type byte is fixmap (0x80) for up to 15 entries, and map 16 (0xde) for more.
 static void append_map(std::string& out, const std::map<std::string, std::string>& map) {
   if (map.size() < 16) {
     out += static_cast<char>(0x80 | map.size());
@@ -175,6 +184,8 @@ std::string fluentd_record(const FluentdSource& source, const LogEntry& entry,
     fields["partial_last"] = partial->last ? "true" : "false";
   }
   const auto ns = static_cast<uint64_t>(std::max<int64_t>(entry.time.time_since_epoch().count(), 0));
+  // An event is an array of three (0x93) or four (0x94) elements: tag, time, record and options. The time in
+  // whole seconds is a uint 32 (0xce).
   std::string out(1, chunk.empty() ? '\x93' : '\x94');
   append_string(out, source.tag);
   if (nanoseconds) {

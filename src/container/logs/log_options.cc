@@ -97,9 +97,11 @@ const std::string* find_option(const std::map<std::string, std::string>& options
   return it == options.end() ? nullptr : &it->second;
 }
 
+// Parses max-size, max-file and compress. `prefix` is "cache-" for a forwarding driver, and empty otherwise.
 Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::string, std::string>& options,
                                const char* prefix) {
   LogLimits limits;
+  // By default, json-file keeps one uncompressed file of unlimited size.
   if (driver == "json-file") limits = {0, 1, false};
   limits.compress = driver != "json-file";
   const std::string key_prefix = prefix;
@@ -221,6 +223,7 @@ Result<LogAddress> parse_syslog_address(const std::string& text) {
   if (target.empty() || target.size() > 255)
     return fail(Code::kInvalid, "log opt syslog-address: '" + text + "' does not contain an address");
   if (scheme.starts_with("unix")) {
+    // The length limit keeps the path within the 108 bytes of a Unix socket address.
     if (target[0] != '/' || target.size() > 100)
       return fail(Code::kInvalid,
                   "log opt syslog-address: the socket path must be absolute: '" + target + "'");
@@ -251,11 +254,13 @@ Result<LogAddress> syslog_address(const std::map<std::string, std::string>& opti
   if (const auto* skip = find_option(options, "syslog-tls-skip-verify")) {
     TRY(out.skip_verify, skip->empty() ? true : parse_bool_option(*skip));
   }
+  // RFC 5425 prefixes each message with its length instead of ending it with a delimiter.
   out.octet_counting = out.scheme == "tcp+tls" && value("syslog-format").starts_with("rfc5424");
   return out;
 }
 
 Result<int> parse_syslog_facility(const std::string& text) {
+  // The index is the facility's number in RFC 5424. The default, 3, is "daemon".
   static constexpr std::array<const char*, 24> kNames = {
       "kern",   "user",   "mail",     "daemon", "auth",   "syslog", "lpr",    "news",
       "uucp",   "cron",   "authpriv", "ftp",    "",       "",       "",       "",

@@ -56,6 +56,7 @@ static Result<LogTarget> gelf_target(const Options& options) {
   LogTarget out;
   out.address.scheme = udp ? "udp" : "tcp";
   out.address.target = address.substr(6);
+  // Over TCP, a null byte ends each GELF message.
   out.address.delimiter = std::string(1, '\0');
   if (!has_port(out.address.target))
     return fail(Code::kInvalid, "gelf: please provide gelf-address as proto://host:port");
@@ -101,6 +102,7 @@ Result<GelfOptions> parse_gelf_options(const Options& options) {
 static Result<LogAddress> fluentd_address(const std::string& text) {
   const auto invalid = [&text] { return fail(Code::kInvalid, "invalid fluentd-address " + text); };
   LogAddress out;
+  // MessagePack values need no delimiter.
   out.delimiter = "";
   const size_t colon = text.find("://");
   const std::string scheme = colon == std::string::npos ? "tcp" : text.substr(0, colon);

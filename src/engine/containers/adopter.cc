@@ -19,6 +19,7 @@ Task<Result<>> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
 
   for (const auto& live : containers) {
     if (!live->record.is_build_step || live->removed) continue;
+    // The removal is forced and includes the anonymous volumes.
     if (auto removed = co_await deps_.lifecycle.remove(live, true, true); !removed)
       log::warn("failed to remove a leftover build container",
                 {{"container", live->record.id}, {"error", removed.error().message}});
@@ -58,6 +59,7 @@ Task<lifecycle::Input> ContainerAdopter::inspect_recorded_run(LivePtr live) {
   const Container& c = live->record;
   const bool rebooted = !c.state.boot_id.empty() && c.state.boot_id != deps_.settings.boot_id;
   const bool has_exited = runtime.recorded_exit(c.id).has_value();
+  // The start time tells the container's process from another one that has reused its PID.
   const bool alive = !has_exited && !rebooted && c.state.pid > 0 && c.state.pid_start != 0 &&
                      runtime.process_start_time(c.state.pid) == c.state.pid_start;
   if (alive) co_return co_await reattach(live);

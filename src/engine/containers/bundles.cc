@@ -10,6 +10,8 @@
 
 namespace panal {
 
+// With build secrets, this generates the configuration twice: `secret_json` has their variables, and
+// `config_json` does not.
 static RuntimeCreateOptions make_create_options(const Container& c, OciInputs inputs,
                                                 const std::vector<std::string>& secret_env) {
   RuntimeCreateOptions options;
@@ -152,6 +154,7 @@ Task<lifecycle::Leftovers> Bundles::roll_back(LivePtr live, Container& draft) {
 }
 
 static bool has_network_resources(const Container& c) {
+  // An endpoint's index is -1 while it has no interface.
   const auto has_interface = [](const auto& network) { return network.second.index >= 0; };
   return !c.ports.empty() || std::ranges::any_of(c.networks, has_interface);
 }

@@ -131,6 +131,7 @@ Task<Result<std::unique_ptr<Conmon>>> ConmonPool::acquire_for_exec(RuntimeExecOp
     }
     drop_spare_exec();
   }
+  // A dropped spare with this ID uses the same directory, so its cleanup must finish first.
   while (cleaning_up_.contains(start.exec_id)) co_await cleaned_up_.wait(loop_);
   co_return runtime_.start_exec_conmon(start);
 }

@@ -13,6 +13,8 @@ Task<Result<RootfsView>> ContainerFiles::open_rootfs(LivePtr live) {
   co_return view;
 }
 
+// Like open_rootfs(), but the view includes the container's mounts and its generated files in /etc. A tmpfs
+// is left out, because it has no source on the host.
 Task<Result<RootfsView>> ContainerFiles::open_with_mounts(LivePtr live) {
   CO_TRY(RootfsView view, co_await open_rootfs(live));
   const Container& c = live->record;

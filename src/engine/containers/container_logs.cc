@@ -21,6 +21,7 @@ Task<void> ContainerLogs::rename_legacy_files(LivePtr live) {
   const auto log = json_log(live);
   if (!log) co_return;
   const std::string file = path(live->record);
+  // Only the legacy name, container.log, has this suffix.
   if (!file.ends_with(".log")) co_return;
   const auto lock = co_await log->mutex.lock(loop_);
   const bool rotates =
@@ -89,6 +90,8 @@ Task<ContainerLogs::ConvertResult> ContainerLogs::convert(LivePtr live) {
   co_return ConvertResult{std::move(status), log->pending_lines()};
 }
 
+// Converts the raw log up to its current end, so that a busy container cannot keep the call from returning.
+// The caller holds the log's mutex.
 Task<Result<>> ContainerLogs::convert_all(LivePtr live, JsonLog& log) {
   const auto end = log.raw_end();
   const std::string attributes = attributes_json(live->record);
@@ -99,6 +102,8 @@ Task<Result<>> ContainerLogs::convert_all(LivePtr live, JsonLog& log) {
     CO_TRY(const auto next, co_await blocking(loop_, work));
     if (next == JsonLog::StepResult::kNumberRawFile) {
       if (std::exchange(numbered, true)) co_return fail(Code::kInternal, "failed to rotate the log file");
+      // These limits only make it number the file: a size other than 0 enables rotation, and up to 1000 files
+      // are kept.
       handle_log_rotation(path(live->record), {1, 1000, false}, OnGap::kKeepOlder);
       continue;
     }
@@ -139,6 +144,7 @@ Task<void> ContainerLogs::convert_loop(LivePtr live) {
     const bool was_active = is_active();
     watch_for_growth(live);
     if (const auto converted = (co_await convert(live)).status; !converted && !should_stop(live)) {
+      // Only the first of consecutive failures is logged.
       if (backoff == 1s)
         log::warn(
             "failed to write the container log; retrying",

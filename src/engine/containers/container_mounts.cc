@@ -138,6 +138,7 @@ Task<Result<>> ContainerMounts::prepare_mount_points(const Container& c, OciInpu
 Task<bool> ContainerMounts::tear_down(const Container& c) {
   if (c.state.root_uid) deps_.namespaces.remove_mapped_root(c.id);
   for (const auto& mount : c.mounts) {
+    // Despite its name, unmount_shm() here removes the bind mount of the subpath.
     if (!mount.subpath.empty()) deps_.layers.unmount_shm(deps_.paths.mount_source(c, mount));
     if (mount.type == "volume") co_await release_volume(c, mount);
     if (mount.type != "image") continue;

@@ -83,6 +83,7 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
     CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, index++, missing_routes));
     const Network* network = networks.find(name).value_or(nullptr);
     if (!network) continue;
+    // The last argument selects IPv6. On the ingress network, the mesh provides the IPv4 default route.
     if (!default_gateway_of(*network, endpoint, false).empty() || network->ingress)
       missing_routes.ipv4 = false;
     if (!default_gateway_of(*network, endpoint, true).empty()) missing_routes.ipv6 = false;
@@ -214,6 +215,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   int index = 0;  // the first free interface number
   while (std::ranges::any_of(draft.networks, [&](const auto& entry) { return entry.second.index == index; }))
     ++index;
+  // The endpoint gets no default route here, because reconcile() sets the routes.
   CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, index, {}));
   draft.networks[name] = endpoint;
 
@@ -244,6 +246,7 @@ Task<Result<>> ContainerNetworking::disconnect(LivePtr live, std::string network
   if (!found && !force && !c.networks.contains(network)) co_return fail(found.error());
   const std::string name = found ? (*found)->name : network;
 
+  // The network "none" has no entry in `networks`, so a flag records that the container has left it.
   if (name == "none" && is_on_none_network(c) && !c.config.network_disabled && !c.managed_by_swarm) {
     const Container before = c;
     CO_TRYV(deps_.records.update(live, [](Container& record) { record.left_none_network = true; }));

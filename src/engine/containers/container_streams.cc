@@ -14,6 +14,7 @@ Task<Result<std::unique_ptr<AttachStream>>> ContainerStreams::attach(LivePtr liv
       std::erase(live->pending_attaches, pending);
       co_return co_await deps_.runtime.attach(deps_.paths.dir(live->record), want_stdin);
     }
+    // The timeout lets the loop poll `is_cancelled`.
     co_await live->changed.wait(deps_.loop, 1s);
     if (is_cancelled && is_cancelled()) break;
   }

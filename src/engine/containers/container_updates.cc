@@ -64,6 +64,7 @@ Task<Result<HostConfig>> ContainerUpdates::apply_limits(LivePtr live, const Upda
 
   // The OCI format cannot express the removal of a limit, so those are listed separately.
   Runtime::Update update{.id = c.id, .bundle = deps_.paths.dir(c), .cgroup = cgroup_of(c)};
+  // A PID limit of 0 or less and a negative CPU quota remove the limit. An unset PID limit changes nothing.
   update.no_pids_limit = request.limits.pids_limit.value_or(1) <= 0;
   update.no_cpu_quota = request.limits.cpu_quota < 0;
   update.removed_device_limits = removed_device_limits(c.host.blkio, host.blkio, old_devices);

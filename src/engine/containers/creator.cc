@@ -94,6 +94,7 @@ void ContainerCreator::fill_host_defaults(HostConfig& host) {
   if (masked_paths_.empty()) masked_paths_ = host_masked_paths(deps_.files, "/sys/devices/system/cpu");
   if (!host.privileged && !host.masked_paths) host.masked_paths = masked_paths_;
   if (!host.privileged && !host.readonly_paths) host.readonly_paths = default_readonly_paths();
+  // A PID limit of 0 or less means none. The swap limit includes the memory, and defaults to twice its limit.
   if (host.pids_limit.value_or(1) <= 0) host.pids_limit.reset();
   if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
 }
@@ -115,6 +116,7 @@ Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, E
     const Network* network = networks.find(name).value_or(nullptr);
     if (!network) {
       if (networks.is_disabled(name)) {
+        // The default bridge's restrictions apply even while it is disabled.
         Network disabled;
         disabled.name = name;
         TRYV(check_endpoint_on(disabled, endpoint));
@@ -127,6 +129,7 @@ Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, E
       if (network->name == mode) continue;
       return fail(Code::kForbidden, "container cannot be connected to network " + network->name);
     }
+    // The endpoint has no interface until the start.
     endpoint.index = -1;
     endpoint.network_id = network->id;
     c.networks[network->name] = std::move(endpoint);
@@ -141,6 +144,7 @@ void ContainerCreator::choose_hostname(Container& c) {
   c.hostname = c.config.hostname;
 }
 
+// Creates the volumes and the directory of `c`, and writes its record. After a failure, call roll_back().
 Task<Result<LivePtr>> ContainerCreator::store(Container& c, const ConmonKind& kind) {
   CO_TRYV(deps_.namespaces.resolve_references(c.host));
   CO_TRYV(deps_.links.resolve(c));

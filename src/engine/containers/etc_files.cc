@@ -20,6 +20,7 @@ ResolverMode resolver_of(const Container& c, const Networks& networks) {
 static constexpr const char* kGeneratedSuffix = ".generated";
 static constexpr size_t kMaxHostsBytes = 64 << 20;  // blocklists have tens of megabytes
 
+// Returns the first lines of /etc/hosts: the host's own file on the host network, or else Docker's defaults.
 static std::string builtin_hosts(HostFiles& files, const Container& c) {
   if (c.host.network_mode == "host")
     if (auto text = files.read_file("/etc/hosts", 1 << 20); text && !text->empty())
@@ -107,6 +108,8 @@ Result<> EtcFiles::create(const Container& c) {
   return write_in_place(c, dir + "/hostname", hostname);
 }
 
+// Applies the difference between the previous and the new generated text to the file, which preserves the
+// container's own edits.
 Result<> EtcFiles::update_hosts(const Container& c, const Container& stored) {
   HostFiles& files = deps_.files;
   const std::string path = deps_.paths.dir(c) + "/hosts";

@@ -11,6 +11,7 @@ namespace panal {
 
 static constexpr size_t kMaxExecsPerContainer = 4096;
 static constexpr size_t kMaxProbeOutputBytes = 4096;
+// An exec whose exit code cannot be read counts as killed by SIGKILL (128 + 9).
 static constexpr int kUnknownExitCode = 137;
 
 // Docker's events have a space after the program even if it has no arguments.
@@ -169,6 +170,7 @@ static Task<std::string> read_probe_output(std::shared_ptr<RunningExec> process)
 Task<Result<Execs::ProbeResult>> Execs::run_probe(LivePtr live, ExecConfig config, Duration timeout) {
   CO_TRY(const ExecPtr exec, create(live, std::move(config), {.out = true, .err = true}));
   exec->is_health_check = true;
+  // The probe is not detached, because its output is part of the result.
   const auto process = co_await start(exec, false);
   if (!process) {
     forget(*live, exec->id);

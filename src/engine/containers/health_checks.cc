@@ -23,6 +23,7 @@ Task<HealthResult> HealthChecks::probe(LivePtr live) {
   result.start = loop_.wall_now();
   const auto outcome = co_await execs_.run_probe(live, std::move(config), health_check_timeout(live->record));
   result.end = loop_.wall_now();
+  // As in Docker, -1 means that the probe could not run or has timed out.
   result.exit_code = outcome ? outcome->exit_code : -1;
   result.output = outcome ? outcome->output : outcome.error().message;
   co_return result;

@@ -24,6 +24,8 @@ constexpr Attributes kMtabLink{S_IFLNK | 0777};
 
 constexpr auto kNoFollow = HostFiles::Symlink::kNoFollow;
 
+// Returns the mode and owner of the directory or symlink at `path` in the topmost layer that has the path. If
+// it is missing or is another kind of file, the result is the default directory.
 Attributes attributes_in_image(HostFiles& files, const std::vector<std::string>& layers,
                                const std::string& path) {
   for (auto layer = layers.rbegin(); layer != layers.rend(); ++layer) {
@@ -40,6 +42,7 @@ Result<> ensure_entry(HostFiles& files, const std::string& path, const Attribute
   const auto info = files.stat(path, kNoFollow);
   if (info && info->mode == wanted.mode && info->uid == wanted.uid && info->gid == wanted.gid) return {};
   if (S_ISLNK(wanted.mode)) {
+    // The only symlink in the layer is /etc/mtab.
     if (!info) TRYV(files.symlink("/proc/mounts", path));
     return files.chown(path, wanted.uid, wanted.gid, kNoFollow);
   }
@@ -82,6 +85,7 @@ Result<> link_init_layer(HostFiles& files, const std::string& store,
   TRYV(files.make_dirs(rootfs, 0755));
   const std::string link = init_layer_link(rootfs);
   const std::string target = std::filesystem::path(layer).lexically_relative(rootfs);
+  // kConflict means that an earlier start has created the link.
   const auto linked = files.symlink(target, link);
   if (linked) remove_old_mount_points(files, rootfs + "/diff");
   return linked || linked.error().code == Code::kConflict ? Result<>{} : linked;

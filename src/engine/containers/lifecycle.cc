@@ -81,6 +81,7 @@ Task<Result<int>> Lifecycle::wait(LivePtr live, WaitUntil condition, std::functi
   };
   while (!is_met()) {
     if (is_cancelled && is_cancelled()) co_return fail(Code::kCancelled, "the client disconnected");
+    // A cancellation sends no notification, so it is polled.
     co_await live->changed.wait(deps_.loop, is_cancelled ? std::optional<Duration>(30s) : std::nullopt);
   }
   co_return live->record.state.exit_code;

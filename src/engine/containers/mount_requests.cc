@@ -14,6 +14,7 @@ bool is_within(const std::string& path, const std::string& directory) {
   return path == directory || path.starts_with(directory.ends_with('/') ? directory : directory + "/");
 }
 
+// Returns whether `path` is absolute or leaves its base directory through "..". Symlinks are not resolved.
 static bool escapes_root(const std::string& path) {
   int depth = 0;
   for (const auto& part : split(path, '/')) {
@@ -26,6 +27,8 @@ static bool escapes_root(const std::string& path) {
   return path.starts_with('/');
 }
 
+// Parses a value of -v: "TARGET" for an anonymous volume, or "SOURCE:TARGET[:MODES]", where SOURCE is a host
+// path or a volume name. The SELinux and consistency modes are accepted and have no effect.
 static Result<Mount> parse_bind(const std::string& text) {
   auto parts = split(text, ':');
   if (parts.size() == 1 && parts[0].starts_with('/')) {
@@ -99,6 +102,7 @@ Result<std::vector<MountRequest>> mount_requests(const Container& c) {
     Mount mount;
     mount.type = "tmpfs";
     mount.target = target;
+    // This field carries the option string of --tmpfs to MountResolver.
     mount.consistency = options;
     out.push_back({std::move(mount)});
   }
@@ -153,6 +157,7 @@ static Result<> check_volume(const Mount& mount) {
 static Result<> check_tmpfs(const Mount& mount) {
   const std::string prefix = invalid_mount_prefix(mount);
   if (!mount.source.empty()) return fail(Code::kInvalid, prefix + "field Source must not be specified");
+  // An option is [name] or [name, value].
   for (const auto& option : mount.tmpfs_options)
     if (option.empty() || option.size() > 2)
       return fail(Code::kInvalid, prefix + "invalid option array length");

@@ -18,6 +18,7 @@ struct Lineage {
 Lineage lineage_of(HostFiles& files, int pid) {
   const std::string stat = files.read_file("/proc/" + std::to_string(pid) + "/stat", 4096).value_or("");
   const auto fields = split(stat.substr(stat.rfind(')') + 1), ' ');
+  // The text after ")" begins with a space, so field 0 is empty.
   if (fields.size() < 5) return {};
   return {parse_int(fields[2]).value_or(0), parse_int(fields[4]).value_or(0)};
 }

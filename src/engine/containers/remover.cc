@@ -97,6 +97,7 @@ Task<void> ContainerRemover::remove_orphans() {
   for (const auto& id : deps_.files.list_dir(deps_.settings.containers_dir)) {
     const bool in_use =
         deps_.records.get(id) || deleting_.contains(id) || deps_.conmon_pool.has_idle_conmon(id);
+    // Only a name with the length of a container ID can be a container's directory.
     if (id.size() == 64 && !in_use) (void)co_await remove_files(id);
   }
   co_await deps_.images.collect_garbage();

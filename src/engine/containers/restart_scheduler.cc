@@ -39,6 +39,7 @@ void RestartScheduler::on_started(const Container& started) {
 // the start then fails and is retried.
 Task<void> RestartScheduler::restart_when_ready(LivePtr live) {
   using lifecycle::State;
+  // This waits until no caller of suspend() holds the lock.
   (co_await suspension_.lock(loop_)).release();
   const MonoTime deadline = loop_.now() + kDependencyTimeout;
   for (const auto& reference : start_dependencies(live->record)) {

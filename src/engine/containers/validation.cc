@@ -197,6 +197,7 @@ Result<> normalize_endpoint(Endpoint& endpoint) {
 }
 
 Result<> check_endpoint_on(const Network& network, const Endpoint& endpoint) {
+  // Only host and none have no pools, so this condition matches the user-defined networks.
   if (network.name != "bridge" && !network.pools.empty()) return {};
   if (!endpoint.ipam.ipv4_address.empty() || !endpoint.ipam.ipv6_address.empty())
     return fail(Code::kInvalid, "user specified IP address is supported on user defined networks only");

@@ -49,6 +49,7 @@ static bool is_on_same_disk(const std::string& path, const std::string& other) {
 Task<std::optional<std::string>> DiskUsage::warning() {
   const auto space = disk_space(deps_.data_root);
   if (!space || !is_almost_full(*space)) co_return std::nullopt;
+  // A measurement is reused until the disk usage changes by more than 1% or it expires.
   const bool changed = std::llabs(space->used_bytes - measured_used_bytes_) > space->used_bytes / 100;
   if (!measuring_ && (changed || deps_.loop.now() - measured_at_ > kMeasurementLifetime)) {
     measuring_ = true;

@@ -28,6 +28,7 @@ class ChunkPipe {
     closed_ = true;
     changed_.notify(loop_);
   }
+  // The consumer calls this to make pending and later writes fail.
   void abandon() {
     abandoned_ = true;
     changed_.notify(loop_);
@@ -180,6 +181,7 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
       options.created_by = std::move(step.created_by);
       options.build_key = std::move(step.key);
     }
+    // The last field marks a history entry that has no layer.
     input.entry = {rfc3339(options.created.value_or(loop_.wall_now())), options.created_by, draft.author,
                    options.comment, !layer && !options.layer_in_chain};
     CO_TRY(Image image, make_image(make_commit_config(std::move(input)), blobs));

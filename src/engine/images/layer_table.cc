@@ -98,6 +98,7 @@ Task<Result<LayerTable::Staged>> LayerTable::stage(Source source, std::string bl
            co_await files_.unpack(stored.blob.file, stored.blob.digest, BlobVerification::kSkip, number, {}));
   }
   const std::string& diff_id = stored.unpacked.diff_id;
+  // The OCI image spec defines a chain ID as the digest of the parent's chain ID, a space and the diff ID.
   const std::string chain_id =
       parent_chain_id.empty() ? diff_id : files_.sha256(parent_chain_id + " " + diff_id);
   Layer record{chain_id, diff_id, stored.blob.digest, number, stored.unpacked.size_bytes, sync_.boot_id()};

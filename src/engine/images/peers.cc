@@ -75,6 +75,8 @@ Task<Result<>> ImagePeers::authorize_image(Peer peer, std::string image_id) {
   co_return Result<>{};
 }
 
+// A worker may fetch a blob if it may fetch any image that contains it. Images with a cached authorization
+// are tried first.
 Task<Result<>> ImagePeers::authorize_blob(Peer peer, std::string digest) {
   if (peer.role == "manager") co_return Result<>{};
   std::vector<std::string> images;
@@ -103,6 +105,7 @@ Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) 
     if (!layers_.has_blob(digest)) co_return fail(Code::kNotFound, "blob " + digest + " no longer exists");
   FindImageResponse response{image->manifest, image->config_json, image->index, !image->repo_digests.empty(),
                              image->pushed_manifest};
+  // The time is at least 1, because 0 marks a copy.
   if (!image->from_peer) response.tagged = std::max<int64_t>(tag_time(*image).time_since_epoch() / 1s, 1);
   co_return encode_json(response);
 }
@@ -147,6 +150,7 @@ std::string ImagePeers::warning_for(const std::string& reference) const {
   return it == worker_warnings_.end() ? "" : it->second;
 }
 
+// An image config that cannot be parsed or names no architecture counts as compatible.
 static bool is_compatible_with_host(const std::string& config) {
   const auto json = parse_json(config);
   if (!json || !json->is_object()) return true;
@@ -283,6 +287,7 @@ static bool has_newer_build(const Images& images, const ImageRef& tag, const Ima
   return incoming && tag_time(**local) > parse_rfc3339(incoming->created).value_or(WallTime{});
 }
 
+// Downloads the image from the peer in `found`, adds it to the store and returns its ID.
 Task<Result<std::string>> ImagePeers::fetch(ImageRef ref, Location found,
                                             std::shared_ptr<CancelToken> cancel) {
   CO_TRYV(verify_digest(ref, found));
@@ -342,9 +347,11 @@ Task<Result<std::string>> ImagePeers::ensure(std::string reference, RegistryFetc
   co_return id;
 }
 
+// Implements the lookup order that ensure() describes.
 Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetch from_registry,
                                              std::shared_ptr<CancelToken> cancel) {
   const auto local = images_.find_content(reference);
+  // A local copy is replaced if the tag now refers to another image on a manager.
   if (local && is_copy_of_tag(reference, **local)) {
     const std::string copy = (*local)->id;
     auto original = co_await find(reference, PeerScope::kManagers);
@@ -354,6 +361,7 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetc
   }
   if (local && !(from_registry && may_be_outdated(reference, **local))) co_return (*local)->id;
   CO_TRY(const ImageRef ref, parse_tagged_reference(reference));
+  // The local image came from a registry, where its tag may have moved.
   if (local) {
     const std::string local_id = (*local)->id;
     auto newest = co_await from_registry();
@@ -366,6 +374,8 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetc
   auto found = co_await find(reference, by_tag ? PeerScope::kManagers : PeerScope::kAll);
   if (found && found->from_registry && !found->is_compatible)  // the registry may have this platform
     found = fail(Code::kNotFound, "No such image: " + ref.familiar() + " for " + host_platform().text());
+  // For a tag, the registry goes before a peer whose image may be outdated or is for another platform.
+  // `pulled` keeps the result, so that the registry is tried only once.
   std::optional<Result<std::string>> pulled;
   if (found && (found->from_registry || !found->is_compatible) && by_tag && from_registry) {
     pulled = co_await from_registry();

@@ -29,7 +29,7 @@ struct ImagePuller::Job {
   Event changed;
   Result<> result;
   std::string id;
-  bool newer = true;
+  bool newer = true;  // false if the reference already named this image
 
   bool is_active() const { return result && !cancel->is_cancelled(); }
   // Records the first error and stops the other layers.
@@ -102,6 +102,7 @@ Task<Result<std::string>> ImagePuller::fetch_config(RegistrySession& session,
   co_return co_await client_.fetch_config(session, manifest_info.config_digest, manifest_info.config_size);
 }
 
+// Follows the reference through any indexes to the manifest for the job's platform, and stores it in `job`.
 Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job) {
   const std::string reference = job.reference();
   auto top = co_await fetch_manifest(session, reference);
@@ -138,6 +139,8 @@ Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job)
   co_return Result<>{};
 }
 
+// Pulls the image from one endpoint: resolves the manifest, downloads the config and the layers, and adds the
+// image to the store. After a failure, it removes the data that nothing else uses.
 Task<Result<>> ImagePuller::fetch(RegistrySession& session, Job& job) {
   session.on_status = [&job](const std::string& status) { job.report_status(job.reference(), status); };
   CO_TRYV(co_await resolve_manifest(session, job));
@@ -296,14 +299,15 @@ Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& 
         .url = session.url("/blobs/" + digest), .save_file = file, .resume = true, .limit_bytes = size};
     request.progress = [&job, id, size](int64_t bytes) { job.report_status(id, "Downloading", bytes, size); };
     log::debug("downloading a layer", {{"digest", digest}, {"offset", size_before}, {"size", size}});
+    // The client makes one attempt, because this loop does the retries.
     auto response = co_await client_.call(session, request, 1);
     if (response && (response->status == 200 || response->status == 206)) {
       job.report_status(id, "Verifying Checksum");
       if (response->digest == digest) co_return layers_.adopt_blob(file, digest);
       if (size_before == 0)
         co_return fail(Code::kInvalid, "filesystem layer verification failed for digest " + digest);
-      ::unlink(file.c_str());  // the resumed data may belong to another file
-    } else if (response && response->status == 416) {
+      ::unlink(file.c_str());                          // the resumed data may belong to another file
+    } else if (response && response->status == 416) {  // the resume offset is past the blob's end
       ::unlink(file.c_str());
     } else if (response && response->status < 500 && response->status != 429) {
       co_return fail(response_error(*response, request.method, request.url));
@@ -336,6 +340,7 @@ Task<Result<>> ImagePuller::run(Job& job) {
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return fetch(session, job);
   };
+  // The argument `false` requests pull access, for which mirrors are tried, too.
   CO_TRYV(co_await client_.try_endpoints(job.ref, false, job.options.auth, job.options.cancel, work));
   job.report_status("", "Digest: " + job.top.digest);
   events_.publish("image", "pull", job.ref.familiar(), {{"name", job.ref.familiar_name()}});

@@ -39,6 +39,8 @@ std::map<std::string, std::string> ImagePusher::mount_sources(const ImageRef& re
   return out;
 }
 
+// Fills in `job.uploads`: for each layer, its file, whether to compress it, and a repository to mount it
+// from.
 Result<> ImagePusher::prepare(Job& job) const {
   const auto sources = mount_sources(job.ref);
   for (const auto& layer : job.content.layers) {
@@ -69,6 +71,7 @@ Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
         !upload.mount_from.empty() && std::ranges::find(session.scopes, scope) == session.scopes.end())
       session.scopes.push_back(scope);
   for (;;) {
+    // The probe asks for the empty blob. Both 200 and 404 show that the registry has accepted the request.
     HttpClientRequest probe{.method = "HEAD", .url = session.url("/blobs/" + layers_.sha256(""))};
     auto response = co_await client_.call(session, probe);
     if (response && response->status >= 500) {

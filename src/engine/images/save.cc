@@ -17,6 +17,8 @@ class ImageArchive {
  public:
   ImageArchive(LayerStore& layers, std::string dir) : layers_(layers), dir_(std::move(dir)) {}
 
+  // Lists one entry in both manifest.json and index.json. Several `images` are the platforms of one image,
+  // and get an index of their own.
   Result<> add(const std::vector<const Image*>& images, const ImageArchiveEntry& entry) {
     const std::set<std::string>& tags = entry.tags;
     has_index_ |= images.size() > 1;
@@ -51,6 +53,7 @@ class ImageArchive {
     return {};
   }
 
+  // Writes the top-level documents and returns all files of the archive. Call it once, after the last add().
   Result<std::vector<ArchiveFile>> files() {
     // Docker's format cannot represent several platforms.
     if (!has_index_) TRYV(add_document("manifest.json", dump(docker_manifests_)));
@@ -73,6 +76,7 @@ class ImageArchive {
       TRYV(add_document("blobs/sha256/" + digest.substr(7), text));
     return make_index_entry(text, digest, platform_of(image));
   }
+  // Adds a blob of the content store unless it is already included, and returns its path in the archive.
   std::string add_blob(const std::string& digest) {
     const std::string path = "blobs/sha256/" + digest.substr(7);
     if (blobs_.insert(digest).second) files_.push_back({path, "", layers_.blob_path(digest), digest, 0});

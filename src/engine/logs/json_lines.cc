@@ -7,6 +7,7 @@
 
 namespace panal {
 
+// A line is "TIMESTAMP STREAM TAG TEXT". The tag is F if the text ends a line, and P if it is partial.
 std::optional<RawLine> split_log_line(std::string_view line) {
   const size_t first_space = line.find(' ');
   if (first_space == std::string_view::npos) return std::nullopt;
@@ -37,6 +38,7 @@ Timestamp TimestampConverter::to_utc(std::string_view local) {
     local_ = seconds;
     local_ += local.substr(zone);
   }
+  // Like Go's RFC3339Nano, the fraction has at most nine digits and no trailing zeros.
   std::string_view fraction = local.substr(kSecondsLength, std::min<size_t>(zone - kSecondsLength, 10));
   while (!fraction.empty() && (fraction.back() == '0' || fraction.back() == '.')) fraction.remove_suffix(1);
   Timestamp out;
@@ -95,6 +97,7 @@ void append_escaped(std::string& out, std::string_view text) {
   }
 }
 
+// Returns the UTF-16 code unit of the "\uXXXX" escape at `at`, or nullopt if there is none.
 std::optional<unsigned> parse_unicode_escape(std::string_view text, size_t at) {
   if (at + 6 > text.size() || text[at] != '\\' || text[at + 1] != 'u') return std::nullopt;
   unsigned out = 0;
@@ -128,11 +131,13 @@ bool parse_string(std::string_view line, size_t& at, std::string& out) {
     auto unit = parse_unicode_escape(line, end);
     if (!unit) return false;
     at = end + 6;
+    // A high surrogate and a following low surrogate encode one code point.
     const auto next = *unit >= 0xd800 && *unit < 0xdc00 ? parse_unicode_escape(line, at) : std::nullopt;
     if (next && *next >= 0xdc00 && *next < 0xe000) {
       unit = 0x10000 + ((*unit - 0xd800) << 10) + (*next - 0xdc00);
       at += 6;
     }
+    // A lone \udcNN stands for the invalid byte 0xNN; see json_lines.h.
     if (*unit >= 0xdc80 && *unit < 0xdd00)
       out += static_cast<char>(*unit - 0xdc00);
     else

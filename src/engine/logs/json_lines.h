@@ -16,8 +16,8 @@ namespace panal {
 // The unparsed fields of a line in conmon's log.
 struct RawLine {
   std::string_view timestamp, text;  // `text` has no newline
-  int stream = 1;
-  bool complete = true;  // the process wrote a newline
+  int stream = 1;                    // 1 is stdout, 2 is stderr
+  bool complete = true;              // the process wrote a newline
 };
 std::optional<RawLine> split_log_line(std::string_view line);
 

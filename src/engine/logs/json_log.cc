@@ -119,6 +119,8 @@ Result<> JsonLog::save_checkpoint(const Checkpoint& checkpoint) {
   return {};
 }
 
+// Reads the five numbers and the boot ID that save_checkpoint() wrote. A checkpoint that is malformed or from
+// an earlier boot may not match the files, so the timestamps decide instead. `file` is the JSON file.
 Result<> JsonLog::load_checkpoint(int file) {
   const auto fields = split(std::string(trim(read_file(checkpoint_path_, 4096).value_or(""))), ' ');
   std::vector<size_t> numbers;
@@ -221,6 +223,8 @@ Result<JsonLog::StepResult> JsonLog::step(const std::string& attributes, bool ex
   }
 }
 
+// `text` is the open raw file `from`, and `file` is the JSON file. `last` means that `from` is the newest raw
+// file.
 Result<JsonLog::StepResult> JsonLog::convert_batch(const LogSegment& from, int text, int file,
                                                    const std::string& attributes, bool last, bool exited) {
   TRY(Batch batch, read_batch(text, attributes, last, exited));
@@ -231,6 +235,8 @@ Result<JsonLog::StepResult> JsonLog::convert_batch(const LogSegment& from, int t
   return batch.reached_end ? StepResult::kDone : StepResult::kMore;
 }
 
+// Converts the raw data after the checkpoint to JSON lines in memory, and computes the next checkpoint.
+// `text` is the raw file, and `last` means that it is the newest one.
 Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attributes, bool last, bool exited) {
   const Checkpoint& checkpoint = *checkpoint_;
   const size_t batch_bytes =
@@ -264,6 +270,8 @@ Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attribut
   if (at == 0 && (!out.reached_end || !last)) at = block.size();  // skips data that conmon did not write
   const size_t reached = checkpoint.offset + at;
   out.next = checkpoint;
+  // The flush position is saved before the lines are written, so that a repeated step splits them at the same
+  // place.
   if (last && exited && out.reached_end && joiner.resume_point()) {
     out.next.flush_offset = reached;
     TRYV(save_checkpoint(out.next));
@@ -273,6 +281,7 @@ Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attribut
   out.next.offset = mark.offset;
   out.next.emitted = mark.emitted + (out.reached_end ? 0 : to_skip);
   if (reached >= out.next.flush_offset) out.next.flush_offset = 0;
+  // The lines that are still unfinished go to readers only, not to the file.
   into = &out.pending_lines;
   joiner.flush();
   return out;

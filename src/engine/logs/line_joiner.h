@@ -16,7 +16,7 @@ class LineJoiner {
  public:
   static constexpr size_t kMaxLineBytes = 16 << 10;  // longer lines are split, as in Docker
   struct Line {
-    int stream = 1;
+    int stream = 1;  // 1 is stdout, 2 is stderr
     Time time;
     std::string_view text;  // without the newline
     bool newline = true;

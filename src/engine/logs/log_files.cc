@@ -25,6 +25,7 @@ Inode inode_of(const struct stat& s) { return {s.st_dev, s.st_ino}; }
 std::string numbered(const std::string& path, uint64_t number) { return path + "." + std::to_string(number); }
 std::string file_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
+// Replaces `path` with a relative symlink to `target`, which is in the same directory.
 Result<> link_to(const std::string& path, const std::string& target) {
   ::unlink(path.c_str());
   if (::symlink(file_name(target).c_str(), path.c_str()) != 0) return fail(sys_error(errno, "symlink", path));
@@ -52,6 +53,8 @@ void remove_files_named(const std::string& dir, const std::string& prefix) {
     if (name.starts_with(prefix)) ::unlink((dir + "/" + name).c_str());
 }
 
+// Makes a legacy file also available under its current name: a symlink is recreated, and any other file gets
+// a hard link.
 Result<> link_under_current_name(const std::string& dir, const std::string& legacy) {
   const auto renamed = [&](const std::string& name) {
     return dir + "/" + kName + name.substr(kLegacyName.size());
@@ -144,6 +147,7 @@ Result<> prepare_log(const std::string& path, const LogLimits& limits) {
 void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap on_gap) {
   // A conmon that an earlier release started may rotate even though there is no limit.
   if (limits.max_size_bytes == 0 && numbered_files(path).empty()) return;
+  // conmon may rotate again while this runs, so the steps are repeated a limited number of times.
   for (int attempt = 0; attempt < 8; ++attempt) {
     auto all = log_segments(path);
     if (all.empty() || !all.back().active) return;

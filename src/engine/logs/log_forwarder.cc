@@ -29,6 +29,7 @@ LogForwarder::Encoder fluentd_encoder(const Container& c) {
     const std::string id = short_id + "-" +
                            std::to_string(entry.time.time_since_epoch().count() % 1'000'000'000) + "-" +
                            std::to_string(++count % 10'000'000);
+    // Each stream has its own unfinished line, whose parts share the ID of the first one.
     auto& partial = partials[entry.is_stderr];
     if (entry.partial && !partial) partial = PartialMessage{id, 0, false};
     if (partial) {
@@ -74,6 +75,8 @@ LogForwarder::LogForwarder(Loop& loop, const Container& container, Options optio
       }) {}
 
 Task<void> LogForwarder::open() {
+  // The checkpoint is "FILE_NUMBER OFFSET SENT", where SENT counts the entries after the offset that were
+  // already sent. Without a valid one, the log is sent from its beginning.
   const auto fields = split(std::string(trim(read_file(options_.checkpoint_path, 64).value_or(""))), ' ');
   std::vector<size_t> numbers;
   for (const auto& field : fields)
@@ -153,6 +156,8 @@ Task<Result<>> LogForwarder::try_to_send(const Message& message) {
   co_return Result<>{};
 }
 
+// Retries with exponential backoff, and drops the message after `max_retries`. Only the first failure of an
+// outage is logged.
 Task<void> LogForwarder::send(const Message& message) {
   if (message.packets.empty()) co_return;
   Duration delay = target_.retry_delay;

@@ -20,6 +20,7 @@ std::optional<LogLine> parse_log_line(std::string_view line) {
   return out;
 }
 
+// Appends the next block of the open file to the buffer. Returns false at its current end.
 bool LogReader::fill() {
   if (!fd_) return false;
   buffer_.erase(0, consumed_);
@@ -63,6 +64,7 @@ Task<bool> LogReader::advance(Loop& loop) {
   struct stat active_file{};
   if (fd_ && inode_ != 0 && ::stat(path_.c_str(), &active_file) == 0 && active_file.st_ino == inode_)
     co_return false;  // it is still the active file
+  // A listed file may be compressed or deleted before it is opened, so the listing is retried.
   for (int attempt = 0; attempt < 4; ++attempt) {
     const auto all = list_segments_();
     const auto after = std::ranges::find_if(all, [&](const LogSegment& s) {

@@ -59,6 +59,7 @@ Result<AddressAllocator::Allocation> AddressAllocator::allocate(const Network& n
     if (match == choices.end())
       return fail(Code::kInvalid, "invalid config for network " + network.name +
                                       ": no configured subnet contains IP address " + requested);
+    // On an overlay network, the leader has allocated the address.
     if (network.driver != "overlay" && used.contains(*ip))
       return fail(Code::kForbidden, "Address already in use");
     return Allocation{*ip, match->pool};
@@ -94,6 +95,7 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
   clear_addresses(endpoint);
 
   Ip4 mac_suffix = 0;  // The low 32 bits of the endpoint's first address.
+  // The boolean argument of pool_of() and allocate() selects IPv6.
   if (pool_of(network, false) || !requested.empty()) {
     TRY(const Allocation ipv4, allocate(network, false, requested, endpoint.previous_address));
     mac_suffix = static_cast<Ip4>(ipv4.address.value);

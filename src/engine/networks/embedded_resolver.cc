@@ -59,6 +59,7 @@ Task<std::vector<std::string>> EmbeddedResolver::filter_refusing(std::string con
   co_return accepting.empty() ? addresses : accepting;
 }
 
+// Returns the addresses of the local members called NAME or NAME.NETWORK, or nullopt if there are none.
 static std::optional<std::vector<std::string>> resolve_member(const Network& network,
                                                               const NetworkRegistry::Members& members,
                                                               const NameQuery& query) {

@@ -8,6 +8,7 @@ namespace panal {
 
 Result<> HostInterfaces::choose_parent(Network& network) const {
   TRY(const ParentOptions options, parse_parent_options(network.driver, network.options));
+  // `bridge` holds the parent's name. Without a parent, the network gets a dummy interface, as in Docker.
   network.bridge = options.parent.empty() ? "dm-" + network.id.substr(0, 12) : options.parent;
   network.interface_preexists = kernel_.interface_exists(network.bridge);
   for (const auto& [id, other] : registry_.all()) {
@@ -91,6 +92,7 @@ Task<Result<>> HostInterfaces::ensure(const Network& network) {
   if (!uses_parent_interface(network.driver) || kernel_.interface_exists(network.bridge))
     co_return Result<>{};
   if (parent_options_of(network).parent.empty()) co_return co_await kernel_.ensure_dummy(network.bridge);
+  // A missing parent can be created only if its name denotes a VLAN, such as "eth0.10".
   CO_TRY(const VlanName vlan, parse_vlan_name(network.bridge));
   co_return co_await kernel_.ensure_vlan(network.bridge, vlan.parent, vlan.id);
 }

@@ -16,6 +16,7 @@ static bool is_loopback(std::string_view address) {
 // A line looks like "0: 00000000:0BB8 00000000:0000 0A ...": a number, the local and remote address in hex,
 // and the state.
 std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope, SocketState state) {
+  // The states are TCP_LISTEN (0A) and TCP_CLOSE (07), which an unconnected UDP socket has.
   const std::string_view wanted = state == SocketState::kListening ? "0A" : "07";
   std::set<uint16_t> out;
   for (const auto& line : split(table, '\n')) {

@@ -107,6 +107,7 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
     plan.bridge = "br0";
     plan.bridge_ns = deps_.paths.overlay(network.id);
     plan.mtu = parse_overlay_options(network.options).value_or(OverlayOptions{}).mtu;
+    // The network's other IPv4 subnets are on the same link, so they need no gateway.
     const auto address = parse_ip(endpoint.ip_address);
     for (const auto& pool : network.pools)
       if (const auto subnet = parse_subnet(pool.subnet);
@@ -149,6 +150,7 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   const std::string ns = deps_.paths.container(container.id);
   Result<> result;
   if (network.ingress) {
+    // The host-side name is that of a veth with "t-" in place of "veth".
     result = co_await deps_.kernel.attach_mesh(ns, "t-" + host_interface_name(container, index).substr(4),
                                                interface_name(network, endpoint, index), endpoint.ip_address);
   } else {

@@ -45,6 +45,7 @@ Result<IpamPool> SubnetAllocator::choose_subnet(IpamPool pool, bool ipv6, bool n
     auto found = find_free_subnet(pools_, ipv6, used);
     // A random unique local prefix (RFC 4193).
     for (int attempt = 0; ipv6 && !found && attempt < 16; ++attempt) {
+      // The /64 consists of 0xfd, a random 40-bit global ID and the subnet ID 0.
       IpSubnet random{{true, 0xfd}, 64};
       for (const char c : entropy_.bytes(5))
         random.base.value = random.base.value << 8 | static_cast<uint8_t>(c);
@@ -67,6 +68,7 @@ Result<IpamPool> SubnetAllocator::choose_subnet(IpamPool pool, bool ipv6, bool n
 }
 
 Result<> SubnetAllocator::choose_subnets(Network& network) const {
+  // In both arrays, index 0 is IPv4 and index 1 is IPv6.
   std::vector<IpamPool> requested[2];
   for (const auto& pool : network.pools) requested[is_ipv6(pool)].push_back(pool);
   const bool enabled[2] = {network.enable_ipv4, network.enable_ipv6};

@@ -40,6 +40,7 @@ class Volumes {
                                      std::map<std::string, std::string> labels,
                                      std::map<std::string, std::string> options, bool& created,
                                      std::string container_id = {});
+  // Deletes the volume and its data without checking for users. With `force`, a missing volume is no error.
   Task<Result<>> remove(std::string name, bool force);
   // Waits until the set of volumes would survive a power loss.
   Task<Result<>> sync() { return db_.wait_synced(db_.begin_sync()); }

@@ -86,6 +86,7 @@ static bool should_retry(const HttpClientRequest& call, const HttpResponse& resp
   if (const auto delay = retry_after(response, now)) return call.method != "HEAD" || *delay <= kMaxRetryDelay;
   if (status != 429) return true;
   const auto remaining = response.headers.find("ratelimit-remaining");
+  // Docker Hub's header has the form "REMAINING;w=WINDOW_SECONDS".
   const bool used_up = remaining != response.headers.end() && remaining->second.starts_with("0;");
   return call.method != "HEAD" && attempt == 1 && !used_up;
 }
@@ -95,6 +96,8 @@ Task<Result<HttpResponse>> RegistryClient::call(RegistrySession& session, HttpCl
   RegistryRequest request(http_, options_, session);
   for (int attempt = 1;; ++attempt) {
     auto response = co_await request.send(call);
+    // A token without the required scope means that access is denied, so the body is replaced with that
+    // error.
     if (response && response->status == 401 &&
         response->headers["www-authenticate"].contains("insufficient_scope"))
       response->body =
@@ -105,6 +108,7 @@ Task<Result<HttpResponse>> RegistryClient::call(RegistrySession& session, HttpCl
 
     const Duration backoff = 500ms * (1 << std::min(attempt, 4));
     CO_TRY(const Duration delay, retry_delay(response, backoff));
+    // The user is told only about a longer delay that the registry has requested.
     if (delay != backoff && session.on_status) session.on_status(retrying_text(delay));
     CO_TRYV(co_await sleep_before_retry(session, delay));
   }

@@ -58,6 +58,7 @@ void RegistryRequest::set_trust(HttpClientRequest& call) const {
   if (!authority.starts_with('.')) call.host_certs_dir = options_.certs_dir + "/" + authority;
 }
 
+// Sends the request and follows its redirects, but does not answer an authentication challenge.
 Task<Result<HttpResponse>> RegistryRequest::exchange(HttpClientRequest call, Credentials credentials) {
   const std::string request_text = describe_request(call.method, call.url);
   const bool to_registry = is_registry(call.url);
@@ -99,6 +100,7 @@ Task<bool> RegistryRequest::may_receive_credentials(std::string url) {
   co_return origin_of(url) == *session_.api_origin;
 }
 
+// Requests a token from the challenge's token service, and returns it as an Authorization header value.
 Task<Result<std::string>> RegistryRequest::fetch_token(Challenge challenge, std::vector<std::string> scopes,
                                                        RegistryAuth auth) {
   CO_TRY(const TokenRequest token_options, make_token_request(challenge, scopes, auth, offline_));

@@ -32,6 +32,7 @@ Task<bool> BlobUploader::try_mount(const BlobUpload& upload, std::string& locati
       .url = add_query(add_query(uploads_url, "mount", upload.blob.digest), "from", upload.mount_from),
       .response_timeout = kMountTimeout};
   auto response = co_await client_.call(session_, std::move(post), 1);
+  // The registry responds with 201 if it has mounted the blob, and with 202 if it has started an upload.
   if (response && response->status == 202 && !response->headers["location"].empty())
     location = resolve_location(response->url, response->headers["location"]);
   co_return response && response->status == 201;
@@ -95,6 +96,7 @@ Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, ProgressCallback o
     if (!sent.digest.empty()) {
       CO_TRY(const bool present, co_await has_blob(sent.digest));
       if (present) {
+        // On a retry, the blob exists because the previous attempt succeeded although it reported an error.
         report_done(attempt == 1 ? "Layer already exists" : "Pushed");
         co_return sent;
       }
