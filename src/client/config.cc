@@ -72,6 +72,7 @@ Headers Config::headers() const {
 
 Result<std::string> normalize_host(const std::string& host, bool tls) {
   std::string trimmed(trim(host));
+  // An empty result lets the caller select the default socket. Port 2376 is Docker's port for TLS.
   if (trimmed.empty()) return tls ? "tcp://localhost:2376" : "";
   const size_t scheme = trimmed.find("://");
   if (scheme == trimmed.npos) return trimmed.starts_with('/') ? "unix://" + trimmed : "tcp://" + trimmed;

@@ -127,6 +127,7 @@ ProcessList ProcessList::decode(const Json& json) {
 }
 
 FileChange FileChange::decode(const Json& json) {
+  // The API encodes a modification as 0, an addition as 1 and a deletion as 2.
   const int64_t kind = int_at(json, {"Kind"});
   FileChange out{.path = string_at(json, {"Path"})};
   if (kind != 0) out.kind = kind == 1 ? Kind::kAdded : Kind::kDeleted;

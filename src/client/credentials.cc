@@ -37,11 +37,13 @@ Result<std::string> run_credential_helper(const std::string& name, const char* v
   return fail(std::move(error));
 }
 
+// Returns the NAME of docker-credential-NAME, or an empty string if config.json holds the credentials.
 std::string find_credential_helper(const Config& config, const std::string& registry) {
   const std::string registry_helper = string_at(config.values(), {"credHelpers", registry});
   return registry_helper.empty() ? config.get_string({"credsStore"}) : registry_helper;
 }
 
+// The field "auth" holds "USER:PASSWORD" in base64, and takes precedence over the separate fields.
 Credentials parse_auth_entry(const Json& entry) {
   Credentials out{string_at(entry, {"username"}), string_at(entry, {"password"}),
                   string_at(entry, {"identitytoken"})};
@@ -101,6 +103,7 @@ Result<Credentials> load_credentials(const Config& config, const std::string& re
   if (!output) return fail(output.error());
   TRY(const Json entry, parse_json(*output));
   const std::string user = string_at(entry, {"Username"}), secret = string_at(entry, {"Secret"});
+  // In the helper protocol, this user name marks the secret as an identity token.
   if (user == "<token>") return Credentials{"", "", secret};
   return Credentials{user, secret, ""};
 }

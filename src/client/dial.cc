@@ -34,6 +34,7 @@ static Result<Fd> dial_tcp(const std::string& name, const std::string& port) {
 
 static Result<Fd> dial_unix(const std::string& path) {
   auto fd = connect_unix(path, SOCK_STREAM);
+  // The caller has a separate message for a socket that the user may not write to.
   if (!fd && ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) != 0 && errno == EACCES)
     fd.error().code = Code::kForbidden;
   return fd;
@@ -77,6 +78,7 @@ static Result<Fd> dial_ssh(const std::string& url) {
   if (target.user.contains(':'))
     return fail(Code::kInvalid,
                 "a plain-text password is not supported in an ssh:// address; use an SSH key");
+  // ssh could mistake a host that starts with a dash for an option.
   if (target.host.empty() || target.host[0] == '-') return fail(Code::kInvalid, "no host specified");
   std::vector<std::string> command = {"ssh"};
   if (!target.user.empty()) command.insert(command.end(), {"-l", target.user});

@@ -37,6 +37,7 @@ Result<> send_chunked(OpenRequest& connection, int input_fd) {
     chunk.reserve(chunk.size() + static_cast<size_t>(n) + 2);
     chunk.append(data, 0, static_cast<size_t>(n)).append("\r\n");
     connection.sent = write_all(connection.fd.get(), chunk);
+    // The empty chunk that was just sent ends the body.
     if (n == 0) break;
   }
   return {};

@@ -12,6 +12,7 @@ ImageReference split_reference(const std::string& text) {
     out.digest = text.substr(at + 1);
     out.repository.resize(at);
   }
+  // A colon before a slash belongs to the registry's port, not to a tag.
   const size_t colon = out.repository.rfind(':');
   if (colon != text.npos && out.repository.find('/', colon) == text.npos) {
     out.tag = out.repository.substr(colon + 1);

@@ -27,6 +27,7 @@ std::string take_openssl_error() {
 Result<SslContextPtr> make_context(const Address& address) {
   SslContextPtr context(LATE(SSL_CTX_new)(LATE(TLS_client_method)()), LATE(SSL_CTX_free));
   LATE(SSL_CTX_ctrl)(context.get(), SSL_CTRL_SET_MIN_PROTO_VERSION, TLS1_2_VERSION, nullptr);
+  // An encrypted key fails to load instead of causing a passphrase prompt.
   LATE(SSL_CTX_set_default_passwd_cb)(context.get(), [](char*, int, int, void*) { return 0; });
   const auto config_error = [](const std::string& what) {
     return fail(Code::kInvalid, what + ": " + take_openssl_error());
@@ -60,6 +61,7 @@ class TlsRelay {
       pollfd poll_fds[] = {
           {socket_.get(), static_cast<short>(POLLIN | (send_blocked_ ? POLLOUT : 0)), 0},
           {local_.get(), static_cast<short>(outgoing_.empty() && !local_closed_ ? POLLIN : 0), 0}};
+      // poll() ignores a negative descriptor. It would otherwise keep reporting the hangup.
       if (local_closed_ && outgoing_.empty()) poll_fds[1].fd = -1;
       ::poll(poll_fds, 2, -1);
     }
@@ -81,6 +83,7 @@ class TlsRelay {
       outgoing_.resize(16384);
       const ssize_t n = ::recv(local_.get(), outgoing_.data(), outgoing_.size(), MSG_DONTWAIT);
       outgoing_.resize(n > 0 ? static_cast<size_t>(n) : 0);
+      // The client has finished writing. The TLS close_notify passes this half-close on to the daemon.
       if (n == 0) {
         local_closed_ = true;
         LATE(SSL_shutdown)(session_.get());
@@ -107,6 +110,7 @@ class TlsRelay {
 Result<Fd> start_tls(Fd socket, const Address& address, const std::string& server_name) {
   TRY(SslContextPtr context, make_context(address));
   SslPtr session(LATE(SSL_new)(context.get()), LATE(SSL_free));
+  // If the name is not an IP address, it is verified as a host name and also sent as SNI.
   if (LATE(X509_VERIFY_PARAM_set1_ip_asc)(LATE(SSL_get0_param)(session.get()), server_name.c_str()) != 1) {
     LATE(X509_VERIFY_PARAM_set1_host)(LATE(SSL_get0_param)(session.get()), server_name.c_str(), 0);
     LATE(SSL_ctrl)(session.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,

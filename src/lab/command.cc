@@ -43,6 +43,7 @@ int report_error(const Error& error) {
   return 1;
 }
 
+// Prints the text and returns 125, the Docker CLI's exit code for a usage error.
 int report_usage(const std::string& text) {
   std::fprintf(stderr, "%s\n", text.c_str());
   return 125;
@@ -126,6 +127,7 @@ Result<ImageSource> host_image_source(const LabState& lab, const GlobalOptions& 
 // Loads the images into one node. The other nodes fetch them from it when a service needs them.
 Result<int> load_images(const LabCommandContext& ctx) {
   TRY(const auto args, parse_lab_flags(ctx.argv, kLoadFlags));
+  // Exactly one of --input and a list of images is required.
   if (args.has("input") != args.positional.empty())
     return report_usage(
         "usage: panal lab load IMAGE...   Copy images from the host's daemon\n       panal lab load -i FILE  "
@@ -255,6 +257,7 @@ const LabCommand* find_lab_command(const std::string& arg) {
   return found == lab_commands().end() ? nullptr : &*found;
 }
 
+// Removes a leading "--name NAME" from `argv` and returns the name, or the default name.
 std::string take_lab_name(Argv& argv) {
   if (argv.size() < 2 || argv[0] != "--name") return "lab";
   const std::string name = argv[1];
@@ -303,6 +306,7 @@ int complete_lab(Argv argv) {
     (void)lab.load();  // A lab that does not exist has no nodes to complete.
     for (const auto& node : lab.nodes()) out.push_back(node.name);
   } else if (command && command->takes_images() && !argv.back().starts_with('-')) {
+    // The completion of `rmi` lists the images of the host's daemon.
     return cli::complete({"rmi", last});
   }
   for (const auto& arg : out)

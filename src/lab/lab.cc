@@ -75,6 +75,7 @@ Result<std::string> Lab::add(const NodeOptions& options) {
   if (!has_switch(state_))
     return fail(Code::kConflict,
                 "the lab has been down since the host restarted; start it with `panal lab up`");
+  // First remove the nodes that an interrupted `add` or `rm` has left behind.
   for (const LabNode& leftover : std::vector(state_.nodes())) {
     if (!leftover.is_unfinished) continue;
     TRYV(swarm_.demote(leftover));

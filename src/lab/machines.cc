@@ -36,6 +36,7 @@ Result<> prepare_namespaces() {
   TRYV(make_dirs(dir, 0755));
   const auto share = [&] { return ::mount("", dir, "none", MS_SHARED | MS_REC, nullptr) == 0; };
   if (share()) return {};
+  // EINVAL means that the directory is not a mount point yet, so it is first bound onto itself.
   if (errno == EINVAL && ::mount(dir, dir, "none", MS_BIND | MS_REC, nullptr) == 0 && share()) return {};
   return fail(sys_error(errno, "mount", dir));
 }
@@ -80,6 +81,7 @@ Result<> enter_namespace(const std::string& path, int type) {
 [[noreturn]] void run_init() {
   ::close_range(3, ~0U, 0);
   for (int fd = 0; fd < 3; ++fd) redirect_to_null(fd);
+  // The process only keeps the node's mount namespace alive. waitpid() fails at once without children.
   ::prctl(PR_SET_NAME, "panal-lab-node");
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   for (;;) {

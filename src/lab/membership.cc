@@ -56,6 +56,7 @@ Result<> LabSwarm::init() const {
               "timed out waiting for all nodes to become ready; use `panal lab logs NODE` to see why");
 }
 
+// A node counts as a manager if it can list the swarm's nodes, because roles can change after the start.
 std::optional<LabNode> LabSwarm::find_other_manager(const LabNode& node) const {
   for (const LabNode& other : state_.nodes())
     if (other.number != node.number && is_reachable(other) && client_for(state_, other).nodes().list())
@@ -64,6 +65,7 @@ std::optional<LabNode> LabSwarm::find_other_manager(const LabNode& node) const {
 }
 
 std::optional<LabNode> LabSwarm::find_reachable_node() const {
+  // An empty node has the number 0, so no node is excluded.
   if (auto manager = find_other_manager({})) return manager;
   const auto fallback =
       std::ranges::find_if(state_.nodes(), [&](const LabNode& node) { return is_reachable(node); });

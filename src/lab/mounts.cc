@@ -31,6 +31,7 @@ Result<> move_mount(const std::string& from, const std::string& to) {
   return fail(sys_error(errno, "mount", to));
 }
 
+// Makes the entry appear at `target`. It copies a symlink and bind-mounts anything else.
 Result<> mirror_entry(const fs::directory_entry& entry, const std::string& target) {
   if (entry.is_symlink()) {
     std::error_code error;
@@ -49,6 +50,7 @@ Result<> mirror_entry(const fs::directory_entry& entry, const std::string& targe
 
 Result<> mount_private_cgroup_view(const std::string& dir) {
   struct statfs fs_info{};
+  // The number is CGROUP2_SUPER_MAGIC, the file system type of cgroup v2.
   const bool hybrid = ::statfs("/sys/fs/cgroup/unified", &fs_info) == 0 && fs_info.f_type == 0x63677270;
   if (!hybrid) return {};
   const std::string view = dir + "/cgroup";

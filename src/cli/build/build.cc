@@ -21,6 +21,7 @@ namespace {
 std::string format_metadata(const BuildResult& build_result) {
   JsonObject out{{"buildx.build.ref", "default/default/" + build_result.ref}};
   for (const auto& [name, value] : build_result.exported) {
+    // The builder sends a descriptor as base64-encoded JSON. The file contains it as an object.
     const auto decoded = name.ends_with(".descriptor") ? base64_decode(value) : std::nullopt;
     const auto json = decoded ? parse_json(*decoded) : Result<Json>(Json(value));
     out[name] = json ? *json : Json(value);
@@ -28,6 +29,7 @@ std::string format_metadata(const BuildResult& build_result) {
   return format_json_indented(out, "  ");
 }
 
+// Returns the image ID (the config digest), or else the manifest digest, or "" if no image was exported.
 std::string find_image_digest(const BuildResult& build_result) {
   for (const char* name : {"containerimage.config.digest", "containerimage.digest"})
     if (const auto found = build_result.exported.find(name); found != build_result.exported.end())
@@ -35,6 +37,7 @@ std::string find_image_digest(const BuildResult& build_result) {
   return "";
 }
 
+// Prints why the build failed and returns the exit code: 130 (128 + SIGINT) if it was cancelled, or else 1.
 int report_failure(const Trace& trace, const BuildResult& build_result, bool full_log) {
   print_failed_step(trace, full_log);
   const SourceLocation& location = build_result.location;
@@ -78,8 +81,10 @@ Result<int> build_with_buildkit(Session& session, client::HijackedConnection con
   TRY(const auto display, make_display(progress_mode, trace));
   TRY(const BuildResult build_result,
       run_build(session.client, std::move(connection), *request, trace, *display));
+  // The plain display has already printed the whole log of the failed step, so only its end is repeated.
   if (build_result.failed)
     return report_failure(trace, build_result, progress_mode != "plain" && ::isatty(2));
+  // The builder has written only the blobs of a local cache export. The client tags its manifest.
   if (const auto cache = build_result.exported.find("cache.manifest"); cache != build_result.exported.end())
     for (const auto& [dir, tag] : request->cache_tags) TRYV(ContentStore(dir).tag(cache->second, tag));
   TRYV(tag_oci_layout(*request, build_result));

@@ -77,6 +77,7 @@ void add_simple_flags(const Args& args, client::Query& query) {
 Result<std::string> build_query(const Session& session, const std::string& dockerfile) {
   const Args& args = session.args;
   client::Query query("/build");
+  // Builder version 1 is the classic builder.
   query.add("version", "1").add("dockerfile", dockerfile);
   add_simple_flags(args, query);
   if (const JsonObject build_args = collect_build_args(session); !build_args.empty())
@@ -166,6 +167,7 @@ Result<int> upload_context(Session& session, const std::string& query, int archi
 Result<int> upload_directory(Session& session, BuildContext& context, JsonProgressPrinter& progress) {
   TRY(const std::string query, build_query(session, context.dockerfile));
   if (context.ignore_patterns) {
+    // The daemon needs the Dockerfile and .dockerignore even if a pattern excludes them.
     context.tar_options.is_excluded = [&](const std::string& path, bool) {
       return path != context.dockerfile && path != ".dockerignore" && context.ignore_patterns->matches(path);
     };
@@ -190,6 +192,7 @@ Result<int> upload_directory(Session& session, BuildContext& context, JsonProgre
 
 // Stdin contains either a tar archive of the context or a Dockerfile without a context.
 Result<int> upload_stdin(Session& session, JsonProgressPrinter& progress) {
+  // One tar block of 512 bytes is enough to recognize an archive.
   const std::string prefix = read_stdin_prefix(512);
   if (!is_archive(prefix)) {
     BuildContext context;
@@ -220,6 +223,7 @@ Result<int> build_classic(Session& session) {
   const bool quiet = session.args.get_bool("quiet");
   std::string id;
   JsonProgressPrinter progress(stdout, quiet);
+  // The daemon reports the image ID in an "aux" message.
   progress.on_aux = [&](const Json& aux) { id = string_at(aux, {"ID"}); };
   Result<int> result = 0;
   if (context_path == "-") {

@@ -105,6 +105,7 @@ class Solver {
   BuildResult result;
 
  private:
+  // Makes a unary gRPC call. `opened` receives the stream at once, so that another coroutine can cancel it.
   Task<CallResult> call(std::string method, std::string message_bytes,
                         std::shared_ptr<H2Stream>* opened = nullptr) {
     std::multimap<std::string, std::string> headers;
@@ -134,6 +135,7 @@ class Solver {
     solve_stream_.reset();
     if (frontend_stream_) control_->cancel(*frontend_stream_);  // The frontend's result is no longer needed.
     buildkit::SolveResponse response;
+    // The gRPC status 0 is OK, 1 is CANCELLED and 2 is UNKNOWN, which is an ordinary build error.
     if (call_result.status == 0 && response.ParseFromString(call_result.response)) {
       result.exported = {response.exported().begin(), response.exported().end()};
       co_return;
@@ -148,6 +150,7 @@ class Solver {
     read_error_location(call_result.details);
   }
 
+  // Sets `result.location` from the details of a gRPC error, if they refer to lines of the Dockerfile.
   void read_error_location(const std::string& details) {
     buildkit::Failure failure;
     if (!failure.ParseFromString(details)) return;
@@ -244,6 +247,8 @@ class Solver {
 
 Result<client::HijackedConnection> connect_builder(const client::Client& client) {
   auto out = client.upgrade("/grpc", "h2c");
+  // An unreachable daemon or a denied socket stays an error. Any other failure means that BuildKit is
+  // missing.
   const Code code = out ? Code::kUnsupported : out.error().code;
   if (out || code == Code::kUnavailable || code == Code::kForbidden) return out;
   return fail(Code::kUnsupported, out.error().message);

@@ -28,6 +28,7 @@ std::set<std::string> completions(const std::vector<std::string>& arguments, con
   std::set<std::string> out;
   std::string notes;
   const bool wants_flags = last.starts_with('-');
+  // Parsing stops at the first positional argument, which is the subcommand.
   const auto global = cli::parse_args(arguments, std::array{global_flags()}, true, notes);
   if (!global) return out;
   if (global->positional.empty()) {

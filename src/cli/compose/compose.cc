@@ -56,6 +56,7 @@ std::string help() {
   return out + "\nRun 'panal compose COMMAND --help' for more information on a command.\n";
 }
 
+// Prints the text to standard error and returns the exit code 1.
 int fail_with_message(const std::string& text) {
   std::fprintf(stderr, "%s\n", text.c_str());
   return 1;
@@ -136,6 +137,7 @@ static Result<> apply_global_flags(const Args& global, CommandContext& ctx) {
 
 int run_compose(Context base, const std::vector<std::string>& argv) {
   std::string notes;
+  // Parsing stops at the first positional argument, which is the subcommand.
   const auto global = cli::parse_args(argv, std::array{cli::Flags(kGlobalFlags)}, true, notes);
   if (!global) return fail_with_message(global.error().message);
   const bool wants_version = global->get_bool("version");

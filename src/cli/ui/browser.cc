@@ -53,6 +53,7 @@ static bool switch_to_user(const BrowserUser& user) {
 static Result<> run_opener(const std::string& file, const std::optional<BrowserUser>& user) {
   std::vector<std::string> openers = {"xdg-open", "sensible-browser", "x-www-browser"};
   const std::string preferred = client::get_env("BROWSER");
+  // BROWSER is a colon-separated list, of which only the first entry is used.
   if (!preferred.empty()) openers.insert(openers.begin(), preferred.substr(0, preferred.find(':')));
   const pid_t child = ::fork();
   if (child < 0) return fail(sys_error(errno, "fork"));
@@ -76,6 +77,7 @@ Result<> BrowserLauncher::open(const std::string& address, const std::string& ke
   const auto user = sudo_user();
   const std::string runtime = user ? "" : client::get_env("XDG_RUNTIME_DIR");
   std::string path = (runtime.empty() ? "/tmp" : runtime) + "/panal-ui-XXXXXX.html";
+  // The argument 5 is the length of the suffix ".html".
   const Fd file(::mkostemps(path.data(), 5, O_CLOEXEC));  // mode 0600
   if (!file) return fail(sys_error(errno, "create", path));
   path_ = path;

@@ -29,6 +29,7 @@ class ChangeRecorder {
     const std::vector<std::string> parts = split(path.substr(0, path.find('?')), '/');
     if (parts.size() < 3)
       return fail(Code::kUnsupported, method + " " + path + ": this request is not supported in a preview");
+    // The kind is the singular of the collection, such as "service".
     const std::string kind = parts[1].substr(0, parts[1].size() - 1);
     const std::string& id = parts[2];
     if (method == "DELETE") {

@@ -108,6 +108,7 @@ void watch_stdin_lines(AsioLoop& loop, const std::function<void()>& on_line) {
     for (;;) {
       const ssize_t n = ::read(0, &byte, 1);
       if (n == 0 || (n < 0 && errno != EINTR && errno != EIO)) return;
+      // The read fails with EIO while the process is in the background, and it may return to the foreground.
       if (n < 0) std::this_thread::sleep_for(1s);
       if (n == 1 && byte == '\n') loop.post(on_line);
     }
@@ -118,6 +119,7 @@ constexpr Duration kShutdownTimeout = 5s;  // for the lab's open streams and ter
 
 Task<void> shut_down_on_signal(AsioLoop& loop, UiSession& ui, SignalPipe& signals) {
   AsyncFd signal_fd(loop, Fd(::dup(signals.fd())));
+  // Wait for any signal other than a terminal resize. next() returns 0 if no signal is pending.
   for (int number = SIGWINCH; number == SIGWINCH || number == 0; number = signals.next())
     (void)co_await signal_fd.readable();
   loop.call_after(kShutdownTimeout, [&loop] { loop.stop(); });

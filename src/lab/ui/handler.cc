@@ -81,6 +81,7 @@ class LabUiHandler final : public cli::LabHandler {
   Scope scope_;
 };
 
+// Reloads the lab, and wakes the state streams if its state has changed.
 void LabUiHandler::refresh() {
   reload();
   if (lab_.nodes().empty()) activity_.image.clear();  // The image was deleted with the lab.
@@ -237,6 +238,8 @@ Result<bool> parse_bool_member(const Json& json, std::string_view name) {
   return fail(Code::kInvalid, "\"" + std::string(name) + "\" must be true or false");
 }
 
+// Forwards a published port to the host. With "shown", the browser has taken the port from the cluster that
+// it displays, which must then be this lab.
 Task<Result<>> LabUiHandler::open_port(HttpExchange& http) {
   CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
   CO_TRY(const Json json, parse_json(body));
@@ -269,7 +272,7 @@ Result<std::vector<std::string>> add_args(const Json& json) {
   return out;
 }
 
-// Proxies to a reachable manager, or to the first running node if there is none.
+// Proxies to a reachable manager, or to the first reachable node if there is none.
 Task<Result<>> LabUiHandler::proxy_to_cluster(HttpExchange& http) {
   const std::function<std::optional<LabNode>()> choose = [lab = lab_] {
     return LabSwarm(lab).find_reachable_node();

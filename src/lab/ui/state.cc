@@ -31,6 +31,7 @@ std::string lab_state_line(const LabState& lab, const LabActivity& activity) {
   JsonArray nodes;
   if (state != "none")
     for (const LabNode& node : lab.nodes()) nodes.emplace_back(node_row(node));
+  // The start time of the first node's init process distinguishes this lab from earlier ones of that name.
   const std::string id = nodes.empty() ? "" : std::to_string(lab.nodes()[0].init_start_time);
   JsonObject line{{"available", true},      {"id", id},     {"name", lab.name()},
                   {"state", state},         {"step", step}, {"nodes", std::move(nodes)},

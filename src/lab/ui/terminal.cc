@@ -53,6 +53,7 @@ Result<TerminalProcess> run_on_terminal(TerminalOptions options) {
   set_terminal_size(out.terminal.get(), options.rows, options.columns);
 
   SpawnOptions spec;
+  // The process leads a new session, with the pseudo-terminal as its controlling terminal.
   spec.argv = {"setsid", "--ctty"};
   spec.argv.insert(spec.argv.end(), options.argv.begin(), options.argv.end());
   spec.env = std::move(options.env);

@@ -26,6 +26,7 @@ class PlainDisplay final : public BuildDisplay {
     std::vector<Step*> completed, active;
     for (Step* step : trace_.started_steps())
       if (step->is_dirty) (step->completed ? completed : active).push_back(step);
+    // The current step is printed first, and the others in the order in which they completed.
     std::ranges::sort(completed, {},
                       [&](const Step* step) { return step == current_ ? 0 : step->last_end_ns(); });
     for (Step* step : completed) print_step(*step);
@@ -42,6 +43,8 @@ class PlainDisplay final : public BuildDisplay {
     std::map<std::string, Transfer> transfers;
   };
 
+  // Continues the current step. Another step takes over if there is no current step, or if it has new output
+  // and kStepSwitchDelay has passed.
   void print_active_steps(std::vector<Step*> active) {
     if (current_ && current_->is_dirty) print_step(*current_);
     std::erase_if(active, [](const Step* step) { return !step->is_dirty; });
@@ -63,6 +66,7 @@ class PlainDisplay final : public BuildDisplay {
     if (current_) print_states_[current_].partial_line_bytes = 0;
   }
 
+  // Makes `step` the current step and prints its name. The line "..." marks the previous step as unfinished.
   void switch_to(Step& step, PrintState& state) {
     if (current_ == &step) return;
     if (current_) {
@@ -99,6 +103,7 @@ class PlainDisplay final : public BuildDisplay {
     }
   }
 
+  // Prints the new log output. A partial line is printed without a newline, and the next call continues it.
   void print_log(const Step& step, PrintState& state) {
     state.lines = std::max(state.lines, step.dropped_lines);
     for (; state.lines < step.dropped_lines + step.log_lines.size(); ++state.lines) {

@@ -20,6 +20,7 @@ double Step::seconds(int64_t now) const {
   int64_t sum = 0, covered_until = 0;
   for (const auto& [begin, end] : intervals) {
     const int64_t stop = end == 0 ? std::max(now, begin) : end;
+    // Intervals can overlap, and the shared time counts only once.
     if (stop <= covered_until) continue;
     sum += stop - std::max(begin, covered_until);
     covered_until = stop;

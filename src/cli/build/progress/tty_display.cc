@@ -19,6 +19,7 @@ constexpr int kMinNameWidth = 20;  // in columns
 
 struct Row {
   std::string text, time;
+  // An ANSI SGR code: 0 is the default, 2 is dim, 31 is red, 33 is yellow and 34 is blue.
   int color = 0;
   bool is_active = false;  // The step or transfer is still running.
 };
@@ -44,6 +45,8 @@ class TtyDisplay final : public BuildDisplay {
     const int columns = std::max(size.columns, 40), rows = std::max(size.rows, 10);
     std::vector<Row> lines = build_rows();
     if (!is_final) lines = select_visible_rows(std::move(lines), static_cast<size_t>(rows) - 2);
+    // The escape sequences move up to the previous frame (A), hide and show the cursor (?25l, ?25h), and
+    // erase the rest of a line (K) and of the screen (J).
     std::string out = drawn_lines_ > 0 ? fmt::format("\x1b[{}A\r", drawn_lines_) : "\r";
     out +=
         "\x1b[?25l" + truncate_to_width(render_heading(is_final), static_cast<size_t>(columns)) + "\x1b[K\n";
@@ -99,6 +102,7 @@ class TtyDisplay final : public BuildDisplay {
       for (const auto& warning : step->warnings) out.push_back({" => WARN: " + warning, "", 33});
       if (step->completed) continue;
       const size_t from = step->log_lines.size() - std::min(step->log_lines.size(), kLogTailLines);
+      // Log lines are shown without their elapsed-time prefix, which ends at the first space.
       for (size_t i = from; i < step->log_lines.size(); ++i)
         out.push_back(
             {" => => # " + step->log_lines[i].substr(step->log_lines[i].find(' ') + 1), "", 2, true});

@@ -18,6 +18,7 @@ namespace {
 
 using Attributes = std::map<std::string, std::string>;
 
+// Returns the value of the first of `names` that is present, or an empty string.
 std::string find_attribute(const Attributes& attributes, std::initializer_list<const char*> names) {
   for (const char* name : names)
     if (const auto found = attributes.find(name); found != attributes.end()) return found->second;
@@ -58,6 +59,7 @@ Result<> add_secret(const std::string& text, BuildRequest& build) {
   if (!type.empty() && type != "file" && type != "env")
     return fail(Code::kInvalid, "unsupported secret type \"" + type + "\"");
   SecretSource source{find_attribute(attributes, {"source", "src"}), find_attribute(attributes, {"env"})};
+  // With type=env, `src` names a variable instead of a file.
   if (type == "env" && source.variable.empty()) std::swap(source.file, source.variable);
   if (source.file.empty() && source.variable.empty())
     (std::getenv(id.c_str()) ? source.variable : source.file) = id;
@@ -89,6 +91,7 @@ Result<> add_ssh_agent(const std::string& text, BuildRequest& build) {
     if (is_agent) socket = path;
   }
   if (!socket.empty()) return {};
+  // The paths are key files, so a private agent serves them.
   TRY(const std::string dir, make_temp_dir(build));
   socket = dir + "/agent";
   TRY(SshKeyAgent agent, SshKeyAgent::start(socket, paths));
@@ -131,6 +134,7 @@ Result<> add_named_context(const std::string& text, BuildRequest& build) {
   if (!std::filesystem::is_directory(source))
     return fail(Code::kInvalid,
                 "failed to get build context " + name + ": \"" + source + "\" is not a directory");
+  // The names "context" and "dockerfile" are reserved for the main directories of the build.
   const std::string local_name = name == "context" || name == "dockerfile" ? "_" + name : name;
   build.resources.local_dirs[local_name] = source;
   build.set_attribute("context:" + name, "local:" + local_name);
@@ -208,6 +212,7 @@ Result<BuildRequest> make_build_request(const Session& session) {
   if (args.has("target")) build.set_attribute("target", args.get("target"));
   if (args.has("no-cache-filter"))
     build.set_attribute("no-cache", join(args.get_list("no-cache-filter"), ","));
+  // The attribute lists the stages to build without the cache. An empty list selects all of them.
   if (args.get_bool("no-cache")) build.set_attribute("no-cache", "");
   std::string platforms = join(args.get_list("platform"), ",");
   if (platforms.empty()) platforms = client::get_env("DOCKER_DEFAULT_PLATFORM");

@@ -60,10 +60,12 @@ static Result<> save_stdin_dockerfile(const std::string& prefix, BuildRequest& b
 static Result<> add_stdin_context(const std::string& file, BuildRequest& build) {
   if (file == "-")
     return fail(Code::kInvalid, "invalid argument: can't use stdin for both build context and dockerfile");
+  // One tar block of 512 bytes is enough to recognize an archive.
   std::string prefix = read_stdin_prefix(512);
   if (is_archive(prefix)) {
     build.resources.upload_path = "stdin";
     build.resources.upload_prefix = std::move(prefix);
+    // For this host name, the builder downloads the archive from the client through the session.
     build.set_attribute("context", "http://buildkit-session/stdin");
     build.set_attribute("filename", file.empty() ? "Dockerfile" : file);
     return {};
@@ -86,6 +88,7 @@ static std::string make_shared_key(const fs::path& context, const SessionResourc
   return url_encode(context.filename().string()) + ":" + std::to_string(std::hash<std::string>{}(paths));
 }
 
+// `file` is the value of --file: empty for the context's own Dockerfile, or "-" for stdin.
 static Result<> add_directory_context(const std::string& location, const std::string& file,
                                       BuildRequest& build) {
   std::error_code error;

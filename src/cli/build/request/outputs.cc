@@ -77,6 +77,7 @@ static Result<> add_output(Attributes output, const std::string& tags, const Att
   const bool is_image = type == "moby" || type == "docker" || type == "oci";
   if (is_image && !tags.empty()) output["name"] = tags;
   if (is_image) output.insert(annotations.begin(), annotations.end());
+  // Destinations are indexed by exporter, so every exporter gets one, even if it stays empty.
   OutputDestination& destination = build.resources.outputs.emplace_back();
   const bool is_layout =
       is_image && type != "moby" && output.contains("tar") && parse_bool(output["tar"]) == false;
@@ -128,6 +129,7 @@ static Result<> add_caches(const Args& args, BuildRequest& build) {
   for (const bool is_import : {true, false}) {
     const std::string flag = is_import ? "cache-from" : "cache-to";
     for (const auto& text : args.get_list(flag)) {
+      // A value without attributes is an image reference.
       Attributes attributes{{"type", "registry"}, {"ref", text}};
       if (text.contains('=')) {
         TRY(attributes, parse_attributes(text));
@@ -183,6 +185,7 @@ Result<> add_outputs(const Args& args, BuildRequest& build) {
   const std::string tags = join(args.get_list("tag"), ",");
   TRY(const Attributes annotations, parse_annotations(args));
   for (auto& output : outputs) TRYV(add_output(std::move(output), tags, annotations, build));
+  // The request also has older fields for a single exporter, which repeat the first one.
   if (build.solve_request.exporters_size() > 0) {
     build.solve_request.set_first_exporter(build.solve_request.exporters(0).type());
     *build.solve_request.mutable_first_attributes() = build.solve_request.exporters(0).attributes();

@@ -43,6 +43,7 @@ class PendingBlob {
     return write_all(file_.get(), data);
   }
   Result<std::string> commit(const std::string& dir, const std::string& expected) {
+    // An empty blob has no file until this call creates it.
     TRYV(append(""));
     std::string digest = hash_.finish();
     if (!expected.empty() && digest != expected)
@@ -86,6 +87,7 @@ Task<Result<>> ContentStore::serve_read(RpcStream& stream) const {
   CO_TRY(const std::string path, blob_path(request.digest()));
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) co_return fail(sys_error(errno, "open", path));
+  // A size of 0 requests the rest of the blob.
   int64_t offset = request.offset(), remaining = request.size() > 0 ? request.size() : INT64_MAX;
   std::string data(kChunkSize, '\0');
   while (remaining > 0) {

@@ -35,6 +35,8 @@ class SymlinkResolver {
     return dir.empty() ? name : dir + "/" + name;
   }
 
+  // Resolves the `remaining` pattern components below `dir`. `link_count` counts the symlinks followed so
+  // far.
   void resolve(const std::string& dir, std::vector<std::string> remaining, size_t link_count) {
     if (!remaining.empty() && remaining[0].empty()) remaining.erase(remaining.begin());
     if (remaining.empty()) {
@@ -53,6 +55,8 @@ class SymlinkResolver {
       if (match_component(component, name).value_or(false)) resolve_entry(dir, name, remaining, link_count);
   }
 
+  // Continues at the entry `name`. For a symlink, it records the link and starts again at the link's target.
+  // An absolute target and ".." stay within the root.
   void resolve_entry(const std::string& dir, const std::string& name,
                      const std::vector<std::string>& remaining, size_t link_count) {
     const std::string path = join_path(dir, name);
@@ -162,8 +166,10 @@ Result<FileList> list_directory(const std::string& root, const DirectoryFilter& 
     for (const auto& path : filter.follow_paths) resolver.add(path);
     const auto resolved = resolver.resolved_paths();
     requested.insert(requested.end(), resolved.begin(), resolved.end());
+    // An empty result selects the whole directory.
     if (resolved.empty()) requested.clear();
   }
+  // The requested paths become exclusion patterns: "**" excludes everything, and "!PATH" includes PATH again.
   PathPatterns unrequested, excluded;
   if (!requested.empty()) TRYV(unrequested.add("**"));
   for (const auto& path : requested) TRYV(unrequested.add("!" + path));

@@ -59,6 +59,7 @@ static RpcStatus rpc_error(Code code, const std::string& reason) { return to_rpc
 
 Task<RpcStatus> SessionServer::dispatch(IncomingCall& call) {
   const auto& handlers = MethodTable::handlers();
+  // An unknown method gets the gRPC status UNIMPLEMENTED (12).
   const auto found = handlers.find(call.method);
   if (found == handlers.end())
     co_return RpcStatus{12, call.method + " is not implemented by this client", ""};
@@ -76,6 +77,7 @@ static Task<Result<M>> read_request(IncomingCall& call) {
 
 Task<RpcStatus> SessionServer::serve_health(IncomingCall& call) {
   buildkit::Health response;
+  // Status 1 is SERVING in the gRPC health protocol.
   response.set_status(1);
   co_return to_rpc_status(co_await call.stream.write(response.SerializeAsString()));
 }
@@ -141,6 +143,7 @@ Task<RpcStatus> SessionServer::serve_upload(IncomingCall& call) {
     if (!chunk.data().empty())
       if (const auto sent = co_await call.stream.write(chunk.SerializeAsString()); !sent)
         co_return to_rpc_status(sent);
+    // The gRPC status 1 is CANCELLED.
     if (call.cancel->is_cancelled()) co_return RpcStatus{1, "cancelled", ""};
     const auto work = [&]() -> Result<std::string> {
       pollfd readable{.fd = 0, .events = POLLIN};
@@ -184,6 +187,7 @@ Task<RpcStatus> SessionServer::serve_secret(IncomingCall& call) {
   if (source == resources_.secrets.end())
     co_return rpc_error(Code::kNotFound, "secret " + request->id() + " not found");
   auto text = read_secret(request->id(), source->second);
+  // The status is UNKNOWN (2) even for a missing file, because NOT_FOUND means that the secret was not given.
   if (!text) co_return RpcStatus{2, text.error().message, ""};
   buildkit::Bytes out;
   out.set_data(std::move(*text));
@@ -200,6 +204,7 @@ Task<RpcStatus> SessionServer::serve_credentials(IncomingCall& call) {
   const auto login = co_await blocking(loop_, work);
   if (!login) co_return to_rpc_status(std::unexpected(login.error()));
   buildkit::Credentials out;
+  // An empty user name marks the secret as an identity token.
   out.set_username(login->token.empty() ? login->user : "");
   out.set_secret(login->token.empty() ? login->password : login->token);
   co_return to_rpc_status(co_await call.stream.write(out.SerializeAsString()));

@@ -83,6 +83,7 @@ Result<std::string> variable_report(const Project& project, const std::string& f
     rows.push_back(
         {name, reference.is_required ? "true" : "false", reference.default_value, reference.alternate_value});
     YamlNode& entry = out.at(name) = YamlNode::map();
+    // The keys are capitalized in JSON and lower case in YAML.
     const auto member = [&](const std::string& key) -> YamlNode& {
       return entry.at(is_json ? key : lower(key));
     };

@@ -20,6 +20,7 @@ Result<int> delegate_to_container_command(CommandContext& ctx, const std::string
   ctx.args.positional = {service};
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(const ProjectContainer container, select_one_container(ctx, state, service));
+  // Only commit and export get here in a dry run, because attach rejects --dry-run.
   if (ctx.dry_run) {
     ctx.report("Container", container.name, command_name == "commit" ? "Committed" : "Exported");
     return 0;
@@ -117,6 +118,7 @@ Result<int> cp_command(CommandContext& ctx) {
                 "cp requires a source and a destination, exactly one of which has the form SERVICE:PATH");
   ctx.args.positional.clear();
   TRY(const ProjectState state, load_project_state(ctx));
+  // The container path is the second argument of an upload and the first of a download.
   const std::string& container_path = paths[is_upload];
   const size_t colon = container_path.find(':');
   TRY(const std::vector<ProjectContainer> containers,

@@ -18,6 +18,8 @@ namespace {
 
 std::atomic<int> interrupts = 0;
 
+// Returns the services whose logs are shown. --attach replaces the default selection, and --no-attach and
+// `attach: false` remove services from it.
 std::set<std::string> attached_services(const Args& args, const Project& project,
                                         const Converger& converger) {
   std::set<std::string> out;
@@ -107,6 +109,7 @@ class ForegroundUp {
                                                                       : std::nullopt;
   }
 
+  // Polls the startup, the logs and the keyboard. Returns the exit code, which is 130 after an interrupt.
   Result<int> run_until_exit() {
     const std::string code_from = ctx_.args.get("exit-code-from");
     for (;; std::this_thread::sleep_for(20ms)) {
@@ -149,6 +152,7 @@ class ForegroundUp {
         killing = std::async(std::launch::async, [this] { return kill(); });
     }
     TRYV(stopping.get());
+    // Wait for the last log lines, unless the user interrupts again.
     const int signals = interrupt_count();
     while (!follower_.is_drained() && follower_.status() && interrupt_count() == signals)
       std::this_thread::sleep_for(20ms);

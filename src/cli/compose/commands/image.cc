@@ -34,6 +34,7 @@ Result<int> pull_command(CommandContext& ctx) {
       continue;
     if (policy == "missing" && ctx.client.images().inspect_raw(image)) continue;
     const auto pulled = pull_image(ctx, project, name, args.get_bool("quiet"));
+    // A failed pull is not an error if the project can build the image.
     if (pulled || can_build) continue;
     if (!args.get_bool("ignore-pull-failures")) return fail(pulled.error());
     warn(pulled.error().message);

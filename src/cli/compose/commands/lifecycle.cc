@@ -36,6 +36,7 @@ Result<int> apply_to_containers(const CommandContext& ctx, std::initializer_list
   return 0;
 }
 
+// `scope` is the value of --rmi. "local" keeps the images that a service names with `image`.
 Result<> remove_images(const Context& ctx, const Project& project, const std::string& scope) {
   for (const YamlEntry& service : project.section("services").entries) {
     if (scope == "local" && service.value.find("image")) continue;
@@ -124,6 +125,7 @@ Result<int> down_command(CommandContext& ctx) {
   TRYV(stop_in_dependency_order(ctx, state.project, containers, stop_options(args)));
   TRYV(remove_containers(ctx, containers, anonymous_volumes_flag(args)));
   if (!rmi.empty()) TRYV(remove_images(ctx, state.project, rmi));
+  // Networks and volumes are removed only together with the whole project.
   if (!args.positional.empty()) return 0;
   TRYV(remove_labeled(ctx, ctx.client.networks(), "Network", state.project.name));
   if (args.get_bool("volumes")) TRYV(remove_labeled(ctx, ctx.client.volumes(), "Volume", state.project.name));
@@ -163,6 +165,7 @@ Result<int> restart_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
   const YamlNode& services = state.project.section("services");
+  // Running services that depend on a named service with `restart: true` restart too.
   if (!ctx.args.positional.empty() && !ctx.args.get_bool("no-deps")) {
     for (const ProjectContainer& container : state.containers) {
       const bool is_selected =
@@ -179,6 +182,7 @@ Result<int> restart_command(CommandContext& ctx) {
     }
   }
   for (const ProjectContainer& container : containers) {
+    // Orphans have no place in the dependency order, so they start last.
     if (!services.find(container.service)) TRYV(start_container(ctx, state.project, container));
   }
   return 0;

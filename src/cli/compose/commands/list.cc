@@ -47,6 +47,7 @@ std::string format_labels(const client::StringMap& labels) {
   return join(out, ",");
 }
 
+// Quotes the command, and shortens it to 20 characters with an ellipsis unless `no_trunc` is set.
 std::string format_command(const std::string& command, bool no_trunc = false) {
   return "\"" + (command.size() > 20 && !no_trunc ? command.substr(0, 19) + "\u2026" : command) + "\"";
 }
@@ -177,6 +178,7 @@ Result<int> ls_command(CommandContext& ctx) {
   std::map<std::string, ProjectSummary> projects;
   for (const client::ContainerSummary& summary : summaries) {
     const ProjectContainer container = to_project_container(summary);
+    // A container without a config hash has only inherited the project label from its image.
     if (container.hash.empty() || container.is_one_off) continue;
     ProjectSummary& found = projects[label_value(summary.labels, label::kProject)];
     ++found.states[container.state];

@@ -26,6 +26,7 @@ std::string format_local_time(WallTime time) {
   ::localtime_r(&seconds, &local);
   char text[32];
   std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &local);
+  // Adding a million pads the microseconds to six digits. The leading 1 becomes the decimal point.
   std::string fraction = std::to_string(1'000'000 + micros % 1'000'000);
   fraction[0] = '.';
   return text + fraction;

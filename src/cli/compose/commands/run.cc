@@ -47,6 +47,7 @@ Result<> set_command(YamlNode& service, const Args& args, const std::vector<std:
   if (args.has("entrypoint")) {
     TRY(const std::vector<std::string> entrypoint, cli::parse_command_flag(args.get("entrypoint")));
     service.at("entrypoint") = to_yaml_list(entrypoint);
+    // The service's command consists of arguments for the entrypoint that was just replaced.
     service.erase("command");
   }
   if (!command.empty()) service.at("command") = to_yaml_list(command);

@@ -23,6 +23,7 @@ Result<ProjectState> load_project_state(const CommandContext& ctx) {
   if (project) {
     out.project = std::move(*project);
   } else {
+    // Without a Compose file, a project that the user has named can still be managed through its labels.
     const bool is_named =
         !ctx.load_options.name.empty() || ctx.load_options.environment.contains("COMPOSE_PROJECT_NAME");
     if (!is_named || project.error().code != Code::kNotFound || !ctx.load_options.files.empty())

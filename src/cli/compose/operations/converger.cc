@@ -95,6 +95,7 @@ int Converger::replica_count(const std::string& service) const {
   return replicas ? static_cast<int>(to_integer(*replicas)) : 1;
 }
 
+// Fills `containers_` and `running_`. The latter includes stopped containers too.
 Result<> Converger::list_containers() {
   TRY(containers_, list_containers_by_service(ctx_, project_.name));
   for (const auto& [name, containers] : containers_)
@@ -110,6 +111,8 @@ Result<> Converger::converge_all() {
       if (dependency.restart) restarts_with_.emplace(dependency.service, name);
   for (const std::string& name : selected_) TRYV(converge_service(name));
   if (recreated_.empty() || !options_.start_containers) return {};
+  // A service that is not selected is recreated too, at its current scale, if it shared a namespace with a
+  // replaced container.
   const std::set<std::string> selected(selected_.begin(), selected_.end());
   for (const std::string& name : dependency_order(project_.section("services"))) {
     if (selected.contains(name) || !has_lost_namespace(name)) continue;
@@ -156,6 +159,7 @@ void Converger::add_other_hashes(const std::string& name, DesiredService& desire
                             sha256_hex(service_hash_input(earlier, HashVariant::kPanal05))};
 }
 
+// Removes, recreates and creates containers until the service matches its definition. It starts none.
 Result<> Converger::converge_service(const std::string& name) {
   const YamlNode service = resolve_container_references(service_node(name), running_);
   DesiredService desired;

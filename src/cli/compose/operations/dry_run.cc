@@ -27,6 +27,7 @@ client::Client DryRun::make_client() {
   return daemon_.intercepted(std::bind_front(&DryRun::intercept, this));
 }
 
+// Returns the simulated response body, or nullopt to send the request to the daemon.
 std::optional<Result<std::string>> DryRun::intercept(const std::string& method, const std::string& path,
                                                      const std::string& body) {
   const std::string route = path.substr(0, path.find('?'));
@@ -51,6 +52,7 @@ std::string DryRun::record_create(const std::string& path, const std::string& bo
   return dump(JsonObject{{"Id", id}});
 }
 
+// `action` is the last segment of the request path, such as "stop", or empty for a removal.
 void DryRun::record_change(const std::string& id, const std::string& action, const std::string& path) {
   if (action == "rename")
     names_[id] = name_parameter(path);

@@ -113,11 +113,13 @@ Result<> LogFollower::print_log(const std::string& id, const LogStart& start) {
   return {};
 }
 
+// Runs on the container's reader thread. It reads the log again if the container has restarted meanwhile.
 void LogFollower::read_log(const std::string& id, LogStart start) {
   for (;;) {
     const Result<> printed = print_log(id, start);
     const std::lock_guard lock(mutex_);
     TrackedContainer& container = containers_[id];
+    // Success is mapped to kNotFound, because neither needs a report.
     const Code code = printed ? Code::kNotFound : printed.error().code;
     if (code == Code::kUnavailable) status_ = printed;
     // The daemon reports a conflict for a container that is being removed.
@@ -151,6 +153,7 @@ void LogFollower::read_events() {
   status_ = streamed ? Result<>(fail(Code::kUnavailable, "the daemon closed the event stream")) : streamed;
 }
 
+// Whether the restart policy is about to restart the container, or has already done so since `exited`.
 bool LogFollower::restarts_by_policy(const std::string& id, WallTime exited) const {
   const auto container = ctx_.client.containers().inspect(id);
   return container &&

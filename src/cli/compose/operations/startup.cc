@@ -108,6 +108,7 @@ class StartupScheduler {
     }
   }
 
+  // Returns whether all containers of the gate's service meet the condition, or an error if they cannot.
   Result<bool> check(Gate& gate) {
     if (gate.condition == Condition::kStarted || ctx_.dry_run) return true;
     const std::vector<ProjectContainer>& containers = containers_[gate.service];
@@ -153,6 +154,7 @@ class StartupScheduler {
     return {};
   }
 
+  // Starts a worker thread for each service whose dependencies are met, up to the concurrency limit.
   void launch() {
     const size_t limit = ctx_.max_parallel ? ctx_.max_parallel : kMaxParallelStarts;
     for (; !ready_.empty() && workers_.size() < limit; ready_.pop_front()) {
@@ -166,6 +168,7 @@ class StartupScheduler {
     }
   }
 
+  // Waits up to one poll interval for workers to finish, and opens the gates of the services that started.
   void collect() {
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, kPollInterval, [this] { return !finished_.empty(); });
@@ -180,6 +183,7 @@ class StartupScheduler {
     }
   }
 
+  // Keeps only the first error.
   void record(const Error& error) {
     if (result_) result_ = fail(error);
   }
@@ -222,6 +226,7 @@ Result<> start_services(const Context& ctx, const Project& project, const StartO
 
 Result<> wait_for_dependencies(const Context& ctx, const Project& project, const std::string& service) {
   TRY(ContainersByService containers, list_containers_by_service(ctx, project.name));
+  // Without its containers, the scheduler waits for the service's dependencies but starts nothing.
   containers.erase(service);
   const StartOptions options{.services = {service}};
   return StartupScheduler(ctx, project, options, std::move(containers)).run();

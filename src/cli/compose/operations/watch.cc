@@ -190,6 +190,7 @@ class WatchActions {
                        .mtime = info.st_mtim.tv_sec});
     }
     TRYV(copy_into_container(ctx_, container.id, files));
+    // The first three elements are "rm -rf --", so further ones are deleted files. The command runs as root.
     if (removal.size() > 3) {
       TRY(const std::string exec,
           ctx_.client.execs().create(container.id, {{"User", "0"}, {"Cmd", std::move(removal)}}));

@@ -9,6 +9,7 @@
 namespace panal::compose {
 namespace {
 
+// The ANSI codes for cyan, yellow, green, magenta and blue, and then their bold variants.
 constexpr std::string_view kColors[] = {"36", "33", "32", "35", "34", "36;1", "33;1", "32;1", "35;1", "34;1"};
 constexpr size_t kMaxLineBytes = 1 << 20;  // a longer line is printed in chunks
 constexpr size_t kTimestampLength = 30;    // RFC 3339 in UTC, with nine decimals

@@ -40,6 +40,7 @@ Result<> ServiceImages::prepare(const std::string& service) {
     build_if_unavailable(service, image);
     return {};
   }
+  // The pull is quiet, and a failure falls back to a build or to the local image.
   const bool is_pulled =
       node.find("image") && (must_pull || !options.allow_build) && pull_image(ctx_, project_, service, true);
   if (is_pulled || (is_local && !options.allow_build)) return {};

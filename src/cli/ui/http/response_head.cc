@@ -11,6 +11,7 @@ static bool has_bare_line_break(std::string_view head) {
 }
 
 Result<int> check_response_head(std::string_view head) {
+  // These are the offsets of the three digits in "HTTP/1.1 200".
   constexpr size_t kStatusBegin = 9, kStatusEnd = 12;
   const bool has_status = (head.starts_with("HTTP/1.1 ") || head.starts_with("HTTP/1.0 ")) &&
                           head.find_first_not_of("0123456789", kStatusBegin) == kStatusEnd;

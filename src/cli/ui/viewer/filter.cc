@@ -72,6 +72,7 @@ Json keep_allowed(const Json& value, const AllowedField& field) {
         out.push_back(std::move(kept));
     return out;
   }
+  // The value must have the expected shape: a scalar for a field without children, and otherwise an object.
   if (is_scalar(value) == field.children.empty())
     return is_scalar(value) ? value : keep_allowed(value.get_object(), field.children);
   return nullptr;

@@ -16,6 +16,7 @@ static std::string stats_target(const HttpRequest& request) {
   return "/panal/figures?" + selector + "=" + url_encode(id);
 }
 
+// Returns an empty ViewerRequest if viewers may not use the route.
 static ViewerRequest match_viewer_route(const HttpRequest& request) {
   if (request.path == "/") return {.file = "index.html"};
   const std::string name = request.path.substr(std::min<size_t>(1, request.path.size()));
