@@ -77,11 +77,14 @@ class Lookup {
     return rows;
   }
 
+  // Drops the rows on silent nodes, unless that would leave none.
   Rows reachable(const Rows& rows) const {
     Rows out = filter(rows, [&](const EndpointRow& r) { return !silent_nodes_.contains(r.node_id); });
     return out.empty() ? rows : out;
   }
 
+  // Returns an empty list if a service of the queried stack has the name but no rows, so that the name does
+  // not resolve to another stack's service. Otherwise returns nullopt.
   std::optional<Addresses> reserved_by_stack(const std::string& name) const {
     for (const auto& service : table_.stack_services)
       if (service.stack == query_.stack && matches_any(service.names, name)) return Addresses{};
