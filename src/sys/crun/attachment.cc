@@ -21,10 +21,12 @@ Task<Result<Fd>> connect_attach(AsioLoop& loop, std::string path) {
 
 void resize_terminal(const std::string& dir, int rows, int columns) {
   Fd fd(::open((dir + "/ctl").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
+  // Control message 1 sets the window size.
   if (fd) (void)write_all(fd.get(), "1 " + std::to_string(rows) + " " + std::to_string(columns) + "\n");
 }
 
 Task<Result<AttachStream::Chunk>> ConmonAttachment::read() {
+  // A packet is one byte for the stream (3 is stderr), followed by the data. An empty Chunk marks the end.
   std::array<char, 8448> packet;
   for (;;) {
     if (fd_.is_closed()) co_return fail(Code::kCancelled, "attach: closed");

@@ -40,6 +40,7 @@ class LineReader {
 };
 
 struct ConmonResponse {
+  // The process's PID, or a negative value on failure. In an exec's second response, it is the exit code.
   int64_t data = -1;
   std::string message;
 };

@@ -34,6 +34,7 @@ uint64_t counter(const std::map<std::string, uint64_t>& all, const char* name) {
 
 // In cgroup v1, a line is "8:0 Read 4096".
 std::vector<BlkioCounter> device_counts(const std::string& dir, const char* kind) {
+  // The file that has the counts depends on the I/O scheduler, so the first one with any I/O is used.
   for (const char* file : {"/blkio.bfq.", "/blkio.throttle.", "/blkio."}) {
     std::vector<BlkioCounter> out;
     uint64_t sum = 0;
@@ -77,6 +78,7 @@ void read_v1(const std::string& root, const std::string& cgroup, CgroupStats& us
   for (const auto& field : split(std::string(trim(read_text(cpuacct + "/cpuacct.usage_percpu"))), ' '))
     if (!field.empty()) usage.per_cpu_ns.push_back(std::strtoull(field.c_str(), nullptr, 10));
   const auto cpu_time = read_counters(cpuacct + "/cpuacct.stat");
+  // These values are in clock ticks of 10 ms.
   usage.cpu_user_ns = counter(cpu_time, "user") * 10'000'000;
   usage.cpu_system_ns = counter(cpu_time, "system") * 10'000'000;
   const auto throttling = read_counters(root + "/cpu" + cgroup + "/cpu.stat");
@@ -142,6 +144,7 @@ Result<CgroupStats> CrunRuntime::usage(const std::string& cgroup) {
     usage.memory_limit_bytes = host_memory;
   usage.online_cpus = static_cast<int>(::sysconf(_SC_NPROCESSORS_ONLN));
   const std::string stat = read_text("/proc/stat");
+  // The first line has the host's CPU times in ticks of 10 ms. The first eight include the later guest times.
   uint64_t ticks = 0;
   int count = 0;
   for (const auto& field : split(std::string_view(stat).substr(0, stat.find('\n')), ' '))

@@ -68,6 +68,8 @@ Result<> remove_device_limits(const std::string& cgroup, const std::vector<Devic
   return {};
 }
 
+// `started` is the start time in field 22 of /proc/PID/stat. It tells the process from one that reused its
+// PID.
 static bool is_alive(int64_t pid, int64_t started) {
   const auto stat = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
   const size_t close = stat ? stat->rfind(')') : std::string::npos;
@@ -76,6 +78,7 @@ static bool is_alive(int64_t pid, int64_t started) {
   return fields.size() > 19 && parse_int(fields[19]) == started;
 }
 
+// Returns true if no directory remains at the path.
 static bool remove_dir(const std::string& dir) {
   return ::rmdir(dir.c_str()) == 0 || errno == ENOENT || errno == ENOTDIR;
 }

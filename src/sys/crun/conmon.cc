@@ -43,6 +43,7 @@ class CrunRuntime::PrestartedConmon final : public Conmon {
   ~PrestartedConmon() override {
     if (launch_ && !launch_->deferred) runtime_.scope_.spawn(runtime_.abandon(std::move(launch_)));
   }
+  // An idle conmon writes nothing to the sync pipe, so any event there means that it has failed or exited.
   bool is_waiting() const override {
     if (launch_->deferred) return true;
     pollfd sync{launch_->sync.get(), POLLIN, 0};
@@ -97,6 +98,7 @@ SpawnOptions CrunRuntime::container_command(const ConmonOptions& spec) {
        spec.log_path.empty() ? "none" : "k8s-file:" + spec.log_path, "--no-sync-log"});
   if (spec.log_max_bytes > 0)
     command.argv.insert(command.argv.end(), {"--log-size-max", std::to_string(spec.log_max_bytes)});
+  // conmon's -t allocates a terminal, and -i opens the standard input.
   if (spec.tty) command.argv.push_back("-t");
   if (spec.open_stdin) command.argv.push_back("-i");
   if (spec.tty || (spec.open_stdin && !spec.stdin_once)) command.argv.push_back("--leave-stdin-open");
@@ -167,6 +169,7 @@ Task<void> CrunRuntime::wait_for_conmon_pid_file(std::string id) {
   while (daemonizing_.contains(id)) co_await daemonized_.wait(loop_);
 }
 
+// Removes the files of an earlier run and creates config.json. Returns 0 as a placeholder for Launch::child.
 Result<int> CrunRuntime::prepare_bundle(Launch& pending) {
   const std::string& bundle = pending.bundle;
   // conmon would also sync a conmon.pid that replaces an old one.
@@ -286,6 +289,7 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
   // With the annotation, the file holds the cached program or the user's own, and not the compiled profile.
   if (uses_crun && !spec.seccomp.empty() && !spec.annotations.contains(kFilterAnnotation))
     if (const auto compiled = read_file(paths_.state + "/" + pending->id + "/seccomp.bpf", kMaxFilterBytes);
+        // A BPF instruction has 8 bytes.
         compiled && !compiled->empty() && compiled->size() % 8 == 0) {
       if (compiled_filters_.size() >= kMaxCachedFilters) compiled_filters_.clear();
       compiled_filters_[spec.seccomp] = base64_encode(merge_seccomp_ranges(*compiled));

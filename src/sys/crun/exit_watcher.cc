@@ -86,6 +86,7 @@ uint64_t ExitWatcher::process_start_time(int pid) {
   const size_t close = text->rfind(')');
   if (close == std::string::npos) return 0;
   const auto fields = split(std::string_view(*text).substr(close + 2), ' ');
+  // The fields start after the command name: 0 is the state (Z and X have exited), and 19 is the start time.
   if (fields.size() < 20 || fields[0] == "Z" || fields[0] == "X") return 0;
   return std::strtoull(fields[19].c_str(), nullptr, 10);
 }
@@ -104,12 +105,14 @@ static int conmon_pid(const std::string& id, const std::string& bundle) {
 Task<int> ExitWatcher::wait_for_exit_code(std::string id, std::string bundle) {
   if (const int conmon = conmon_pid(id, bundle); conmon && !recorded_exit(id))
     (void)co_await wait_pid(loop_, conmon, 5s);
+  // Without a record, the container is reported as killed by SIGKILL (128 + 9).
   co_return recorded_exit(id).value_or(137);
 }
 
 // With cgroup v2, conmon 2.1 stops watching at the first event that is not a kill, and a cgroup that reaches
 // its limit has such events. conmon would report a kill only at the exit, so the daemon watches memory.events
 // itself.
+// Returns the inotify watch, or -1 if the file cannot be watched, as with cgroup v1.
 int ExitWatcher::watch_memory(const std::string& id, int pid) {
   const std::string cgroup =
       unified_cgroup(read_file("/proc/" + std::to_string(pid) + "/cgroup").value_or(""));

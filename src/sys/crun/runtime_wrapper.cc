@@ -5,6 +5,7 @@
 
 namespace panal {
 
+// An empty here-document, which replaces /dev/null as the standard input.
 static constexpr const char* kEmptyPipe = " <<.\n.\n";
 
 DaemonOomScore daemon_oom_score() {
@@ -27,6 +28,8 @@ RuntimeWrapper make_runtime_wrapper(const ConmonOptions& spec, DaemonOomScore da
   return wrapper;
 }
 
+// In a user namespace, the script gives the exec's pipes to the container's root. Otherwise it keeps the
+// host's /dev/null from becoming the input of an unprivileged user.
 static RuntimeWrapper exec_stream_wrapper(const RuntimeExecOptions& spec) {
   if (spec.root_uid)
     return {

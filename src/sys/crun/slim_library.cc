@@ -19,6 +19,7 @@ SlimLibrary::SlimLibrary(AsioLoop& loop, Scope& scope, std::string path, std::ve
   if (!can_preload(path_)) path_.clear();
 }
 
+// Returns the status of the library and of each program, or nothing if one of them is missing.
 SlimLibrary::FileStats SlimLibrary::stat_files() const {
   FileStats out(programs_.size() + 1);
   if (::stat(path_.c_str(), &out[0]) != 0) return {};

@@ -15,6 +15,7 @@ namespace {
 
 // A probe is a VXLAN header without the flag that makes it valid, a marker, a tag, and zeros as padding.
 constexpr std::string_view kProbePrefix{"\0\0\0\0\0\0\0\0PNLD", 12};
+// The bytes "PNLD" of kProbePrefix.
 constexpr uint32_t kMarker = 0x504e4c44;
 constexpr uint32_t kUdpHeaderBytes = 8;
 constexpr int kMaxProbeMtu = 1500;

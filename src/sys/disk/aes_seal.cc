@@ -95,6 +95,7 @@ class AesSeal final : public Seal {
   const std::string name_, secret_;
 };
 
+// A seal's name is the prefix, the key ID, a space and the salt in hex.
 std::string salt_of(std::string_view name) {
   return std::string(name.substr(kSealNamePrefix.size() + kKeyIdLength + 1));
 }

@@ -121,6 +121,7 @@ class FileVault final : public Vault {
 
   void remove_unused_keys() override {
     if (keys_.size() < 2) return;
+    // A key is in use if its ID appears near the start of any file. The newest key is always kept.
     std::string prefixes;
     for (const std::string& directory : {dir_, dir_ + "/raft"})
       if (!read_file_prefixes(directory, prefixes)) return;  // The next call retries.

@@ -36,6 +36,7 @@ class InotifyWatch final : public FileWatch {
     Event* interrupt = nullptr;
     Scope scope;
   };
+  // The coroutine shares the state, so it can finish after the watch is destroyed.
   static void start(std::shared_ptr<State> state) { state->scope.spawn(read_events(state)); }
   static Task<void> read_events(std::shared_ptr<State> state) {
     alignas(inotify_event) std::array<char, 4096> buffer;

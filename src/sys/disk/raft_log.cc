@@ -47,10 +47,12 @@ Result<> RaftLog::remove_empty_tail_segments() {
     const std::string path = segment_path(segments_.back());
     TRY(const std::string data, files_->read(path, kMaxRaftFileBytes));
     size_t offset = 0;
+    // A valid first record holds entries unless it is a seal's name, in which case the second one decides.
     if (const auto name = decode_record(data, offset); name && !key_id_of_seal(*name)) break;
     const size_t size = record_body_size(std::string_view(data).substr(offset));
     size_t next = offset + kRecordHeaderBytes + size;
     if (offset > 0 && decode_record(data, offset)) break;
+    // A valid record after an invalid one means corruption, and not an interrupted write.
     if (size > 0 && next < data.size() && decode_record(data, next)) return corrupt_log_error(path);
     TRYV(files_->remove(path));
   }

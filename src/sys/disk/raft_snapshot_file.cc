@@ -95,12 +95,14 @@ class RaftSnapshotWriter final : public raft::SnapshotWriter {
     if (!file_) {
       TRY(file_, state_->files_->create(state_->path_));
       TRYV(write_record(raft::encode_snapshot(metadata_)));
+      // write_record() lists every record as a chunk, but the metadata is not one.
       state_->chunks_.clear();
     }
     return write_record(raft::encode_chunk(state_->chunks_.size() + 1, chunk));
   }
 
   Result<std::shared_ptr<const raft::SnapshotFile>> finish() override {
+    // A record without data is the end marker, which does not count as a chunk.
     TRYV(write_record(raft::encode_chunk(state_->chunks_.size() + 1, std::nullopt)));
     state_->chunks_.pop_back();
     TRYV(file_->sync());

@@ -40,6 +40,7 @@ bool is_catch_all(const FilterTable& table, const FilterRule& rule, std::set<std
   return false;
 }
 
+// Returns the index of the first rule that no packet gets past, or the number of rules if there is none.
 size_t first_catch_all(const FilterTable& table, const Rules& rules) {
   std::set<std::string> visited;
   size_t index = 0;
@@ -88,6 +89,7 @@ Rules forward_rules(const FilterTable& table, const FilterSpec& spec) {
   return out;
 }
 
+// Returns the rules of PANAL-DROP, which drop the forwarded traffic that belongs to no known network.
 Rules drop_rules(const FilterTable& table, const FilterSpec& spec) {
   Rules out;
   // With br_netfilter, frames within a bridge pass FORWARD too. They never depended on IP forwarding.
@@ -145,6 +147,7 @@ void add_edits(const std::string& chain, const Rules& current, const Rules& desi
   }
 }
 
+// Adds the edits that make the chain equal to `desired`, and keeps the rules that are already in order.
 void reconcile_own_chain(const FilterTable& table, const std::string& chain, Rules desired, Edits& edits) {
   if (!table.contains(chain)) edits.push_back({Kind::kAddChain, chain});
   const Rules& current = rules_of(table, chain);
@@ -161,6 +164,7 @@ void reconcile_own_chain(const FilterTable& table, const std::string& chain, Rul
 // The jumps that Panal maintains in one built-in chain. A slot is the number of other rules before a jump.
 class Jumps {
  public:
+  // With `with_user_chain`, the jump to DOCKER-USER also counts as Panal's.
   Jumps(const FilterTable& table, std::string chain, bool with_user_chain)
       : chain_(std::move(chain)), current_(rules_of(table, chain_)) {
     for (const auto& rule : current_) {
@@ -180,6 +184,8 @@ class Jumps {
   // Jumps with the same slot keep the order of these calls.
   void place(const std::string& target, size_t slot) { desired_.emplace(slot, target); }
 
+  // Adds the edits that leave only the jumps passed to place(). Without any, all of Panal's jumps are
+  // removed.
   void add_edits_to(Edits& edits) const {
     Rules desired;
     auto jump = desired_.begin();

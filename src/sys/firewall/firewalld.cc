@@ -54,6 +54,7 @@ enum ExitCode {
   kInvalidPolicy = 140,
 };
 
+// Returns the handles of firewalld's table and of its forward chain, or zeros if either is missing.
 Result<std::pair<uint64_t, uint64_t>> find_instance() {
   const auto is_named = [](const nlmsghdr* h, int type, std::string_view name) {
     const nlattr* a = nft::find_attribute(h, type);

@@ -51,6 +51,7 @@ void HostFirewall::stop() {
 
 // ---- Declarations
 
+// Records that the desired state has changed, and wakes both reconcilers.
 void HostFirewall::declare() {
   ++declared_;
   wake_.notify(loop_);
@@ -238,6 +239,7 @@ Task<bool> HostFirewall::reconcile_filters(FirewallStatus& status) {
   co_return succeeded;
 }
 
+// Stores the result of a pass that covered `declared` declarations, logs new problems and wakes sync().
 void HostFirewall::publish(Reconciler& reconciler, uint64_t declared, FirewallStatus status) {
   for (const auto& problem : status.problems)
     if (std::ranges::count(reconciler.status.problems, problem) == 0)

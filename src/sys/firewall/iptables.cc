@@ -34,6 +34,7 @@ bool is_legacy_loaded(IpVersion version) {
   return names && names->contains("filter\n");
 }
 
+// Returns the backend of the host's `iptables` command, judging by the target of its symlink.
 Backend default_backend() {
   std::error_code error;
   const std::string program = std::filesystem::canonical(find_program("iptables"), error).filename();

@@ -53,6 +53,7 @@ std::optional<T> struct_of(const nlattr* a) {
 // Reads the expressions of one rule in order.
 class RuleReader {
  public:
+  // The protocol is at offset 9 of an IPv4 header, and at offset 6 of an IPv6 header.
   RuleReader(IpVersion version, FilterRule& rule)
       : protocol_offset_(version == IpVersion::k4 ? 9 : 6), rule_(rule) {}
 
@@ -106,6 +107,7 @@ class RuleReader {
       rule_.other_conditions = true;
   }
 
+  // Reads an xtables match. Any match but a comment counts as another condition, even if its ports are read.
   void match(const nlattr* content) {
     const std::string name = text_of(find_attribute(content, NFTA_MATCH_NAME));
     const nlattr* info = find_attribute(content, NFTA_MATCH_INFO);
@@ -185,6 +187,7 @@ class RuleWriter : public nft::Rule {
 // NFTA_RULE_TABLE has the same number, so this also selects the table in a dump of rules.
 void put_table(nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); }
 
+// Only a new FORWARD chain is attached to a hook. Other chains are reached by jumps.
 void put_chain(nlmsghdr* h, const FilterEdit& edit) {
   mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);
   mnl_attr_put_strz(h, NFTA_CHAIN_NAME, edit.chain.c_str());

@@ -54,6 +54,8 @@ bool read_option(const std::string& option, const std::string& value, FilterRule
   return option == "--comment";
 }
 
+// `arguments` starts with "-A" and the chain. An option after "!" is negated, and counts as another
+// condition.
 FilterRule parse_rule(const std::vector<std::string>& arguments) {
   FilterRule rule;
   for (size_t i = 2; i + 1 < arguments.size(); ++i) {

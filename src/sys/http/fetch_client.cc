@@ -14,6 +14,7 @@ namespace panal {
 
 static constexpr size_t kMaxLine = 64 << 20;
 
+// Maps the error kind that `panal-unpack fetch` reports to an error code.
 static Code code_of(const std::string& kind) {
   if (kind == "connect") return Code::kUnavailable;
   if (kind == "verify") return Code::kForbidden;
@@ -35,6 +36,7 @@ static ProxySettings daemon_proxy_settings() {
   return settings;
 }
 
+// Returns an empty string for a direct connection.
 static Result<std::string> proxy_url_for(const std::string& url) {
   const auto target = endpoint_of(url);
   if (!target) return fail(Code::kInvalid, "invalid URL " + redacted_url(url) + ": check its host and port");

@@ -77,8 +77,8 @@ HttpParser::HttpParser(Kind kind) : state_(std::make_unique<State>()) {
 }
 HttpParser::~HttpParser() = default;
 
-// Once Beast has seen the last chunk's "0\r\n", it must not be called again until all of "0\r
-// \r\n" has arrived.
+// Once Beast has seen the size line of the last chunk, it must not be called again until all five bytes have
+// arrived: a zero and two CRLFs.
 static bool is_partial_last_chunk(std::string_view data) { return data.size() < 5 && data.starts_with('0'); }
 
 template <class P>

@@ -12,6 +12,7 @@ namespace panal {
 static const char* reason_of(int status) {
   switch (status) {
     case 101:
+      // This is Docker's reason phrase for a hijacked connection.
       return "UPGRADED";
     case 200:
       return "OK";
@@ -49,6 +50,7 @@ static const char* reason_of(int status) {
 bool parse_target(std::string_view target, HttpRequest& out) {
   const size_t mark = target.find('?');
   std::string_view path = target.substr(0, mark);
+  // A target in absolute form has a scheme and a host before the path.
   if (path.starts_with("http://")) {
     const size_t slash = path.find('/', 7);
     path = slash == std::string_view::npos ? "/" : path.substr(slash);
@@ -66,6 +68,7 @@ bool parse_target(std::string_view target, HttpRequest& out) {
       if (pair.empty()) continue;
       if (out.query.size() >= 1024) return false;
       const size_t equals = pair.find('=');
+      // The second argument makes url_decode() read "+" as a space.
       out.query.emplace(
           url_decode(std::string_view(pair).substr(0, equals), true),
           equals == std::string::npos ? "" : url_decode(std::string_view(pair).substr(equals + 1), true));
@@ -277,6 +280,7 @@ class Exchange final : public HttpExchange {
   }
 
   bool closes_connection() const { return !parser_.head().keep_alive || watching_ || hijacked_; }
+  // Reads from the connection to notice that the client has gone. Over 64 KiB of input also counts as that.
   Task<void> watch() {
     std::array<char, 4096> chunk;
     for (;;) {
@@ -300,6 +304,7 @@ class Exchange final : public HttpExchange {
   std::unique_ptr<HijackedStream> hijacked_stream_;
 };
 
+// Returns the API's JSON error object. Control characters are dropped from the message.
 std::string error_body(std::string_view message) {
   std::string out = "{\"message\":\"";
   for (const char c : message) {

@@ -14,6 +14,7 @@
 namespace panal {
 
 // Splits a request target into the API version, the path and the query.
+// Returns false if the target is not a path, has a NUL in its path or has over 1024 query parameters.
 bool parse_target(std::string_view target, HttpRequest& out);
 
 // serve_http() serves one connection until it ends, but does not close `stream`. It calls `set_idle(true)`

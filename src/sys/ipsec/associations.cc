@@ -31,9 +31,11 @@ static std::string derived_key(const std::string& secret, const std::string& fro
 uint32_t spi_of(uint16_t port, uint32_t sender, uint32_t key_number) {
   constexpr uint32_t kSpiBase = 1u << 31;  // The first 256 values are reserved.
   const uint32_t network = static_cast<uint32_t>(port - kFirstEncryptedPort) % kEncryptedPorts;
+  // Bits 0 to 15 hold the sender, bits 16 and 17 the key number, and the bits from 18 on the network.
   return kSpiBase | network << 18 | (key_number & 3) << 16 | (sender & 0xffff);
 }
 
+// `keys` holds the previous, the current and the next key. A node sends with the current one and accepts all.
 Association outgoing_association(const OverlayEncryption& encryption, const OverlayEncryption::Peer& to) {
   return {encryption.self.address, to.address,
           spi_of(encryption.port, encryption.self.index, encryption.key_number),

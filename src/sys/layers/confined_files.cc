@@ -24,6 +24,7 @@ static TreeJob job_of(const RootfsView& rootfs) {
 
 // Releases the lease when the process exits, even if the client is still sending or receiving.
 static std::function<void(int)> track_process(std::shared_ptr<RootfsLease> lease) {
+  // run_unpack() passes the PID after the start, and 0 after the exit.
   return [lease = std::move(lease)](int pid) mutable {
     if (!lease) return;
     if (pid)

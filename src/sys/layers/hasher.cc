@@ -1,4 +1,4 @@
-// Computes and verifies the SHA-256 digests of blobs .
+// Computes and verifies the SHA-256 digests of blobs.
 #include <fcntl.h>
 
 #include "base/fd.h"

@@ -104,6 +104,7 @@ Result<> mount_volume_device(const std::string& device, const std::string& type,
   if (::mount(device.c_str(), target.c_str(), type.c_str(), parsed.flags, parsed.data.c_str()) != 0)
     return fail(
         sys_error(errno, "mount " + device + ":" + target + ", data: " + without_password(parsed.data)));
+  // The kernel ignores flags such as "ro" when it creates a bind mount, so a remount applies them.
   const bool needs_remount =
       parsed.flags & MS_BIND && parsed.flags & ~static_cast<unsigned long>(MS_BIND | MS_REC);
   if ((needs_remount && ::mount("", target.c_str(), "", parsed.flags | MS_REMOUNT, nullptr) != 0) ||

@@ -148,6 +148,7 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
     CO_TRY(context, make_client_context(address.ca_file, address.certificate_file, address.key_file,
                                         address.skip_verify));
   }
+  // 514 is the default port of syslog.
   const auto number = static_cast<uint16_t>(parse_int(port).value_or(514));
   CO_TRY(Fd fd, co_await connect_by_name(loop, host, number, address.timeout));
   if (!context)

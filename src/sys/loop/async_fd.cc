@@ -117,6 +117,7 @@ Task<void> AsyncFd::wait_for_hangup() {
     if (is_closed()) co_return;
     pollfd poll_request{.fd = get()};
     if (::poll(&poll_request, 1, 0) > 0 && (poll_request.revents & (POLLHUP | POLLERR))) co_return;
+    // A wait for POLLPRI ends on a hangup or an error, but not on ordinary input.
     if (co_await wait_ready(state_, POLLPRI, std::nullopt) == Ready::kClosed) co_return;
     if (::poll(&poll_request, 1, 0) == 0)
       co_await state_->loop.sleep(1s);  // Unread urgent data also causes a wakeup.
@@ -207,8 +208,10 @@ Result<Fd> listen_unix(const std::string& path, int mode, const std::string& gro
   const struct group* named = group.empty() ? nullptr : ::getgrnam(group.c_str());
   const auto number = parse_int(group);
   const bool is_group_id = number && *number >= 0 && *number < int64_t{UINT32_MAX};
+  // The default group, "docker", does not have to exist.
   if (!group.empty() && !named && !is_group_id && group != "docker")
     return fail(Code::kInvalid, "can't create unix socket " + path + ": group " + group + " not found");
+  // Only the owner can connect until the mode and the group are set.
   const mode_t old = ::umask(0177);
   const int bound = ::bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
   const int error = errno;
@@ -314,6 +317,7 @@ Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Du
   const std::string name = host + ":" + std::to_string(port);
   if (::connect(fd.get(), reinterpret_cast<sockaddr*>(&address), length) == 0) co_return std::move(fd);
   if (errno != EINPROGRESS) co_return dial_error(errno, name);
+  // AsyncFd closes its descriptor, so it waits on a duplicate.
   Fd copy(::fcntl(fd.get(), F_DUPFD_CLOEXEC, 0));
   if (!copy) co_return fail(with_reason(kDialFailed, sys_error(errno, "dial tcp", name)));
   AsyncFd pending(loop, std::move(copy));

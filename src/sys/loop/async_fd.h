@@ -54,6 +54,7 @@ class FdStream final : public Stream {
 // Replaces a stale socket file, and sets the socket's `mode` and `group`.
 Result<Fd> listen_unix(const std::string& path, int mode, const std::string& group);
 Result<Fd> listen_tcp(const std::string& host, uint16_t port);
+// `peer` may be null. It receives the client's IP address, or "@" for a Unix socket.
 Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer);
 // Returns the IP addresses of a host name or address. It blocks.
 Result<std::vector<std::string>> resolve_host(const std::string& host);

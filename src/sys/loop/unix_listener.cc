@@ -8,6 +8,8 @@ Task<void> UnixListener::accept_loop() {
   while (!socket_.is_closed()) {
     auto fd = co_await accept_fd(socket_, nullptr);
     if (!fd && fd.error().code == Code::kCancelled) co_return;
+    // A connection over the limit is closed. After an error, such as a lack of descriptors, the loop backs
+    // off.
     if (fd && connections_.size() < kMaxConnections)
       scope_.spawn(serve_connection(std::move(*fd)));
     else if (!fd)

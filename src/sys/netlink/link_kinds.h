@@ -10,6 +10,7 @@ Result<> add_bridge(Rtnl& rtnl, const std::string& name, uint32_t group, int mtu
 Result<> add_veth(Rtnl& rtnl, const std::string& name, const std::string& peer, int peer_ns,
                   const std::string& peer_mac, int mtu, const std::string& master);
 // Creates a VXLAN device. Its socket stays in this namespace even if the device is moved.
+// With `proxy`, it responds to ARP requests from its neighbor table. `local` and `mac` may be empty.
 Result<> add_vxlan(Rtnl& rtnl, const std::string& name, uint32_t vni, uint16_t port, const std::string& local,
                    bool proxy, const std::string& mac);
 Result<> add_dummy(Rtnl& rtnl, const std::string& name);

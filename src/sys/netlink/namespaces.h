@@ -11,6 +11,7 @@ namespace panal {
 // threads.
 class NamespaceGuard {
  public:
+  // With an empty `path`, the thread stays in its namespace.
   static Result<NamespaceGuard> enter(const std::string& path);
   NamespaceGuard(NamespaceGuard&& other) noexcept : original_(std::move(other.original_)) {}
   ~NamespaceGuard();

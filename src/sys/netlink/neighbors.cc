@@ -10,6 +10,8 @@
 
 namespace panal::netlink {
 
+// With `is_fdb`, it changes the device's FDB, and `address` is the remote node. Otherwise it changes the
+// neighbor table.
 static Result<> change_neighbor(Rtnl& rtnl, int type, int family, const std::string& name,
                                 const std::string& address, const std::string& mac, bool is_fdb) {
   Message message(type, type == RTM_NEWNEIGH ? NLM_F_CREATE | NLM_F_REPLACE : 0);

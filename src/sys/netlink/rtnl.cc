@@ -249,6 +249,7 @@ Result<> Rtnl::add_address(const std::string& name, const std::string& cidr) {
   if (a.family == AF_INET6) body->ifa_flags = IFA_F_NODAD;
   mnl_attr_put(message.header, IFA_LOCAL, a.size(), a.bytes.data());
   mnl_attr_put(message.header, IFA_ADDRESS, a.size(), a.bytes.data());
+  // A /31 or /32 subnet has no broadcast address.
   if (a.family == AF_INET && a.prefix < 31) {
     uint32_t ip;
     std::memcpy(&ip, a.bytes.data(), 4);

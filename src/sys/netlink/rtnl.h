@@ -21,6 +21,7 @@ namespace panal {
 struct Route {
   std::string destination;  // CIDR; empty for the default route.
   std::string via, device;
+  // 254 is the main routing table.
   uint32_t table = 254, metric = 0;
   bool onlink = false, unreachable = false, link_scope = false;
 };
@@ -49,6 +50,7 @@ class Rtnl {
 
   // Returns 0 if there is no such interface.
   int index(const std::string& name);
+  // Moves the interface into the namespace of the descriptor `ns`, and renames it.
   Result<> move(const std::string& name, int ns, const std::string& new_name);
   // The interface must be down.
   Result<> rename(const std::string& name, const std::string& new_name);
@@ -71,6 +73,7 @@ class Rtnl {
   Result<> add_rule(const PolicyRule& rule);
   // Returns the destinations of the main table's IPv4 routes in CIDR form, without the default route.
   Result<std::vector<std::string>> routes();
+  // Like routes(), for one interface and address family. An empty `name` matches all interfaces.
   Result<std::vector<std::string>> routes_through(const std::string& name, int family = AF_INET);
   Result<std::vector<std::string>> link_names(const std::string& prefix);
   Result<std::vector<LinkInfo>> list_links();

@@ -46,6 +46,7 @@ static Result<> configure_bridge(const BridgePlan& plan, bool has_ipv6_gateway) 
   if (has_ipv6_gateway) TRYV(ipv6_sysctl(plan.name, "disable_ipv6", "0"));
   for (const auto& gateway : plan.gateways) TRYV(rtnl.add_address(plan.name, gateway));
   TRYV(rtnl.set_up(plan.name));
+  // This lets connections to published ports on 127.0.0.1 be routed to the bridge.
   return sysctl("net/ipv4/conf/" + plan.name + "/route_localnet", "1");
 }
 

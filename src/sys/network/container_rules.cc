@@ -19,6 +19,8 @@ using nft::Transaction;
 
 enum class TableState { kNew, kUsed };
 
+// Fills the sets of the VIP table. Endpoints repeat to fill all slots, and chain "n<slots>" picks one at
+// random.
 static Result<> program_vips(const VipTable& table, TableState state) {
   Transaction transaction;
   if (state == TableState::kUsed)

@@ -33,6 +33,7 @@ static Result<sockaddr_storage> server_address(const std::string& server, sockle
   return fail(Code::kInvalid, "invalid DNS server address: " + server);
 }
 
+// A DNS header has 12 bytes. It starts with the query's ID, and the next bit marks a response.
 static bool is_response_to(std::string_view response, std::string_view query) {
   return response.size() >= 12 && response.substr(0, 2) == query.substr(0, 2) && (response[2] & 0x80);
 }
@@ -106,6 +107,7 @@ Task<Result<std::string>> forward_dns_query(AsioLoop& loop, std::string query,
                         ? co_await query_tcp(loop, query, server, 4s)
                         : co_await query_udp(loop, query, server, 2s);
     if (!response) continue;
+    // The low four bits of the fourth byte are the response code.
     const int code = (*response)[3] & 15;
     if (code != kServerFailure && code != kRefused) co_return std::move(*response);
     if (!refusal) refusal = std::move(*response);

@@ -132,6 +132,7 @@ Task<void> DnsServers::serve_udp(std::shared_ptr<Listener> listener) {
     socklen_t length = sizeof peer;
     const ssize_t n = ::recvfrom(listener->udp.get(), packet.data(), packet.size(), MSG_DONTWAIT,
                                  reinterpret_cast<sockaddr*>(&peer), &length);
+    // A packet that is shorter than a DNS header is dropped, and so is a query over the limit.
     if (n < 12 || listener->in_flight >= kMaxDnsInFlight) continue;
     scope_.spawn(respond_udp(listener, std::string(packet.data(), static_cast<size_t>(n)),
                              std::string(reinterpret_cast<char*>(&peer), sizeof peer)));

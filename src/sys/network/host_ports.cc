@@ -81,6 +81,8 @@ static socklen_t to_sockaddr(const std::string& host, uint16_t port, sockaddr_st
 
 enum class Stack { kSingle, kDual };
 
+// With `listening`, the socket also accepts connections. Otherwise it only reserves the port or receives
+// datagrams.
 static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack stack = Stack::kSingle) {
   sockaddr_storage address{};
   const bool ipv6 = is_ipv6_address(port.host_ip);
@@ -131,6 +133,7 @@ Result<> HostPorts::bind(const PublishedPort& port) {
       (*relay)->set_target(port);
       return {};
     }
+  // A dual-stack socket already holds the IPv4 port, so an empty descriptor records the binding.
   if (const auto ipv6 = bindings_.find({port.protocol, "::", port.host_port});
       ipv6 != bindings_.end() && port.host_ip == "0.0.0.0")
     if (auto* relay = std::get_if<std::shared_ptr<Relay>>(&ipv6->second); relay && (*relay)->dual_stack) {
@@ -143,6 +146,7 @@ Result<> HostPorts::bind(const PublishedPort& port) {
   const auto ipv4 = bindings_.find({port.protocol, "0.0.0.0", port.host_port});
   const bool dual_stack =
       relays && port.host_ip == "::" && ipv4 != bindings_.end() && bindings_.size() > kMaxSingleStackBindings;
+  // The IPv4 socket must be closed first. It is bound again if the dual-stack socket fails.
   if (dual_stack) ipv4->second = Fd();
   auto fd = bind_port(port, relays && tcp, dual_stack ? Stack::kDual : Stack::kSingle);
   if (!fd && dual_stack)

@@ -13,6 +13,7 @@ static constexpr uint32_t kSteeringMark = 0x10000;
 static constexpr uint32_t kSteeringTable = 100;
 static constexpr uint32_t kReplyTable = 100;
 
+// Returns the mesh prefix followed by the IPv4 address, or an empty string if the address is invalid.
 std::string ipv6_of(const std::string& ipv4) {
   const auto address = netlink::parse_address(ipv4);
   auto out = netlink::parse_address(std::string(nft::kMeshPrefix));
@@ -31,6 +32,7 @@ bool has_global_address() {
   const std::string addresses = read_file("/proc/thread-self/net/if_inet6").value_or("");
   for (const auto& line : split(addresses, '\n')) {
     const auto columns = split(line, ' ');  // Address, interface, prefix, scope, flags, name.
+    // Scope 00 is global.
     const bool global = line.find(" 00 ") != std::string::npos && !line.starts_with("0000000000000000");
     if (columns.size() >= 6 && global && !line.ends_with(" panal-gw")) return true;
   }
@@ -90,6 +92,7 @@ Result<> program_routes(Rtnl& rtnl, const MeshTable& table, const NeighborTable&
 
 Result<> add_sandbox_end(Rtnl& rtnl, const std::string& device, const std::string& task) {
   if (!is_available()) return {};
+  // A task's gateway is the address .1 of its /24.
   const std::string gateway = task.substr(0, task.rfind('.')) + ".1";
   TRYV(rtnl.add_address(device, ipv6_of(gateway) + "/128"));
   TRYV(rtnl.add_route({.destination = ipv6_of(task) + "/128", .device = device}));

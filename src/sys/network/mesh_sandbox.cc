@@ -50,14 +50,17 @@ static Result<> configure_sandbox(const MeshTable& table) {
   TRYV(rtnl.add_address("gw0", std::string(kSandboxSide) + "/30"));
   TRYV(rtnl.set_up("gw0"));
   TRYV(rtnl.add_route({.via = kGateway, .device = "gw0"}));
+  // VXLAN adds 50 bytes to each packet, which must fit an MTU of 1500.
   TRYV(rtnl.set_mtu("mesh0", 1450));
   TRYV(rtnl.add_address("mesh0", table.self.mesh_address + "/32"));
   TRYV(rtnl.set_up("mesh0"));
 
+  // Marked replies use routing table 100, whose next hop is the placeholder for their ingress node.
   const std::string hop = table.subnet.substr(0, table.subnet.rfind('.')) + ".254";
   TRYV(netlink::set_neighbor(rtnl, "mesh0", hop, kDummyHopMac));
   TRYV(rtnl.add_rule({.mark = kMarkBase, .table = 100}));
   TRYV(rtnl.add_route({.via = hop, .device = "mesh0", .table = 100, .onlink = true}));
+  // Addresses in the subnet without a route of their own must not follow the default route to the host.
   TRYV(rtnl.add_route({.destination = table.subnet, .metric = 4000, .unreachable = true}));
   return mesh6::configure_sandbox(rtnl, table, hop, kDummyHopMac);
 }
@@ -137,6 +140,7 @@ static void add_overlay_subnets(Transaction& transaction, const std::vector<std:
   }
 }
 
+// Replaces the elements of the sandbox's sets and maps, which nft::mesh_sandbox_tables() defines.
 static void add_mesh_elements(Transaction& transaction, const MeshTable& table) {
   for (const char* set : {"zone", "node", "svc", "ep4tcp", "ep4udp", "ep4sctp", "live4", "refusing4",
                           "ep6tcp", "ep6udp", "ep6sctp", "live6", "refusing6", "vips4", "overlays4"})
@@ -220,6 +224,7 @@ static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) 
   });
 }
 
+// Replaces the published ports in the host's mesh table.
 static Result<> program_node_ports(const MeshTable& table) {
   Transaction transaction;
   for (const char* set : {"pub", "pub6", "host_loopback"}) transaction.flush(Family::kInet, "mesh", set);
@@ -301,6 +306,7 @@ Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_
                               const std::string& address) {
   Fd container(::open(ns_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!container) return fail(sys_error(errno, "open", ns_path));
+  // A task's gateway is the address .1 of its /24. The MTU below leaves 50 bytes for VXLAN.
   const std::string gateway = address.substr(0, address.rfind('.')) + ".1";
   {
     TRY(auto ns, NamespaceGuard::enter(sandbox));

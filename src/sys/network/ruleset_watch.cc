@@ -62,6 +62,7 @@ void RulesetWatch::log_repair(const Result<>& repaired) {
   }
 }
 
+// Also returns true if the namespace cannot be entered, in which case there is nothing to repair.
 Task<bool> RulesetWatch::tables_exist() {
   auto check = [ns_path = options_.ns_path, tables = options_.tables] {
     const auto ns = NamespaceGuard::enter(ns_path);

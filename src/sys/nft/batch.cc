@@ -82,6 +82,7 @@ std::expected<void, Batch::Failure> Batch::commit() {
       if (h->nlmsg_type != NLMSG_ERROR) continue;
       const auto* error = static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(h));
       if (error->error == 0) continue;
+      // Messages are numbered from 1, and the batch's delimiters have the number 0.
       const uint32_t sequence = error->msg.nlmsg_seq;
       return std::unexpected(Failure{sys_error(-error->error, "nftables"), sequence > 0 ? sequence - 1 : 0});
     }

@@ -31,6 +31,7 @@ in_addr resolver_address() {
 // iptables understands NAT only as an xtables extension, and its older versions need one for ports too.
 class IptablesRule : public Rule {
  public:
+  // Every rule starts by matching packets to 127.0.0.11.
   IptablesRule(nlmsghdr* h, const char* chain) : Rule(h, kTable, chain), message_(h) {
     const in_addr resolver = resolver_address();
     load(NFT_PAYLOAD_NETWORK_HEADER, kDestinationOffset, sizeof resolver).equals(&resolver, sizeof resolver);
@@ -110,6 +111,7 @@ Result<> add_dns_iptables_rules() {
       mnl_attr_put_strz(h, NFTA_CHAIN_TYPE, "nat");
       nlattr* hook = mnl_attr_nest_start(h, NFTA_CHAIN_HOOK);
       mnl_attr_put_u32(h, NFTA_HOOK_HOOKNUM, htonl(NF_INET_LOCAL_OUT));
+      // -100 is the standard priority of destination NAT.
       mnl_attr_put_u32(h, NFTA_HOOK_PRIORITY, htonl(static_cast<uint32_t>(-100)));
       mnl_attr_nest_end(h, hook);
     });

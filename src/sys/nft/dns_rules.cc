@@ -20,6 +20,7 @@ class DnsRule : public Rule {
  public:
   explicit DnsRule(nlmsghdr* h) : Rule(h, kTable, "output") {}
 
+  // Matches 127.0.0.11 at `offset` of the IP header.
   DnsRule& address(uint32_t offset) {
     in_addr resolver{};
     ::inet_pton(AF_INET, "127.0.0.11", &resolver);
@@ -30,6 +31,7 @@ class DnsRule : public Rule {
     Rule::protocol(number);
     return *this;
   }
+  // Matches `value` at `offset` of the transport header.
   DnsRule& byte(uint32_t offset, uint8_t value) {
     load(NFT_PAYLOAD_TRANSPORT_HEADER, offset, 1).equals(&value, 1);
     return *this;
@@ -58,6 +60,8 @@ class DnsRule : public Rule {
 
 }  // namespace
 
+// Without `replace`, the first message fails if the table exists. With it, the table is deleted and
+// recreated.
 static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_t tcp_port, bool replace) {
   Batch batch;
   const auto table = [&](int type, int flags) {
@@ -87,6 +91,7 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
       r.end();
     });
   };
+  // These are offsets in the transport header, where the source port is at 0 and the destination port at 2.
   constexpr uint32_t kUdpChecksum = 6;
   constexpr uint32_t kTcpChecksum = 16;
   constexpr uint32_t kIcmpChecksum = 2;
@@ -104,6 +109,7 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
   });
   // An ICMP port unreachable error quotes the datagram. The quoted port is rewritten too, so that the client
   // fails fast while no daemon is running.
+  // The port follows the ICMP header, the quoted IP header and the source port. ICMP type 3 is "unreachable".
   constexpr uint32_t kQuotedPort = 8 + 20 + 2;
   rule([&](DnsRule& r) {
     r.address(kSourceAddressOffset)

@@ -47,6 +47,7 @@ Bytes& Bytes::mac(const std::string& text) {
   return *this;
 }
 Bytes& Bytes::ifname(const std::string& name) {
+  // An interface name is a NUL-padded field of 16 bytes (IFNAMSIZ).
   std::string field = name.substr(0, 15);
   field.resize(16, '\0');
   data_ += field;
@@ -130,6 +131,8 @@ Result<> Transaction::commit() {
   if (items_.empty()) return {};
   Batch batch;
   for (const auto& item : items_) {
+    // A deletion without elements flushes the set. The 448 bytes are room for the names and attribute
+    // headers.
     const bool is_add = item.kind == Item::Kind::kAdd;
     batch.add(is_add ? NFT_MSG_NEWSETELEM : NFT_MSG_DELSETELEM, is_add ? NLM_F_CREATE : 0, item.family,
               448 + item.key.size() + item.data.size(), [&](nlmsghdr* h) {

@@ -75,6 +75,7 @@ class RefusalRule : public Rule {
       u32(NFTA_NG_OFFSET, static_cast<uint32_t>(range.first));
     });
   }
+  // Replaces the {virtual IP, slot} pair in register 1 with the address of its endpoint.
   void find_endpoint() {
     expression("lookup", [&] {
       text(NFTA_LOOKUP_SET, kVipEndpoints);
@@ -130,6 +131,7 @@ class RefusalRule : public Rule {
   }
 };
 
+// Builds a rule that picks an endpoint from `range`, and uses it unless it recently refused the TCP port.
 void add_attempt(RefusalRule& rule, SlotRange range) {
   rule.protocol(IPPROTO_TCP);
   rule.load_word(kFirstWord, NFT_PAYLOAD_NETWORK_HEADER, kDestinationAddressOffset, 4);

@@ -10,6 +10,7 @@
 namespace panal::nft {
 
 // Adds the set of the {address, TCP port} pairs that recently refused a connection.
+// `number` identifies the set within the batch.
 void add_refusing_set(Batch& batch, uint32_t number);
 // Adds the rule that fills the set to the chain "refusals".
 void add_refusal_recording_rule(Batch& batch);

@@ -19,6 +19,7 @@ namespace panal::nft {
 
 namespace {
 
+// Returns the NFT_MSG_* type, or -1 for a message of another subsystem.
 int type_of(const nlmsghdr* h) {
   return (h->nlmsg_type >> 8) == NFNL_SUBSYS_NFTABLES ? h->nlmsg_type & 0xff : -1;
 }
@@ -75,6 +76,7 @@ RulesetChanges parse_changes(std::string_view messages, const std::set<TableName
        h = mnl_nlmsg_next(h, &left)) {
     const int type = type_of(h);
     if (type < 0 || type == NFT_MSG_NEWGEN || h->nlmsg_len < sizeof(nlmsghdr) + sizeof(nfgenmsg)) continue;
+    // Changes that this daemon made through a Batch are ignored.
     if ((h->nlmsg_pid & kOwnPortMask) == kOwnPortBase) continue;
     if (own_tables.contains(table_of(h)))
       changes.own_tables_changed = true;
@@ -152,6 +154,7 @@ RuleEffect effect_of(const nlattr* expressions) {
         std::array<uint32_t, 5>
             v;  // struct xt_devgroup_info: flags, source group and mask, destination group and mask
         std::memcpy(v.data(), mnl_attr_get_payload(info), sizeof v);
+        // Flag 1 selects the source group, and flag 4 the destination group.
         if ((v[0] & 1) && v[1] == kBridgeGroup) own_sides |= kInSide;
         if ((v[0] & 4) && v[3] == kBridgeGroup) own_sides |= kOutSide;
       }

@@ -8,6 +8,7 @@ namespace panal::nft {
 
 int slots_for(size_t endpoints) {
   if (endpoints <= static_cast<size_t>(kExactChains)) return static_cast<int>(endpoints);
+  // Endpoints repeat to fill the slots. With at least four slots for each, their shares are nearly equal.
   for (const int wide : {256, 1024, 4096})
     if (endpoints * 4 <= static_cast<size_t>(wide)) return wide;
   return 4096;

@@ -21,6 +21,7 @@ constexpr uint32_t kAfterAddress = NFT_REG32_01;  // The second word of register
 
 class VipRule : public Rule {
  public:
+  // Every rule starts by loading the packet's destination address into register 1.
   VipRule(nlmsghdr* h, const char* chain) : Rule(h, kVipTable, chain) {
     load(NFT_PAYLOAD_NETWORK_HEADER, kDestinationAddressOffset, 4);
   }
@@ -57,6 +58,7 @@ class VipRule : public Rule {
   }
 
  private:
+  // Looks up register 1. A map's value goes to the register `result`; without one, it only tests membership.
   void lookup(const char* set, std::optional<uint32_t> result) {
     expression("lookup", [&] {
       text(NFTA_LOOKUP_SET, set);
@@ -76,6 +78,7 @@ void put_u32(nlmsghdr* h, uint16_t attribute, uint32_t value) {
   mnl_attr_put_u32(h, attribute, htonl(value));
 }
 
+// `number` identifies the set within the batch. With a data type, the set is a map.
 void add_set(Batch& batch, uint32_t number, const SetSpec& spec) {
   batch.add(NFT_MSG_NEWSET, NLM_F_CREATE, Family::kIp, 128, [&](nlmsghdr* h) {
     mnl_attr_put_strz(h, NFTA_SET_TABLE, kVipTable);
@@ -154,6 +157,7 @@ Result<bool> create_vip_table() {
   add_refusal_recording_rule(batch);
   const auto done = batch.commit();
   if (done) return true;
+  // The first message fails if the table exists.
   if (done.error().message_index == 0) return false;
   return fail(wrap("failed to set up the nftables rules for service virtual IPs", done.error().error));
 }

@@ -7,6 +7,7 @@
 namespace panal {
 
 // The header is in a file so that no command line shows it, and it is sent to this repository only.
+// Returns the path of git's global configuration file, which is /dev/null without credentials.
 static Result<std::string> write_credentials(const GitCheckoutOptions& options) {
   if (options.authorization.empty()) return "/dev/null";
   const auto quoted = [](const std::string& text) {
@@ -62,6 +63,7 @@ static Task<Result<std::string>> run_git(AsioLoop& loop, std::vector<std::string
   argv.insert(argv.begin(), "env");
   argv.insert(argv.end(), args.begin(), args.end());
   CO_TRY(const ProgramOutput output, co_await run_program(loop, std::move(argv), {}, 600s));
+  // env exits with 127 if it cannot find git.
   if (output.status == 127)
     co_return fail(
         Code::kInvalid,

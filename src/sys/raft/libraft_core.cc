@@ -52,6 +52,7 @@ class LibraftCore final : public Core {
     flat.granted = m.granted;
     flat.pre_vote = m.pre_vote;
     flat.disrupt = m.disrupt;
+    // A follower that rejects entries it had acknowledged has lost its log, and libraft cannot handle that.
     if (m.type == MessageType::kAppendResult && m.rejected != 0 && m.term == term()) {
       if (const auto match = match_index(m.from); match && m.last_index < *match) {
         log::error("a manager has lost its Raft log; remove it from the swarm and join it again",

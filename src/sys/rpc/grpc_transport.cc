@@ -117,6 +117,8 @@ void GrpcTransport::set_roster(std::shared_ptr<const Roster> roster) {
 
 void GrpcTransport::recheck_peers() {
   methods_.recheck_peers();
+  // Connections of nodes that have left the roster are closed, unless the node is back after the grace
+  // period.
   if (!roster_) return;
   for (const auto& weak : accepted_) {
     const auto connection = weak.lock();
@@ -203,6 +205,7 @@ Task<void> GrpcTransport::serve_call(std::shared_ptr<H2Connection> connection,
   connection->reply(*stream, result);
 }
 
+// A non-empty `pin` is the fingerprint of the CA that must have issued the server's manager certificate.
 Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string address, TlsContext context,
                                                                    std::string pin) {
   CO_TRY(Fd fd, co_await dial(loop_, address));

@@ -167,6 +167,7 @@ struct Callbacks {
     stream->unconsumed += size;
     if (connection.side_ == H2Connection::Side::kClient) nghttp2_session_consume_connection(session, size);
     size_t used = 0;  // Bytes of `partial` that formed complete messages.
+    // A gRPC message starts with a compression flag, which must be 0 here, and a 4-byte big-endian length.
     while (stream->partial.size() - used >= 5) {
       const auto* b = reinterpret_cast<const uint8_t*>(stream->partial.data() + used);
       const size_t length = static_cast<size_t>(b[1]) << 24 | static_cast<size_t>(b[2]) << 16 |
@@ -278,6 +279,7 @@ H2Connection::H2Connection(AsioLoop& loop, std::shared_ptr<Stream> stream, Side 
 }
 H2Connection::~H2Connection() { nghttp2_session_del(session_); }
 
+// Moves nghttp2's pending frames to the output and wakes write_loop().
 void H2Connection::flush() {
   if (closed_) return;  // The streams that nghttp2 would read from are gone.
   for (;;) {
@@ -293,6 +295,7 @@ static bool is_write_blocked(const H2Stream& stream) {
   return stream.out.size() - stream.out_offset > kMaxQueued || stream.unsent > stream.max_unsent;
 }
 
+// Accounts for the payloads that the socket has accepted, and wakes the writers that this unblocks.
 void H2Connection::release_unsent(const Output& written) {
   for (const auto& [id, bytes] : written.payloads) {
     const auto it = streams_.find(id);
@@ -356,6 +359,7 @@ void H2Connection::close() {
   }
 }
 
+// Makes nghttp2 read the stream's output again if read_output() had deferred it, and flushes.
 void H2Connection::resume(H2Stream& stream) {
   if (stream.deferred) {
     stream.deferred = false;
@@ -417,6 +421,7 @@ Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2St
     if (!stream->inbox.empty()) {
       std::string message = std::move(stream->inbox.front());
       stream->inbox.pop_front();
+      // Each message was counted with its 5-byte gRPC prefix.
       release_buffered(*stream, message.size() + 5);
       if (!stream->closed && !closed_ && stream->unconsumed > 0) {
         return_flow_credit(*stream, std::min(stream->unconsumed, message.size() + 5));
@@ -424,6 +429,7 @@ Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2St
       }
       co_return std::optional<std::string>(std::move(message));
     }
+    // Status 0 is OK, and -1 means that no trailers have arrived.
     if (stream->grpc_status > 0)
       co_return fail(code_of_grpc(stream->grpc_status),
                      stream->grpc_message.empty() ? "rpc failed" : stream->grpc_message);
@@ -440,6 +446,7 @@ Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> stream, std::string
   if (stream->closed || closed_ || stream->local_done || stream->reply_status >= 0)
     co_return fail(Code::kUnavailable, "connection lost");
   const size_t n = message.size();
+  // The gRPC prefix is a compression flag and the big-endian length.
   const std::array<char, 5> prefix = {0, static_cast<char>(n >> 24), static_cast<char>(n >> 16),
                                       static_cast<char>(n >> 8), static_cast<char>(n)};
   if (stream->out_offset > stream->out.size() / 2) stream->out.erase(0, std::exchange(stream->out_offset, 0));

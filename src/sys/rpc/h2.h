@@ -69,6 +69,7 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
 
   Result<std::shared_ptr<H2Stream>> open(const std::string& authority, const std::string& path,
                                          const std::multimap<std::string, std::string>& headers = {});
+  // Returns the next message, or nullopt once the peer has finished without an error.
   Task<Result<std::optional<std::string>>> read(std::shared_ptr<H2Stream> stream);
   Task<Result<>> write(std::shared_ptr<H2Stream> stream, std::string message);
   void finish(H2Stream& stream);                         // Half-closes a client's stream.

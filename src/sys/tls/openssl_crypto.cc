@@ -70,6 +70,7 @@ void add_extension(X509* certificate, X509* issuer, int nid, const char* value) 
 void set_serial(X509* certificate) {
   std::array<unsigned char, 16> bytes;
   RAND_bytes(bytes.data(), bytes.size());
+  // Clearing the top bit keeps the DER encoding of the positive number within 16 bytes.
   bytes[0] &= 0x7f;
   BIGNUM* number = BN_bin2bn(bytes.data(), bytes.size(), nullptr);
   BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate));
@@ -93,6 +94,7 @@ std::string sanitize_pem(const std::string& text) {
 // Returns null for key types such as Ed25519, which define their own digest.
 const EVP_MD* digest_for(EVP_PKEY* key) {
   int nid = NID_undef;
+  // A return value of 2 means that the key type requires this digest.
   const bool has_builtin_digest = EVP_PKEY_get_default_digest_nid(key, &nid) == 2 && nid == NID_undef;
   return has_builtin_digest ? nullptr : EVP_sha256();
 }
@@ -108,6 +110,7 @@ class OpensslCrypto final : public Crypto {
     const Key key = new_key();
     const Cert cert(X509_new());
     if (!key || !cert) return openssl_error("create CA");
+    // The value 2 means X.509 version 3. The CA is valid from an hour ago, for 20 years.
     X509_set_version(cert.get(), 2);
     set_serial(cert.get());
     X509_gmtime_adj(X509_getm_notBefore(cert.get()), -3600);

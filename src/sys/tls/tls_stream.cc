@@ -114,6 +114,7 @@ Result<TlsContext> make_anonymous_context() {
 
 Result<TlsContext> make_api_context(const std::string& certificate, const std::string& key,
                                     const std::string& ca) {
+  // The files are read first so that an unreadable one is reported with the system's error message.
   for (const auto& path : {certificate, key, ca})
     if (!path.empty()) TRYV(read_file(path, 1 << 20));
   TlsContext context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
