@@ -53,6 +53,7 @@ Result<> write_all(int fd, std::string_view data) {
 }
 
 Result<> restore_masked_mode(int fd, const std::string& path, int mode) {
+  // The umask is assumed to remove only group and other bits.
   if ((mode & 077) == 0) return {};
   struct stat info{};
   if (::fstat(fd, &info) != 0) return fail(sys_error(errno, "stat", path));
@@ -132,6 +133,7 @@ class TreeRemover {
 };
 
 std::unexpected<Error> TreeRemover::errno_error(const char* name) const {
+  // EXDEV means that the entry is a mount point, which rmdir reports as EBUSY.
   const int error = errno == EXDEV ? EBUSY : errno;
   std::string location = path_;
   for (size_t i = 1; i < levels_.size(); ++i) location += "/" + levels_[i].name;
@@ -152,6 +154,7 @@ Result<> TreeRemover::remove_entry(const dirent& entry) {
   const char* name = entry.d_name;
   if (entry.d_type != DT_DIR) {
     if (::unlinkat(levels_.back().fd(), name, 0) == 0 || errno == ENOENT) return {};
+    // A file system may not report entry types, so the entry can still be a directory.
     if (errno != EISDIR) return errno_error(name);
   }
   return levels_.size() < kMaxOpenDirectories ? enter_directory(name) : move_to_top(name);

@@ -38,6 +38,7 @@ Result<Fd> open_file_in_root(int root, const std::string& path) {
   struct stat info;
   if (::fstat(handle.get(), &info) != 0 || !S_ISREG(info.st_mode))
     return fail(Code::kInvalid, path + ": not a regular file");
+  // Reopening the descriptor instead of the path guarantees that this is the file that was checked.
   Fd fd(::open(("/proc/self/fd/" + std::to_string(handle.get())).c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd) return fail(sys_error(errno, "open", path));
   return fd;

@@ -54,6 +54,7 @@ static bool has_double(const Json& value) {
 std::string dump(const Json& value) {
   std::string text = boost::json::serialize(value);
   if (!has_double(value)) return text;
+  // Copy the text token by token, and rewrite each number that has an exponent. Strings are skipped whole.
   std::string out;
   for (size_t at = 0, end = 0; at < text.size(); at = end) {
     end = at + 1;

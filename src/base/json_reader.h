@@ -36,6 +36,7 @@ class JsonReader {
   void reject_if_set(std::string_view key);
   // Like reject(), for a map. An empty map counts as unset.
   void reject_if_nonempty(std::string_view key, std::string_view reason = {});
+  // Declares a field that is accepted and has no effect.
   void ignore(std::string_view) {}
 
   template <std::integral T>
@@ -60,6 +61,7 @@ void JsonReader::operator()(std::string_view key, T& value) {
   if (const Json* v = find_field(in_, key); v && !v->is_null())
     decode(*v, value, {.parent = &location_, .key = key});
 }
+// Also accepts a floating-point number without a fraction, such as 1e3.
 template <std::integral T>
 void JsonReader::decode_integer(const Json& v, T& value, const JsonLocation& location) {
   int64_t n = 0;
@@ -74,6 +76,8 @@ void JsonReader::decode_integer(const Json& v, T& value, const JsonLocation& loc
   if (!std::in_range<T>(n)) return set_type_error(location, "an integer in range");
   value = static_cast<T>(n);
 }
+// The `requires` branches match a map, an optional, a vector and a unique_ptr, in that order. Any other type
+// is a struct with fields(). A null leaves `value` unchanged.
 template <class T>
 void JsonReader::decode(const Json& v, T& value, const JsonLocation& location) {
   if (error_ || v.is_null()) return;

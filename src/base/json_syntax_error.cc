@@ -5,6 +5,7 @@ namespace {
 
 constexpr int kMaxDepth = 64;
 
+// Each scan function consumes one construct, and returns false to stop the scan.
 class JsonScanner {
  public:
   explicit JsonScanner(std::string_view text) : text_(text) {}
@@ -14,6 +15,7 @@ class JsonScanner {
   }
 
  private:
+  // Records the first error, at the current position. Always returns false.
   bool reject(std::string_view context) {
     if (!error_.empty()) return false;
     if (position_ >= text_.size()) {
@@ -30,6 +32,7 @@ class JsonScanner {
       static constexpr char kHex[] = "0123456789abcdef";
       escaped = std::string("\\x") + kHex[c >> 4] + kHex[c & 15];
     }
+    // Go prints the byte as the code point with the same value, so encode that as UTF-8.
     if (c >= 0x80)
       escaped = c < 0xc0 ? std::string("\xc2") + text_[position_]
                          : std::string("\xc3") + static_cast<char>(c - 0x40);

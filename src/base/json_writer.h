@@ -66,6 +66,7 @@ void JsonWriter::opt(std::string_view key, T& value) {
   } else if constexpr (std::is_arithmetic_v<T>) {
     if (value != T{}) (*this)(key, value);
   } else {
+    // Write the member, and remove it again if it contained only blank values.
     const size_t size = out_.size(), non_blank_values = non_blank_values_;
     (*this)(key, value);
     if (non_blank_values_ == non_blank_values) out_.resize(size);
@@ -102,6 +103,7 @@ void JsonWriter::encode(T& value) {
     for (auto&& item : value) {
       write_separator();
       encode(item);
+      // An array with any element is not blank.
       ++non_blank_values_;
     }
     out_ += ']';

@@ -58,6 +58,7 @@ class CommandSplitter {
     return true;
   }
 
+  // Appends the text up to the closing quote. A backslash escapes a character only in double quotes.
   bool consume_quoted(char quote) {
     for (++pos_; pos_ < text_.size(); ++pos_) {
       if (text_[pos_] == quote) return true;

@@ -12,6 +12,7 @@ std::string escape_control_characters(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     const auto c = static_cast<uint8_t>(text[i]);
+    // Match the UTF-8 encoding of the C1 control characters, U+0080 to U+009F.
     const bool is_high_control = c == 0xc2 && i + 1 < text.size() &&
                                  static_cast<uint8_t>(text[i + 1]) >= 0x80 &&
                                  static_cast<uint8_t>(text[i + 1]) < 0xa0;
@@ -40,10 +41,12 @@ size_t display_width(std::string_view text) {
     const auto within = [code_point](uint32_t first, uint32_t last) {
       return code_point >= first && code_point <= last;
     };
+    // CJK characters, Hangul, fullwidth forms and emoji take two columns.
     const bool is_wide = within(0x1100, 0x115f) || within(0x2e80, 0xa4cf) || within(0xac00, 0xd7a3) ||
                          within(0xf900, 0xfaff) || within(0xfe30, 0xfe6f) || within(0xff00, 0xff60) ||
                          within(0xffe0, 0xffe6) || within(0x1f300, 0x1f64f) || within(0x1f900, 0x1f9ff) ||
                          within(0x20000, 0x3fffd);
+    // Combining accents, zero-width characters and variation selectors take none.
     const bool is_mark = within(0x300, 0x36f) || within(0x200b, 0x200f) || within(0xfe00, 0xfe0f);
     width += is_mark ? 0 : is_wide ? 2 : 1;
     text.remove_prefix(length);

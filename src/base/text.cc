@@ -228,6 +228,7 @@ std::string human_size(double bytes) {
 
 std::optional<int64_t> parse_bytes(std::string_view text) {
   std::string body = lower(trim(text));
+  // Reduce a suffix such as "mib" or "mb" to its first letter.
   if (body.ends_with("ib"))
     body.resize(body.size() - 2);
   else if (body.size() > 1 && body.ends_with("b") &&

@@ -30,6 +30,7 @@ std::string rfc3339(WallTime time) {
 
 std::string rfc3339_nano(WallTime time) {
   std::string text = rfc3339(time);
+  // Remove the "Z", then pad the fraction to nine digits.
   text.pop_back();
   const size_t dot = text.find('.');
   if (dot == std::string::npos) text += ".";
@@ -58,6 +59,7 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
   if ((text[10] != 'T' && text[10] != 't' && text[10] != ' ') || *month < 1 || *month > 12 || *day < 1 ||
       *day > 31 || *hour > 23 || *minute > 59 || *second > 60)
     return std::nullopt;
+  // Go's zero time maps to the epoch, which reverses rfc3339().
   if (*year <= 1) return WallTime{};
   tm fields{};
   fields.tm_year = *year - 1900;
@@ -68,6 +70,7 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
   fields.tm_sec = *second;
   if (*year > 2261)
     return WallTime(Duration(INT64_MAX / 2));  // Clamp, because the nanosecond count would overflow.
+  // Earlier times do not fit in 64-bit nanoseconds either.
   if (*year < 1678) return WallTime{};
   int64_t ns = static_cast<int64_t>(timegm(&fields)) * 1'000'000'000;
   size_t at = 19;
@@ -142,6 +145,7 @@ static std::optional<WallTime> parse_partial_date(std::string_view text) {
   if (zone_at != std::string_view::npos) return parse_rfc3339(time + std::string(text.substr(zone_at)));
   const auto utc = parse_rfc3339(time + "Z");
   if (!utc) return std::nullopt;
+  // Break the time into its fields again, so that mktime() can interpret them in the local zone.
   const time_t seconds = utc->time_since_epoch() / 1s;
   tm local{};
   ::gmtime_r(&seconds, &local);
@@ -194,6 +198,7 @@ std::string human_duration(Duration duration) {
 // Formats `amount / unit` as a decimal number without trailing zeros. `unit` is a power of ten.
 static std::string format_in_unit(Duration amount, Duration unit) {
   const std::string whole = std::to_string(amount / unit);
+  // Adding `unit` and dropping the first digit keeps the leading zeros of the fraction.
   std::string fraction = std::to_string((unit + amount % unit).count()).substr(1);
   fraction.erase(fraction.find_last_not_of('0') + 1);
   return fraction.empty() ? whole : whole + "." + fraction;

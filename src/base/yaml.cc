@@ -25,6 +25,8 @@ std::optional<int64_t> parse_integer(std::string_view text) {
   return negative ? -number : number;
 }
 
+// Returns the null, boolean or integer that an unquoted scalar stands for. Any other text, including a
+// floating-point number, stays a string.
 Json resolve_plain_scalar(std::string_view text) {
   const auto is_one_of = [&](std::initializer_list<std::string_view> spellings) {
     return std::ranges::find(spellings, text) != spellings.end();

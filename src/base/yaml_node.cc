@@ -20,6 +20,7 @@ YamlNode YamlNode::string(std::string text, YamlMark mark) {
   return make_node(Kind::kString, std::move(text), mark);
 }
 YamlNode YamlNode::number(std::string text, YamlMark mark) {
+  // "I" and "N" match Go's spellings Inf and NaN.
   const bool is_integer = text.find_first_of(".eIN") == std::string::npos;
   return make_node(is_integer ? Kind::kInteger : Kind::kFloat, std::move(text), mark);
 }

@@ -21,6 +21,8 @@ constexpr size_t kMaxAliasBytes = 16 << 20;
 // A value takes about 200 bytes in memory, however short it is in the file.
 constexpr size_t kMaxValues = 500'000;
 
+// Converts an integer in any base, such as 0x1F, 0b11, 0o17, 017 or 1_000, to decimal. Returns nullopt for
+// other text.
 std::optional<std::string> normalize_integer(std::string text) {
   std::erase(text, '_');
   std::string_view digits = text;
@@ -155,6 +157,7 @@ class YamlTreeBuilder {
     return error_at(error.position, reason);
   }
 
+  // Adds the number of values and the bytes of text in `node` to `total`.
   static void measure(const YamlNode& node, Anchor& total) {
     ++total.values;
     total.bytes += node.text.size();

@@ -40,6 +40,8 @@ class DependencySearch {
     size_t next_dependency = 0;
   };
 
+  // Pushes an unvisited service onto the path. A service that is already on the path closes a cycle.
+  // Undefined services are ignored.
   void enter(const std::string& name) {
     const auto found = vertices_.find(name);
     if (found == vertices_.end()) return;

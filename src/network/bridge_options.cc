@@ -69,6 +69,7 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
     } else if (key == "com.docker.network.host_ipv6") {
       TRYV(read_address(key, value, /*ipv6=*/true, out.snat6));
     } else if (key == "com.docker.network.container_iface_prefix") {
+      // An interface name has at most 15 characters, and a number follows the prefix.
       if (value.empty() || value.size() > 11 || value.find_first_of("/: ") != std::string::npos)
         return fail(Code::kInvalid, "invalid interface prefix: " + value);
       out.interface_prefix = value;

@@ -38,6 +38,7 @@ static size_t read_name(std::string_view packet, size_t offset, std::string& nam
 }
 
 std::optional<DnsQuestion> parse_dns_query(std::string_view packet) {
+  // Accept only a standard query (the QR bit and the opcode are 0) with exactly one question.
   if (packet.size() < kDnsHeaderBytes || (static_cast<uint8_t>(packet[2]) & 0xf8) != 0 ||
       read_u16(packet, 4) != 1)
     return std::nullopt;
@@ -56,6 +57,7 @@ static std::string response_header(std::string_view query, int rcode, unsigned a
   std::string out(query.substr(0, 2));
   out += static_cast<char>(0x80 | (static_cast<uint8_t>(query[2]) & 0x01));  // QR, and RD from the query
   out += static_cast<char>(0x80 | rcode);                                    // RA
+  // The counts are those of questions, answers, authorities and additional records.
   append_u16(out, 1);
   append_u16(out, answers);
   append_u16(out, 0);
@@ -115,6 +117,7 @@ struct RecordScan {
   std::optional<uint16_t> udp_size;
 };
 
+// Returns the offset after a name, or npos if it is malformed. A two-byte compression pointer ends a name.
 size_t skip_name(std::string_view packet, size_t offset) {
   while (offset < packet.size()) {
     const auto length = static_cast<uint8_t>(packet[offset]);
@@ -166,6 +169,8 @@ std::string truncate_dns_response(std::string response, size_t max_size) {
   const auto scan = scan_records(response, max_size);
   response.resize(scan && scan->answers_end <= max_size ? scan->answers_end : kDnsHeaderBytes);
   response[2] = static_cast<char>(response[2] | 0x02);  // TC
+  // Clear the record counts, then restore the answer count (bytes 6 and 7). If only the header is left, clear
+  // the question count (bytes 4 and 5) instead.
   for (size_t i = 6; i < kDnsHeaderBytes; ++i) response[i] = 0;
   if (response.size() == kDnsHeaderBytes)
     response[4] = response[5] = 0;

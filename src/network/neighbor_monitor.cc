@@ -4,17 +4,18 @@
 
 namespace panal {
 
-// Of kRecoveryRounds.
-static constexpr int kMissedRounds = 3;
-static constexpr int kRecoveryRounds = 3;
-static constexpr int kMaxRecoveryDoublings = 6;
-static constexpr int kRetryProbes = 3;
+static constexpr int kMissedRounds = 3;              // Before a node is silent.
+static constexpr int kRecoveryRounds = 3;            // With a response, before a silent node recovers.
+static constexpr int kMaxRecoveryDoublings = 6;      // Of kRecoveryRounds.
+static constexpr int kRetryProbes = 3;               // Per round, after a missed probe.
 static constexpr Duration kFailureResetTime = 5min;  // Without a change of state.
 static constexpr std::chrono::seconds kIdleProbeInterval = 1s;
 static constexpr int kMaxIdleDoublings = 6;  // Of kIdleProbeInterval.
 static constexpr Duration kMaxLatency = 1s;
 static constexpr Duration kIdleProbeSpacing = 100ms;
 
+// Ends a node's silence once it has responded in enough consecutive rounds. The rounds that pass before its
+// first response are taken as the latency of the link.
 void NeighborMonitor::record_response(const std::string& name, Node& node, MonoTime now) {
   if (!node.has_measured_latency) node.latency_rounds = node.missed_rounds;
   node.has_responded = node.has_measured_latency = true;
@@ -27,6 +28,7 @@ void NeighborMonitor::record_response(const std::string& name, Node& node, MonoT
   node.changed_at = now;
 }
 
+// Marks a node as silent after too many missed rounds, unless it has never responded.
 void NeighborMonitor::record_miss(const std::string& name, Node& node, MonoTime now) {
   ++node.missed_rounds;
   node.responsive_rounds = 0;
@@ -84,6 +86,7 @@ std::vector<std::string> NeighborMonitor::next_round(const std::set<std::string>
       node.idle_probed_at = now;
       ++node.idle_probes;
     }
+    // Probing resumes after a pause, so measure the latency again.
     if (sends_idle_probe || (is_active && !node.was_probed)) {
       node.has_measured_latency = false;
       node.missed_rounds = 0;

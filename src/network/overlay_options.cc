@@ -4,10 +4,9 @@
 
 namespace panal {
 
-// RFC 791
-static constexpr int kVxlanOverhead = 50;
-static constexpr int kMinMtu = 68;
-static constexpr int kEspOverhead = 38;  // The header, padding and trailer of ESP.
+static constexpr int kVxlanOverhead = 50;  // The IPv4, UDP, VXLAN and inner Ethernet headers.
+static constexpr int kMinMtu = 68;         // The minimum for IPv4 (RFC 791).
+static constexpr int kEspOverhead = 38;    // The header, padding and trailer of ESP.
 
 Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options) {
   OverlayOptions out;
@@ -15,6 +14,7 @@ Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::st
     if (key == "com.docker.network.driver.mtu") {
       const auto mtu = parse_int(value);
       if (!mtu) return fail(Code::kInvalid, "failed to parse " + key + " value: " + value);
+      // An MTU of 0 selects the default.
       if (*mtu == 0) continue;
       if (*mtu < kMinMtu + kVxlanOverhead + kEspOverhead || *mtu > 65535)
         return fail(Code::kInvalid, "invalid MTU value: " + value);

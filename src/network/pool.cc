@@ -11,6 +11,7 @@ bool is_ipv6(const IpamPool& pool) {
 // Returns the network address, the broadcast address and the auxiliary addresses.
 static std::set<IpAddress> reserved_addresses(const IpamPool& pool, const IpSubnet& subnet) {
   std::set<IpAddress> out;
+  // IPv6 subnets and IPv4 subnets of /31 or /32 have no broadcast address.
   if (!subnet.base.ipv6 && subnet.prefix < 31) out = {subnet.first(), subnet.last()};
   for (const auto& [name, address] : pool.auxiliary)
     if (const auto ip = parse_ip(address)) out.insert(*ip);

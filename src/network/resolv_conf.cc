@@ -66,6 +66,7 @@ std::string container_resolv_conf(const ResolvConf& host, const DnsOptions& daem
   if (search.size() == 1 && search[0] == ".") search.clear();  // "." requests no search domain.
   if (!search.empty()) out += "search " + join(search, " ") + "\n";
   auto options = first_non_empty(container.options, daemon.options, host.options);
+  // With ndots:0, a bare container name is queried as it is before the search domains are tried.
   if (resolver == ResolverMode::kEmbedded &&
       std::ranges::none_of(options, [](const std::string& o) { return o.starts_with("ndots:"); }))
     options.push_back("ndots:0");

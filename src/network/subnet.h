@@ -41,6 +41,7 @@ struct SubnetPool {
   IpSubnet base;
   int prefix = 0;
 };
+// Returns Docker's default address pools for local networks.
 std::vector<SubnetPool> default_subnet_pools();
 // Returns the first subnet of the IP version in `pools` that overlaps no subnet in `used`.
 std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, bool ipv6,

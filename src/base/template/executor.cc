@@ -22,6 +22,7 @@ const Json* member(const Json& value, std::string_view name) {
   return value.is_object() ? value.get_object().if_contains(name) : nullptr;
 }
 
+// Returns the plain value inside a marked value (see go_value.h), or else the value itself.
 const Json& underlying(const Json& value) {
   const Json* inner = member(value, kTemplateValue);
   return inner ? *inner : value;
@@ -31,6 +32,7 @@ bool is_true(const Json& value) {
   return member(value, kTemplatePointer) || is_template_true(underlying(value));
 }
 
+// Returns the member `name`, or a record's hidden field with that name, or null.
 const Json* select_field(const Json& value, std::string_view name) {
   if (const Json* found = member(value, name)) return found;
   const Json* mark = member(value, kTemplateRecord);
@@ -102,6 +104,7 @@ class TemplateExecutor {
     TRY(const Json value, evaluate_pipeline(node.pipeline, dot));
     if (node.kind == Node::kPrint) {
       if (!node.pipeline.variables.empty()) return Flow::kNext;  // Its variables remain in scope.
+      // As in Go, a field that is null prints "<nil>", while a missing map key prints "<no value>".
       const bool is_nil =
           value.is_null() && options_.missing == TemplateOptions::kErrorInRecords && !is_missing_;
       out_ += is_nil ? "<nil>" : format_template_value(value);
@@ -211,6 +214,7 @@ class TemplateExecutor {
     return invoke(method->second, command, std::move(arguments), dot, piped);
   }
 
+  // Calls `function` with `arguments`, followed by the command's other operands and then the piped value.
   Result<Json> invoke(const TemplateFunction& function, const TemplateCommand& command,
                       std::vector<Json> arguments, const Json& dot, const Json* piped) {
     for (size_t i = 1; i < command.operands.size(); ++i) {
@@ -234,6 +238,7 @@ class TemplateExecutor {
     std::vector<Json> arguments;
     for (size_t i = 1; i < command.operands.size(); ++i) {
       TRY(Json value, evaluate_operand(command.operands[i], dot));
+      // `or` returns its first true operand, and `and` returns its first false one.
       if (is_true(value) == (name == "or")) return value;
       arguments.push_back(std::move(value));
     }
@@ -258,6 +263,7 @@ class TemplateExecutor {
     return evaluate_fields(dot, operand);
   }
 
+  // Follows the operand's chain of fields, such as .A.B, from `value`, and returns a copy of the result.
   Result<Json> evaluate_fields(const Json& value, const Operand& operand) {
     static const Json kNull;
     const Json* current = &value;
@@ -274,12 +280,14 @@ class TemplateExecutor {
         return missing_field_error(*current, name);
       }
     }
+    // Estimate the cost of the copy: 64 bytes for each element of a collection, and 8 for a scalar.
     TRYV(charge_work(current->is_string()   ? current->get_string().size()
                      : current->is_object() ? current->get_object().size() * 64
                      : current->is_array()  ? current->get_array().size() * 64
                                             : 8));
     return *current;
   }
+  // Returns true if `parent` stands for a Go map, in which a missing key yields no value instead of an error.
   bool allows_missing_field(const Json& parent) const {
     const bool is_scalar = member(parent, kTemplateValue) && !underlying(parent).is_null();
     return options_.missing == TemplateOptions::kErrorInRecords && parent.is_object() && !is_scalar &&

@@ -85,6 +85,7 @@ Result<Json> slice(const Arguments& args) {
 
 // Comparisons
 
+// Returns a negative number, zero or a positive number, like strcmp. Null equals only null.
 Result<int> compare(const Json& a, const Json& b) {
   if (is_number(a) && is_number(b))
     return to_double(a) < to_double(b) ? -1 : to_double(a) > to_double(b) ? 1 : 0;
@@ -139,6 +140,8 @@ struct FormatVerb {
   char letter = 0;
 };
 
+// Parses the flags, width, precision and letter after a "%", and advances `position` past them. The letter is
+// 0 if the format ends first.
 Result<FormatVerb> parse_verb(std::string_view format, size_t& position) {
   FormatVerb out;
   const auto parse_digits = [&]() -> Result<size_t> {
@@ -213,6 +216,7 @@ std::string describe_with_type(const Json& value) {
   return type + (value.is_null() ? "<nil>" : format_template_value(value));
 }
 
+// Pads to the verb's width, which counts UTF-8 characters. Leading zeros go after the sign.
 std::string pad(const FormatVerb& verb, std::string text) {
   const auto is_first_byte = [](char c) { return (c & 0xc0) != 0x80; };
   const size_t length = static_cast<size_t>(std::ranges::count_if(text, is_first_byte));
@@ -283,12 +287,14 @@ std::string escape_html(std::string_view text) {
   return out;
 }
 
+// Escapes text for a URL query, in which a space becomes "+".
 std::string escape_query(std::string_view text) {
   std::string out;
   for (const auto& part : split(text, ' ')) out += url_encode(part) + "+";
   return out.substr(0, out.size() - 1);
 }
 
+// Returns a function that joins its arguments as `print` does and escapes the result.
 TemplateFunction make_escaper(std::string (*escape)(std::string_view)) {
   return [escape](const Arguments& args) -> Result<Json> {
     TRY(const Json text, make_printer(false)(args));

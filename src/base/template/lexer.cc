@@ -11,6 +11,7 @@ using Token = TemplateToken;
 constexpr std::string_view kWhitespace = " \t\r\n";
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
+// Underscores and all non-ASCII bytes count as letters in identifiers.
 bool is_letter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c & 0x80) != 0;
 }
@@ -58,6 +59,7 @@ class ActionLexer {
     return position_ + ahead < text_.size() ? text_[position_ + ahead] : '\0';
   }
 
+  // Consumes "}}" or " -}}" and returns true. The second form trims the whitespace that follows it.
   bool consume_close_delimiter() {
     const std::string_view rest = text_.substr(position_);
     trims_right_ = rest.starts_with("-}}") && position_ > 0 && kWhitespace.contains(text_[position_ - 1]);
@@ -137,6 +139,7 @@ class ActionLexer {
     return Token{Token::kLiteral, out, Json(std::string_view(out)), true};
   }
 
+  // Reads a constant such as 'a'. As in Go, its value is the code point as an integer.
   Result<Token> lex_character() {
     TRY(Token token, lex_quoted('\''));
     const size_t length = utf8_length(token.text);
@@ -208,6 +211,7 @@ Result<std::vector<TemplateSegment>> tokenize_template(std::string_view text) {
     std::string_view literal_text = text.substr(at, open == std::string_view::npos ? open : open - at);
     const size_t lines = static_cast<size_t>(std::ranges::count(literal_text, '\n'));
     size_t action_start = open + 2;
+    // "{{- " trims the whitespace before the action. Without the space, the dash starts a negative number.
     if (open != std::string_view::npos && text.substr(action_start, 1) == "-" &&
         action_start + 1 < text.size() && kWhitespace.contains(text[action_start + 1])) {
       literal_text = literal_text.substr(0, literal_text.find_last_not_of(kWhitespace) + 1);

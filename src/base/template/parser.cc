@@ -108,6 +108,7 @@ class PipelineParser {
     return operand;
   }
 
+  // Resolves an identifier to a function, or to the literal true, false or nil.
   Result<> parse_identifier(Operand& operand) const {
     operand.kind = Operand::kLiteral;
     if (operand.name == "true" || operand.name == "false") {
@@ -158,6 +159,7 @@ class Parser {
     const size_t line = segments_.empty() ? 1 : segments_[std::min(position_, segments_.size() - 1)].line;
     return fail(Code::kInvalid, std::to_string(line) + ": " + reason);
   }
+  // Returns the token at `index` of the current action if it is an identifier, or else "".
   std::string keyword(size_t index = 0) const {
     const auto& tokens = segments_[position_].tokens;
     return tokens.size() > index && tokens[index].kind == Token::kIdentifier ? tokens[index].text : "";
@@ -239,6 +241,8 @@ class Parser {
     return {};
   }
 
+  // Parses the current action after its first `skip` tokens, and brings the variables that it declares into
+  // scope.
   Result<> parse_pipeline(size_t skip, Node& node) {
     PipelineParser parser(segments_[position_].tokens, skip, is_function_, variables_);
     auto parsed = parser.parse(node.kind == Node::kRange);
@@ -270,6 +274,7 @@ class Parser {
     return {};
   }
 
+  // Parses the optional {{else}} branch of a block, and checks that {{end}} follows.
   Result<> parse_block_end(const std::string& action_name, Node& node) {
     if (position_ >= segments_.size()) return error_at_segment("unexpected EOF");
     if (keyword() == "else") {

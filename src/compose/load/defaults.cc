@@ -23,6 +23,8 @@ void resolve_bind_device(YamlNode& volume, const PathContext& paths) {
   if (is_bind && device && !device->text.empty()) device->text = paths.resolve(device->text);
 }
 
+// Gives each unnamed resource the name PROJECT_KEY, or KEY if it is external. Also converts the deprecated
+// `external.name` and resolves the host paths of bind volumes.
 void name_resources(YamlNode& model, const std::string& project, const PathContext& paths,
                     SourceFiles& sources) {
   for (const std::string_view section : kSections) {
@@ -61,6 +63,7 @@ void add_dependency(YamlNode& service, const std::string& other, bool restart) {
   dependency.at("required") = YamlNode::boolean(true);
 }
 
+// Adds the implicit dependencies. The service restarts with each of them, except those from `volumes_from`.
 void add_dependencies(YamlNode& service) {
   for (const std::string_view name : {"network_mode", "ipc", "pid", "uts", "cgroup"}) {
     const std::string shared = service.text_of(name);
@@ -91,6 +94,7 @@ Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceF
   for (const auto& [legacy_field, path] : kLegacyFields) {
     const YamlNode* legacy = service.find(legacy_field);
     const YamlNode* current = find_path(service, {path.begin(), path.end()});
+    // A legacy limit of 0 counts as unset, but a scale of 0 is a real value.
     if (legacy && current && legacy->text != current->text &&
         (legacy->text != "0" || legacy_field == "scale"))
       return sources.invalid(legacy->mark, "services." + name + ": can't set distinct values on '" +
@@ -163,6 +167,7 @@ Result<> fill_defaults(YamlNode& model, const std::string& project, const PathCo
       const bool has_no_networks = !networks || networks->entries.empty();
       if (has_no_networks && (is_stack || !service.find("network_mode")) && !service.find("provider")) {
         service.at("networks") = YamlNode::map(service.mark);
+        // at() adds the entry with a null value.
         service.at("networks").at("default");
       }
       networks = service.find("networks");

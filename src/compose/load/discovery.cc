@@ -26,6 +26,7 @@ class FileFinder {
   Result<ProjectFiles> find() {
     TRYV(read_named_env_files());
     const bool reads_dot_env = uses_default_env_file_ && !is_variable_true("COMPOSE_DISABLE_ENV_FILE");
+    // The working directory's .env is read first, because it can set COMPOSE_FILE.
     if (reads_dot_env && options_.files.empty())
       TRYV(add_dot_env(out_.variables, options_.working_dir, read_));
     TRYV(find_files());
@@ -97,6 +98,7 @@ class FileFinder {
     return "";
   }
 
+  // Adds the directory's default Compose file and its override file. Returns false if it has no default file.
   bool add_files_in(const std::string& dir) {
     const std::vector<std::string> found = existing_files(dir, kDefaultFileNames);
     if (found.empty()) return false;
@@ -116,6 +118,7 @@ class FileFinder {
     for (const std::string_view name : names) {
       const std::string path = (dir == "/" ? "" : dir) + "/" + std::string(name);
       const auto text = read_(path);
+      // An unreadable file counts as existing, so that the loader reports its error.
       if (text || text.error().code != Code::kNotFound) out.push_back(path);
     }
     return out;

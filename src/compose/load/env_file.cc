@@ -52,6 +52,7 @@ std::string unescape(std::string_view text) {
       out += "$$";
       ++pos;
     } else if (rest[0] == '0' && is_octal(rest, 3)) {
+      // An octal escape is \0 and two digits, or three digits if the value fits in a byte.
       const size_t length = is_octal(rest, 4) && rest[1] < '4' ? 4 : 3;
       append_utf8(out, static_cast<uint32_t>(std::stoi(std::string(rest.substr(0, length)), nullptr, 8)));
       pos += length;
@@ -140,6 +141,8 @@ class EnvFileParser {
     return expand(trim(line.substr(0, line.find(" #"))));
   }
 
+  // Consumes a quoted value, which may span lines, and the rest of its last line. Single quotes disable
+  // interpolation and every escape except \'.
   Result<std::string> parse_quoted(char quote) {
     size_t end = 1;
     while (end < text_.size() && text_[end] != quote) end += text_[end] == '\\' ? 2 : 1;

@@ -15,6 +15,7 @@ class EnvironmentResolver {
   EnvironmentResolver(const EnvContext& context, const ReadFile& read, SourceFiles& sources)
       : context_(context), variables_(context.variables), read_(read), sources_(sources) {}
 
+  // Merges the service's env files into `environment`, whose own entries take precedence.
   Result<> resolve_variables(YamlNode& service) {
     YamlNode declared =
         service.find("environment") ? *service.find("environment") : YamlNode::map(service.mark);
@@ -78,6 +79,8 @@ class EnvironmentResolver {
     std::ranges::sort(base.entries, {}, &YamlEntry::key);
   }
 
+  // Parses one `env_file` entry into `from_files`. The file can refer to the client's variables and to
+  // `declared`, the service's `environment`.
   Result<> add_file(Variables& from_files, const YamlNode& file, YamlNode& declared) {
     const std::string path = file.text_of("path");
     const std::string format = file.text_of("format");

@@ -87,6 +87,7 @@ class FileLoader {
     rebase_spellings(model, dir, scope_.dir, home_dir_of(scope_.variables));
   }
 
+  // Returns the settings for normalizing a file in `dir` that is not merged yet.
   PathContext partial_context(const std::string& dir) const {
     return {.base_dir = dir,
             .home_dir = home_dir_of(scope_.variables),
@@ -212,6 +213,8 @@ class FileLoader {
     for (const YamlNode& include : include_list.items) {
       TRY(YamlNode model, load_include(include, path));
       TRYV(check_conflicts(document, model, include.mark));
+      // Drop the included copies of resources that the document also defines. They are identical, and merging
+      // them would repeat list items.
       for (const YamlEntry& section : document.entries) {
         for (const YamlEntry& entry : section.value.entries) {
           if (YamlNode* included_section = model.find(section.key)) included_section->erase(entry.key);
@@ -222,6 +225,7 @@ class FileLoader {
     return {};
   }
 
+  // Loads one `include` entry of the file at `path`, with its own project directory and env files.
   Result<YamlNode> load_include(const YamlNode& include, const std::string& path) {
     const std::string home = home_dir_of(scope_.variables);
     std::vector<std::string> files;

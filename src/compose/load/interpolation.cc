@@ -74,6 +74,7 @@ class Interpolator {
     const std::string name(body.substr(0, length));
     std::string_view rest = body.substr(length);
     if (length && rest.empty()) return value_of(name);
+    // With a colon, as in ${A:-x}, an empty variable counts as unset.
     const bool empty_is_set = !rest.starts_with(':');
     if (!empty_is_set) rest.remove_prefix(1);
     const char op = rest.empty() ? '\0' : rest[0];

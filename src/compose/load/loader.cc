@@ -124,6 +124,7 @@ Result<> finalize_model(Project& project, const LoadOptions& options, const Read
   const EnvContext env_context{project.variables, project.dir, options.skip_env_resolution, options.dialect};
   if (!options.skip_interpolation) TRYV(resolve_environment(model, env_context, read, sources));
   if (!options.keep_unused_resources) drop_unused(model, options.dialect, read);
+  // Normalize again to sort the fields that the steps above have added.
   TRYV(normalize_object(model, kFileSchema, "", paths, sources));
   omit_empty_fields(model, kFileSchema);
   project.awaited_services = find_awaited_services(project.section("services"));

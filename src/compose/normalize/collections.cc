@@ -32,6 +32,7 @@ bool distinguishes_numbers(const FieldContext& ctx) {
   return ctx.field.name == "group_add" && !is_stack(ctx) && ctx.paths.merge_rules != MergeRules::kPanal06;
 }
 
+// Fails unless every item is a string. If the field accepts numbers, other scalars are converted to strings.
 Result<> check_string_items(YamlNode& list, const FieldContext& ctx) {
   for (YamlNode& item : list.items) {
     if (item.is_string()) continue;

@@ -14,6 +14,7 @@ namespace {
 
 void merge_value(YamlNode& base, YamlNode overlay, const Field& field);
 
+// Returns the merge key of a list item, built from its fields in `names`.
 std::string identity(const YamlNode& node, const std::vector<std::string>& names) {
   std::string out =
       node.text;  // short syntax that --no-interpolate has kept, or an env file's path as written
@@ -76,6 +77,8 @@ void merge_entries(YamlNode& base, YamlNode& overlay, const Field& field) {
   }
 }
 
+// Merges values that have no schema, such as extensions: lists are concatenated, maps are merged by key, and
+// any other value is replaced.
 void merge_any(YamlNode& base, YamlNode& overlay) {
   static constexpr Field kUntypedField{.name = "x-", .type = FieldType::kAny};
   if (base.is_list() && overlay.is_list()) return merge_string_lists(base, overlay, true);
@@ -89,6 +92,7 @@ void merge_any(YamlNode& base, YamlNode& overlay) {
 }
 
 void merge_value(YamlNode& base, YamlNode overlay, const Field& field) {
+  // A tag on the later value is `!reset` or `!override`, and both discard the earlier value.
   const bool is_replaced = !overlay.tag.empty() || base.is_null() || base.tag == "!reset";
   // The options of one log driver do not apply to another.
   const bool changes_driver = field.name == "logging" && overlay.find("driver") && base.find("driver") &&
@@ -102,6 +106,7 @@ void merge_value(YamlNode& base, YamlNode overlay, const Field& field) {
     case FieldType::kObject:
       return merge_object(base, std::move(overlay), field.fields);
     case FieldType::kObjectList:
+      // This is a network's `ipam.config`.
       if (field.name == "config") return merge_subnets(base, overlay, field);
       drop_repeated_spellings(base, overlay);
       std::ranges::move(overlay.items, std::back_inserter(base.items));

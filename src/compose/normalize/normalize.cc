@@ -27,6 +27,8 @@ class Normalizer {
  public:
   Normalizer(const PathContext& paths, SourceFiles& sources) : paths_(paths), sources_(sources) {}
 
+  // Validates and normalizes each entry of a map, then sorts the entries into the order of `fields`.
+  // Extensions come last, sorted by key.
   Result<> normalize_fields(YamlNode& node, Fields fields, const std::string& path) {
     if (!node.is_map())
       return sources_.invalid(node.mark, (path.empty() ? "the file" : path) + " must be a mapping");
@@ -210,6 +212,7 @@ class Normalizer {
       if (items[i].entries.size() != size_before) TRYV(normalize_fields(items[i], field.fields, path));
     }
     node.items = std::move(items);
+    // In a stack, ports that differ only in their mode are distinct.
     Field keyed = field;
     if (is_stack() && field.short_syntax == ShortSyntax::kPort)
       keyed.merge_key = "mode host_ip published target protocol";
@@ -239,6 +242,7 @@ class Normalizer {
       node.at("required") = YamlNode::boolean(true, node.mark);
     const bool is_device_request = field.fields.data() == std::data(kDeviceRequest);
     if (is_device_request && !node.find("count") && !node.find("device_ids"))
+      // A count of -1 requests all devices.
       node.at("count") = YamlNode::number("-1", node.mark);
     if (field.short_syntax != ShortSyntax::kVolume) return {};
     if (YamlNode* target = node.find("target"); target && target->text.starts_with('/') && !is_stack())

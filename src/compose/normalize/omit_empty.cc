@@ -32,6 +32,8 @@ void omit_empty_fields(YamlNode& node, Fields fields) {
     const Field* field = find_field(fields, entry.key);
     const bool is_object = field && field->type == FieldType::kObject && entry.value.is_map();
     if (!field) return false;
+    // An empty object such as `volume: {}` stays, unless the hash input has the field whether or not it is
+    // set.
     if (is_object) return field->emit == Emit::kAlways && entry.value.entries.empty();
     return field->emit == Emit::kIfNonEmpty ? is_empty_value(entry.value, *field) : entry.value.is_null();
   });

@@ -39,6 +39,7 @@ std::string comparison_key(const YamlNode& node) {
          node.text + join(children, "") + ")";
 }
 
+// Converts the recorded spelling of one item of the field `list` to the long syntax.
 void expand_spelling(YamlNode& spelling, const Field& list) {
   const ShortSyntax syntax = list.short_syntax;
   if (spelling.is_scalar() && syntax != ShortSyntax::kNone) {
@@ -82,6 +83,7 @@ void drop_repeated_spellings(const YamlNode& base, YamlNode& overlay) {
     const YamlNode* spelling = item.find(kSpellingKey);
     return spelling && !seen.insert(comparison_key(*spelling)).second;
   };
+  // The calls only add the spellings of `base` to `seen`.
   for (const YamlNode& item : base.items) is_repeated(item);
   std::vector<YamlNode> kept;
   for (YamlNode& item : overlay.items) {

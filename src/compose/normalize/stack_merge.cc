@@ -20,6 +20,7 @@ bool replaces(const YamlNode& base, const YamlNode& overlay) {
   return !overlay.tag.empty() || base.is_null() || base.tag == "!reset";
 }
 
+// Returns true if Docker treats the value as absent, so that it does not override an earlier value.
 bool is_zero(const YamlNode& value, const Field& field) {
   if (field.type == FieldType::kString) return value.text.empty();
   const bool is_optional_count = field.type == FieldType::kInteger && field.emit == Emit::kIfSet;
@@ -27,6 +28,8 @@ bool is_zero(const YamlNode& value, const Field& field) {
   return value.text == "false" || value.text == "0" || value.text == "0s";
 }
 
+// Returns the merge key of a port: its protocol and its published port, or its target if the swarm chooses
+// the published port.
 std::string port_identity(const YamlNode& port) {
   const std::string published = port.text_of("published");
   const bool is_dynamic = published.empty() || published == "0";
@@ -51,6 +54,8 @@ void sort_keyed_lists(YamlNode& service, const std::vector<std::string>& fields)
   }
 }
 
+// Merges two maps by key. A later network attachment replaces only the aliases, and a later empty variable
+// does not replace one that has a value.
 void merge_entries(YamlNode& base, YamlNode& overlay, const Field& field) {
   MapIndex index(base);
   for (YamlEntry& entry : overlay.entries) {

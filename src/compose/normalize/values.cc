@@ -93,6 +93,7 @@ Result<> normalize_number(YamlNode& node, const FieldContext& ctx) {
 }
 
 Result<> normalize_size(YamlNode& node, const FieldContext& ctx) {
+  // -1 means unlimited, as in `memswap_limit`.
   const auto size = node.text == "-1" ? std::optional<int64_t>(-1) : parse_bytes(node.text);
   if (!size || node.is_null()) return ctx.invalid(node, "invalid size: '" + node.text + "'");
   node.kind = Kind::kString;

@@ -1,4 +1,4 @@
-// Builds the body of POST /containers/create for a service. make_host_config.cc and mounts.cc add most of
+// Builds the body of POST /containers/create for a service. host_config.cc and mounts.cc add most of
 // HostConfig.
 #include <algorithm>
 
@@ -17,6 +17,7 @@ constexpr std::pair<std::string_view, std::string_view> kUnsupportedServiceField
     {"models", "AI models are not supported"},
     {"use_api_socket", "this option is not supported; mount the API socket as a volume instead"}};
 
+// Returns "SERVICE:CONDITION:RESTART" for each dependency, separated by commas.
 std::string depends_on_label(const YamlNode& service) {
   const YamlNode* dependencies = service.find("depends_on");
   if (!dependencies) return "";
@@ -119,6 +120,7 @@ JsonArray container_links(const Project& project, const YamlNode& service, const
 // Returns the EndpointSettings for one of the service's networks. `attachment` may be a null node.
 JsonObject endpoint_request(const YamlNode& attachment, const ContainerParams& params) {
   JsonArray aliases{Json(params.name)};
+  // Only a one-off container has a slug. By default, it does not get the service's aliases.
   if (params.slug.empty() || params.use_aliases) {
     aliases.emplace_back(params.service);
     for (const Json& alias : to_string_array(attachment.find("aliases"))) aliases.push_back(alias);
@@ -223,6 +225,7 @@ Result<JsonObject> make_container_request(const Project& project, const YamlNode
   TRYV(add_security_options(host, project, service));
   TRYV(add_mounts(host, project, service, params));
   add_ports(out, host, service);
+  // A one-off container is never restarted.
   if (!params.slug.empty()) host["RestartPolicy"] = JsonObject{{"Name", "no"}};
   if (params.auto_remove) host["AutoRemove"] = true;
   JsonObject endpoints = add_networks(host, project, service, params, running);

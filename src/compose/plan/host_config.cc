@@ -93,6 +93,8 @@ void add_resource_limits(JsonObject& host, const YamlNode& service) {
     host["MemoryReservation"] = to_integer(*memory);
 }
 
+// Appends a DeviceRequest for each item of `devices`, which may be null. `are_gpus` adds the "gpu"
+// capability.
 void add_device_requests(JsonArray& requests, const YamlNode* devices, bool are_gpus) {
   if (!devices) return;
   for (const YamlNode& device : devices->items) {
@@ -226,6 +228,7 @@ Result<> add_security_options(JsonObject& host, const Project& project, const Ya
   JsonArray options;
   for (const YamlNode& item : declared->items) {
     const SecurityOption option(item.text);
+    // The client implements this option: empty lists replace the daemon's default masked and read-only paths.
     if (option.name == "systempaths" && option.value == "unconfined") {
       host["MaskedPaths"] = JsonArray();
       host["ReadonlyPaths"] = JsonArray();

@@ -52,6 +52,7 @@ class MountBuilder {
     if (file.empty()) return {};
     std::string target = reference.find("target") ? reference.text_of("target") : source;
     if (!target.starts_with('/')) target = (section == "secrets" ? "/run/secrets/" : "/") + target;
+    // An earlier mount at the same path takes precedence.
     if (!targets_.insert(target).second) return {};
     mounts.push_back(JsonObject{{"Type", "bind"}, {"Source", file}, {"Target", target}, {"ReadOnly", true}});
     return {};
@@ -93,6 +94,8 @@ class MountBuilder {
     mounts.push_back(std::move(out));
   }
 
+  // Adds a named volume to Binds, unless it has options that only Mounts can express. An anonymous volume
+  // reuses the one that the replaced container had at the same path.
   void add_volume(const YamlNode& mount) {
     const YamlNode* type_options = mount.find("volume");
     const std::string target = mount.text_of("target");

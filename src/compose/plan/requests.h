@@ -34,7 +34,10 @@ struct ContainerRef {
 };
 using ContainerRefsByService = std::map<std::string, std::vector<ContainerRef>>;
 
+// Returns the service's `image`, or PROJECT-SERVICE if it has none.
 std::string service_image(const Project& project, const std::string& service);
+// Returns the service's `container_name`, or else PROJECT-SERVICE-NUMBER. COMPOSE_COMPATIBILITY selects the
+// underscores of Compose 1 instead.
 std::string service_container_name(const Project& project, const std::string& service, int number);
 
 // Returns the service with its references to other services' namespaces and volumes replaced by container

@@ -50,6 +50,7 @@ std::string write_untyped(const YamlNode& node) {
   }
 }
 
+// Returns the JSON of an absent field that is always written.
 std::string zero_value(FieldType form) {
   if (form == FieldType::kString) return R"("")";
   if (form == FieldType::kSize) return R"("0")";
@@ -111,6 +112,7 @@ class HashInputWriter {
     std::string out;
     for (const YamlNode& item : node.items) {
       std::string text = item.is_map() ? write_object(item, field.fields) : write_untyped(item);
+      // Compose writes a required env file as its path alone.
       if (field.name == "env_file" && item.text_of("required") == "true")
         text = go_json_string(item.text_of("path"));
       out += (out.empty() ? "" : ",") + text;
@@ -121,6 +123,7 @@ class HashInputWriter {
   HashVariant variant_;
 };
 
+// Rewrites the mounts as `HashVariant::kPanal05` describes.
 YamlNode with_normalized_mounts(YamlNode service) {
   YamlNode* mounts = service.find("volumes");
   if (!mounts) return service;

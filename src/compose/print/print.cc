@@ -82,6 +82,8 @@ std::string format_block_scalar(const std::string& text, const std::string& inde
                         text.find(" \n") == std::string::npos && !text.ends_with(' ');
   if (!is_plain) return " " + in_double_quotes(text);
   std::string out = " |";
+  // The header needs an explicit indentation if the text starts with whitespace. "-" strips the final
+  // newline, and "+" keeps several.
   if (text[0] == ' ' || text[0] == '\n') out += "2";
   if (!text.ends_with('\n'))
     out += "-";

@@ -60,6 +60,7 @@ Result<Nodes> expand_ports(const YamlNode& node) {
   const auto published_range = PortRange::parse(published);
   if (!published.empty() && !published_range)
     return invalid("the published port must be a number up to 65535, or a range");
+  // A published range with a single target stays one entry.
   if (published_range && target->size() == 1 && published_range->size() > 1)
     return Nodes{make_port(node.mark, host, target->first, published, protocol)};
   if (published_range && published_range->size() != target->size())
@@ -77,6 +78,7 @@ Result<Nodes> expand_ports(const YamlNode& node) {
   return out;
 }
 
+// Applies the comma-separated options of a short mount, such as "ro,z". Unknown options are ignored.
 void apply_mount_options(YamlNode& out, const std::string& options) {
   const auto group = [&](std::string_view name) -> YamlNode& {
     YamlNode& found = out.at(name);
@@ -125,6 +127,7 @@ Result<Nodes> expand_volume(const YamlNode& node) {
   return Nodes{out};
 }
 
+// Expands SOURCE[:TARGET][:PERMISSIONS]. The target defaults to the source, and the permissions to "rwm".
 Result<Nodes> expand_device(const YamlNode& node) {
   const std::vector<std::string> parts = split(node.text, ':');
   if (parts.size() > 3 || parts[0].empty())
@@ -137,6 +140,7 @@ Result<Nodes> expand_device(const YamlNode& node) {
       make_string_map(node.mark, {{"source", parts[0]}, {"target", target}, {"permissions", permissions}})};
 }
 
+// Expands `gpus: all` to one device request with a count of -1, which means all devices.
 Result<Nodes> expand_gpus(const YamlNode& node) {
   if (node.text != "all") return fail(Code::kInvalid, "must be \"all\" or a list, not " + node.text);
   YamlNode out = YamlNode::map(node.mark);

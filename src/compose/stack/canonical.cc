@@ -29,6 +29,7 @@ bool keeps_zero(std::string_view parent, std::string_view key) {
   return key == "StopGracePeriod" || key == "Init" || (parent == "RestartPolicy" && key == "Delay");
 }
 
+// Returns true for maps with user-defined keys, in which an empty value differs from an absent one.
 bool is_user_map(std::string_view key) {
   return key == "Labels" || key == "Options" || key == "DriverOpts" || key == "Sysctls";
 }

@@ -22,6 +22,7 @@ std::string format_name_list(std::vector<std::string> names) {
   return join(names, ", ") + " and " + std::to_string(omitted) + " more";
 }
 
+// Returns an empty ID for every secret and config, so that service specs can be built without a swarm.
 StackIds placeholder_ids(const Project& project) {
   StackIds ids;
   for (const YamlEntry& secret : project.section("secrets").entries)
@@ -31,6 +32,7 @@ StackIds placeholder_ids(const Project& project) {
   return ids;
 }
 
+// Returns the names of the variables that only one service sets, or that have different values.
 std::set<std::string> differing_variables(const YamlNode& a, const YamlNode& b) {
   std::map<std::string, int> counts;
   for (const YamlNode* service : {&a, &b}) {
@@ -59,8 +61,8 @@ void compare_services(const Project& stack, const Project& other, std::vector<st
       if (difference.field == "environment") {
         for (const std::string& name : differing_variables(service.value, *counterpart))
           paths.push_back(prefix + "environment." + name);
-        // network_mode has its own warning
       } else if (difference.field != "networks" || !counterpart->find("network_mode")) {
+        // A difference that comes from network_mode is skipped, because that field has its own warning.
         paths.push_back(prefix + difference.field);
       }
     }
@@ -82,6 +84,7 @@ std::vector<std::string> differing_fields(const Project& stack, Project other) {
   return paths;
 }
 
+// Loads the files again without `.env`, and adds a warning to `stack` that lists the fields that change.
 void warn_about_dot_env(Project& stack, LoadOptions options, const ReadFile& read) {
   const auto is_from_file = [&](const auto& variable) {
     return variable.first != "COMPOSE_PROJECT_NAME" && !options.environment.contains(variable.first);

@@ -32,6 +32,8 @@ Result<JsonObject> convert_short_tmpfs(const std::string& text) {
   return out;
 }
 
+// Returns the VolumeOptions of a mount. `type_options` is the mount's `volume` field, or null, and `volume`
+// is the top-level definition. Nodes create the volume from these options, unless it is external.
 JsonObject volume_options(const YamlNode* type_options, const YamlNode& volume, const std::string& stack) {
   JsonObject out;
   if (type_options && is_enabled(*type_options, "nocopy")) out["NoCopy"] = true;
@@ -60,6 +62,7 @@ Result<JsonObject> convert_mount(const Project& project, const std::string& stac
   if (type == "image" && type_options)
     out["ImageOptions"] = JsonObject{{"Subpath", type_options->text_of("subpath")}};
   if (type == "tmpfs" && type_options) {
+    // `docker stack deploy` ignores the mode.
     const int64_t mode = project.dialect == Dialect::kStack ? 0 : integer_field(*type_options, "mode");
     out["TmpfsOptions"] = JsonObject{{"SizeBytes", integer_field(*type_options, "size")}, {"Mode", mode}};
   }

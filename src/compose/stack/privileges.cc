@@ -8,6 +8,8 @@
 namespace panal::compose {
 namespace {
 
+// Returns the names in upper case with "CAP_". ALL replaces every other name. RESET is a keyword of the
+// Docker CLI, not a capability, and is dropped.
 std::set<std::string> capability_set(const JsonArray& names) {
   std::set<std::string> out;
   for (const Json& entry : names) {

@@ -128,6 +128,7 @@ class ServiceSpecBuilder {
       if (id == ids.end())
         return fail(Code::kNotFound, (is_secret ? "secret not found: " : "config not found: ") + name);
       std::string target = reference.text_of("target");
+      // The normalizer fills in this absolute default. The spec gets the relative name, as in a stack.
       const bool is_default =
           is_secret && !is_stack() && target == "/run/secrets/" + reference.text_of("source");
       if (target.empty() || is_default) target = reference.text_of("source");

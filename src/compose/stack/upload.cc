@@ -89,6 +89,7 @@ Result<Project> load_upload(const UploadedFile& upload) {
     if (variable.is_missing) missing.push_back(variable.name);
     has_home |= variable.name == "HOME";
   }
+  // Paths that start with "~" then resolve below kVirtualDir, so check_host_paths() rejects them.
   if (!has_home) options.environment["HOME"] = kVirtualDir;
   const std::string dot_env_path = options.working_dir + "/.env";
   const ReadFile read = [&](const std::string& path) -> Result<std::string> {

@@ -66,6 +66,7 @@ class VariableCollector {
       if (auto& recorded = find_or_add(name).default_value; recorded && recorded->empty())
         recorded = default_value;
     };
+    // Only the callbacks matter in both passes. load_upload() reports the errors.
     (void)interpolate(node.text, without_values);
     // A provided value decides whether the variables in its default or alternate value are required.
     VariableLookup with_values;
