@@ -47,6 +47,7 @@ class ClientDirectories {
   std::string option(const std::string& name) const { return frontend_option(deps_.options, name); }
   std::string context_name() const;
   Task<Result<std::shared_ptr<BuildKitSession>>> session_for(std::string dir);
+  // Receives small files into memory, and returns their contents by path.
   Task<Result<std::map<std::string, std::string>>> receive_files(std::string vertex_name, std::string status,
                                                                  DirectoryRequest request);
   Task<Result<std::string>> receive_ignore_file(std::string dir, std::string vertex_name);

@@ -41,6 +41,7 @@ class Bundles {
   // Starts the log processing and a spare conmon, and updates the containers that link to this one.
   void after_start(const LivePtr& live);
   // Releases the resources of the latest run, and stores the released addresses and ports as `write` says.
+  // Returns kFilesOnly if only the files remain, and kUnknown if a removal must repeat the teardown.
   Task<lifecycle::Leftovers> tear_down(LivePtr live, Records::Write write);
 
  private:

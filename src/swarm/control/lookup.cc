@@ -4,6 +4,7 @@
 
 namespace panal::control {
 
+// The message imitates the gRPC error that Docker passes on, whose code depends on the kind of object.
 static std::unexpected<Error> ambiguous(Kind kind, const std::string& name, size_t matches) {
   const bool is_secret = kind == Kind::kSecret || kind == Kind::kConfig;
   return fail(Code::kInvalid,
