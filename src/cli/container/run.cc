@@ -129,6 +129,7 @@ int run_attached(Session& session, const std::string& id, const JsonObject& body
 
 }  // namespace
 
+// Invalid options exit with 125, as in `run`. A failure to create the container is an ordinary error.
 Result<int> create_container(Session& session) {
   const auto body = prepare_create(session);
   if (!body) return report_run_error(session, body.error(), 125);

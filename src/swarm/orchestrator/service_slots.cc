@@ -197,7 +197,8 @@ bool ServiceSlots::waits_for_prefetch(const ClusterTask& task) {
 
 void ServiceSlots::remove_slot(Slot& slot) {
   for (const auto* task : TaskList(slot.tasks)) {
-    // The last task always gets the desired state `remove`, which marks the slot as free.
+    // The last task always gets the desired state `remove`, which marks the slot as free. Earlier tasks that
+    // have been stopped need no update, and clear_removed_slot() decides which of them stay as history.
     const bool is_last = task->meta.id == slot.tasks.back()->meta.id;
     if (is_last || should_run(*task) || !is_finished(*task)) stop_task(slot, *task, TaskState::kRemove);
   }

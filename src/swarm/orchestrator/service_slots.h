@@ -58,7 +58,8 @@ class ServiceSlots {
   // Whether a singleton task should keep serving, because its successor's node does not have the image yet.
   // Prefetching keeps the downtime short.
   bool waits_for_prefetch(const ClusterTask& task);
-  // Stops the slot's tasks and frees its number.
+  // Takes the next step in stopping the slot's tasks. The caller repeats the call in later passes until the
+  // last task has the desired state `remove`, which frees the slot's number.
   void remove_slot(Slot& slot);
 
  private:

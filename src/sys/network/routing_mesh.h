@@ -32,6 +32,7 @@ class RoutingMesh {
   bool is_programmed() const { return is_programmed_; }
   NeighborProber& prober() { return prober_; }
   // Restores interfaces, routes and neighbors that another program has removed. Returns true if it did.
+  // It also reloads missing rules, which the result does not count.
   Task<Result<bool>> repair_links();
 
  private:
