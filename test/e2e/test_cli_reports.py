@@ -80,6 +80,15 @@ class ReportTest(ClientCase):
         self.assert_same_output("service inspect --pretty brief")
         self.assert_same_output("service inspect --pretty missing")
 
+    def test_a_log_option_alone_keeps_the_driver_of_a_service(self) -> None:
+        self.init_swarm()
+        self.docker(*"service create -d --no-resolve-image --name logged --replicas 0 --log-driver local --log-opt max-size=1m alpine".split()).check()
+        update = "service update -d --no-resolve-image --log-opt max-file=3 logged"
+        for client in (lambda: self.docker(*update.split()), lambda: self.panal(update)):
+            client().check()
+            driver = self.docker("service", "inspect", "-f", "{{json .Spec.TaskTemplate.LogDriver}}", "logged").check().line
+            self.assertEqual(json.loads(driver), {"Name": "local", "Options": {"max-size": "1m"}})
+
     def test_service_logs_name_the_task_and_the_node(self) -> None:
         self.init_swarm()
         self.docker("service", "create", "-d", "--no-resolve-image", "--name", "web", "--init", "-e", "ZONE=a", "--log-driver", "json-file", "--log-opt", "env=ZONE",

@@ -142,7 +142,8 @@ Result<> apply_scalar_flags(const Args& args, JsonObject& spec) {
     ensure_object(task, "Placement")["MaxReplicas"] = args.get_int("replicas-max-per-node");
   if (args.has("endpoint-mode"))
     ensure_object(spec, "EndpointSpec")["Mode"] = lower(args.get("endpoint-mode"));
-  if (args.has("log-driver") || args.has("log-opt")) {
+  // As in Docker, --log-opt alone does not change a log driver that the service already has.
+  if (args.has("log-driver") || (args.has("log-opt") && !task.contains("LogDriver"))) {
     TRY(const JsonObject options, collect_key_values(args, "log-opt"));
     task["LogDriver"] = JsonObject{{"Name", args.get("log-driver")}, {"Options", options}};
   }
