@@ -102,6 +102,7 @@ class SwarmNode {
   std::function<void()> on_membership_changed = [] {};  // Called after a join, a leave or a role change.
 
  private:
+  // Starts this node from its saved credentials, after a daemon restart or an unlock.
   Result<> resume_membership();
   Task<Result<std::string>> recover_quorum();
   Task<Result<>> complete_join(Membership membership, NodeCredentials credentials);

@@ -85,6 +85,8 @@ Result<std::string> decode_backup(const std::string& text) {
       base64_decode(text.substr(kSealedHeader.size(), name_end - kSealedHeader.size())).value_or("");
   const std::string key(trim(prompt_line(::isatty(0) ? "Enter unlock key: " : "", /*hide_input=*/true)));
   const VaultKey vault_key = derive_vault_key(key);
+  // All derived keys have the same ID, so this validates only the seal's name. Decryption detects a wrong
+  // key.
   if (key_id_of_seal(name) != vault_key.id) return fail(Code::kInvalid, "the file is not a swarm backup");
   auto out = open_seal(vault_key, name)->decrypt(0, std::string_view(text).substr(name_end + 1));
   if (!out)

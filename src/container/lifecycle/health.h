@@ -9,7 +9,7 @@ namespace panal {
 
 // Returns whether a health check is configured, regardless of its results.
 bool has_health_check(const Container& c);
-// Returns the command line of a probe.
+// Returns the command line of a probe. The config must have a health check with a test.
 std::vector<std::string> health_check_command(const ContainerConfig& config);
 Duration health_check_timeout(const Container& c);
 // Returns the time from `now` to the next probe.

@@ -207,6 +207,7 @@ Task<void> CrunRuntime::abandon(std::shared_ptr<Launch> pending) {
   abandoned_changed_.notify(loop_);
   while (!pending->done) co_await pending->ready.wait(loop_);
   if (pending->child) {
+    // The sync pipe reaches its end when conmon exits. A conmon that takes too long is killed.
     LineReader reader(loop_, std::move(pending->sync));
     const TimerId deadline = loop_.call_after(10s, [&reader] { reader.close(); });
     auto line = co_await reader.read_line();
