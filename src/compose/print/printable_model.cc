@@ -32,7 +32,8 @@ void sort_keys(YamlNode& node) {
   for (YamlEntry& entry : node.entries) sort_keys(entry.value);
 }
 
-// Go's JSON encoder writes the fields without `omitempty` even if they are absent from the file.
+// Matches Compose's JSON output: Go's encoder writes the fields without `omitempty` even if they are absent
+// from the file, and writes all keys in the order of the struct.
 void add_always_emitted_fields(YamlNode& node, Fields fields) {
   for (const Field& field : fields) {
     YamlNode* member = node.find(field.name);

@@ -60,6 +60,7 @@ static void start_move(Draft& draft, const AgentProgress& agents, const Service&
   ClusterTask next;
   next.replaces = old.meta.id;
   next.not_before = draft.now;
+  // A move is not an update step, so the rollout must not monitor the replacement.
   next.verdict = Verdict::kPassed;
   next.restarts = old.restarts;
   Slot& slot = slots.slot_by_number(old.slot);
