@@ -1,6 +1,7 @@
 #include "manager/leader_loop.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/log.h"
 #include "manager/plan_log.h"
@@ -11,6 +12,8 @@ static constexpr Duration kMaxIdleTime = 2s;
 static constexpr Duration kBatchDelay = 10ms;  // Lets updates that arrive together share an iteration.
 static constexpr Duration kCommitRetryDelay = 100ms;
 static constexpr Duration kPolicyInterval = 1s;
+// The shortest pause of the leader after which a healthy node can appear to have timed out.
+static constexpr Duration kMinStall = kMinHeartbeatTimeout - kHeartbeatInterval;
 
 LeaderLoop::LeaderLoop(Deps deps)
     : deps_(std::move(deps)), prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake) {}
@@ -41,6 +44,7 @@ void LeaderLoop::begin_term() {
   planner_ = std::make_unique<Planner>(store());
   planner_->watch(deps_.raft.mutable_store());
   term_start_ = deps_.loop.now();
+  last_node_check_ = term_start_;
   deps_.nodes.begin_term(term_start_);
   deps_.dispatcher.begin_term();
   log::info("this node is now the swarm leader",
@@ -97,7 +101,18 @@ Duration LeaderLoop::idle_timeout(WallTime now) const {
   return deps_.nodes.time_to_next_timeout(deps_.loop.now(), timeout);
 }
 
+// A leader that was stalled has missed heartbeats through no fault of the nodes. If it is still the leader,
+// as the only manager always is, the nodes get the same time to reconnect as after an election.
+void LeaderLoop::extend_grace_after_stall() {
+  const MonoTime now = deps_.loop.now();
+  const Duration pause = now - std::exchange(last_node_check_, now);
+  if (pause < kMinStall) return;
+  log::warn("the leader was stalled; waiting for the nodes to reconnect", {{"seconds", pause / 1s}});
+  deps_.nodes.begin_term(now);
+}
+
 Command LeaderLoop::next_command(WallTime now) {
+  extend_grace_after_stall();
   Command observations;
   observations.time = now;
   deps_.statuses.drain_into(observations, store(), now);

@@ -56,6 +56,7 @@ class LeaderLoop {
   Task<void> run_iteration();
   Duration idle_timeout(WallTime now) const;
 
+  void extend_grace_after_stall();
   Command next_command(WallTime now);
   Command plan_policies(WallTime now, const AgentProgress& agents);
   NodeMonitor::RaftStatus raft_status(raft::Id id) const;
@@ -67,6 +68,7 @@ class LeaderLoop {
   ImagePrefetcher prefetcher_;
   std::unique_ptr<Planner> planner_;  // Null unless the loop is running.
   MonoTime term_start_;
+  MonoTime last_node_check_;
   std::optional<WallTime> next_plan_at_;  // When the planner must run even without a change.
   MonoTime next_policy_run_;
   std::shared_ptr<CancelToken> tag_lookup_;  // Set while a registry request is in progress.

@@ -1,5 +1,7 @@
 """What a manager reports about other nodes, and the commands that reach their tasks."""
 
+import signal
+import time
 import unittest
 
 import lab
@@ -18,6 +20,22 @@ class SwarmStatusTest(OwnClusterCase):
         until(warns, "docker info warns")
         self.docker("node", "demote", "node2").check()
         until(lambda: not warns(), "the warning is gone")
+
+    @unittest.skipIf(lab.IS_DOCKERD, "the grace period is Panal's own")
+    def test_a_stalled_manager_waits_for_its_nodes(self):
+        manager, worker = self.cluster.host(1), self.cluster.host(2)
+
+        def send(host, number):
+            host._ask({"op": "kill", "pid": host.engine_pid, "signal": number})
+
+        # The worker stops too, so that none of its heartbeats is waiting when the manager resumes.
+        for host in (worker, manager):
+            send(host, signal.SIGSTOP)
+            self.addCleanup(send, host, signal.SIGCONT)
+        time.sleep(16)  # longer than the heartbeat timeout
+        send(manager, signal.SIGCONT)
+        self.docker("config", "create", "after", "-", input="text").check()
+        self.assertEqual(self.cluster.nodes()["node2"]["Status"], "Ready")
 
     @unittest.skipIf(lab.IS_DOCKERD, "Docker sees only local containers")
     def test_the_tasks_of_another_node(self):
