@@ -75,6 +75,7 @@ class ReportTest(ClientCase):
         for kind, name in (("secret", "key"), ("config", "file")):
             self.docker(kind, "create", name, "-", input="text\n").check()
         self.docker(*shlex.split(FULL_SERVICE)).check()
+        until(lambda: "7000" in self.docker("service", "inspect", "-f", "{{json .Endpoint.Ports}}", "full").check().out, "the leader has allocated the ports")
         self.assert_same_output("service inspect --pretty full")
         self.docker(*"service create -d --no-resolve-image --name brief --replicas 0 --health-cmd true alpine".split()).check()
         self.assert_same_output("service inspect --pretty brief")
