@@ -17,7 +17,7 @@ namespace panal {
 static Task<Result<>> ping(Api& api, Call& call) {
   // Every docker command starts with a ping, so a container start or an exec may follow.
   api.deps().containers.runtime().prepare_for_start();
-  // Version 2 tells clients to build with BuildKit.
+  // Clients use BuildKit if the daemon reports builder version 2.
   call.http.add_header("Builder-Version", "2");
   call.http.add_header("Cache-Control", "no-cache, no-store, must-revalidate");
   call.http.add_header("Pragma", "no-cache");

@@ -59,7 +59,7 @@ Task<lifecycle::Input> ContainerAdopter::inspect_recorded_run(LivePtr live) {
   const Container& c = live->record;
   const bool rebooted = !c.state.boot_id.empty() && c.state.boot_id != deps_.settings.boot_id;
   const bool has_exited = runtime.recorded_exit(c.id).has_value();
-  // The start time tells the container's process from another one that has reused its PID.
+  // A process that has reused the container's PID has a different start time.
   const bool alive = !has_exited && !rebooted && c.state.pid > 0 && c.state.pid_start != 0 &&
                      runtime.process_start_time(c.state.pid) == c.state.pid_start;
   if (alive) co_return co_await reattach(live);

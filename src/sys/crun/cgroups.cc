@@ -68,7 +68,7 @@ Result<> remove_device_limits(const std::string& cgroup, const std::vector<Devic
   return {};
 }
 
-// `started` is the start time in field 22 of /proc/PID/stat. It tells the process from one that reused its
+// `started` is the start time in field 22 of /proc/PID/stat. It differs for a process that has reused the
 // PID.
 static bool is_alive(int64_t pid, int64_t started) {
   const auto stat = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
