@@ -17,7 +17,7 @@ CLONE_NEWNET = 0x40000000
 libc = ctypes.CDLL(None, use_errno=True)
 
 
-def make_socket(host, kind=socket.SOCK_STREAM, netns="client", family=socket.AF_INET):
+def make_socket(host, kind=socket.SOCK_STREAM, netns="client", family=socket.AF_INET, protocol=0):
     """netns: "client" (beside the host, on its own wire), "host", or a path inside the host such as /proc/12/ns/net."""
     root = f"/proc/{host.init_pid}/root"
     path = f"/proc/{host.init_pid}/ns/net" if netns == "host" else root + netns if netns.startswith("/") else f"{root}/run/netns/{netns}"
@@ -28,7 +28,7 @@ def make_socket(host, kind=socket.SOCK_STREAM, netns="client", family=socket.AF_
             with open(path) as file:
                 if libc.setns(file.fileno(), CLONE_NEWNET) != 0:
                     raise OSError(ctypes.get_errno(), "setns " + path)
-            made.append(socket.socket(family, kind))
+            made.append(socket.socket(family, kind, protocol))
         except OSError as error:
             failed.append(error)
 
