@@ -10,8 +10,10 @@ namespace panal {
 // Images and layers.
 Result<> extract_image_archive(const std::string& dir);
 Result<> save_blob(const std::string& file);
-Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir);
-Result<> unpack_hashed_layer(const std::string& blob, const std::string& digest, const std::string& dir);
+// kVerified means that the daemon has already checked the blob against its digest.
+enum class BlobDigest { kCompute, kVerified };
+Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir,
+                      BlobDigest blob_digest = BlobDigest::kCompute);
 Result<> store_layer(const std::string& blob, const std::string& dir);
 Result<> write_image_archive(const std::string& dir);
 Result<> populate_volume(const std::string& root, const std::string& path, const std::string& volume);

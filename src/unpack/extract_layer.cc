@@ -45,8 +45,8 @@ struct BlobReader {
 
   ArchiveInput input;
   Fd root;
-  Fd blob_copy;              // if open, receives a copy of the blob
-  std::string known_digest;  // if set, the blob is not hashed
+  Fd blob_copy;  // if open, receives a copy of the blob
+  bool hashes_blob = true;
   Sha256Digest compressed, plain;
   ArchiveHandle decompress = make_decompressing_reader();
   int64_t plain_bytes = 0;
@@ -55,7 +55,7 @@ struct BlobReader {
   std::chrono::steady_clock::time_point last_report = std::chrono::steady_clock::now();
 
   Result<> on_blob_data(std::string_view data) {
-    if (known_digest.empty()) compressed.add(data);
+    if (hashes_blob) compressed.add(data);
     if (blob_copy)
       if (auto written = write_all(blob_copy.get(), data); !written) {
         copy_error = written.error();
@@ -357,28 +357,19 @@ Result<> print_layer_result(BlobReader& source, const std::string& compressed, i
 
 }  // namespace
 
-Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir) {
+Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir,
+                      BlobDigest blob_digest) {
   const Fd file(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return fail(sys_error(errno, "open", blob));
   BlobReader source(file.get());
+  source.hashes_blob = blob_digest == BlobDigest::kCompute;
   TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
   LayerExtractor extractor;
   TRYV(extract_blob(source, extractor));
-  const std::string compressed = source.compressed.finish();
+  const std::string compressed = source.hashes_blob ? source.compressed.finish() : digest;
   if (!digest.empty() && compressed != digest)
     return fail(Code::kInvalid, "layer: digest mismatch: want " + digest + ", got " + compressed);
   return print_layer_result(source, compressed, extractor.bytes);
-}
-
-Result<> unpack_hashed_layer(const std::string& blob, const std::string& digest, const std::string& dir) {
-  const Fd file(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file) return fail(sys_error(errno, "open", blob));
-  BlobReader source(file.get());
-  source.known_digest = digest;
-  TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
-  LayerExtractor extractor;
-  TRYV(extract_blob(source, extractor));
-  return print_layer_result(source, digest, extractor.bytes);
 }
 
 Result<> store_layer(const std::string& blob, const std::string& dir) {

@@ -46,7 +46,8 @@ Result<> run(const std::vector<std::string>& args) {
   if (command == "archive" && arg_count == 2) return extract_image_archive(args[1]);
   if (command == "blob" && arg_count == 2) return save_blob(args[1]);
   if (command == "layer" && arg_count == 4) return unpack_layer(args[1], args[2], args[3]);
-  if (command == "hashed-layer" && arg_count == 4) return unpack_hashed_layer(args[1], args[2], args[3]);
+  if (command == "hashed-layer" && arg_count == 4)
+    return unpack_layer(args[1], args[2], args[3], BlobDigest::kVerified);
   if (command == "store" && arg_count == 3) return store_layer(args[1], args[2]);
   if (command == "pack" && arg_count == 2) return write_image_archive(args[1]);
   if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
