@@ -29,9 +29,10 @@ static Result<RunMount::Type> parse_mount_type(const std::string& text) {
 static Result<uint32_t> parse_mount_number(const std::string& key, const std::string& value, int base) {
   uint64_t out = 0;
   for (const char c : value) {
-    if (c < '0' || c >= '0' + base || out > UINT32_MAX / 16)
+    const bool is_digit = c >= '0' && c < '0' + base;
+    if (is_digit) out = out * static_cast<uint64_t>(base) + static_cast<uint64_t>(c - '0');
+    if (!is_digit || out > UINT32_MAX)
       return invalid("invalid value for " + key + ": " + value.substr(0, 64));
-    out = out * static_cast<uint64_t>(base) + static_cast<uint64_t>(c - '0');
   }
   if (value.empty()) return invalid("invalid value for " + key + ": it must not be empty");
   return static_cast<uint32_t>(out);

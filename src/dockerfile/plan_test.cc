@@ -104,6 +104,8 @@ TEST_CASE("RUN --mount") {
   CHECK((cache->type == RunMount::Type::kCache && !cache->read_only &&
          cache->sharing == RunMount::Sharing::kLocked && cache->mode == 0700u && cache->uid == 3 &&
          cache->gid == 4 && cache->id == "apt"));
+  CHECK(parse_run_mount("type=cache,target=/c,uid=4294967294")->uid == 4294967294u);
+  CHECK(!parse_run_mount("type=cache,target=/c,uid=4294967296"));
   CHECK(parse_run_mount("type=tmpfs,target=/t,size=1m")->size_bytes == 1 << 20);
   CHECK(parse_run_mount("type=secret,id=k,required=true")->required);
   CHECK(parse_run_mount("type=bind")->target == "");
