@@ -30,6 +30,8 @@ class Verbs(OwnComposeCase):
         self.assertEqual((waited.code, waited.lines[-1].rpartition('" ')[2]), (3, "exited with status code 3"), waited)
         self.panal("scale", "a=2").check()
         self.assertEqual(self.panal("ps", "--services").lines, ["a"])
+        for flags in (["--services", "--format", "json"], ["--services", "-q"]):
+            self.assertEqual(sorted(self.panal("ps", *flags).lines), sorted(self.stock("ps", *flags).check().lines), flags)
         self.assertEqual(len(self.panal("ps", "-q", "a").lines), 2)
         self.assertEqual(self.panal("ps", "--format", "{{.Service}} {{.Name}} {{.State}}").lines, ["a v-a-1 running", "a v-a-2 running"])
         self.assertEqual(self.panal("volumes", "-q").lines, ["v_d", "v_e"])

@@ -140,25 +140,29 @@ Result<int> ps_command(CommandContext& ctx) {
   TRYV(select_containers(ctx, state));  // It rejects unknown services.
   TRY(const std::vector<ListedContainer> containers, list_ps_containers(ctx, state));
   const std::string format = ctx.args.get("format");
-  const bool is_quiet = ctx.args.get_bool("quiet");
-  const bool lists_services = ctx.args.get_bool("services");
 
-  std::vector<JsonObject> rows;
-  std::set<std::string> services;
-  for (const ListedContainer& listed : containers) {
-    services.insert(listed.container.service);
-    if (is_quiet) std::puts(listed.container.id.c_str());
-    if (is_quiet || format == "table") continue;
-    TRY(rows.emplace_back(), container_row(ctx, listed, state.project.name));
-    if (format == "json") std::puts(dump(rows.back()).c_str());
+  // As in Compose, --quiet takes precedence over --services, and both over --format.
+  if (ctx.args.get_bool("quiet")) {
+    for (const ListedContainer& listed : containers) std::puts(listed.container.id.c_str());
+    return 0;
   }
-  if (lists_services)
+  if (ctx.args.get_bool("services")) {
+    std::set<std::string> services;
+    for (const ListedContainer& listed : containers) services.insert(listed.container.service);
     for (const std::string& service : services) std::puts(service.c_str());
-  if (lists_services || is_quiet || format == "json") return 0;
+    return 0;
+  }
   if (format == "table") {
     print_ps_table(containers, ctx.args.get_bool("no-trunc"));
     return 0;
   }
+
+  std::vector<JsonObject> rows;
+  for (const ListedContainer& listed : containers) {
+    TRY(rows.emplace_back(), container_row(ctx, listed, state.project.name));
+    if (format == "json") std::puts(dump(rows.back()).c_str());
+  }
+  if (format == "json") return 0;
   TRY(const std::string text, cli::format_list(ps_format(), format, rows));
   std::fputs(text.c_str(), stdout);
   return 0;
