@@ -1,0 +1,68 @@
+// Configures the peers of the node's WireGuard device so that every node is reachable at its tunnel address,
+// directly or through a relay. It performs the I/O for wireguard::PathSelector, which makes the decisions.
+// The caller opens and closes the tunnel; this class owns its peers, its forwarding and the filter of
+// encrypted networks. docs/internals/wireguard.md describes the protocol.
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "io/loop.h"
+#include "io/tunnel.h"
+#include "network/wireguard/topology.h"
+
+namespace panal {
+
+namespace wireguard {
+class PathSelector;
+}
+
+class TunnelPaths {
+ public:
+  // Outer addresses with a port, such as "192.0.2.1:7946", by node ID.
+  using Endpoints = std::map<std::string, std::string>;
+
+  TunnelPaths(Loop& loop, Tunnel& tunnel, uint64_t random_seed);
+  ~TunnelPaths();
+
+  // Starts on an open tunnel. Paths that an earlier daemon process left in the device stay undisturbed.
+  // `saved` is an earlier result of endpoints(). After stop(), it may be called again.
+  Task<Result<>> start(wireguard::Topology topology, Endpoints saved);
+  // Leaves the device as it is, so that traffic continues. It must finish before this object is destroyed.
+  Task<void> stop();
+
+  // Applies a change of nodes, keys, roles, the relay or encrypted networks. An equal topology is ignored.
+  // If this node's own key has changed, open the tunnel with the new key first.
+  void set_topology(wireguard::Topology topology);
+  // Sets the host's own addresses with their prefix length, such as "192.168.1.5/24". A change makes all
+  // peers learn the new address at once. It may be called before start().
+  void set_local_addresses(std::vector<std::string> addresses);
+  // Adds an IP address at which a node may be found, such as the resolved join host or the source of its LAN
+  // announcement. It is tried first whenever the direct path is down.
+  void add_address_hint(const std::string& node_id, const std::string& address);
+  // Reports that this node sends traffic to these tunnel addresses. In a large swarm, only such peers get a
+  // direct path. In any swarm, their failure is detected sooner. Repeat it every few seconds.
+  void note_traffic(const std::set<std::string>& tunnel_addresses);
+
+  // Waits until the node responds at its tunnel address. It need not be in the topology yet. Fails with
+  // kTimeout and the reason, or with kCancelled when stop() is called.
+  Task<Result<>> wait_for_peer(std::string node_id, Duration timeout);
+  // Returns the IDs of the other managers to which this node has a working direct path.
+  std::set<std::string> direct_managers() const;
+  // Returns true if the swarm has other managers and none of them responds. LAN discovery may then help.
+  bool is_isolated() const;
+  // Returns the path to each node that is not in the state kIdle.
+  std::vector<wireguard::PeerPath> paths() const;
+  // Returns nullopt if the node is not in the topology, or is this one.
+  std::optional<wireguard::PeerPath> path_to(const std::string& node_id) const;
+  // Returns the last endpoints that worked. Save them, so that the node finds its peers after a reboot.
+  Endpoints endpoints() const;
+  // Notified when the result of one of the five functions above changes, apart from round-trip times.
+  Event& changed() { return changed_; }
+
+ private:
+  Event changed_;
+};
+
+}  // namespace panal

@@ -1,0 +1,64 @@
+// What path selection needs to know about the swarm, and what it reports about each peer. Nodes are
+// identified by the index from which their tunnel address is derived.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+
+namespace panal::wireguard {
+
+using NodeIndex = uint32_t;
+constexpr NodeIndex kNoNode = 0;
+
+struct Member {
+  std::string id;
+  NodeIndex index = kNoNode;
+  std::string public_key;
+  std::string address;  // The advertised IP address, without a port. It may be empty or private.
+  bool is_manager = false;
+  bool operator==(const Member&) const = default;
+};
+
+// An encrypted overlay network to which this node is attached.
+struct EncryptedNetwork {
+  uint32_t vni = 0;
+  std::vector<NodeIndex> members;
+  bool operator==(const EncryptedNetwork&) const = default;
+};
+
+struct Topology {
+  NodeIndex self = kNoNode;
+  // The nodes of the swarm, including this one. Nodes without an index or a key are ignored. A node that is
+  // joining needs only itself and the managers.
+  std::vector<Member> members;
+  // The manager that the leader has chosen as the relay. Nodes that cannot reach it use another manager.
+  NodeIndex relay = kNoNode;
+  std::vector<EncryptedNetwork> encrypted_networks;
+  bool operator==(const Topology&) const = default;
+};
+
+enum class PathState {
+  kIdle,        // The nodes exchange no traffic, so the path is not probed. Traffic would start on `relay`.
+  kConnecting,  // The peer has not responded yet, and the first attempt has not timed out.
+  kDirect,
+  kRelayed,
+  kUnreachable,
+};
+
+struct PeerPath {
+  std::string node_id;
+  PathState state = PathState::kIdle;
+  std::string relay_id;         // Set in the states kIdle and kRelayed.
+  std::string endpoint;         // The peer's outer address and port, if the path is direct.
+  std::optional<Duration> rtt;  // The round-trip time of the last probe on this path.
+  // Why the path is not direct, such as "no response from 203.0.113.7:7946 on UDP".
+  std::string reason;
+  // The encrypted networks that both nodes are attached to but that must not use this path's relay.
+  std::vector<uint32_t> blocked_vnis;
+  bool operator==(const PeerPath&) const = default;
+};
+
+}  // namespace panal::wireguard
