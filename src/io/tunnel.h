@@ -22,7 +22,7 @@ enum class TunnelImplementation { kKernel, kWireguardGo };
 
 struct TunnelOptions {
   std::string private_key;
-  std::string address;        // This node's tunnel address.
+  std::string address;        // This node's tunnel address. The device also gets the matching link address.
   uint16_t port = kPeerPort;  // UDP.
   bool operator==(const TunnelOptions&) const = default;
 };
@@ -33,7 +33,7 @@ struct TunnelPeer {
   // The outer address, such as "192.0.2.1:7946" or "[2001:db8::1]:7946". If it is empty, the device keeps
   // the endpoint that it has. The device also follows the source of the peer's authenticated packets.
   std::string endpoint;
-  // The tunnel addresses, in CIDR form, that are sent to and accepted from this peer. They replace the
+  // The inner addresses, in CIDR form, that are sent to and accepted from this peer. They replace the
   // peer's earlier ones. The longest prefix wins, and a prefix that another peer had moves to this one.
   std::vector<std::string> allowed;
   Duration keepalive{};  // In whole seconds; 0 for none. Turning it on sends a packet at once.
@@ -50,7 +50,7 @@ struct TunnelPeerStatus {
 };
 
 struct EchoRequest {
-  std::string address;   // A tunnel address.
+  std::string address;   // A tunnel address or a link address.
   int packet_bytes = 0;  // The size of the IP packet, up to kTunnelMtu; 0 for the smallest.
 };
 

@@ -25,4 +25,10 @@ std::optional<uint32_t> tunnel_index(std::string_view address);
 // `address` has no port.
 inline bool is_tunnel_address(std::string_view address) { return tunnel_index(address).has_value(); }
 
+// Each node also has a link address, which no relay forwards. A packet to it takes the direct path or none,
+// so it tests that path while other traffic uses a relay.
+constexpr const char* kLinkSubnet = "240.81.0.0/16";
+std::string link_address(uint32_t node_index);
+std::optional<uint32_t> link_index(std::string_view address);
+
 }  // namespace panal
