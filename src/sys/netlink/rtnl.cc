@@ -149,6 +149,13 @@ Result<> Rtnl::set_mtu(const std::string& name, int mtu) {
   return request(message.header, "set mtu of", name);
 }
 
+Result<> Rtnl::disable_gso(const std::string& name) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_GSO_MAX_SEGS, 1);
+  return request(message.header, "disable segmentation offload on", name);
+}
+
 Result<> Rtnl::set_mac(const std::string& name, const std::string& mac) {
   Message message(RTM_NEWLINK);
   message.body<ifinfomsg>()->ifi_index = index(name);
@@ -259,6 +266,17 @@ Result<> Rtnl::add_address(const std::string& name, const std::string& cidr) {
   return request(message.header, "add address " + cidr + " to", name, {EEXIST});
 }
 
+Result<> Rtnl::remove_address(const std::string& name, const std::string& cidr) {
+  TRY(const Address a, parse_address(cidr));
+  Message message(RTM_DELADDR);
+  auto* body = message.body<ifaddrmsg>();
+  body->ifa_family = static_cast<uint8_t>(a.family);
+  body->ifa_prefixlen = static_cast<uint8_t>(a.prefix);
+  body->ifa_index = static_cast<uint32_t>(index(name));
+  mnl_attr_put(message.header, IFA_LOCAL, a.size(), a.bytes.data());
+  return request(message.header, "remove address " + cidr + " from", name, {EADDRNOTAVAIL, ENODEV});
+}
+
 Result<std::vector<std::string>> Rtnl::addresses(const std::string& name) {
   Message message(RTM_GETADDR);
   message.body<ifaddrmsg>();
@@ -304,6 +322,11 @@ static Result<> fill_route(Rtnl& rtnl, Message& message, const Route& route) {
   if (!route.device.empty())
     mnl_attr_put_u32(message.header, RTA_OIF, static_cast<uint32_t>(rtnl.index(route.device)));
   if (route.metric) mnl_attr_put_u32(message.header, RTA_PRIORITY, route.metric);
+  if (route.mtu) {
+    nlattr* metrics = mnl_attr_nest_start(message.header, RTA_METRICS);
+    mnl_attr_put_u32(message.header, RTAX_MTU, route.mtu);
+    mnl_attr_nest_end(message.header, metrics);
+  }
   return {};
 }
 

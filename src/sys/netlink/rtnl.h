@@ -24,6 +24,7 @@ struct Route {
   // 254 is the main routing table.
   uint32_t table = 254, metric = 0;
   bool onlink = false, unreachable = false, link_scope = false;
+  uint32_t mtu = 0;  // 0 for the MTU of the device.
 };
 
 // Routes packets from `source` (CIDR) that have `mark` by `table`. An empty source or a mark of 0 matches all
@@ -62,12 +63,15 @@ class Rtnl {
   Result<> set_down(const std::string& name);
   Result<> set_master(const std::string& name, const std::string& master);
   Result<> set_mtu(const std::string& name, int mtu);
+  // Makes the kernel segment offloaded batches of packets before it sends them through the interface.
+  Result<> disable_gso(const std::string& name);
   Result<> set_mac(const std::string& name, const std::string& mac);
   Result<> set_isolated(const std::string& name);
   // Lets frames leave through the bridge port on which they arrived.
   Result<> set_hairpin(const std::string& name);
   Result<> set_group(const std::string& name, uint32_t group);
   Result<> add_address(const std::string& name, const std::string& cidr);
+  Result<> remove_address(const std::string& name, const std::string& cidr);
   Result<> add_route(const Route& route);
   Result<> remove_route(const Route& route);
   Result<> add_rule(const PolicyRule& rule);
