@@ -39,6 +39,8 @@ struct JoinRequest {
   std::string secret, csr, availability;
   std::string certificate;  // Replaces the secret when a node renews an expired certificate.
   std::string version;      // Panal's version; empty up to 0.4.0.
+  // The node's WireGuard key, or else why it has none. Only a swarm with that transport reads them.
+  std::string public_key, tunnel_error;
 };
 template <class A>
 void fields(A& a, JoinRequest& j) {
@@ -47,6 +49,8 @@ void fields(A& a, JoinRequest& j) {
   a("Availability", j.availability);
   a.opt("Certificate", j.certificate);
   a.opt("Version", j.version);
+  a.opt("PublicKey", j.public_key);
+  a.opt("TunnelError", j.tunnel_error);
 }
 
 struct JoinResponse {

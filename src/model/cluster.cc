@@ -41,6 +41,11 @@ static constexpr std::array<std::string_view, 14> kTaskStates = {
 // A pending verdict has an empty name, so it is not stored.
 static constexpr std::array<std::string_view, 3> kVerdicts = {"", "passed", "failed"};
 
+static constexpr std::array<std::string_view, 2> kTransportKinds = {"plain", "wireguard"};
+static constexpr std::array<std::string_view, 7> kTransportPhases = {
+    "plain",     "opening-tunnel", "checking-tunnel", "entering-tunnel",
+    "wireguard", "checking-plain", "leaving-tunnel"};
+
 std::string_view name_of(NodeRole value) { return kRoles[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, NodeRole& value) { return lookup(kRoles, name, value); }
 std::string_view name_of(Availability value) { return kAvailabilities[static_cast<size_t>(value)]; }
@@ -65,5 +70,9 @@ std::string_view name_of(TaskState value) { return kTaskStates[static_cast<size_
 bool from_name(std::string_view name, TaskState& value) { return lookup(kTaskStates, name, value); }
 std::string_view name_of(Verdict value) { return kVerdicts[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, Verdict& value) { return lookup(kVerdicts, name, value); }
+std::string_view name_of(TransportKind value) { return kTransportKinds[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, TransportKind& value) { return lookup(kTransportKinds, name, value); }
+std::string_view name_of(TransportPhase value) { return kTransportPhases[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, TransportPhase& value) { return lookup(kTransportPhases, name, value); }
 
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include "model/container.h"
 #include "model/image.h"
 #include "model/open_enum.h"
+#include "model/swarm_transport.h"
 #include "model/task_options.h"
 
 namespace panal {
@@ -48,6 +49,7 @@ struct NodeDescription {
   // Fingerprints of the CA that issued the node's certificate, and of all CAs that the node trusts.
   std::string issuer_fingerprint, trusted_fingerprints;
   std::vector<std::string> routes = {};  // IPv4 subnets that the host routes to; default subnets avoid them
+  bool has_battery = false;              // probably a laptop, which sleeps and moves
   bool operator==(const NodeDescription&) const = default;
 };
 
@@ -69,6 +71,7 @@ struct Node {
   // Set when the daemon shuts down cleanly and leaves its containers running. Until this time, the
   // orchestrator does not replace a singleton task on the node.
   WallTime restart_grace_until;
+  NodeTransport transport;
 };
 inline const std::string& data_address(const Node& node) {
   return node.data_address.empty() ? node.address : node.data_address;
@@ -420,6 +423,7 @@ struct ClusterSettings {
   uint32_t snapshot_interval = 0, trailing_entries = 0;
   // Settings in Spec.Raft that have no effect on Panal. The API returns them as the client sent them.
   std::map<std::string, int64_t> raft_hints;
+  TransportSettings transport;
 };
 
 // Returns the PEM certificates that nodes trust, starting with the CA that signs.

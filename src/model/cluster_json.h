@@ -356,6 +356,28 @@ void fields(A& a, NodeDescription& d) {
   a.opt("Issuer", d.issuer_fingerprint);
   a.opt("Trusts", d.trusted_fingerprints);
   a.opt("Routes", d.routes);
+  a.opt("Battery", d.has_battery);
+}
+template <class A>
+void fields(A& a, TransportSettings& t) {
+  a("Phase", t.phase);
+  a("Generation", t.generation);
+  a.opt("Relay", t.relay);
+  a.opt("Failure", t.failure);
+}
+// Omits the settings of a swarm that has always been plain.
+template <class A>
+void transport_field(A& a, TransportSettings& transport) {
+  if (A::kReading || transport != TransportSettings{}) a("Transport", transport);
+}
+template <class A>
+void fields(A& a, NodeTransport& t) {
+  a.opt("PublicKey", t.public_key);
+  a.opt("NextPublicKey", t.next_public_key);
+  a.opt("Generation", t.generation);
+  a.opt("Error", t.error);
+  a.opt("Unreachable", t.unreachable_nodes);
+  a.opt("IndirectManagers", t.indirect_managers);
 }
 template <class A>
 void fields(A& a, Node& n) {
@@ -371,6 +393,7 @@ void fields(A& a, Node& n) {
   a("MeshIndex", n.mesh_index);
   a("MeshAddress", n.mesh_address);
   a.opt("DataAddress", n.data_address);
+  a.opt("Transport", n.transport);
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
 }
 template <class A>
@@ -506,6 +529,7 @@ void fields(A& a, ClusterSettings& c) {
   a.opt("SnapshotEvery", c.snapshot_interval);
   a.opt("Trailing", c.trailing_entries);
   a.opt("RaftHints", c.raft_hints);
+  transport_field(a, c.transport);
 }
 
 PANAL_JSON(extern, NodeSpec)

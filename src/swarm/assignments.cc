@@ -115,6 +115,9 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
   if (kind == "authorities" && !json.empty()) {
     TRY(current_.ca_bundle, decode_json<std::string>(json));
   }
+  if (kind == "transport") {
+    TRY(current_.transport, decode_json<TransportSettings>(json.empty() ? "{}" : json));
+  }
   if (kind == "role" && !json.empty()) {
     TRY(current_.role, decode_json<NodeRole>(json));
   }

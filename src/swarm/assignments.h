@@ -56,12 +56,13 @@ struct Assignments {
   std::vector<NetworkTable> networks;
   // The routing mesh. The subnet is empty if there is no ingress network.
   std::string mesh_subnet;
-  std::vector<Node> mesh_nodes;  // only their IDs, addresses and mesh indices
+  std::vector<Node> mesh_nodes;  // only their IDs, addresses, mesh indices and public keys
   std::vector<MeshRow> mesh_rows;
   std::vector<Service> mesh_services;                         // only their IDs, ports and ingress VIPs
   std::vector<std::pair<std::string, std::string>> managers;  // node ID, address
   NodeRole role = NodeRole::kWorker;
   std::string ca_bundle;  // the PEM certificates that the node trusts
+  TransportSettings transport;
 };
 
 std::string encode(const Assignments& assignments);

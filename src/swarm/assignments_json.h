@@ -14,6 +14,7 @@ struct MeshNodeInfo {
   Identity meta;
   std::string address, mesh_address, data_address;
   uint32_t mesh_index = 0;
+  NodeTransport transport;  // only the keys
 
   MeshNodeInfo() = default;
   explicit MeshNodeInfo(const Node& n)
@@ -21,7 +22,8 @@ struct MeshNodeInfo {
         address(n.address),
         mesh_address(n.mesh_address),
         data_address(n.data_address),
-        mesh_index(n.mesh_index) {}
+        mesh_index(n.mesh_index),
+        transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key} {}
   Node as_node() && {
     Node n;
     n.meta.id = std::move(meta.id);
@@ -29,6 +31,7 @@ struct MeshNodeInfo {
     n.mesh_address = std::move(mesh_address);
     n.data_address = std::move(data_address);
     n.mesh_index = mesh_index;
+    n.transport = std::move(transport);
     return n;
   }
 };
@@ -43,6 +46,7 @@ void fields(A& a, MeshNodeInfo& n) {
   a.opt("MeshIndex", n.mesh_index);
   a.opt("MeshAddress", n.mesh_address);
   a.opt("DataAddress", n.data_address);
+  a.opt("Transport", n.transport);
 }
 template <class A>
 void mesh_nodes_field(A& a, std::string_view key, std::vector<Node>& nodes) {
@@ -127,6 +131,7 @@ void fields(A& a, Assignments& s) {
   pairs_field<VipRow>(a, "Managers", s.managers);
   a("Role", s.role);
   a.opt("Authorities", s.ca_bundle);
+  transport_field(a, s.transport);
 }
 
 }  // namespace panal

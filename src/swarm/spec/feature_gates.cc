@@ -78,6 +78,10 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
 
 // Returns a feature of `release` that the swarm uses, or an empty string.
 static std::string feature_in_use(const Store& store, const Release& release) {
+  if (release == kRelease7) {
+    if (store.cluster.transport.has_tunnel()) return kWireGuardFeature;
+    return {};
+  }
   if (release == kRelease6) {
     for (const auto& [id, service] : store.services)
       if (std::string feature = release6_feature(service.spec.task); !feature.empty()) return feature;
@@ -104,11 +108,17 @@ static std::string feature_in_use(const Store& store, const Release& release) {
 
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version) {
   if (version.empty() || version == kVersion) return {};
-  for (const Release& release : {kRelease4, kRelease5, kRelease6})
+  for (const Release& release : {kRelease4, kRelease5, kRelease6, kRelease7})
     if (parse_release(version) < release)
       if (const std::string feature = feature_in_use(store, release); !feature.empty())
         return unsupported_error(hostname, version, feature);
   return {};
+}
+
+Result<> check_node_release(const Store& store, const std::string& hostname, const std::string& version) {
+  if (!store.cluster.transport.has_tunnel() || version == kVersion || parse_release(version) >= kRelease7)
+    return {};
+  return unsupported_error(hostname, version, kWireGuardFeature);
 }
 
 }  // namespace panal

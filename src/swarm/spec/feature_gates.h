@@ -9,7 +9,8 @@
 namespace panal {
 
 using Release = std::array<int64_t, 3>;
-constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0};
+constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0}, kRelease7 = {0, 7, 0};
+constexpr const char* kWireGuardFeature = "the WireGuard transport";
 
 // Whether `version` is later than this daemon's release.
 bool is_newer_release(const std::string& version);
@@ -26,5 +27,7 @@ Result<> check_nodes_support(const Store& store, const std::string& feature, con
 
 // Fails if a node with this release cannot become a manager, because the swarm uses a feature that it lacks.
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version);
+// Fails if a node with this release cannot be a member at all, not even as a worker.
+Result<> check_node_release(const Store& store, const std::string& hostname, const std::string& version);
 
 }  // namespace panal

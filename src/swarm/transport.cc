@@ -1,0 +1,43 @@
+#include "swarm/transport.h"
+
+#include <algorithm>
+
+#include "base/host_port.h"
+#include "network/tunnel_address.h"
+
+namespace panal {
+
+static std::string tunnel_address_of(const Node* node) {
+  return node && node->mesh_index != 0 ? tunnel_address(node->mesh_index) : "";
+}
+
+std::string rpc_host(const TransportSettings& transport, const Node& node) {
+  return transport.uses_tunnel() ? tunnel_address_of(&node) : node.address;
+}
+
+std::string peer_address(const TransportSettings& transport, const Node& node) {
+  return HostPort{rpc_host(transport, node), kPeerPort}.text();
+}
+
+std::string manager_tunnel_address(uint32_t node_index) {
+  return HostPort{tunnel_address(node_index), kManagementPort}.text();
+}
+
+void use_tunnel_addresses(Assignments& assignments) {
+  if (!assignments.transport.uses_tunnel()) return;
+  for (Node& node : assignments.mesh_nodes) {
+    node.address = tunnel_address_of(&node);
+    node.data_address.clear();
+  }
+  for (NetworkTable& table : assignments.networks)
+    for (EndpointRow& row : table.rows)
+      row.node_address = tunnel_address_of(find_mesh_node(assignments, row.node_id));
+}
+
+const Node* find_mesh_node(const Assignments& assignments, const std::string& node_id) {
+  const auto id_of = [](const Node& node) -> const std::string& { return node.meta.id; };
+  const auto it = std::ranges::lower_bound(assignments.mesh_nodes, node_id, {}, id_of);
+  return it != assignments.mesh_nodes.end() && it->meta.id == node_id ? &*it : nullptr;
+}
+
+}  // namespace panal

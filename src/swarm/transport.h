@@ -1,0 +1,22 @@
+// Chooses the address at which a node is reached under the swarm's transport. A node's stored addresses are
+// always its outer ones, which users see. With WireGuard, all traffic uses its tunnel address instead.
+#pragma once
+#include "swarm/assignments.h"
+
+namespace panal {
+
+// Returns the IP address for requests to the node. Empty if it has none yet.
+std::string rpc_host(const TransportSettings& transport, const Node& node);
+// Returns that address with the port on which every node serves requests, such as "192.0.2.1:7946".
+std::string peer_address(const TransportSettings& transport, const Node& node);
+// Returns the address at which a manager serves requests inside the tunnel, whatever its outer port is.
+std::string manager_tunnel_address(uint32_t node_index);
+
+// Replaces the addresses of all nodes and endpoints with tunnel addresses, if the swarm uses the tunnel.
+// A node without an index loses its address, so that nothing is sent to it outside the tunnel.
+void use_tunnel_addresses(Assignments& assignments);
+
+// Returns null if the assignments do not list the node.
+const Node* find_mesh_node(const Assignments& assignments, const std::string& node_id);
+
+}  // namespace panal
