@@ -6,6 +6,7 @@
 #include "model/image.h"
 #include "model/open_enum.h"
 #include "model/swarm_transport.h"
+#include "model/task_devices.h"
 #include "model/task_options.h"
 
 namespace panal {
@@ -50,6 +51,7 @@ struct NodeDescription {
   std::string issuer_fingerprint, trusted_fingerprints;
   std::vector<std::string> routes = {};  // IPv4 subnets that the host routes to; default subnets avoid them
   bool has_battery = false;              // probably a laptop, which sleeps and moves
+  DeviceOffer device_offer = {};
   bool operator==(const NodeDescription&) const = default;
 };
 
@@ -164,6 +166,7 @@ struct TaskSpec {
   std::string runtime;
   // `swap_bytes` is in addition to the memory limit; -1 means unlimited.
   std::optional<int64_t> swap_bytes, memory_swappiness;
+  TaskDevices devices;  // derived from the service's labels whenever a spec is written
   bool operator==(const TaskSpec&) const = default;
 };
 
@@ -342,6 +345,7 @@ struct ClusterTask {
   // The `started_at` of the first task in this chain of restarts. The update delay counts from it.
   WallTime first_started_at;
   std::vector<GenericResource> generic_resources;  // claimed from its node
+  std::vector<NamedDevice> devices;                // assigned by the scheduler
   Labels service_labels;                           // at the task's creation; used by templates
   Verdict verdict = Verdict::kPending;
   // The slot's restarts within the restart policy's window, in Unix nanoseconds.

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "model/cluster.h"
 #include "model/image_json.h"
+#include "model/task_devices_json.h"
 #include "model/task_options_json.h"
 
 namespace panal {
@@ -203,6 +204,7 @@ void fields(A& a, TaskSpec& t) {
   a.opt("Networks", t.networks);
   a.opt("LogDriver", t.log_driver);
   a.opt("Runtime", t.runtime);
+  if (A::kReading || !t.devices.empty()) a("HostDevices", t.devices);
   a.reject("PluginSpec");
   a.reject("NetworkAttachmentSpec");
 }
@@ -357,6 +359,7 @@ void fields(A& a, NodeDescription& d) {
   a.opt("Trusts", d.trusted_fingerprints);
   a.opt("Routes", d.routes);
   a.opt("Battery", d.has_battery);
+  if (A::kReading || d.device_offer != DeviceOffer{}) a("DeviceOffer", d.device_offer);
 }
 template <class A>
 void fields(A& a, TransportSettings& t) {
@@ -459,6 +462,7 @@ void fields(A& a, ClusterTask& t) {
   time_field(a, "CameUp", t.started_at);
   time_field(a, "Turn", t.first_started_at);
   a.opt("GenericResources", t.generic_resources);
+  a.opt("Devices", t.devices);
   a.opt("ServiceLabels", t.service_labels);
   a.opt("Verdict", t.verdict);
   a.opt("Restarts", t.restarts);

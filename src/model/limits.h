@@ -16,6 +16,7 @@ struct Ulimit {
 
 struct Device {
   std::string path_on_host, path_in_container, cgroup_permissions;
+  bool operator==(const Device&) const = default;
 };
 
 // A request for devices from a driver, as made by --gpus or with a CDI name.

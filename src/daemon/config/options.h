@@ -36,6 +36,9 @@ struct DaemonOptions {
   int disk_watermark_percent = 85;
   std::string metrics_addr;  // "IP:PORT"; empty: off
   std::string log_level = "info", log_format = "text";
+  // What the node offers to services. The device lists hold paths and CDI names, which may have wildcards.
+  std::vector<std::string> service_devices, service_shared_devices, service_device_cgroup_rules;
+  bool service_privileged = false;
   // Registries
   std::vector<std::string> registry_mirrors, insecure_registries;
   int max_concurrent_downloads = 3, max_concurrent_uploads = 5, max_download_attempts = 5;

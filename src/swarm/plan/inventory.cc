@@ -114,7 +114,8 @@ bool reserves_resources(const ClusterTask& task) {
   };
   const ResourceLimits& reservations = task.spec.reservations;
   return reservations.nano_cpus != 0 || reservations.memory_bytes != 0 || !reservations.generic.empty() ||
-         !task.generic_resources.empty() || std::ranges::any_of(task.ports, is_host_port);
+         !task.generic_resources.empty() || !task.spec.devices.empty() ||
+         std::ranges::any_of(task.ports, is_host_port);
 }
 
 const Reservations& Inventory::reservations_on(const std::string& node_id) const {
@@ -170,6 +171,12 @@ void Inventory::track_reservations(const ClusterTask& task, Direction direction)
       reservations.generic.insert(position, resource);
     else if (position != reservations.generic.end() && *position == resource)
       reservations.generic.erase(position);
+  }
+  for (const NamedDevice& device : task.devices) {
+    if (direction == Direction::kHold)
+      reservations.devices.insert(device);
+    else if (const auto it = reservations.devices.find(device); it != reservations.devices.end())
+      reservations.devices.erase(it);
   }
 }
 

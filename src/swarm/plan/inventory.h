@@ -36,9 +36,10 @@ struct Reservations {
   int64_t nano_cpus = 0, memory_bytes = 0;
   std::multiset<std::pair<std::string, uint32_t>> host_ports;  // protocol, number
   std::vector<GenericResource> generic;                        // sorted
+  std::multiset<NamedDevice> devices;
   bool operator==(const Reservations&) const = default;
 };
-// Whether the task reserves CPU, memory, generic resources or host ports.
+// Whether the task reserves CPU, memory, generic resources, devices or host ports.
 bool reserves_resources(const ClusterTask& task);
 
 class Inventory {
