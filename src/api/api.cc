@@ -66,7 +66,7 @@ static int parse_api_version(const std::string& text) {
 }
 
 int api_minor_version(const HttpRequest& request) {
-  return parse_api_version(request.api_version.empty() ? kApiVersion : request.api_version) % 1000;
+  return parse_api_version(request.api_version.empty() ? kDefaultApiVersion : request.api_version) % 1000;
 }
 
 // Runs the route's handler. A request about a task on another node is forwarded to that node instead. A
@@ -90,9 +90,9 @@ static Result<> check_api_version(const std::string& requested) {
     return fail(Code::kInvalid, "client version " + requested +
                                     " is too old. Minimum supported API version is " + kMinApiVersion +
                                     ", please upgrade your client to a newer version");
-  if (version > parse_api_version(kApiVersion))
+  if (version > parse_api_version(kMaxApiVersion))
     return fail(Code::kInvalid, "client version " + requested +
-                                    " is too new. Maximum supported API version is " + kApiVersion);
+                                    " is too new. Maximum supported API version is " + kMaxApiVersion);
   return {};
 }
 

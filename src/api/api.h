@@ -1,4 +1,4 @@
-// The Docker Engine API, versions 1.24 to 1.51. Api routes each request, checks its version, and turns an
+// The Docker Engine API, versions 1.24 to 1.55. Api routes each request, checks its version, and turns an
 // error into {"message": ...}. Each resource of the specification has one file that registers its routes. A
 // handler decodes the request, calls the engine or the swarm node, and encodes the response.
 #pragma once
@@ -75,7 +75,7 @@ struct ApiDeps {
   DiskUsage* disk = nullptr;
 };
 
-// Returns the minor version in the request's path (41 for "/v1.41/..."), or the newest if the path has none.
+// Returns the minor version in the request's path (41 for "/v1.41/..."), or that of kDefaultApiVersion.
 int api_minor_version(const HttpRequest& request);
 constexpr const char* kMinApiVersion = "1.24";
 constexpr size_t kMaxJsonBody = 4 << 20;

@@ -10,12 +10,20 @@
 
 namespace panal::client {
 
-// The API version that requests use. It starts as the newest one and is settled at most once: by the user, by
-// a ping, or by a daemon that rejects it.
+static int64_t minor_number(std::string_view version) {
+  return parse_int(version.substr(version.find('.') + 1)).value_or(0);
+}
+
+// The API version that requests use. It starts as the default one and is settled at most once: by the user,
+// by a ping, or by a daemon that rejects it.
 class Client::ApiVersion {
  public:
   explicit ApiVersion(const std::string& fixed)
-      : value_(fixed.empty() ? kApiVersion : fixed), is_settled_(!fixed.empty()) {}
+      : value_(fixed.empty() ? kDefaultApiVersion : fixed),
+        is_settled_(!fixed.empty()),
+        is_fixed_(!fixed.empty()) {}
+
+  bool is_fixed() const { return is_fixed_; }
 
   std::string value() const {
     const std::lock_guard lock(mutex_);
@@ -37,13 +45,10 @@ class Client::ApiVersion {
   }
 
  private:
-  static int64_t minor_number(std::string_view version) {
-    return parse_int(version.substr(version.find('.') + 1)).value_or(0);
-  }
-
   mutable std::mutex mutex_;
   std::string value_;
   bool is_settled_;
+  const bool is_fixed_;
 };
 
 // Without TLS, an ordinary request goes to the proxy with an absolute URL. Proxies do not forward upgrades,
@@ -80,6 +85,21 @@ Client Client::intercepted(Interceptor interceptor) const {
   return copy;
 }
 
+Result<Client> Client::with_api_version(const std::string& version, const std::string& feature) const {
+  std::string available = version_->value();
+  if (!version_->is_fixed()) {
+    TRY(const HttpResult response, intercepted(nullptr).send({"HEAD", "/_ping"}));
+    available = response.header("api-version");
+  }
+  if (minor_number(available) < minor_number(version))
+    return fail(Code::kUnsupported,
+                fmt::format("{} requires API version {}, but the daemon's API version is {}", feature,
+                            version, available));
+  Client copy = *this;
+  if (!version_->is_fixed()) copy.version_ = std::make_shared<ApiVersion>(version);
+  return copy;
+}
+
 // Scripts look for these messages, so they are those of the Docker CLI.
 Result<Fd> Client::connect() const {
   auto fd = dial(address_);
@@ -105,7 +125,7 @@ Result<OpenRequest> Client::open_request(const HttpCall& request) const {
   RequestHead head(request.method, (proxy ? "http://" + host : "") + "/v" + version_->value() + request.path);
   head.add("Host", host);
   if (proxy && !proxy->authorization.empty()) head.add("Proxy-Authorization", proxy->authorization);
-  head.add("User-Agent", fmt::format("Docker-Client/{} (linux)", kDockerRelease));
+  head.add("User-Agent", fmt::format("Docker-Client/{} (linux)", kDockerCliRelease));
   head.add("Connection", request.upgrade.empty() ? "close" : "Upgrade");
   if (!request.upgrade.empty()) head.add("Upgrade", request.upgrade);
   for (const auto& [name, value] : headers_) head.add(name, value);
@@ -116,7 +136,7 @@ Result<OpenRequest> Client::open_request(const HttpCall& request) const {
   return OpenRequest{std::move(fd), std::move(sent)};
 }
 
-// Asking for the version first would cost every command a request. Instead, the client assumes the newest
+// Asking for the version first would cost every command a request. Instead, the client assumes the default
 // version, and sends the request again if the daemon rejects it.
 Result<HttpResult> Client::send(const HttpCall& request) const {
   if (interceptor_ && request.upload_fd < 0 && request.upgrade.empty()) {

@@ -39,7 +39,7 @@ static Task<Result<>> version(Api& api, Call& call) {
   components.push_back(
       JsonObject{{"Name", "Engine"},
                  {"Version", kDockerRelease},
-                 {"Details", JsonObject{{"ApiVersion", kApiVersion},
+                 {"Details", JsonObject{{"ApiVersion", kMaxApiVersion},
                                         {"MinAPIVersion", kMinApiVersion},
                                         {"Arch", system.architecture},
                                         {"Os", "linux"},
@@ -55,7 +55,7 @@ static Task<Result<>> version(Api& api, Call& call) {
   out["Components"] = components;
   if (system.experimental) out["Experimental"] = true;
   out["Version"] = kDockerRelease;
-  out["ApiVersion"] = kApiVersion;
+  out["ApiVersion"] = kMaxApiVersion;
   out["MinAPIVersion"] = kMinApiVersion;
   out["Os"] = "linux";
   out["Arch"] = system.architecture;

@@ -12,7 +12,7 @@ bool is_called_as_docker() {
   return name == "docker" || name == "docker-compose";
 }
 
-std::string client_version() { return is_called_as_docker() ? kDockerRelease : kVersion; }
+std::string client_version() { return is_called_as_docker() ? kDockerCliRelease : kVersion; }
 
 std::string version_line() {
   if (!is_called_as_docker()) return "Panal version " + client_version();

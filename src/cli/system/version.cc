@@ -50,11 +50,11 @@ Result<int> show_version(Session& session) {
   auto server = session.client.system().version();
   const auto api_version = session.client.negotiate_version();
   const std::string context = client::current_context(session.config, session.connection),
-                    version = api_version ? *api_version : kApiVersion;
+                    version = api_version ? *api_version : kDefaultApiVersion;
   const JsonObject client{{"Platform", JsonObject{{"Name", "Panal " + std::string(kVersion)}}},
                           {"Version", client_version()},
                           {"ApiVersion", version},
-                          {"DefaultAPIVersion", kApiVersion},
+                          {"DefaultAPIVersion", kDefaultApiVersion},
                           {"GitCommit", ""},
                           {"GoVersion", ""},
                           {"Os", "linux"},

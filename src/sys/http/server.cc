@@ -166,7 +166,7 @@ class Exchange final : public HttpExchange {
 
   std::string response_head(int status) {
     std::string out = "HTTP/1.1 " + std::to_string(status) + " " + reason_of(status) +
-                      "\r\nApi-Version: " + kApiVersion + "\r\nOstype: linux\r\nServer: Docker/" +
+                      "\r\nApi-Version: " + kMaxApiVersion + "\r\nOstype: linux\r\nServer: Docker/" +
                       kDockerRelease + " (linux)\r\n" + extra_headers_;
     if (!extra_headers_.contains("Docker-Experimental:")) out += "Docker-Experimental: false\r\n";
     return out;
