@@ -1,5 +1,4 @@
-// Parses and writes image configs and manifests, in the OCI format and Docker's superset of it. It also finds
-// the images in a `docker save` archive or an OCI layout.
+// Parses and writes image configs and manifests, in the OCI format and Docker's superset of it.
 #pragma once
 #include <optional>
 
@@ -41,18 +40,6 @@ struct ManifestInfo {
   int64_t config_size = 0;
 };
 Result<ManifestInfo> parse_manifest(const std::string& json);
-
-// The files that make up one image in an archive.
-struct ArchiveImage {
-  ArchiveFile config;
-  std::vector<ArchiveFile> layers;
-  std::vector<std::string> tags;
-  std::string manifest;  // as stored in the archive; "" if it has none
-};
-// Reads the manifest.json of `docker save` or the index.json of an OCI layout. `platform` selects from a
-// nested index; the default is the host's platform or the only entry.
-Result<std::vector<ArchiveImage>> images_in_archive(
-    const std::vector<ArchiveFile>& files, const std::optional<ImagePlatform>& platform = std::nullopt);
 
 // Returns the config for `docker import`, which has one layer.
 std::string make_import_config(const std::string& diff_id, const ContainerConfig& config,

@@ -1,5 +1,7 @@
 #include "image/config.h"
 
+#include "image/archive.h"
+
 #include <cstdlib>
 #include <filesystem>
 

@@ -19,9 +19,9 @@
 
 namespace panal {
 
-// Resolves an image tag to a digest of the form "sha256:...".
-using DigestResolver = std::function<Task<Result<std::string>>(std::string image, std::string registry_auth,
-                                                               std::shared_ptr<CancelToken> cancel)>;
+// Resolves an image tag to a digest of the form "sha256:...", and to the platforms of that image.
+using DigestResolver = std::function<Task<Result<ResolvedImage>>(std::string image, std::string registry_auth,
+                                                                 std::shared_ptr<CancelToken> cancel)>;
 
 class LeaderLoop {
  public:

@@ -168,6 +168,7 @@ struct ContainerState {
 struct Container {
   PANAL_RECORD(Container);
   std::string id, name, image_id, image_ref, path;
+  std::string image_index;  // the ID of the multi-platform image that `image_id` was selected from, if any
   std::vector<std::string> args;
   WallTime created;
   ContainerConfig config;

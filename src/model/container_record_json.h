@@ -79,6 +79,7 @@ void fields(A& a, Container& c) {
   a("Name", c.name);
   a("ImageId", c.image_id);
   a("ImageRef", c.image_ref);
+  a.opt("ImageIndex", c.image_index);
   a("Path", c.path);
   a("Args", c.args);
   time_field(a, "Created", c.created);

@@ -50,6 +50,8 @@ struct Image {
   bool build_step = false;  // an intermediate image of a build
   int64_t cache_hits = 0;
   WallTime used_at;
+  std::string build_ref;  // the BuildKit solve that produced the image on this node, if any
+  WallTime built_at;
   // The boot ID at the time of writing, until the image's blobs are known to be synced to disk.
   std::string boot_id;
   bool from_peer = false;  // copied from another node; no user built, loaded or tagged it here

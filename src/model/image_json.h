@@ -47,6 +47,8 @@ void fields(A& a, Image& i) {
   a.opt("CacheHits", i.cache_hits);
   time_field(a, "UsedAt", i.used_at);
   a.opt("Boot", i.boot_id);
+  a.opt("BuildRef", i.build_ref);
+  time_field(a, "BuiltAt", i.built_at);
 }
 template <class A>
 void fields(A& a, Layer& l) {

@@ -13,8 +13,12 @@ class ImageAuthorizer {
 
   // Succeeds if a current or planned task of the node uses the image.
   Task<Result<>> authorize(std::string node_id, ImagePeers::ImageNames names);
+  // Returns the platform that the node has reported to the managers.
+  Task<Result<ImagePlatform>> platform_of(std::string node_id);
 
  private:
+  Task<Result<std::string>> call_manager(std::string method, std::string request);
+  Task<Result<std::string>> on_node_platform(std::string node_id);
   Task<Result<std::string>> on_needs_image(std::string request);
 
   Transport& transport_;

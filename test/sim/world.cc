@@ -39,6 +39,12 @@ static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
   return deps;
 }
 
+static Task<Result<ResolvedImage>> resolve_tag(SimWorld& world, SimNode& node, std::string image,
+                                               std::shared_ptr<CancelToken> cancel) {
+  CO_TRY(std::string digest, co_await world.registry.look_up(&node, std::move(image), std::move(cancel)));
+  co_return ResolvedImage{std::move(digest)};
+}
+
 Process::Process(SimWorld& world, SimNode& node)
     : loop(world.timeline, node.index, &node.wall_offset),
       entropy(world.random.fork(1)),
@@ -50,7 +56,7 @@ Process::Process(SimWorld& world, SimNode& node)
   loop.work_duration = [files = node.files] { return files->draw_latency(); };
   swarm.resolve_digest = [&world, &node](std::string image, std::string,
                                          std::shared_ptr<CancelToken> cancel) {
-    return world.registry.look_up(&node, std::move(image), std::move(cancel));
+    return resolve_tag(world, node, std::move(image), std::move(cancel));
   };
 }
 

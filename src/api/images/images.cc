@@ -115,7 +115,7 @@ static Task<Result<>> list_images(Api& api, Call& call) {
                                                      })},
                    {"Created", image->created_at.time_since_epoch() / 1s},
                    {"Size", image->size_bytes},
-                   {"SharedSize", call.request().flag("shared-size") ? deps.images.shared_size(*image) : -1},
+                   {"SharedSize", call.request().flag("shared-size") ? deps.images.shared_size({image}) : -1},
                    {"Labels", to_json(image->config.labels)},
                    {"Containers", minor < 51 ? -1 : container_count}};
     if (minor < 44) row["VirtualSize"] = image->size_bytes;
@@ -316,7 +316,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
         (until && image.created_at > *until))
       continue;
     if (deps.containers.records().container_using_image(id, running).empty())
-      candidates.emplace_back(id, image.size_bytes - deps.images.shared_size(image));
+      candidates.emplace_back(id, image.size_bytes - deps.images.shared_size({&image}));
     else
       for (const auto& tag : prunable_tags(deps, image)) candidates.emplace_back(tag, 0);
   }

@@ -239,7 +239,9 @@ Task<Result<>> push_image(Api& api, Call& call) {
   CO_TRY(const RegistryAuth auth, parse_registry_auth(request.header("x-registry-auth")));
   const auto cancel = std::make_shared<CancelToken>();
   ProgressStream progress(deps.loop, call, cancel);
-  const auto work = [&](ProgressCallback report) { return deps.image_push.push(ref, auth, cancel, report); };
+  const auto work = [&](ProgressCallback report) {
+    return deps.image_push.push(ref, platform, auth, cancel, report);
+  };
   co_return co_await progress.run(work);
 }
 
@@ -322,22 +324,24 @@ Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_
 // Returns the digest to which the leader updates a service that follows a tag. If the image came from a
 // registry, only the registry is authoritative, because a node's copy may be older than what the service
 // runs.
-static Task<Result<std::string>> resolve_tracked_digest(ApiDeps& deps, std::string image,
-                                                        std::string auth_header,
-                                                        std::shared_ptr<CancelToken> cancel) {
+static Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::string image,
+                                                          std::string auth_header,
+                                                          std::shared_ptr<CancelToken> cancel) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(image));
   CO_TRY(const RegistryAuth auth, parse_registry_auth(auth_header));
   ImagePeers& peers = deps.swarm->images();
   const auto on_manager = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kManagers);
-  if (on_manager && !on_manager->from_registry) co_return deps.layers.sha256(on_manager->top_manifest());
+  if (on_manager && !on_manager->from_registry)
+    co_return ResolvedImage{deps.layers.sha256(on_manager->top_manifest())};
 
   const auto in_registry = co_await deps.image_pull.describe(ref, auth, cancel);
-  if (in_registry) co_return in_registry->digest;
+  if (in_registry) co_return ResolvedImage{in_registry->digest};
 
   // An image that was built on a worker and never pushed has no registry in its name.
   if (!on_manager && ref.domain == "docker.io" && !cancel->is_cancelled()) {
     const auto on_worker = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kWorkers);
-    if (on_worker && !on_worker->from_registry) co_return deps.layers.sha256(on_worker->top_manifest());
+    if (on_worker && !on_worker->from_registry)
+      co_return ResolvedImage{deps.layers.sha256(on_worker->top_manifest())};
   }
   co_return std::unexpected(in_registry.error());
 }

@@ -15,7 +15,7 @@ class StepCache {
   // Turns a step image into a regular image at the end of a build.
   Result<> promote(const std::string& id);
   // Returns the size of the layers that no other image uses.
-  int64_t unique_size(const Image& image) const { return image.size_bytes - images_.shared_size(image); }
+  int64_t unique_size(const Image& image) const { return image.size_bytes - images_.shared_size({&image}); }
 
   struct PruneOptions {
     bool all = false;                              // includes the steps of listed images

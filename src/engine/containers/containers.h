@@ -64,8 +64,10 @@ class Containers {
   }
   Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
                                     std::map<std::string, Endpoint> endpoints,
-                                    ContainerOrigin origin = ContainerOrigin::kUser) {
-    return creator_.create(std::move(name), std::move(config), std::move(host), std::move(endpoints), origin);
+                                    ContainerOrigin origin = ContainerOrigin::kUser,
+                                    std::optional<ImagePlatform> platform = std::nullopt) {
+    return creator_.create(std::move(name), std::move(config), std::move(host), std::move(endpoints), origin,
+                           std::move(platform));
   }
 
   // Called after each change of a container's state, health or networks.

@@ -25,7 +25,8 @@ static void set_command(Container& c) {
 
 Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerConfig config, HostConfig host,
                                                     std::map<std::string, Endpoint> endpoints,
-                                                    ContainerOrigin origin) {
+                                                    ContainerOrigin origin,
+                                                    std::optional<ImagePlatform> platform) {
   Records& records = deps_.records;
   Container c;
   c.name = name.starts_with('/') ? name.substr(1) : name;
@@ -39,7 +40,7 @@ Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerC
   if (!c.name.empty()) CO_TRYV(check_container_name(c.name));
   CO_TRYV(records.check_name_free(c.name));
   std::vector<std::string> warnings;
-  CO_TRYV(configure(c, warnings));
+  CO_TRYV(configure(c, platform, warnings));
   if (c.name.empty())
     c.name = random_name(deps_.entropy,
                          [&](const std::string& candidate) { return !records.check_name_free(candidate); });
@@ -61,21 +62,25 @@ Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerC
   co_return CreateResult{c.id, std::move(warnings)};
 }
 
-Result<> ContainerCreator::configure(Container& c, std::vector<std::string>& warnings) {
+Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlatform>& platform,
+                                     std::vector<std::string>& warnings) {
   const ContainerSettings& settings = deps_.settings;
   apply_defaults(c.host, settings.defaults, *settings.default_runtime);
   TRYV(validate_container(c.config, c.host, settings.machine));
   TRYV(check_user_namespace_options(c.host, settings.ids));
   TRYV(check_image_specified(c.config));
   const std::string& reference = c.config.image;
-  TRY(const Image* image,
-      c.managed_by_swarm ? deps_.images.find_content(reference) : deps_.images.find(reference));
+  const ImageCatalog& catalog = deps_.images.catalog();
+  TRY(NamedImage named, c.managed_by_swarm ? catalog.resolve_content(reference) : catalog.resolve(reference));
+  if (platform) named = catalog.select_platform(named, *platform).value_or(named);
+  const Image* image = named.image;
 
   // The warnings are also logged, because no client receives those of a swarm task.
   warnings = discard_unsupported_limits(c.host, settings.machine, settings.cgroup_v2);
   for (const auto& warning : warnings) log::warn(warning, {{"container", c.name}});
 
   c.image_id = image->id;
+  if (named.multi) c.image_index = named.multi->id;
   c.image_ref = reference;
   c.layers = image->chain_ids;
   TRYV(merge_image_config(c.config, *image));

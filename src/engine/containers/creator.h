@@ -38,12 +38,15 @@ class ContainerCreator {
   explicit ContainerCreator(Deps deps) : deps_(deps) {}
 
   // An empty name selects a random one. Returns once the record would survive a power loss, if it has to.
+  // `platform` selects the variant of a multi-platform image.
   Task<Result<CreateResult>> create(std::string name, ContainerConfig config, HostConfig host,
-                                    std::map<std::string, Endpoint> endpoints, ContainerOrigin origin);
+                                    std::map<std::string, Endpoint> endpoints, ContainerOrigin origin,
+                                    std::optional<ImagePlatform> platform);
 
  private:
   // These complete the record without any side effect.
-  Result<> configure(Container& c, std::vector<std::string>& warnings);
+  Result<> configure(Container& c, const std::optional<ImagePlatform>& platform,
+                     std::vector<std::string>& warnings);
   void fill_host_defaults(HostConfig& host);
   Result<> choose_networks(Container& c, std::map<std::string, Endpoint> endpoints) const;
   void choose_hostname(Container& c);

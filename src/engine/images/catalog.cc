@@ -1,6 +1,7 @@
 #include "engine/images/catalog.h"
 
 #include <algorithm>
+#include <set>
 
 #include "engine/images/records.h"
 #include "image/reference.h"
@@ -11,68 +12,144 @@ static bool includes_name(const std::vector<std::string>& names, const std::stri
   return std::ranges::find(names, name) != names.end();
 }
 
-Result<bool> ImageCatalog::load() { return load_image_records(db_, "image", images_); }
+static constexpr const char* kMultiPlatformTable = "image-index";
+
+Result<bool> ImageCatalog::load() {
+  TRY(const bool images_readable, load_image_records(db_, "image", images_));
+  TRY(const bool multi_platform_readable,
+      load_image_records(db_, kMultiPlatformTable, multi_platform_, decode_multi_platform_image));
+  // The record of a variant may be unreadable.
+  for (auto& [id, multi] : multi_platform_)
+    std::erase_if(multi.variants, [this](const ImageVariant& variant) { return !get(variant.image_id); });
+  std::erase_if(multi_platform_, [](const auto& entry) { return entry.second.variants.empty(); });
+  return images_readable && multi_platform_readable;
+}
 
 const Image* ImageCatalog::get(const std::string& id) const {
   const auto it = images_.find(id);
   return it == images_.end() ? nullptr : &it->second;
 }
 
-const Image* ImageCatalog::find_by_reference(const ImageRef& ref) const {
+NamedImage ImageCatalog::select(const MultiPlatformImage& multi, const ImageVariant& variant) const {
+  return {get(variant.image_id), &multi, &variant};
+}
+
+std::optional<NamedImage> ImageCatalog::find_by_id(const std::string& id) const {
+  if (const Image* image = get(id)) return NamedImage{image};
+  const auto multi = multi_platform_.find(id);
+  if (multi == multi_platform_.end()) return std::nullopt;
+  return select(multi->second, multi->second.default_variant());
+}
+
+// Returns the ID of the record that `ref` names, or "". A digest also matches if the record has a tag in the
+// same repository.
+template <class Record>
+static std::string find_id(const std::map<std::string, Record>& records, const ImageRef& ref) {
   const std::string tag_name = ref.familiar();
   const std::string repo_digest = ref.familiar_name() + "@" + ref.digest;
-  for (const auto& [id, image] : images_) {
+  for (const auto& [id, record] : records) {
     if (ref.digest.empty()) {
-      if (includes_name(image.tags, tag_name)) return &image;
+      if (includes_name(record.tags, tag_name)) return id;
       continue;
     }
-    if (includes_name(image.repo_digests, repo_digest)) return &image;
-    if (!image.has_digest(ref.digest)) continue;
-    for (const auto& tag : image.tags)
-      if (auto t = parse_reference(tag); t && t->domain == ref.domain && t->path == ref.path) return &image;
+    if (includes_name(record.repo_digests, repo_digest)) return id;
+    if (!record.has_digest(ref.digest)) continue;
+    for (const auto& tag : record.tags)
+      if (auto t = parse_reference(tag); t && t->domain == ref.domain && t->path == ref.path) return id;
   }
-  return nullptr;
+  return "";
+}
+
+std::optional<NamedImage> ImageCatalog::find_by_reference(const ImageRef& ref) const {
+  const std::string id = find_id(multi_platform_, ref);
+  return find_by_id(id.empty() ? find_id(images_, ref) : id);
 }
 
 // Builds print step IDs with this many digits. A shorter prefix matches only listed images.
 static constexpr size_t kShortIdDigits = 12;
 
-// Returns null if no image matches, or if a prefix without "sha256:" is ambiguous.
-Result<const Image*> ImageCatalog::find_by_id_prefix(const std::string& name) const {
-  if (!looks_like_id(name)) return nullptr;
+// Returns nullopt if no image matches, or if a prefix without "sha256:" is ambiguous.
+Result<std::optional<NamedImage>> ImageCatalog::find_by_id_prefix(const std::string& name) const {
+  if (!looks_like_id(name)) return std::nullopt;
   const std::string prefix = name.starts_with("sha256:") ? name : "sha256:" + name;
   const bool include_steps = prefix.size() - 7 >= kShortIdDigits;
-  const Image* found = nullptr;
-  for (auto it = images_.lower_bound(prefix); it != images_.end() && it->first.starts_with(prefix); ++it) {
-    if (it->second.is_hidden() && !include_steps) continue;
-    if (found && name.starts_with("sha256:"))
-      return fail(Code::kInvalid, "image ID prefix " + name + " is ambiguous");
-    if (found) return nullptr;
-    found = &it->second;
-  }
-  return found;
+  std::vector<std::string> ids;
+  for (auto it = images_.lower_bound(prefix); it != images_.end() && it->first.starts_with(prefix); ++it)
+    if (include_steps || !it->second.is_hidden()) ids.push_back(it->first);
+  for (const auto& [id, multi] : multi_platform_)
+    if (id.starts_with(prefix)) ids.push_back(id);
+  if (ids.size() > 1 && name.starts_with("sha256:"))
+    return fail(Code::kInvalid, "image ID prefix " + name + " is ambiguous");
+  return ids.size() == 1 ? find_by_id(ids[0]) : std::nullopt;
 }
 
 // A name such as "db" or "cafe" is tried as a reference before it is tried as an ID prefix.
-Result<const Image*> ImageCatalog::find(const std::string& name) const {
-  const auto exact = images_.find(name.starts_with("sha256:") ? name : "sha256:" + name);
-  if (exact != images_.end()) return &exact->second;
+Result<NamedImage> ImageCatalog::resolve(const std::string& name) const {
+  if (const auto exact = find_by_id(name.starts_with("sha256:") ? name : "sha256:" + name)) return *exact;
   const auto ref = parse_tagged_reference(name);
   if (ref)
-    if (const Image* image = find_by_reference(*ref)) return image;
-  TRY(const Image* by_id, find_by_id_prefix(name));
-  if (by_id) return by_id;
+    if (const auto named = find_by_reference(*ref)) return *named;
+  TRY(const auto by_id, find_by_id_prefix(name));
+  if (by_id) return *by_id;
   if (!ref && !name.starts_with("sha256:")) return std::unexpected(ref.error());
   return fail(Code::kNotFound, "No such image: " + (ref ? ref->familiar() : name));
 }
 
-Result<const Image*> ImageCatalog::find_content(const std::string& name) const {
-  auto found = find(name);
+Result<const Image*> ImageCatalog::find(const std::string& name) const {
+  TRY(const NamedImage named, resolve(name));
+  return named.image;
+}
+
+Result<NamedImage> ImageCatalog::resolve_content(const std::string& name) const {
+  auto found = resolve(name);
   const auto ref = parse_tagged_reference(name);
   if (found || !ref || ref->digest.empty()) return found;
+  for (const auto& [id, multi] : multi_platform_)
+    if (multi.has_digest(ref->digest)) return select(multi, multi.default_variant());
   for (const auto& [id, image] : images_)
-    if (image.has_digest(ref->digest)) return &image;
+    if (image.has_digest(ref->digest)) return NamedImage{&image};
   return found;
+}
+
+Result<const Image*> ImageCatalog::find_content(const std::string& name) const {
+  TRY(const NamedImage named, resolve_content(name));
+  return named.image;
+}
+
+std::optional<NamedImage> ImageCatalog::select_platform(const NamedImage& named,
+                                                        const ImagePlatform& platform) const {
+  if (!named.multi)
+    return is_platform_compatible(named.platform(), platform) ? std::optional(named) : std::nullopt;
+  const ImageVariant* variant = named.multi->find_variant(platform);
+  return variant ? std::optional(select(*named.multi, *variant)) : std::nullopt;
+}
+
+std::vector<NamedImage> ImageCatalog::variants_of(const NamedImage& named) const {
+  if (!named.multi) return {named};
+  std::vector<NamedImage> out;
+  for (const ImageVariant& variant : named.multi->variants) out.push_back(select(*named.multi, variant));
+  return out;
+}
+
+std::vector<NamedImage> ImageCatalog::list() const {
+  std::vector<NamedImage> out;
+  std::set<std::string_view> variant_ids;
+  for (const auto& [id, multi] : multi_platform_) {
+    out.push_back(select(multi, multi.default_variant()));
+    for (const ImageVariant& variant : multi.variants) variant_ids.insert(variant.image_id);
+  }
+  for (const auto& [id, image] : images_)
+    if (!image.tags.empty() || !image.repo_digests.empty() || !variant_ids.contains(id))
+      out.push_back({&image});
+  return out;
+}
+
+std::vector<NamedImage> ImageCatalog::containing(const std::string& image_id) const {
+  std::vector<NamedImage> out;
+  for (const auto& [id, multi] : multi_platform_)
+    for (const ImageVariant& variant : multi.variants)
+      if (variant.image_id == image_id) out.push_back(select(multi, variant));
+  return out;
 }
 
 const Image* ImageCatalog::find_by_manifest_digest(const std::string& digest) const {
@@ -88,8 +165,8 @@ std::vector<std::string> ImageCatalog::expand_repositories(const std::vector<std
     const size_t before = out.size();
     const auto ref = parse_reference(name);
     if (ref && ref->tag.empty() && ref->digest.empty())
-      for (const auto& [id, image] : images_)
-        for (const auto& tag : image.tags)
+      for (const NamedImage& image : list())
+        for (const auto& tag : image.tags())
           if (const auto t = parse_reference(tag); t && t->familiar_name() == ref->familiar_name())
             out.push_back(tag);
     if (out.size() == before) out.push_back(name);
@@ -102,6 +179,8 @@ bool ImageCatalog::has_children(const std::string& id) const {
 }
 
 bool ImageCatalog::references(const std::string& name) const {
+  for (const auto& [id, multi] : multi_platform_)
+    if (includes_name(multi.blobs(), name)) return true;
   return std::ranges::any_of(images_, [&](const auto& entry) {
     const Image& image = entry.second;
     return image.id == name || image.manifest_digest == name || includes_name(image.chain_ids, name) ||
@@ -127,6 +206,12 @@ Result<> ImageCatalog::reserve_names(const std::string& owner_id, const std::vec
         std::erase_if(image.tags, is_reserved) + std::erase_if(image.repo_digests, is_reserved);
     if (removed > 0) TRYV(store(image));
   }
+  for (auto& [id, multi] : multi_platform_) {
+    if (id == owner_id) continue;
+    const size_t removed =
+        std::erase_if(multi.tags, is_reserved) + std::erase_if(multi.repo_digests, is_reserved);
+    if (removed > 0) TRYV(db_.put(kMultiPlatformTable, id, encode_record(multi)));
+  }
   return {};
 }
 
@@ -139,8 +224,33 @@ Result<> ImageCatalog::update(const std::string& id, const std::function<bool(Im
 Result<Image> ImageCatalog::erase(const std::string& id) {
   const auto it = images_.find(id);
   if (it == images_.end()) return fail(Code::kNotFound, "No such image: " + id);
+  std::vector<MultiPlatformImage> affected;
+  for (const auto& [multi_id, multi] : multi_platform_)
+    if (multi.has_image(id)) affected.push_back(multi);
+  for (MultiPlatformImage& multi : affected) {
+    std::erase_if(multi.variants, [&id](const ImageVariant& variant) { return variant.image_id == id; });
+    TRYV(put(std::move(multi)));
+  }
   TRYV(db_.erase("image", id));
   return std::move(images_.extract(it).mapped());
+}
+
+Result<> ImageCatalog::put(MultiPlatformImage image) {
+  const std::string id = image.id;
+  if (image.variants.empty()) {
+    TRYV(db_.erase(kMultiPlatformTable, id));
+    multi_platform_.erase(id);
+    return {};
+  }
+  for (const ImageVariant& variant : image.variants)
+    if (!get(variant.image_id)) return fail(Code::kNotFound, "No such image: " + variant.image_id);
+  std::erase_if(image.attestations, [&image](const ImageAttestation& attestation) {
+    return std::ranges::find(image.variants, attestation.subject, &ImageVariant::digest) ==
+           image.variants.end();
+  });
+  TRYV(db_.put(kMultiPlatformTable, id, encode_record(image)));
+  multi_platform_[id] = std::move(image);
+  return {};
 }
 
 }  // namespace panal

@@ -1,11 +1,13 @@
-// The image records of a node, in memory and in the database. The catalog resolves names to images. It
-// never touches layers or blobs, and no method suspends.
+// The records of a node's single-platform and multi-platform images, in memory and in the database. The
+// catalog resolves names to images, and guarantees that every variant of a multi-platform image has an image
+// record. It never touches layers or blobs, and no method suspends.
 #pragma once
 #include <functional>
 #include <map>
 #include <string>
 
 #include "base/result.h"
+#include "engine/images/named_image.h"
 #include "io/database.h"
 #include "model/image.h"
 
@@ -22,11 +24,23 @@ class ImageCatalog {
   // Returns the image with exactly this ID, or null.
   const Image* get(const std::string& id) const;
   // Finds an image by ID, reference or unique ID prefix, in that order. The error is Docker's "No such image:
-  // NAME".
+  // NAME". A multi-platform image has its default variant selected.
+  Result<NamedImage> resolve(const std::string& name) const;
+  // Like resolve(), but returns only the image that a container would run.
   Result<const Image*> find(const std::string& name) const;
-  // Like find(), but also matches the digest of a reference regardless of the image's current name. A service
-  // keeps its image when the tag moves to another one.
+  // Like resolve(), but also matches the digest of a reference regardless of the image's current name. A
+  // service keeps its image when the tag moves to another one.
+  Result<NamedImage> resolve_content(const std::string& name) const;
   Result<const Image*> find_content(const std::string& name) const;
+  // Selects the variant that runs best on `platform`. Returns nullopt if the image has none.
+  std::optional<NamedImage> select_platform(const NamedImage& named, const ImagePlatform& platform) const;
+  // Returns the image once for each of its variants.
+  std::vector<NamedImage> variants_of(const NamedImage& named) const;
+  // Returns all images, except those that exist only as a variant of a multi-platform image.
+  std::vector<NamedImage> list() const;
+  // Returns the multi-platform images that have this image as a variant, with that variant selected.
+  std::vector<NamedImage> containing(const std::string& image_id) const;
+  const std::map<std::string, MultiPlatformImage>& multi_platform() const { return multi_platform_; }
   // Returns the image whose local or pushed manifest has this digest, or null.
   const Image* find_by_manifest_digest(const std::string& digest) const;
   // Replaces each bare repository name with all of its tags, as `docker save` does.
@@ -41,16 +55,21 @@ class ImageCatalog {
   Result<> reserve_names(const std::string& owner_id, const std::vector<std::string>& names);
   // Changes a record in place, and stores it if `change` returns true.
   Result<> update(const std::string& id, const std::function<bool(Image&)>& change);
-  // Deletes a record and returns it.
+  // Deletes a record and returns it. Multi-platform images lose it as a variant.
   Result<Image> erase(const std::string& id);
+  // Adds or replaces a record. A record without variants is deleted instead.
+  Result<> put(MultiPlatformImage image);
 
  private:
-  const Image* find_by_reference(const ImageRef& ref) const;
-  Result<const Image*> find_by_id_prefix(const std::string& name) const;
+  NamedImage select(const MultiPlatformImage& multi, const ImageVariant& variant) const;
+  std::optional<NamedImage> find_by_id(const std::string& id) const;
+  std::optional<NamedImage> find_by_reference(const ImageRef& ref) const;
+  Result<std::optional<NamedImage>> find_by_id_prefix(const std::string& name) const;
   Result<> store(const Image& image);
 
   Database& db_;
-  std::map<std::string, Image> images_;  // by ID
+  std::map<std::string, Image> images_;                       // by ID
+  std::map<std::string, MultiPlatformImage> multi_platform_;  // by ID
 };
 
 }  // namespace panal

@@ -39,6 +39,8 @@ static void merge_previous_record(Image& image, const Image& previous) {
     image.pushed_manifest = previous.pushed_manifest;
     image.pushed_digest = previous.pushed_digest;
   }
+  image.build_ref = previous.build_ref;
+  image.built_at = previous.built_at;
   if (image.build_key.empty()) {
     image.build_key = previous.build_key;
     image.parent = previous.parent;
@@ -244,16 +246,42 @@ Result<> Images::claim_for_user(const std::string& id) {
   return catalog_.update(id, [](Image& image) { return std::exchange(image.pulled_for_tasks, false); });
 }
 
-int64_t Images::shared_size(const Image& image) const {
+static std::set<std::string> chain_ids_of(const std::vector<NamedImage>& variants) {
+  std::set<std::string> chain_ids;
+  for (const NamedImage& variant : variants)
+    chain_ids.insert(variant.image->chain_ids.begin(), variant.image->chain_ids.end());
+  return chain_ids;
+}
+
+int64_t Images::size(const NamedImage& image) const {
+  if (!image.multi) return image.image->size_bytes;
+  int64_t total = 0;
+  for (const auto& chain_id : chain_ids_of(catalog_.variants_of(image)))
+    if (const Layer* record = layer(chain_id)) total += record->size_bytes;
+  return total;
+}
+
+int64_t Images::shared_size(const NamedImage& image) const {
+  const std::vector<NamedImage> variants = catalog_.variants_of(image);
+  const auto is_own = [&variants](const Image& other) {
+    return std::ranges::find(variants, &other, &NamedImage::image) != variants.end();
+  };
+  std::set<std::string_view> counted;
   int64_t shared = 0;
-  for (size_t i = 0; i < image.chain_ids.size(); ++i) {
-    // A chain ID covers all layers below it, so it has the same position in every image.
-    const bool is_shared = std::ranges::any_of(all(), [&](const auto& entry) {
-      const Image& other = entry.second;
-      return i < other.chain_ids.size() && other.chain_ids[i] == image.chain_ids[i] && other.id != image.id;
-    });
-    if (!is_shared) break;
-    if (const Layer* record = layer(image.chain_ids[i])) shared += record->size_bytes;
+  for (const NamedImage& variant : variants) {
+    const std::vector<std::string>& chain_ids = variant.image->chain_ids;
+    const bool has_other_name = catalog_.containing(variant.image->id).size() > (image.multi ? 1 : 0) ||
+                                (image.multi && !variant.image->tags.empty());
+    for (size_t i = 0; i < chain_ids.size(); ++i) {
+      // A chain ID covers all layers below it, so it has the same position in every image.
+      const auto has_layer = [&](const auto& entry) {
+        const Image& other = entry.second;
+        return i < other.chain_ids.size() && other.chain_ids[i] == chain_ids[i] && !is_own(other);
+      };
+      if (!has_other_name && std::ranges::none_of(all(), has_layer)) break;
+      const Layer* record = layer(chain_ids[i]);
+      if (record && counted.insert(chain_ids[i]).second) shared += record->size_bytes;
+    }
   }
   return shared;
 }

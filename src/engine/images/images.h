@@ -72,9 +72,12 @@ class Images {
   const std::map<std::string, Image>& all() const { return catalog_.all(); }
   Result<const Image*> find(const std::string& name) const { return catalog_.find(name); }
   Result<const Image*> find_content(const std::string& name) const { return catalog_.find_content(name); }
+  Result<NamedImage> resolve(const std::string& name) const { return catalog_.resolve(name); }
   const Layer* layer(const std::string& chain_id) const { return layers_.find(chain_id); }
   // Returns the size of the image's layers that other images also use.
-  int64_t shared_size(const Image& image) const;
+  int64_t shared_size(const NamedImage& image) const;
+  // Returns the unpacked size of all variants. A layer that several of them have counts once.
+  int64_t size(const NamedImage& image) const;
   // Returns whether a build, pull, push or save holds a Pin on this image ID.
   bool is_pinned(const std::string& id) const { return pinned_.contains(id); }
 
@@ -95,6 +98,8 @@ class Images {
   Task<Result<ImageRemoval>> remove(std::string name, bool force, Parents parents, InUse in_use);
   // Deletes an image regardless of its names, with the layers and blobs that nothing else refers to.
   Task<Result<>> erase(std::string id);
+  // Deletes an image, and with Parents::kRemove also the build steps that only it uses. Returns their IDs.
+  Task<Result<std::vector<std::string>>> erase_with_parents(std::string id, Parents parents, InUse in_use);
   // The event includes the image's labels while the image exists, because clients filter by them.
   void publish_event(std::string action, const std::string& id, std::string name);
 

@@ -1,6 +1,7 @@
 #include "engine/images/load.h"
 
 #include "base/fd.h"
+#include "image/archive.h"
 #include "image/reference.h"
 
 namespace panal {

@@ -55,7 +55,8 @@ void ImagePeers::serve() {
                           [this](Peer p, RpcStream& s) { return on_blob(std::move(p), s); });
 }
 
-ImagePeers::ImageNames ImagePeers::image_names(const Image& image, const LayerStore& layers) {
+ImagePeers::ImageNames ImagePeers::image_names(const ImageCatalog&, const Image& image,
+                                               const LayerStore& layers) {
   ImagePeers::ImageNames names{{image.id, image.manifest_digest}, image.tags};
   if (!image.pushed_manifest.empty()) names.digests.push_back(image.pushed_digest);
   if (!image.index.empty()) names.digests.push_back(layers.sha256(image.index));
@@ -69,7 +70,7 @@ Task<Result<>> ImagePeers::authorize_image(Peer peer, std::string image_id) {
   if (auto it = authorized_until_.find(key); it != authorized_until_.end() && it->second > loop_.now())
     co_return Result<>{};
   CO_TRY(const Image* image, images_.find(image_id));
-  CO_TRYV(co_await authorize_worker(peer.node_id, image_names(*image, layers_)));
+  CO_TRYV(co_await authorize_worker(peer.node_id, image_names(images_.catalog(), *image, layers_)));
   std::erase_if(authorized_until_, [&](const auto& entry) { return entry.second <= loop_.now(); });
   authorized_until_[key] = loop_.now() + kAuthorizationTtl;
   co_return Result<>{};
@@ -325,7 +326,7 @@ Task<Result<std::string>> ImagePeers::find_and_fetch(ImageRef ref, std::string r
 
 // A tag from a registry may have moved since the pull. A built or loaded image has no upstream, and a digest
 // never moves.
-bool ImagePeers::may_be_outdated(const std::string& reference, const Image& local) {
+static bool may_be_outdated(const std::string& reference, const Image& local) {
   return is_tag_of(reference, local) && !local.repo_digests.empty();
 }
 

@@ -2,6 +2,7 @@
 // and blob by digest. A manager may fetch any image, and a worker only the images of its own tasks.
 #pragma once
 #include "engine/images/images.h"
+#include "engine/images/platform_cache.h"
 #include "io/http_client.h"
 #include "io/rpc/transport.h"
 
@@ -20,9 +21,13 @@ class ImagePeers {
   struct ImageNames {
     std::vector<std::string> digests, tags;
   };
-  static ImageNames image_names(const Image& image, const LayerStore& layers);
+  // Returns the names of the image, and of every multi-platform image that has it as a variant.
+  static ImageNames image_names(const ImageCatalog& catalog, const Image& image, const LayerStore& layers);
   // Set by the node. Succeeds if one of the worker's tasks needs the image.
   std::function<Task<Result<>>(std::string node_id, ImageNames names)> authorize_worker;
+  // Set by the node. It serves the releases before 0.7.0, whose requests do not name a platform.
+  std::function<Task<Result<ImagePlatform>>(std::string node_id)> platform_of_node;
+  PlatformCache& resolved_platforms() { return resolved_platforms_; }
 
   // Makes `reference` available on this node and returns the image ID. A digest is looked up locally, on the
   // peers and in the registry. A tag is looked up locally, on the managers, in the registry and finally, with
@@ -43,7 +48,9 @@ class ImagePeers {
   struct Location {
     std::string manifest, config, index, pushed, address;  // `address` is "" for this node
     bool from_registry = false;
-    bool is_compatible = true;  // the image runs on this machine
+    bool is_compatible = true;             // the image runs on this machine
+    std::vector<ImagePlatform> platforms;  // for which the swarm or the registry has a variant
+    WallTime tagged_at;                    // when a user gave it the name there; zero for a copy
     // Returns the document that a registry serves for the reference: the index if there is one, or else the
     // manifest.
     const std::string& top_manifest() const {
@@ -64,8 +71,11 @@ class ImagePeers {
   Task<Result<std::string>> fetch(ImageRef ref, Location found, std::shared_ptr<CancelToken> cancel);
   Result<> verify_digest(const ImageRef& ref, const Location& found) const;
   void record_worker_warning(const std::string& reference, const Location& found);
-  static bool may_be_outdated(const std::string& reference, const Image& local);
+  Task<Result<Location>> ask_peer(std::string address, std::string reference);
+  Task<Result<std::string>> add_fetched(ImageRef ref, Location found);
   Task<Result<std::string>> on_find(Peer peer, std::string request);
+  Task<Result<std::string>> on_find_variant(Peer peer, std::string request);
+  Task<Result<Location>> offer(Peer peer, std::string reference, ImagePlatform platform);
   Task<Result<>> on_blob(Peer peer, RpcStream& stream);
   Task<Result<>> authorize_image(Peer peer, std::string image_id);
   Task<Result<>> authorize_blob(Peer peer, std::string digest);
@@ -86,6 +96,7 @@ class ImagePeers {
   std::map<std::pair<std::string, std::string>, MonoTime> authorized_until_;  // by node ID and image ID
   std::map<std::string, std::string> worker_warnings_;                        // by digest
   std::map<std::string, std::shared_ptr<Event>> fetching_;  // transfers in progress, by digest
+  PlatformCache resolved_platforms_;
 };
 
 }  // namespace panal

@@ -71,6 +71,7 @@ class ImagePuller {
   std::string find_local_manifest(const std::string& digest) const;
   Task<Result<std::string>> pull_with_timeout(ImageRef ref, PullOptions options);
   Task<Result<>> fetch(RegistrySession& session, Job& job);
+  Task<Result<>> add_to_store(RegistrySession& session, Job& job);
   Task<Result<>> fetch_layers(RegistrySession& session, Job& job);
   Task<void> fetch_layer(RegistrySession& session, Job& job, size_t layer_index);
   Task<Result<>> download(RegistrySession& session, Job& job, size_t layer_index);

@@ -226,8 +226,8 @@ Task<Result<std::string>> ImagePusher::push_index(std::vector<PlatformImage> ima
                                   std::move(report));
 }
 
-Task<Result<>> ImagePusher::push(ImageRef ref, RegistryAuth auth, std::shared_ptr<CancelToken> cancel,
-                                 ProgressCallback report) {
+Task<Result<>> ImagePusher::push(ImageRef ref, std::optional<ImagePlatform>, RegistryAuth auth,
+                                 std::shared_ptr<CancelToken> cancel, ProgressCallback report) {
   if (!ref.digest.empty()) co_return fail(Code::kInvalid, "cannot push a digest reference");
   report({.status = "The push refers to repository [" + ref.domain + "/" + ref.path + "]"});
   std::vector<ImageRef> refs;

@@ -32,9 +32,10 @@ class ImagePusher {
           return client.options().max_concurrent_uploads;
         }) {}
 
-  // Pushes the tag of `ref`, or every tag of the repository if `ref` has none.
-  Task<Result<>> push(ImageRef ref, RegistryAuth auth, std::shared_ptr<CancelToken> cancel,
-                      ProgressCallback report);
+  // Pushes the tag of `ref`, or every tag of the repository if `ref` has none. With `platform`, it pushes
+  // only that variant, as a single-platform image.
+  Task<Result<>> push(ImageRef ref, std::optional<ImagePlatform> platform, RegistryAuth auth,
+                      std::shared_ptr<CancelToken> cancel, ProgressCallback report);
   // Pushes an image by ID to `ref`, which need not exist locally. Without a tag, it is pushed by digest.
   // Returns the manifest as the registry stores it.
   Task<Result<std::string>> push_image(std::string id, ImageRef ref, RegistryAuth auth,
@@ -50,6 +51,12 @@ class ImagePusher {
 
  private:
   struct Job;
+  struct Target;
+  Task<Result<std::string>> push_variant(Image image, bool as_stored, Target target);
+  Task<Result<>> push_attestation(ImageAttestation attestation, Target target);
+  Task<Result<std::string>> push_document(std::string text, Target target);
+  Task<Result<std::string>> push_multi_platform(std::string id, Target target);
+  Task<Result<std::string>> push_tag(std::optional<ImagePlatform> platform, Target target);
   // Returns the pushed manifest.
   Task<Result<std::string>> push_content(ImageRef ref, PushContent content, RegistryAuth auth,
                                          std::shared_ptr<CancelToken> cancel, ProgressCallback report);

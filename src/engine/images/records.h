@@ -11,11 +11,13 @@ namespace panal {
 
 // An unreadable record does not prevent loading the others. Returns false if there was one.
 template <class T>
-Result<bool> load_image_records(Database& db, const char* table, std::map<std::string, T>& records) {
+Result<bool> load_image_records(
+    Database& db, const char* table, std::map<std::string, T>& records,
+    Result<T> (*decode)(std::string_view) = [](std::string_view json) { return decode_json<T>(json); }) {
   TRY(const auto rows, db.list(table));
   bool all_readable = true;
   for (const auto& [id, json] : rows) {
-    if (auto record = decode_json<T>(json)) {
+    if (auto record = decode(json)) {
       records[id] = std::move(*record);
       continue;
     }

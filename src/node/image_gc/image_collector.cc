@@ -71,7 +71,7 @@ std::vector<std::string> ImageCollector::candidates() const {
 }
 
 CensusImage ImageCollector::describe(const std::string& id) const {
-  return {id, ImagePeers::image_names(deps_.images.all().at(id), deps_.layers)};
+  return {id, ImagePeers::image_names(deps_.images.catalog(), deps_.images.all().at(id), deps_.layers)};
 }
 
 // Removes unused candidates that can be fetched again, until the disk is kHysteresisPercent below the

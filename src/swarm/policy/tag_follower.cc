@@ -58,7 +58,7 @@ std::optional<TagFollower::LookupRequest> TagFollower::next_lookup(const Store& 
       // If the result predates the service's spec, repeat the lookup without waiting for the interval.
       const auto result = results_.find(image->name);
       const bool outdated = !last->second.covers(service, image->digest) && result != results_.end();
-      if (!outdated || !would_update(service, *image, result->second.digest)) continue;
+      if (!outdated || !would_update(service, *image, result->second.image.digest)) continue;
     }
     lookups_[image->name] = {now, store.index, pinned_digests(store, image->name)};
     return LookupRequest{image->name, service.registry_auth};
@@ -66,15 +66,16 @@ std::optional<TagFollower::LookupRequest> TagFollower::next_lookup(const Store& 
   return std::nullopt;
 }
 
-void TagFollower::record_result(const std::string& image, const std::string& digest) {
+void TagFollower::record_result(const std::string& image, ResolvedImage resolved) {
   const auto lookup = lookups_.find(image);
   // Without a recorded lookup, the maximum index makes the result cover every service.
-  results_[image] = {digest, lookup == lookups_.end() ? Lookup{{}, UINT64_MAX, {}} : lookup->second};
+  results_[image] = {std::move(resolved),
+                     lookup == lookups_.end() ? Lookup{{}, UINT64_MAX, {}} : lookup->second};
 }
 
-void TagFollower::finish_lookup(const std::string& image, const Result<std::string>& digest) {
-  if (digest && lookups_.contains(image))
-    record_result(image, *digest);
+void TagFollower::finish_lookup(const std::string& image, const Result<ResolvedImage>& resolved) {
+  if (resolved && lookups_.contains(image))
+    record_result(image, *resolved);
   else
     results_.erase(image);
 }
@@ -84,10 +85,10 @@ void TagFollower::update_services(Draft& draft) const {
     Service service = *draft.service(id);
     const auto image = tagged_image_of(service);
     const auto found = image ? results_.find(image->name) : results_.end();
-    if (found == results_.end() || found->second.digest == service.followed_digest ||
+    if (found == results_.end() || found->second.image.digest == service.followed_digest ||
         has_unfinished_update(service))
       continue;
-    const std::string& digest = found->second.digest;
+    const std::string& digest = found->second.image.digest;
     const bool needs_update = would_update(service, *image, digest);
     if (needs_update && !found->second.lookup.covers(service, image->digest)) continue;
     const auto policy = follow_policy(service);

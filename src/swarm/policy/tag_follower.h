@@ -10,6 +10,12 @@
 
 namespace panal {
 
+// What an image's tag refers to.
+struct ResolvedImage {
+  std::string digest;
+  std::vector<std::string> platforms = {};  // as Placement::image_platforms
+};
+
 class TagFollower {
  public:
   struct LookupRequest {
@@ -19,10 +25,10 @@ class TagFollower {
   // Returns the next image that is due for a lookup, and marks that lookup as started.
   std::optional<LookupRequest> next_lookup(const Store& store, WallTime wall, MonoTime now);
   // Records the digest that the image's tag resolves to.
-  void record_result(const std::string& image, const std::string& digest);
+  void record_result(const std::string& image, ResolvedImage resolved);
   // After a failure no service follows the previous result, which may be outdated. A lookup that began in an
   // earlier term as leader is ignored.
-  void finish_lookup(const std::string& image, const Result<std::string>& digest);
+  void finish_lookup(const std::string& image, const Result<ResolvedImage>& resolved);
   void update_services(Draft& draft) const;
 
  private:
@@ -36,7 +42,7 @@ class TagFollower {
     }
   };
   struct Resolved {
-    std::string digest;
+    ResolvedImage image;
     Lookup lookup;
   };
   std::map<std::string, Lookup> lookups_;  // the latest lookup, by image

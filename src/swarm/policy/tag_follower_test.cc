@@ -23,7 +23,7 @@ struct FollowingCluster : Cluster {
   }
   const Service& web() const { return store.services.at(id); }
   void resolve_to(const std::string& digest) {
-    follower.record_result("web:1", digest);
+    follower.record_result("web:1", {digest});
     Planner planner(store);
     (void)planner.plan(now, random, agent_progress());
     Command c = planner.plan_policies(now, random, [&](Draft& d) { follower.update_services(d); }).command;
@@ -104,10 +104,10 @@ TEST_CASE("tags: no service follows a result that may be outdated") {
   FollowingCluster c("yes");
   SUBCASE("the next lookup fails") {
     REQUIRE(c.follower.next_lookup(c.store, c.now, MonoTime(1h)));
-    c.follower.finish_lookup("web:1", kNew);
+    c.follower.finish_lookup("web:1", ResolvedImage{kNew});
     c.follower.finish_lookup("web:1", fail(Code::kUnavailable, "connection refused"));
   }
-  SUBCASE("the lookup began in an earlier term") { c.follower.finish_lookup("web:1", kNew); }
+  SUBCASE("the lookup began in an earlier term") { c.follower.finish_lookup("web:1", ResolvedImage{kNew}); }
   Planner planner(c.store);
   (void)planner.plan(c.now, c.random, c.agent_progress());  // plan_policies() requires a plan first
   CHECK(planner.plan_policies(c.now, c.random, [&](Draft& d) { c.follower.update_services(d); })
