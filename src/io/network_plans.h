@@ -94,6 +94,7 @@ struct MeshPort {
 struct MeshNode {
   uint32_t index = 0;  // The node's number in the mesh, from 1 to 65535.
   std::string mesh_address, node_address;
+  int mtu = 0;  // The largest packet in the mesh that reaches the node; 0 if the path does not limit it.
   auto operator<=>(const MeshNode&) const = default;
 };
 
@@ -113,6 +114,7 @@ struct MeshTable {
   std::vector<std::string> vips;             // The services' virtual IPs on the ingress network.
   std::vector<std::string> overlay_subnets;  // The IPv4 subnets of this node's other overlay networks.
   uint16_t port = kDataPort;                 // The VXLAN port.
+  int mtu = 1450;  // Of the mesh's interfaces. It leaves 50 of 1500 bytes for VXLAN.
   bool operator==(const MeshTable&) const = default;
 };
 

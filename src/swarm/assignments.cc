@@ -112,6 +112,12 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
   if (kind == "mesh") {
     TRY(current_.mesh_subnet, json.empty() ? Result<std::string>("") : decode_json<std::string>(json));
   }
+  if (kind == "mesh-mtu") {
+    TRY(current_.mesh_mtu, json.empty() ? Result<int>(0) : decode_json<int>(json));
+  }
+  if (kind == "observed-address") {
+    TRY(current_.observed_address, decode_json<std::string>(json));
+  }
   if (kind == "authorities" && !json.empty()) {
     TRY(current_.ca_bundle, decode_json<std::string>(json));
   }

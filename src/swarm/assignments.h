@@ -56,13 +56,16 @@ struct Assignments {
   std::vector<NetworkTable> networks;
   // The routing mesh. The subnet is empty if there is no ingress network.
   std::string mesh_subnet;
-  std::vector<Node> mesh_nodes;  // only their IDs, addresses, mesh indices and public keys
+  int mesh_mtu = 0;              // the MTU option of the ingress network; 0 if it has none
+  std::vector<Node> mesh_nodes;  // only the fields in MeshNodeInfo
   std::vector<MeshRow> mesh_rows;
   std::vector<Service> mesh_services;                         // only their IDs, ports and ingress VIPs
   std::vector<std::pair<std::string, std::string>> managers;  // node ID, address
   NodeRole role = NodeRole::kWorker;
   std::string ca_bundle;  // the PEM certificates that the node trusts
   TransportSettings transport;
+  // The source address of the node's session, if the node has advertised a different one. It is not saved.
+  std::string observed_address;
 };
 
 std::string encode(const Assignments& assignments);

@@ -6,8 +6,12 @@
 namespace panal {
 
 // The fields of a node that the routing mesh needs. Every node receives one for each other node, so it is
-// kept small. Its keys are a subset of Node's, because older releases decode it as a Node.
+// kept small. Older releases decode it as a Node, so a key must not have another meaning there.
 struct MeshNodeInfo {
+  // Only the nodes up to this index have a hostname, a release and a state. They improve the reports of
+  // failed paths, but would make the node list of a large swarm a third larger.
+  static constexpr uint32_t kMaxDescribedIndex = 256;
+
   struct Identity {
     std::string id;
   };
@@ -15,6 +19,8 @@ struct MeshNodeInfo {
   std::string address, mesh_address, data_address;
   uint32_t mesh_index = 0;
   NodeTransport transport;  // only the keys
+  std::string hostname, release;
+  bool is_down = false;
 
   MeshNodeInfo() = default;
   explicit MeshNodeInfo(const Node& n)
@@ -23,7 +29,12 @@ struct MeshNodeInfo {
         mesh_address(n.mesh_address),
         data_address(n.data_address),
         mesh_index(n.mesh_index),
-        transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key} {}
+        transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key} {
+    if (n.mesh_index > kMaxDescribedIndex) return;
+    hostname = n.description.hostname;
+    release = n.description.engine_version;
+    is_down = n.state == NodeState::kDown;
+  }
   Node as_node() && {
     Node n;
     n.meta.id = std::move(meta.id);
@@ -32,6 +43,9 @@ struct MeshNodeInfo {
     n.data_address = std::move(data_address);
     n.mesh_index = mesh_index;
     n.transport = std::move(transport);
+    n.description.hostname = std::move(hostname);
+    n.description.engine_version = std::move(release);
+    if (is_down) n.state = NodeState::kDown;
     return n;
   }
 };
@@ -47,6 +61,9 @@ void fields(A& a, MeshNodeInfo& n) {
   a.opt("MeshAddress", n.mesh_address);
   a.opt("DataAddress", n.data_address);
   a.opt("Transport", n.transport);
+  a.opt("Hostname", n.hostname);
+  a.opt("Release", n.release);
+  a.opt("Down", n.is_down);
 }
 template <class A>
 void mesh_nodes_field(A& a, std::string_view key, std::vector<Node>& nodes) {
@@ -124,6 +141,7 @@ void fields(A& a, Assignments& s) {
   a("Configs", s.configs);
   a("Networks", s.networks);
   a("MeshSubnet", s.mesh_subnet);
+  a.opt("MeshMTU", s.mesh_mtu);
   mesh_nodes_field(a, "MeshNodes", s.mesh_nodes);
   a("MeshRows", s.mesh_rows);
   a("MeshServices", s.mesh_services);
