@@ -10,14 +10,13 @@
 #include "base/fd.h"
 #include "base/path.h"
 #include "base/text.h"
-#include "cli/command/parse.h"
 #include "cli/command/session.h"
 #include "cli/completion.h"
 #include "cli/format/table.h"
 #include "cli/lab_command.h"
 #include "lab/exec.h"
 #include "lab/image/copy.h"
-#include "lab/lab.h"
+#include "lab/site_commands.h"
 
 namespace panal {
 
@@ -29,51 +28,59 @@ using cli::FlagType;
 
 // kHelpOptions describes these flags.
 constexpr Flag kUpFlags[] = {{"managers", 0, FlagType::kString, "", "3"},
-                             {"workers", 0, FlagType::kString, "", "2"}};
-constexpr Flag kAddFlags[] = {{"alone", 0, FlagType::kBool, ""}, {"manager", 0, FlagType::kBool, ""}};
+                             {"workers", 0, FlagType::kString, "", "2"},
+                             {"transport", 0, FlagType::kString, ""},
+                             {"site", 0, FlagType::kStringList, ""}};
+constexpr Flag kAddFlags[] = {{"alone", 0, FlagType::kBool, ""},
+                              {"manager", 0, FlagType::kBool, ""},
+                              {"site", 0, FlagType::kString, ""}};
 constexpr Flag kLoadFlags[] = {{"input", 'i', FlagType::kString, ""}};
-
-Result<cli::Args> parse_lab_flags(const Argv& argv, cli::Flags flags) {
-  std::string deprecation_notices;
-  return cli::parse_args(argv, std::array{flags}, /*stop_at_positional=*/false, deprecation_notices);
-}
 
 int report_error(const Error& error) {
   cli::print_error(error.message);
   return 1;
 }
 
-// Prints the text and returns 125, the Docker CLI's exit code for a usage error.
-int report_usage(const std::string& text) {
-  std::fprintf(stderr, "%s\n", text.c_str());
-  return 125;
-}
-
-struct LabCommandContext {
-  LabState& state;
-  Lab& lab;
-  std::string bin_dir;
-  Argv argv;  // the arguments after the subcommand
-  const GlobalOptions& globals;
-};
-
+// The column SITE appears only if a node has left the default site.
 Result<int> list_nodes(const LabCommandContext& ctx) {
   const LabState& lab = ctx.state;
+  const bool shows_sites =
+      std::ranges::any_of(lab.nodes(), [](const LabNode& node) { return node.site != kLanSite; });
   cli::TableRows rows = {{"NODE", "ROLE AT START", "ADDRESS", "DAEMON", "SOCKET"}};
-  for (const auto& node : lab.nodes())
-    rows.push_back({node.name, node.is_manager ? "manager" : "worker", ip_address(node),
+  if (shows_sites) rows.back().emplace_back("SITE");
+  for (const auto& node : lab.nodes()) {
+    rows.push_back({node.name, node.is_manager ? "manager" : "worker", lab.address(node),
                     is_running(node) ? "pid " + std::to_string(node.daemon_pid) : "stopped",
                     lab.api_host(node)});
+    if (shows_sites) rows.back().push_back(node.site);
+  }
   std::fputs(cli::format_table(rows).c_str(), stdout);
   return 0;
+}
+
+// Parses the values of `up --site`, such as "home=node2,node3".
+Result<std::vector<LabOptions::Placement>> parse_placements(const Argv& values) {
+  std::vector<LabOptions::Placement> placements;
+  for (const std::string& value : values) {
+    const size_t equals = value.find('=');
+    if (equals == std::string::npos || equals + 1 == value.size())
+      return cli::invalid_flag_value("--site", value, "must be SITE=NODE[,NODE...]");
+    for (const std::string& node : split(value.substr(equals + 1), ','))
+      placements.push_back({.site = value.substr(0, equals), .node = node});
+  }
+  return placements;
 }
 
 Result<int> lab_up(const LabCommandContext& ctx) {
   TRY(const auto args, parse_lab_flags(ctx.argv, kUpFlags));
   const auto managers = parse_int(args.get("managers"));
   const auto workers = parse_int(args.get("workers"));
-  if (!managers || !workers) return report_usage("--managers and --workers must be integers");
-  TRYV(ctx.lab.up(static_cast<int>(*managers), static_cast<int>(*workers)));
+  if (!managers || !workers) return report_lab_usage("--managers and --workers must be integers");
+  LabOptions options{.managers = static_cast<int>(*managers),
+                     .workers = static_cast<int>(*workers),
+                     .transport = args.get("transport")};
+  TRY(options.placements, parse_placements(args.get_list("site")));
+  TRYV(ctx.lab.up(options));
   TRY(const int status, list_nodes(ctx));
   if (::isatty(1) != 0) std::puts("\nRun 'panal lab ui' to open the lab in a browser, with a guided tour.");
   return status;
@@ -86,8 +93,9 @@ Result<int> lab_down(const LabCommandContext& ctx) {
 
 Result<int> add_node(const LabCommandContext& ctx) {
   TRY(const auto args, parse_lab_flags(ctx.argv, kAddFlags));
-  TRY(const std::string name,
-      ctx.lab.add({.is_manager = args.get_bool("manager"), .is_standalone = args.get_bool("alone")}));
+  NodeOptions options{.is_manager = args.get_bool("manager"), .is_standalone = args.get_bool("alone")};
+  if (args.has("site")) options.site = args.get("site");
+  TRY(const std::string name, ctx.lab.add(options));
   std::puts(name.c_str());
   return 0;
 }
@@ -96,7 +104,7 @@ Result<int> exec_on_node(const LabCommandContext& ctx) {
   const Argv& argv = ctx.argv;
   const bool has_separator = argv.size() > 1 && argv[1] == "--";
   const Argv command(argv.begin() + (has_separator ? 2 : 1), argv.end());
-  if (command.empty()) return report_usage("usage: panal lab exec NODE COMMAND [ARG...]");
+  if (command.empty()) return report_lab_usage("usage: panal lab exec NODE COMMAND [ARG...]");
   return run_on_node(ctx.state, ctx.bin_dir, argv[0], command);
 }
 
@@ -129,7 +137,7 @@ Result<int> load_images(const LabCommandContext& ctx) {
   TRY(const auto args, parse_lab_flags(ctx.argv, kLoadFlags));
   // Exactly one of --input and a list of images is required.
   if (args.has("input") != args.positional.empty())
-    return report_usage(
+    return report_lab_usage(
         "usage: panal lab load IMAGE...   Copy images from the host's daemon\n       panal lab load -i FILE  "
         "  Load an archive created by `panal save`");
   TRY(const std::string host, reachable_daemon_host(ctx.state));
@@ -171,21 +179,26 @@ struct LabCommand {
   std::string_view flags = "";
 
   bool needs_node() const { return arguments.starts_with("NODE"); }
+  // Whether the argument at this index is a site.
+  bool takes_site_at(size_t index) const {
+    const Argv words = split(arguments, ' ');
+    return index < words.size() && words[index] == "SITE";
+  }
   bool takes_images() const { return arguments.starts_with("IMAGE"); }
 };
 
 const std::vector<LabCommand>& lab_commands() {
   static const std::vector<LabCommand> kCommands = {
-      {"up", "[--managers N] [--workers N]", "Create the lab and start its swarm", lab_up,
-       "--managers --workers"},
+      {"up", "[OPTIONS]", "Create the lab and start its swarm", lab_up,
+       "--managers --site --transport --workers"},
       {"ls", "", "List the nodes with their addresses and API sockets", list_nodes},
-      {"add", "[--manager] [--alone]", "Add a node to the lab", add_node, "--alone --manager"},
+      {"add", "[OPTIONS]", "Add a node to the lab", add_node, "--alone --manager --site"},
       {"rm", "NODE", "Remove a node from the swarm and delete it",
        node_command([](Lab& lab, const std::string& node) { return lab.remove(node); })},
       {"load", "IMAGE... | -i FILE", "Load images from the host's daemon or from an archive", load_images,
        "--input"},
-      {"exec", "NODE COMMAND [ARG...]",
-       "Run a command on a node, or on \"switch\", a client outside the swarm", exec_on_node},
+      {"exec", "NODE COMMAND [ARG...]", "Run a command on a node, or as a client on \"switch\" or at a site",
+       exec_on_node},
       {"shell", "NODE", "Open a shell on a node, with DOCKER_HOST set to its daemon",
        [](const LabCommandContext& ctx) { return run_shell_on_node(ctx.state, ctx.bin_dir, ctx.argv[0]); }},
       {"logs", "NODE", "Show the log of a node's daemon", show_node_log},
@@ -199,6 +212,11 @@ const std::vector<LabCommand>& lab_commands() {
        node_command([](Lab& lab, const std::string& node) { return lab.set_link(node, LinkState::kDown); })},
       {"heal", "NODE", "Reconnect a node that was disconnected with \"cut\"",
        node_command([](Lab& lab, const std::string& node) { return lab.set_link(node, LinkState::kUp); })},
+      {"site add", "NAME [OPTIONS]", "Add a site, which is a network behind a NAT router", add_lab_site,
+       "--mtu --nat --no-fragments --no-udp"},
+      {"site ls", "", "List the sites with their nodes", list_lab_sites},
+      {"site rm", "SITE", "Remove a site that has no nodes", remove_lab_site},
+      {"move", "NODE SITE", "Move a node to a site, where it gets a new address", move_lab_node},
       {"ui", "", "Open the lab in the web UI, with a guided tour", open_ui,
        "--no-browser --port --show --show-key"},
       {"down", "", "Stop the lab and delete its data", lab_down},
@@ -218,24 +236,43 @@ Examples:
   $ panal lab up --managers 1 --workers 2
   # Open a shell on its first node
   $ panal lab shell node1
+  # Start a lab with a public manager and two workers behind NAT
+  $ panal lab up --managers 1 --transport wireguard --site public=node1 --site home=node2,node3
 
 Commands:
 )";
 
 constexpr std::string_view kHelpOptions = R"(
 Options:
-      --name string    Name of the lab; put it before the command (default lab)
-      --managers int   Number of managers that "up" creates (default 3)
-      --workers int    Number of workers that "up" creates (default 2)
-      --manager        Make the node that "add" creates a manager instead of a worker
-      --alone          Do not join the node that "add" creates to the swarm
-  -i, --input string   Archive from which "load" reads images
+      --name string        Name of the lab; put it before the command (default lab)
+
+Options of "up":
+      --managers int       Number of managers (default 3)
+      --workers int        Number of workers (default 2)
+      --transport string   Transport between the nodes: plain or wireguard (default plain)
+      --site list          Start nodes at a site (SITE=NODE[,NODE...]); a site other than
+                           "lan" and "public" is created behind a plain NAT
+
+Options of "add":
+      --manager            Make the node a manager instead of a worker
+      --alone              Do not join the node to the swarm
+      --site string        Site at which the node starts (default lan)
+
+Options of "load":
+  -i, --input string       Read the images from this archive
+
+Options of "site add":
+      --nat string         Source ports that the router uses: plain keeps them, and random picks
+                           a new one for each destination (default plain)
+      --mtu int            Largest packet that the router forwards whole, in bytes (default 1500)
+      --no-fragments       Silently drop fragments and packets that exceed the MTU
+      --no-udp             Drop all UDP packets to and from other sites
 
 "panal lab ui" accepts the options of "panal ui".
 )";
 
 std::string help() {
-  constexpr size_t kDescriptionColumn = 38;
+  constexpr size_t kDescriptionColumn = 31;
   std::string out(kHelpIntroduction);
   for (const LabCommand& command : lab_commands()) {
     std::string line = "  " + std::string(command.name) + " " + std::string(command.arguments);
@@ -245,16 +282,31 @@ std::string help() {
   return out + std::string(kHelpOptions);
 }
 
-// Whether the help flag replaces the command or directly follows it. A later one may belong to `exec`'s
-// command.
-bool requests_help(const Argv& argv) {
-  const auto is_help = [&](size_t i) { return i < argv.size() && (argv[i] == "--help" || argv[i] == "-h"); };
-  return argv.empty() || is_help(0) || is_help(1);
+// Whether the first argument is the help flag. A later one may belong to `exec`'s command.
+bool requests_help(const Argv& argv) { return !argv.empty() && (argv[0] == "--help" || argv[0] == "-h"); }
+
+// Removes the one or two words of a command's name from `argv`. Returns null if they name no command.
+const LabCommand* take_lab_command(Argv& argv) {
+  std::string name;
+  for (int word = 0; word < 2 && !argv.empty() && !requests_help(argv); ++word) {
+    name += (name.empty() ? "" : " ") + argv.front();
+    argv.erase(argv.begin());
+    const auto found = std::ranges::find(lab_commands(), name, &LabCommand::name);
+    if (found != lab_commands().end()) return &*found;
+  }
+  return nullptr;
 }
 
-const LabCommand* find_lab_command(const std::string& arg) {
-  const auto found = std::ranges::find(lab_commands(), arg, &LabCommand::name);
-  return found == lab_commands().end() ? nullptr : &*found;
+// Returns the words that can follow `words` in the name of a command.
+Argv complete_command_name(const Argv& words) {
+  const std::string prefix = words.empty() ? "" : join(words, " ") + " ";
+  Argv out;
+  for (const LabCommand& command : lab_commands()) {
+    if (!command.name.starts_with(prefix)) continue;
+    std::string next = split(command.name.substr(prefix.size()), ' ').front();
+    if (std::ranges::find(out, next) == out.end()) out.push_back(std::move(next));
+  }
+  return out;
 }
 
 // Removes a leading "--name NAME" from `argv` and returns the name, or the default name.
@@ -271,14 +323,15 @@ int run_lab_command(const Argv& raw_args, const std::string& bin_dir, const Glob
   Argv argv = raw_args;
   const std::string name = take_lab_name(argv);
   if (!is_valid_name(name, 1))
-    return report_usage("\"" + name + "\" is not a valid lab name: it must match [a-zA-Z0-9][a-zA-Z0-9_.-]*");
-  if (requests_help(argv)) {
+    return report_lab_usage("\"" + name +
+                            "\" is not a valid lab name: it must match [a-zA-Z0-9][a-zA-Z0-9_.-]*");
+  const bool is_empty = argv.empty();
+  const LabCommand* command = take_lab_command(argv);
+  if (is_empty || requests_help(argv)) {
     std::fputs(help().c_str(), stdout);
     return 0;
   }
-  const LabCommand* command = find_lab_command(argv[0]);
-  argv.erase(argv.begin());
-  if (!command || (command->needs_node() && argv.empty())) return report_usage(help());
+  if (!command || (command->needs_node() && argv.empty())) return report_lab_usage(help());
   if (::geteuid() != 0)
     return report_error(
         {Code::kForbidden,
@@ -296,16 +349,19 @@ int complete_lab(Argv argv) {
   if (!argv.empty()) argv.pop_back();
   const std::string name = take_lab_name(argv);
   std::vector<std::string> out;
-  const LabCommand* command = argv.empty() ? nullptr : find_lab_command(argv[0]);
-  if (argv.empty()) {
-    for (const LabCommand& candidate : lab_commands()) out.emplace_back(candidate.name);
-  } else if (command && last.starts_with('-')) {
+  const Argv words = argv;
+  const LabCommand* command = take_lab_command(argv);
+  LabState lab(name);
+  (void)lab.load();  // A lab that does not exist has no nodes to complete.
+  if (!command) {
+    out = complete_command_name(words);
+  } else if (last.starts_with('-')) {
     out = split(command->flags, ' ');
-  } else if (command && command->needs_node() && argv.size() == 1) {
-    LabState lab(name);
-    (void)lab.load();  // A lab that does not exist has no nodes to complete.
+  } else if (command->needs_node() && argv.empty()) {
     for (const auto& node : lab.nodes()) out.push_back(node.name);
-  } else if (command && command->takes_images() && !argv.back().starts_with('-')) {
+  } else if (command->takes_site_at(argv.size())) {
+    for (const auto& site : lab.sites()) out.push_back(site.name);
+  } else if (command->takes_images() && !words.back().starts_with('-')) {
     // The completion of `rmi` lists the images of the host's daemon.
     return cli::complete({"rmi", last});
   }

@@ -24,10 +24,17 @@ static Result<std::string> make_tools_dir(const std::string& dir, const std::str
   return tools;
 }
 
+// Returns nullopt if the name is not that of the switch or of a site.
+static std::optional<LabSite> find_client_site(const LabState& state, const std::string& name) {
+  const auto site = state.find_site(name == kLabSwitch ? kLanSite : name);
+  return site ? std::optional(*site) : std::nullopt;
+}
+
 Result<int> run_on_node(const LabState& state, const std::string& bin_dir, const std::string& name,
                         std::vector<std::string> command) {
+  const std::optional<LabSite> site = find_client_site(state, name);
   std::optional<LabNode> node;
-  if (name != kLabSwitch) {
+  if (!site) {
     TRY(node, state.find(name));
   }
   TRY(const std::string tools, make_tools_dir(state.dir(), bin_dir));
@@ -36,7 +43,7 @@ Result<int> run_on_node(const LabState& state, const std::string& bin_dir, const
   const pid_t pid = ::fork();
   if (pid < 0) return fail(sys_error(errno, "fork"));
   if (pid == 0) {
-    if (const auto entered = node ? enter_node(state, *node) : enter_switch(state); !entered) {
+    if (const auto entered = site ? enter_site(state, *site) : enter_node(state, *node); !entered) {
       std::fprintf(stderr, "panal lab exec: %s\n", entered.error().message.c_str());
       ::_exit(126);
     }
@@ -60,7 +67,7 @@ Result<int> run_on_node(const LabState& state, const std::string& bin_dir, const
 // that sets the prompt after reading them.
 Result<int> run_shell_on_node(const LabState& state, const std::string& bin_dir, const std::string& name) {
   std::string node_name = name;
-  if (name != kLabSwitch) {
+  if (!find_client_site(state, name)) {
     TRY(const LabNode node, state.find(name));
     node_name = node.name;
   }

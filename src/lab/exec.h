@@ -1,5 +1,5 @@
-// Runs commands and interactive shells in the namespaces of a lab node. The name "switch" selects the
-// bridge's namespace, from which published ports are reached as by an external client.
+// Runs commands and interactive shells in the namespaces of a lab node. The name of a site selects a client
+// at that site instead, from which published ports are reached; "switch" is the client at "lan".
 #pragma once
 #include "lab/lab_state.h"
 

@@ -3,7 +3,9 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <set>
 
+#include "base/text.h"
 #include "lab/image/demo_images.h"
 #include "lab/process.h"
 
@@ -13,15 +15,39 @@ static LabNode make_node(int number, bool is_manager) {
   return {.number = number, .name = "node" + std::to_string(number), .is_manager = is_manager};
 }
 
-static int first_free_number(const std::vector<LabNode>& nodes) {
+// Returns the lowest positive number that none of the nodes or sites has.
+template <class T>
+static int first_free_number(const std::vector<T>& items) {
   int number = 1;
-  while (std::ranges::find(nodes, number, &LabNode::number) != nodes.end()) ++number;
+  while (std::ranges::find(items, number, &T::number) != items.end()) ++number;
   return number;
 }
 
-Result<> Lab::up(int managers, int workers) {
-  if (managers < 1 || workers < 0 || managers + workers > static_cast<int>(kMaxNodes))
+static Result<std::vector<LabNode>> plan_nodes(const LabOptions& options) {
+  const int count = options.managers + options.workers;
+  if (options.managers < 1 || options.workers < 0 || count > static_cast<int>(Lab::kMaxNodes))
     return fail(Code::kInvalid, "a lab must have at least one manager and at most 60 nodes");
+  std::vector<LabNode> nodes;
+  for (int number = 1; number <= count; ++number)
+    nodes.push_back(make_node(number, number <= options.managers));
+
+  std::set<int> placed;
+  for (const LabOptions::Placement& placement : options.placements) {
+    TRYV(check_site_name(placement.site));
+    const auto node =
+        std::ranges::find_if(nodes, [&](const LabNode& item) { return item.is_named(placement.node); });
+    if (node == nodes.end())
+      return fail(Code::kInvalid,
+                  "no such node: " + placement.node + "; the lab's last node is " + nodes.back().name);
+    if (!placed.insert(node->number).second)
+      return fail(Code::kInvalid, node->name + " is listed in --site more than once");
+    node->site = placement.site;
+  }
+  return nodes;
+}
+
+Result<> Lab::up(const LabOptions& options) {
+  TRY(std::vector<LabNode> nodes, plan_nodes(options));
   TRY(const Fd lock, state_.lock_changes());
   if (state_.load() &&
       std::ranges::any_of(state_.nodes(), [](const LabNode& node) { return is_running(node); }))
@@ -30,11 +56,8 @@ Result<> Lab::up(int managers, int workers) {
                                      "`panal lab down` to remove it");
   TRYV(destroy());  // leftovers of an earlier lab
 
-  std::vector<LabNode> nodes;
-  for (int number = 1; number <= managers + workers; ++number)
-    nodes.push_back(make_node(number, number <= managers));
   TRYV(state_.create(std::move(nodes)));
-  auto result = create_nodes();
+  auto result = create_nodes(options);
   if (!result) {
     (void)destroy();  // The original error matters more, and the next `up` or `down` cleans up again.
     state_.remove_lock_file();
@@ -42,14 +65,18 @@ Result<> Lab::up(int managers, int workers) {
   return result;
 }
 
-Result<> Lab::create_nodes() {
+Result<> Lab::create_nodes(const LabOptions& options) {
   TRYV(state_.publish_step("nodes"));
-  TRYV(machines_.create_switch());
+  TRYV(network_.create_switch());
+  if (!options.placements.empty()) TRYV(network_.ensure_public_site());
+  for (const LabOptions::Placement& placement : options.placements)
+    if (!state_.find_site(placement.site))
+      TRYV(create_site({.name = placement.site, .nat = NatKind::kPlain}));
   // Creating a node reloads the state, so this loop needs a copy.
   for (LabNode node : std::vector(state_.nodes())) TRYV(machines_.create(node));
   for (const LabNode& node : state_.nodes()) TRYV(machines_.wait_ready(node));
   TRYV(state_.publish_step("swarm"));
-  TRYV(swarm_.init());
+  TRYV(swarm_.init(options.transport));
   TRYV(state_.publish_step("images"));
   TRYV(load_demo_images(state_.api_host(state_.nodes().front()), state_.dir() + "/image"));
   return state_.clear_step();
@@ -69,12 +96,19 @@ Result<> Lab::destroy() {
   return machines_.destroy_all();
 }
 
-Result<std::string> Lab::add(const NodeOptions& options) {
-  TRY(const Fd lock, state_.lock_changes());
+Result<Fd> Lab::begin_change() {
+  TRY(Fd lock, state_.lock_changes());
   TRYV(state_.load());
   if (!has_switch(state_))
     return fail(Code::kConflict,
                 "the lab has been down since the host restarted; start it with `panal lab up`");
+  return lock;
+}
+
+Result<std::string> Lab::add(const NodeOptions& options) {
+  TRY(const Fd lock, begin_change());
+  TRYV(state_.find_site(options.site));
+  if (options.site == kPublicSite) TRYV(network_.ensure_public_site());
   // First remove the nodes that an interrupted `add` or `rm` has left behind.
   for (const LabNode& leftover : std::vector(state_.nodes())) {
     if (!leftover.is_unfinished) continue;
@@ -85,6 +119,7 @@ Result<std::string> Lab::add(const NodeOptions& options) {
     return fail(Code::kConflict, "a lab can have at most " + std::to_string(kMaxNodes) + " nodes");
 
   LabNode node = make_node(first_free_number(state_.nodes()), options.is_manager);
+  node.site = options.site;
   node.is_unfinished = true;
   node.is_standalone = options.is_standalone;
   TRYV(state_.update_nodes([&node](std::vector<LabNode>& nodes) {
@@ -102,12 +137,14 @@ Result<std::string> Lab::add(const NodeOptions& options) {
 Result<> Lab::create_added_node(LabNode& node) {
   TRYV(machines_.create(node));
   TRYV(machines_.wait_ready(node));
+  bool has_joined = false;
   if (!node.is_standalone) {
-    TRY(const bool has_joined, swarm_.join_if_exists(node));
-    node.is_standalone = !has_joined;
+    TRY(has_joined, swarm_.join_if_exists(node));
   }
-  node.is_unfinished = false;
-  return state_.save_node(node);
+  return state_.update_node(node, [has_joined](LabNode& stored) {
+    stored.is_standalone = !has_joined;
+    stored.is_unfinished = false;
+  });
 }
 
 Result<> Lab::remove(const std::string& name) {
@@ -117,8 +154,7 @@ Result<> Lab::remove(const std::string& name) {
   if (state_.nodes().size() == 1)
     return fail(Code::kConflict, node.name + " is the last node; use `panal lab down` to remove the lab");
   TRYV(swarm_.demote(node));
-  node.is_unfinished = true;
-  TRYV(state_.save_node(node));
+  TRYV(state_.update_node(node, [](LabNode& stored) { stored.is_unfinished = true; }));
   return delete_node(node);
 }
 
@@ -141,16 +177,56 @@ Result<> Lab::stop(const std::string& name, int signal) {
   TRY(LabNode node, state_.find(name));
   if (!is_running(node)) return fail(Code::kConflict, node.name + " is not running");
   terminate_process(node.daemon_pid, node.daemon_start_time, signal);
-  if (signal == SIGKILL) machines_.kill_containers(node);
-  node.daemon_pid = 0;
-  return state_.save_node(node);
+  if (signal == SIGKILL) machines_.kill_background_processes(node);
+  return state_.update_node(node, [](LabNode& stored) { stored.daemon_pid = 0; });
 }
 
 Result<> Lab::set_link(const std::string& name, LinkState link) {
   TRY(LabNode node, state_.find(name));
-  TRYV(machines_.set_link(node, link));
-  node.is_disconnected = link == LinkState::kDown;
-  return state_.save_node(node);
+  TRYV(network_.set_link(node, link));
+  return state_.update_node(node,
+                            [link](LabNode& stored) { stored.is_disconnected = link == LinkState::kDown; });
+}
+
+Result<> Lab::add_site(LabSite site) {
+  TRYV(check_site_name(site.name));
+  TRY(const Fd lock, begin_change());
+  if (state_.find_site(site.name)) return fail(Code::kConflict, "site " + site.name + " already exists");
+  TRYV(network_.ensure_public_site());
+  return create_site(std::move(site));
+}
+
+// A site is stored only when its router works. The next site with this number, or `down`, removes the
+// remains of an interrupted call.
+Result<> Lab::create_site(LabSite site) {
+  site.number = first_free_number(state_.sites());
+  if (site.number > kMaxRouters)
+    return fail(Code::kConflict,
+                "a lab can have at most " + std::to_string(kMaxRouters) + " sites behind NAT");
+  TRYV(network_.create_router(site));
+  return state_.add_site(site);
+}
+
+Result<> Lab::remove_site(const std::string& name) {
+  TRY(const Fd lock, begin_change());
+  TRY(const LabSite site, state_.find_site(name));
+  if (!site.has_router()) return fail(Code::kInvalid, "site " + name + " is built in and cannot be removed");
+  if (const auto nodes = state_.node_names_at(site); !nodes.empty())
+    return fail(Code::kConflict, "site " + name + " is in use by " + join(nodes, ", ") +
+                                     "; move its nodes with `panal lab move NODE SITE` first");
+  TRYV(state_.remove_site(name));
+  return network_.remove_router(site);
+}
+
+// The site is stored last, so repeating an interrupted move completes it.
+Result<> Lab::move(const std::string& name, const std::string& site) {
+  TRY(const Fd lock, begin_change());
+  TRY(LabNode node, state_.find(name));
+  TRYV(state_.find_site(site));
+  if (site == kPublicSite) TRYV(network_.ensure_public_site());
+  node.site = site;
+  TRYV(network_.attach(node));
+  return state_.update_node(node, [&site](LabNode& stored) { stored.site = site; });
 }
 
 }  // namespace panal

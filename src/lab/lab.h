@@ -1,5 +1,5 @@
-// A lab is a swarm of several nodes on one machine. `Lab` creates and removes it and its nodes. Each node is
-// stored before it is created, so any later command can clean up after one that was killed.
+// A lab is a swarm of several nodes on one machine. `Lab` creates and removes it, its nodes and its sites.
+// Each node is stored before it is created, so any later command can clean up after one that was killed.
 #pragma once
 #include "lab/lab_state.h"
 #include "lab/machines.h"
@@ -10,18 +10,31 @@ namespace panal {
 struct NodeOptions {
   bool is_manager = false;
   bool is_standalone = false;  // do not join the swarm
+  std::string site = kLanSite;
+};
+
+struct LabOptions {
+  struct Placement {
+    std::string site;  // A site that is not built in is created, with a plain NAT.
+    std::string node;  // its name or number
+  };
+  int managers = 0;
+  int workers = 0;
+  std::string transport;  // empty for the daemon's default
+  std::vector<Placement> placements;
 };
 
 class Lab {
  public:
   static constexpr size_t kMaxNodes = 60;
+  static constexpr int kMaxRouters = 20;
 
   // `bin_dir` contains the Panal executables.
   Lab(LabState& state, const std::string& bin_dir)
-      : state_(state), machines_(state, bin_dir), swarm_(state) {}
+      : state_(state), network_(state), machines_(state, bin_dir), swarm_(state) {}
 
   // Creates the nodes, forms a swarm and loads the demo images. A failure removes everything again.
-  Result<> up(int managers, int workers);
+  Result<> up(const LabOptions& options);
   Result<> down();
   // Returns the name of the new node.
   Result<std::string> add(const NodeOptions& options);
@@ -31,13 +44,24 @@ class Lab {
   Result<> stop(const std::string& name, int signal);
   Result<> set_link(const std::string& name, LinkState link);
 
+  // Assigns the site's number, and creates its router.
+  Result<> add_site(LabSite site);
+  // The site must have no nodes.
+  Result<> remove_site(const std::string& name);
+  // Moves a running or stopped node to a site, where it gets a new address.
+  Result<> move(const std::string& name, const std::string& site);
+
  private:
-  Result<> create_nodes();
+  // Locks and reloads the lab, and fails if its network no longer exists.
+  Result<Fd> begin_change();
+  Result<> create_nodes(const LabOptions& options);
+  Result<> create_site(LabSite site);
   Result<> create_added_node(LabNode& node);
   Result<> delete_node(const LabNode& node);
   Result<> destroy();
 
   LabState& state_;
+  LabNetwork network_;
   LabMachines machines_;
   LabSwarm swarm_;
 };

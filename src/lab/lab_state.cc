@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "base/json.h"
@@ -15,6 +16,7 @@ namespace panal {
 
 static const std::string kLabsDir = "/var/lib/panal-lab/";
 static const std::string kStateFile = "lab.json";
+static const std::string kSitesFile = "sites.json";
 static const std::string kProgressFile = "step.json";
 
 // The progress of `up` or `down`. The record is stale if its process no longer exists.
@@ -24,11 +26,28 @@ struct LabProgress {
   uint64_t pid_start_time = 0;
 };
 
+// A site with a router, as sites.json stores it.
+struct StoredLabSite {
+  LabSite site;
+  std::string nat;
+};
+
+template <class A>
+void fields(A& a, StoredLabSite& stored) {
+  a("Name", stored.site.name);
+  a("Number", stored.site.number);
+  a("NAT", stored.nat);
+  a("MTU", stored.site.mtu);
+  a.opt("NoFragments", stored.site.drops_fragments);
+  a.opt("NoUDP", stored.site.drops_udp);
+}
+
 template <class A>
 void fields(A& a, LabNode& node) {
   a("Number", node.number);
   a("Name", node.name);
   a("Manager", node.is_manager);
+  a("Site", node.site);
   a("Holder", node.init_pid);
   a("Daemon", node.daemon_pid);
   a("HolderStart", node.init_start_time);
@@ -55,34 +74,82 @@ bool is_running(const LabNode& node) { return is_process_alive(node.daemon_pid, 
 
 bool is_reachable(const LabNode& node) { return is_running(node) && !node.is_disconnected; }
 
-std::string ip_address(const LabNode& node) { return "10.88.0." + std::to_string(node.number); }
+static std::vector<LabSite> built_in_sites() { return {{.name = kLanSite}, {.name = kPublicSite}}; }
 
-LabState::LabState(std::string name) : name_(std::move(name)), dir_(kLabsDir + name_) {}
+LabState::LabState(std::string name)
+    : name_(std::move(name)), dir_(kLabsDir + name_), sites_(built_in_sites()) {}
 
 Result<LabNode> LabState::find(const std::string& name) const {
   for (const LabNode& node : nodes_)
-    if (node.name == name || std::to_string(node.number) == name) return node;
+    if (node.is_named(name)) return node;
   return fail(Code::kNotFound, "no such node: " + name + "; use `panal lab ls` to list the lab's nodes");
+}
+
+Result<LabSite> LabState::find_site(const std::string& name) const {
+  if (const auto found = std::ranges::find(sites_, name, &LabSite::name); found != sites_.end())
+    return *found;
+  return fail(Code::kNotFound, "no such site: " + name + "; use `panal lab site ls` to list the lab's sites");
+}
+
+std::vector<std::string> LabState::node_names_at(const LabSite& site) const {
+  std::vector<std::string> names;
+  for (const LabNode& node : nodes_)
+    if (node.site == site.name) names.push_back(node.name);
+  return names;
 }
 
 std::string LabState::netns_path(const std::string& part) const {
   return kNetnsDir + "/panal-" + name_ + "-" + part;
 }
 
+std::string LabState::client_netns_path(const LabSite& site) const {
+  return netns_path(site.has_router() ? "site" + std::to_string(site.number) : kLabSwitch);
+}
+
 bool LabState::owns_netns(const std::string& path) const {
   const std::string prefix = netns_path("");
   if (!path.starts_with(prefix)) return false;
   const std::string part = path.substr(prefix.size());  // "x-switch" belongs to the lab NAME-x
-  return part == kLabSwitch || (part.starts_with("node") && parse_int(part.substr(4)));
+  const bool has_numbered_prefix = part.starts_with("node") || part.starts_with("site");
+  return part == kLabSwitch || (has_numbered_prefix && parse_int(part.substr(4)));
 }
 
 Result<> LabState::load() {
   nodes_.clear();
+  sites_ = built_in_sites();
   const auto text = read_file(dir_ + "/" + kStateFile);
   if (!text)
     return fail(Code::kNotFound, "lab \"" + name_ + "\" does not exist; create it with `panal lab up`");
   TRY(nodes_, decode_json<std::vector<LabNode>>(*text));
+  return load_sites();
+}
+
+Result<> LabState::load_sites() {
+  const auto text = read_file(dir_ + "/" + kSitesFile);
+  if (!text) return {};  // The file is created with the first router.
+  TRY(auto stored_sites, decode_json<std::vector<StoredLabSite>>(*text));
+  for (StoredLabSite& stored : stored_sites) {
+    TRY(stored.site.nat, parse_nat(stored.nat));
+    sites_.push_back(stored.site);
+  }
   return {};
+}
+
+Result<> LabState::save_sites() const {
+  std::vector<StoredLabSite> stored;
+  for (const LabSite& site : sites_)
+    if (site.has_router()) stored.push_back({site, nat_name(site.nat)});
+  return write_file_atomic(dir_ + "/" + kSitesFile, encode_json(stored));
+}
+
+Result<> LabState::add_site(const LabSite& site) {
+  sites_.push_back(site);
+  return save_sites();
+}
+
+Result<> LabState::remove_site(const std::string& name) {
+  std::erase_if(sites_, [&](const LabSite& site) { return site.name == name; });
+  return save_sites();
 }
 
 Result<> LabState::save() const { return write_file_atomic(dir_ + "/" + kStateFile, encode_json(nodes_)); }
@@ -100,10 +167,12 @@ Result<> LabState::update_nodes(const std::function<void(std::vector<LabNode>&)>
   return save();
 }
 
-Result<> LabState::save_node(const LabNode& node) {
-  return update_nodes([&node](std::vector<LabNode>& nodes) {
-    for (LabNode& stored : nodes)
-      if (stored.number == node.number) stored = node;
+Result<> LabState::update_node(LabNode& node, const std::function<void(LabNode&)>& change) {
+  return update_nodes([&](std::vector<LabNode>& nodes) {
+    const auto stored = std::ranges::find(nodes, node.number, &LabNode::number);
+    if (stored == nodes.end()) return;
+    change(*stored);
+    node = *stored;
   });
 }
 
@@ -117,6 +186,7 @@ Result<> LabState::check_is_lab_dir() const {
 Result<> LabState::destroy() {
   TRYV(check_is_lab_dir());
   nodes_.clear();
+  sites_ = built_in_sites();
   for (const std::string& name : list_dir(dir_))
     if (name != kStateFile) TRYV(remove_tree(dir_ + "/" + name));
   return remove_tree(dir_);

@@ -7,17 +7,17 @@
 
 #include "base/fd.h"
 #include "base/result.h"
+#include "lab/site.h"
 
 namespace panal {
 
-// The name of the bridge's network namespace. Commands accept it in place of a node name.
-inline const std::string kLabSwitch = "switch";
 inline const std::string kNetnsDir = "/run/netns";
 
 struct LabNode {
   int number = 0;
   std::string name;  // such as "node1"
   bool is_manager = false;
+  std::string site = kLanSite;
   int init_pid = 0;  // the process that keeps the node's mount namespace alive
   int daemon_pid = 0;
   uint64_t init_start_time = 0;
@@ -25,6 +25,9 @@ struct LabNode {
   bool is_unfinished = false;    // an add or remove is in progress or was interrupted
   bool is_standalone = false;    // added without joining the swarm
   bool is_disconnected = false;  // its switch port is down
+
+  // Commands accept a node's name or its number.
+  bool is_named(const std::string& text) const { return text == name || text == std::to_string(number); }
 };
 
 class LabState {
@@ -37,6 +40,14 @@ class LabState {
   // Finds a node by its name or number.
   Result<LabNode> find(const std::string& name) const;
 
+  // The built-in sites, followed by those with a router.
+  const std::vector<LabSite>& sites() const { return sites_; }
+  Result<LabSite> find_site(const std::string& name) const;
+  LabSite site_of(const LabNode& node) const { return find_site(node.site).value_or(sites_.front()); }
+  std::vector<std::string> node_names_at(const LabSite& site) const;
+  // Returns the node's IPv4 address at its site.
+  std::string address(const LabNode& node) const { return site_address(site_of(node), node.number); }
+
   const std::string& dir() const { return dir_; }
   std::string node_dir(const LabNode& node) const { return dir_ + "/" + node.name; }
   std::string socket_path(const LabNode& node) const { return node_dir(node) + "/docker.sock"; }
@@ -46,6 +57,8 @@ class LabState {
   bool owns_api_host(const std::string& host) const { return host.starts_with("unix://" + dir_ + "/"); }
   // Returns the path of the network namespace of a node or of the switch.
   std::string netns_path(const std::string& part) const;
+  // Returns the namespace from which a client reaches the site's nodes: its router, or else the switch.
+  std::string client_netns_path(const LabSite& site) const;
   bool owns_netns(const std::string& path) const;
 
   // Reads the stored state. If the lab does not exist, it fails and leaves the node list empty.
@@ -54,13 +67,17 @@ class LabState {
   Result<> create(std::vector<LabNode> nodes);
   // Reloads the nodes under a lock, applies `change` and saves them.
   Result<> update_nodes(const std::function<void(std::vector<LabNode>&)>& change);
-  Result<> save_node(const LabNode& node);
+  // Changes the stored node, which keeps the changes of other commands, and copies the result to `node`.
+  Result<> update_node(LabNode& node, const std::function<void(LabNode&)>& change);
+  // The caller of these two must hold the lock of lock_changes().
+  Result<> add_site(const LabSite& site);
+  Result<> remove_site(const std::string& name);
   // Fails if the directory has content but is not a lab, so that destroy() never removes foreign files.
   Result<> check_is_lab_dir() const;
   // Removes the state directory, including the data of all nodes.
   Result<> destroy();
 
-  // Serializes the commands that add or remove nodes, until the descriptor is closed.
+  // Serializes the commands that add, remove or move nodes or sites, until the descriptor is closed.
   Result<Fd> lock_changes() const;
   // The caller must hold the lock.
   void remove_lock_file() const;
@@ -73,16 +90,17 @@ class LabState {
 
  private:
   Result<> save() const;
+  Result<> load_sites();
+  Result<> save_sites() const;
 
   std::string name_;
   std::string dir_;
   std::vector<LabNode> nodes_;
+  std::vector<LabSite> sites_;
 };
 
 bool is_running(const LabNode& node);
 // Whether the node is running and connected to the switch.
 bool is_reachable(const LabNode& node);
-// Returns the node's IPv4 address on the switch.
-std::string ip_address(const LabNode& node);
 
 }  // namespace panal

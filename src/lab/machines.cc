@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,33 +14,14 @@
 #include <cstring>
 #include <filesystem>
 
-#include <fmt/format.h>
-
 #include "base/text.h"
 #include "client/system.h"
 #include "lab/mounts.h"
 #include "lab/process.h"
-#include "sys/netlink/link_kinds.h"
 #include "sys/netlink/namespaces.h"
-#include "sys/netlink/rtnl.h"
 
 namespace panal {
 namespace {
-
-constexpr const char* kBridge = "lab0";
-constexpr int kMtu = 1500;
-
-// Makes /run/netns a shared mount point, as `ip netns add` does. If that command created the mount later, it
-// would hide the lab's namespaces, and `lab down` could not remove them.
-Result<> prepare_namespaces() {
-  const char* dir = kNetnsDir.c_str();
-  TRYV(make_dirs(dir, 0755));
-  const auto share = [&] { return ::mount("", dir, "none", MS_SHARED | MS_REC, nullptr) == 0; };
-  if (share()) return {};
-  // EINVAL means that the directory is not a mount point yet, so it is first bound onto itself.
-  if (errno == EINVAL && ::mount(dir, dir, "none", MS_BIND | MS_REC, nullptr) == 0 && share()) return {};
-  return fail(sys_error(errno, "mount", dir));
-}
 
 void redirect_to_null(int fd) {
   const int null = ::open("/dev/null", O_RDWR);
@@ -66,8 +48,6 @@ class StartGate {
   explicit StartGate(std::pair<Fd, Fd> pipe) : pipe_(std::move(pipe)) {}
   std::pair<Fd, Fd> pipe_;
 };
-
-std::string switch_port(const LabNode& node) { return "port" + std::to_string(node.number); }
 
 Result<> enter_namespace(const std::string& path, int type) {
   const Fd ns(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
@@ -100,6 +80,13 @@ void kill_matching_processes(const std::string& file,
   }
 }
 
+bool is_same_file(const std::string& first, const std::string& second) {
+  struct stat a{};
+  struct stat b{};
+  return ::stat(first.c_str(), &a) == 0 && ::stat(second.c_str(), &b) == 0 && a.st_dev == b.st_dev &&
+         a.st_ino == b.st_ino;
+}
+
 // A cgroup is busy until its last process has exited, so this retries for up to 2 seconds.
 void remove_container_cgroups(const std::vector<std::string>& ids) {
   bool is_busy = true;
@@ -124,56 +111,20 @@ Result<> retry_removal(const std::function<Result<>()>& remove) {
 
 }  // namespace
 
-bool has_switch(const LabState& state) { return is_namespace(state.netns_path(kLabSwitch)); }
-
 Result<> enter_node(const LabState& state, const LabNode& node) {
   TRYV(enter_namespace(state.netns_path(node.name), CLONE_NEWNET));
   return enter_namespace("/proc/" + std::to_string(node.init_pid) + "/ns/mnt", CLONE_NEWNS);
 }
 
-Result<> enter_switch(const LabState& state) {
-  return enter_namespace(state.netns_path(kLabSwitch), CLONE_NEWNET);
-}
-
-Result<> LabMachines::create_switch() {
-  TRYV(prepare_namespaces());
-  TRYV(create_net_namespace(state_.netns_path(kLabSwitch)));
-  TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
-  // These files exist only if br_netfilter is loaded, and otherwise there is nothing to disable.
-  for (const char* table : {"iptables", "ip6tables", "arptables"})
-    (void)write_file(std::string("/proc/sys/net/bridge/bridge-nf-call-") + table, "0");
-  TRY(auto rtnl, Rtnl::open());
-  TRYV(rtnl.set_up("lo"));
-  TRYV(netlink::add_bridge(rtnl, kBridge, 0, kMtu));
-  TRYV(rtnl.add_address(kBridge, "10.88.0.254/24"));
-  return rtnl.set_up(kBridge);
+Result<> enter_site(const LabState& state, const LabSite& site) {
+  return enter_namespace(state.client_netns_path(site), CLONE_NEWNET);
 }
 
 Result<> LabMachines::create(LabNode& node) {
-  TRYV(create_network(node));
+  TRYV(network_.create_link(node));
   TRYV(make_dirs(state_.node_dir(node), 0700));
   TRYV(spawn_init(node));
   return spawn_daemon(node);
-}
-
-Result<> LabMachines::create_network(const LabNode& node) {
-  const std::string netns = state_.netns_path(node.name);
-  TRYV(create_net_namespace(netns));
-  const Fd target(::open(netns.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!target) return fail(sys_error(errno, "open", netns));
-  {
-    // The MAC address depends only on the node number, so neighbor caches stay valid when a node replaces a
-    // removed one.
-    const std::string mac = fmt::format("02:50:4c:00:00:{:02x}", node.number);
-    TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
-    TRY(auto rtnl, Rtnl::open());
-    TRYV(netlink::add_veth(rtnl, switch_port(node), "eth0", target.get(), mac, kMtu, kBridge));
-  }
-  TRY(auto ns_guard, NamespaceGuard::enter(netns));
-  TRY(auto rtnl, Rtnl::open());
-  TRYV(rtnl.set_up("lo"));
-  TRYV(rtnl.add_address("eth0", ip_address(node) + "/24"));
-  return rtnl.set_up("eth0");
 }
 
 // Runs in the init process. It creates the node's mount namespace and joins its network namespace.
@@ -208,9 +159,10 @@ Result<> LabMachines::spawn_init(LabNode& node) {
     return fail(
         Code::kInternal,
         node.name + ": " + (status.empty() ? "the node's init process exited during startup" : status));
-  node.init_pid = pid;
-  node.init_start_time = process_start_time(pid);
-  TRYV(state_.save_node(node));
+  TRYV(state_.update_node(node, [pid](LabNode& stored) {
+    stored.init_pid = pid;
+    stored.init_start_time = process_start_time(pid);
+  }));
   gate.release();
   return {};
 }
@@ -248,9 +200,10 @@ Result<> LabMachines::spawn_daemon(LabNode& node) {
   pid_pipe.second.reset();
   ::waitpid(intermediate, nullptr, 0);
   TRY(const std::string text, read_all(pid_pipe.first.get(), 64));
-  node.daemon_pid = static_cast<int>(parse_int(text).value_or(0));
-  node.daemon_start_time = process_start_time(node.daemon_pid);
-  TRYV(state_.save_node(node));
+  TRYV(state_.update_node(node, [&text](LabNode& stored) {
+    stored.daemon_pid = static_cast<int>(parse_int(text).value_or(0));
+    stored.daemon_start_time = process_start_time(stored.daemon_pid);
+  }));
   gate.release();
   return {};
 }
@@ -269,10 +222,19 @@ Result<> LabMachines::wait_ready(const LabNode& node) const {
   return fail(Code::kInternal, node.name + " failed to start: " + std::string(trim(tail)));
 }
 
-Result<> LabMachines::set_link(const LabNode& node, LinkState link) {
-  TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
-  TRY(auto rtnl, Rtnl::open());
-  return link == LinkState::kUp ? rtnl.set_up(switch_port(node)) : rtnl.set_down(switch_port(node));
+void LabMachines::kill_background_processes(const LabNode& node) {
+  kill_containers(node);
+  kill_wireguard_go(node);
+}
+
+// The process is identified by its network namespace, because each node runs it with the same arguments.
+void LabMachines::kill_wireguard_go(const LabNode& node) const {
+  for (const std::string& name : list_dir("/proc")) {
+    const auto pid = parse_int(name);
+    if (!pid || !is_same_file("/proc/" + name + "/ns/net", state_.netns_path(node.name))) continue;
+    if (read_file("/proc/" + name + "/comm").value_or("") != "wireguard-go\n") continue;
+    terminate_process(static_cast<int>(*pid), process_start_time(static_cast<int>(*pid)), SIGKILL);
+  }
 }
 
 // conmon is killed first, so that it cannot record an exit that a real power loss would not record.
@@ -292,15 +254,9 @@ void LabMachines::kill_containers(const LabNode& node) {
 
 Result<> LabMachines::destroy(const LabNode& node) {
   terminate_process(node.daemon_pid, node.daemon_start_time, SIGKILL);
-  kill_containers(node);
+  kill_background_processes(node);
   terminate_process(node.init_pid, node.init_start_time, SIGKILL);
-  {
-    TRY(auto ns_guard, NamespaceGuard::enter(state_.netns_path(kLabSwitch)));
-    TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.remove(switch_port(node)));
-  }
-  if (const std::string netns = state_.netns_path(node.name); exists(netns))
-    TRYV(remove_net_namespace(netns));
+  TRYV(network_.remove_link(node));
   return retry_removal([&] { return remove_tree(state_.node_dir(node)); });
 }
 
@@ -309,7 +265,7 @@ Result<> LabMachines::destroy_all() {
   for (const LabNode& node : state_.nodes())
     terminate_process(node.daemon_pid, node.daemon_start_time, SIGKILL);
   for (const LabNode& node : state_.nodes()) {
-    kill_containers(node);
+    kill_background_processes(node);
     terminate_process(node.init_pid, node.init_start_time, SIGKILL);
   }
   for (const std::string& name : list_dir(kNetnsDir)) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/swarm.h"
+#include "lab/network.h"
 #include "lab/process.h"
 
 namespace panal {
@@ -28,24 +29,30 @@ static bool is_node_ready(const client::Client& manager, const std::string& name
                              [](const client::NodeInfo& node) { return node.state == "ready"; });
 }
 
+// Nodes advertise their interface instead of an address, so that they keep working after a move.
 Result<> LabSwarm::join(const LabNode& node, const LabNode& manager) const {
+  if (!can_connect(state_.site_of(node), state_.site_of(manager)))
+    return fail(Code::kConflict, node.name + " cannot join the swarm, because the manager " + manager.name +
+                                     " is behind the NAT of the site " + manager.site +
+                                     "; put a manager at the site " + kPublicSite);
   TRY(const client::SwarmInfo swarm, client_for(state_, manager).swarm().inspect());
   const std::string& token = node.is_manager ? swarm.manager_token : swarm.worker_token;
   const JsonObject request{{"ListenAddr", "0.0.0.0:2377"},
-                           {"AdvertiseAddr", ip_address(node)},
-                           {"RemoteAddrs", JsonArray{Json(ip_address(manager) + ":2377")}},
+                           {"AdvertiseAddr", kNodeInterface},
+                           {"RemoteAddrs", JsonArray{Json(state_.address(manager) + ":2377")}},
                            {"JoinToken", token}};
   const auto joined = client_for(state_, node).swarm().join(request);
   if (!joined) return fail(wrap(node.name, joined.error()));
   return {};
 }
 
-Result<> LabSwarm::init() const {
+Result<> LabSwarm::init(const std::string& transport) const {
   const LabNode& first = state_.nodes().at(0);
   const client::Client leader = client_for(state_, first);
-  const JsonObject spec{{"Dispatcher", JsonObject{{"HeartbeatPeriod", kHeartbeatNanos}}}};
+  JsonObject spec{{"Dispatcher", JsonObject{{"HeartbeatPeriod", kHeartbeatNanos}}}};
+  if (!transport.empty()) spec["Transport"] = transport;
   TRYV(leader.swarm().init(
-      {{"ListenAddr", "0.0.0.0:2377"}, {"AdvertiseAddr", ip_address(first)}, {"Spec", spec}}));
+      {{"ListenAddr", "0.0.0.0:2377"}, {"AdvertiseAddr", kNodeInterface}, {"Spec", spec}}));
   for (size_t i = 1; i < state_.nodes().size(); ++i) TRYV(join(state_.nodes()[i], first));
   const auto all_ready = [&] {
     return std::ranges::all_of(state_.nodes(),
@@ -58,7 +65,11 @@ Result<> LabSwarm::init() const {
 
 // A node counts as a manager if it can list the swarm's nodes, because roles can change after the start.
 std::optional<LabNode> LabSwarm::find_other_manager(const LabNode& node) const {
-  for (const LabNode& other : state_.nodes())
+  std::vector<LabNode> candidates = state_.nodes();
+  std::ranges::stable_partition(candidates, [&](const LabNode& other) {
+    return can_connect(state_.site_of(node), state_.site_of(other));
+  });
+  for (const LabNode& other : candidates)
     if (other.number != node.number && is_reachable(other) && client_for(state_, other).nodes().list())
       return other;
   return std::nullopt;

@@ -11,8 +11,9 @@ class LabSwarm {
  public:
   explicit LabSwarm(const LabState& state) : state_(state) {}
 
-  // Creates the swarm on the first node, joins all others, and waits until they are ready.
-  Result<> init() const;
+  // Creates the swarm on the first node, joins all others, and waits until they are ready. An empty
+  // `transport` selects the daemon's default.
+  Result<> init(const std::string& transport) const;
   // Joins a node and waits until it is ready. Returns false if no other node is part of a swarm.
   Result<bool> join_if_exists(const LabNode& node) const;
   // Takes a manager out of the Raft group. This must precede its destruction, or a swarm with two managers
@@ -25,6 +26,7 @@ class LabSwarm {
 
  private:
   Result<> join(const LabNode& node, const LabNode& manager) const;
+  // Prefers a manager that the node can connect to.
   std::optional<LabNode> find_other_manager(const LabNode& node) const;
   bool has_other_member(const LabNode& node) const;
 

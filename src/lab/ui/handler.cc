@@ -12,6 +12,7 @@
 #include "client/client.h"
 #include "lab/membership.h"
 #include "lab/ui/port_forwarder.h"
+#include "lab/ui/requests.h"
 #include "lab/ui/state.h"
 #include "lab/ui/terminal.h"
 #include "lab/ui/upload.h"
@@ -41,7 +42,7 @@ class LabUiHandler final : public cli::LabHandler {
         lab_(options.name),
         is_ui_cluster_(lab_.owns_api_host(options.daemon_host)),
         watch_(loop),
-        ports_(loop, lab_.netns_path(kLabSwitch)) {}
+        ports_(loop, [this] { return reachable_targets(); }) {}
 
   Task<void> handle(HttpExchange& http) override;
   Task<void> shut_down() override;
@@ -55,6 +56,7 @@ class LabUiHandler final : public cli::LabHandler {
   Task<Result<>> handle_node(HttpExchange& http, const NodeRoute& route);
   Task<Result<>> open_terminal(HttpExchange& http, const LabNode& node);
   Task<Result<>> accept_file(HttpExchange& http, const LabNode& node);
+  Task<Result<>> move_node(HttpExchange& http, const LabNode& node);
   Task<Result<>> stream_state(HttpExchange& http);
   Task<Result<>> stream_probes(HttpExchange& http, uint16_t port);
   Task<Result<>> open_port(HttpExchange& http);
@@ -65,7 +67,7 @@ class LabUiHandler final : public cli::LabHandler {
   Task<void> watch_state();
   void reload() { (void)lab_.load(); }  // A lab that does not exist has no nodes.
   void refresh();
-  std::vector<std::string> reachable_addresses() const;
+  std::vector<NodeTarget> reachable_targets();
 
   AsioLoop& loop_;
   const std::string name_, program_;
@@ -197,10 +199,11 @@ Task<Result<>> LabUiHandler::accept_file(HttpExchange& http, const LabNode& node
   co_return co_await reply_line(http, 200, dump(JsonObject{{"folder", dir}}));
 }
 
-std::vector<std::string> LabUiHandler::reachable_addresses() const {
-  std::vector<std::string> out;
+std::vector<NodeTarget> LabUiHandler::reachable_targets() {
+  reload();
+  std::vector<NodeTarget> out;
   for (const LabNode& node : lab_.nodes())
-    if (is_reachable(node)) out.push_back(ip_address(node));
+    if (is_reachable(node)) out.push_back({lab_.client_netns_path(lab_.site_of(node)), lab_.address(node)});
   return out;
 }
 
@@ -209,14 +212,12 @@ Task<Result<>> LabUiHandler::stream_probes(HttpExchange& http, uint16_t port) {
   http.on_close([] {});
   CO_TRYV(co_await http.begin_chunked(200, "application/json"));
   for (size_t round = 0; !is_stopping_ && !http.is_closed(); ++round) {
-    const auto addresses = reachable_addresses();
-    if (addresses.empty()) break;
-    const std::string& address = addresses[round % addresses.size()];
-    const std::function<ProbeResult()> probe = [netns = lab_.netns_path(kLabSwitch), address, port] {
-      return probe_http(netns, address, port);
-    };
+    const auto targets = reachable_targets();
+    if (targets.empty()) break;
+    const NodeTarget& target = targets[round % targets.size()];
+    const std::function<ProbeResult()> probe = [target, port] { return probe_http(target, port); };
     const ProbeResult result = co_await blocking(loop_, probe, Lane::kRemote);
-    const JsonObject line{{"address", address}, {"answered", result.responded}, {"text", result.text}};
+    const JsonObject line{{"address", target.address}, {"answered", result.responded}, {"text", result.text}};
     CO_TRYV(co_await http.write(dump(line) + "\n"));
     co_await loop_.sleep(kProbeInterval);
   }
@@ -230,14 +231,6 @@ Result<uint16_t> parse_lab_port(const std::string& text) {
   return static_cast<uint16_t>(*port);
 }
 
-// Returns false if the member is absent, and fails if it is not a boolean.
-Result<bool> parse_bool_member(const Json& json, std::string_view name) {
-  const Json* found = find_at(json, {name});
-  if (!found || (found->is_bool() && !found->get_bool())) return false;
-  if (found->is_bool()) return true;
-  return fail(Code::kInvalid, "\"" + std::string(name) + "\" must be true or false");
-}
-
 // Forwards a published port to the host. With "shown", the browser has taken the port from the cluster that
 // it displays, which must then be this lab.
 Task<Result<>> LabUiHandler::open_port(HttpExchange& http) {
@@ -247,29 +240,8 @@ Task<Result<>> LabUiHandler::open_port(HttpExchange& http) {
   CO_TRY(const bool for_ui_cluster, parse_bool_member(json, "shown"));
   if (for_ui_cluster && !is_ui_cluster_)
     co_return fail(Code::kNotFound, "the web UI is connected to a different cluster than this lab");
-  CO_TRY(const uint16_t local_port, ports_.open(port, reachable_addresses()));
+  CO_TRY(const uint16_t local_port, ports_.open(port));
   co_return co_await reply_line(http, 200, dump(JsonObject{{"port", local_port}}));
-}
-
-Result<std::vector<std::string>> up_args(const Json& json) {
-  std::vector<std::string> out = {"up"};
-  for (const std::string name : {"managers", "workers"}) {
-    const Json* found = find_at(json, {name});
-    if (!found) continue;
-    if (!found->is_int64()) return fail(Code::kInvalid, "\"" + name + "\" must be an integer");
-    out.push_back("--" + name);
-    out.push_back(std::to_string(found->get_int64()));
-  }
-  return out;
-}
-
-Result<std::vector<std::string>> add_args(const Json& json) {
-  std::vector<std::string> out = {"add"};
-  for (const std::string name : {"manager", "alone"}) {
-    TRY(const bool enabled, parse_bool_member(json, name));
-    if (enabled) out.push_back("--" + name);
-  }
-  return out;
 }
 
 // Proxies to a reachable manager, or to the first reachable node if there is none.
@@ -282,6 +254,13 @@ Task<Result<>> LabUiHandler::proxy_to_cluster(HttpExchange& http) {
   co_await cli::proxy_request(loop_, http, {.host = lab_.api_host(*node)},
                               cli::daemon_target(http.request(), "/lab/engine"));
   co_return Result<>{};
+}
+
+Task<Result<>> LabUiHandler::move_node(HttpExchange& http, const LabNode& node) {
+  CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
+  CO_TRY(const Json json, parse_json(body));
+  CO_TRY(const LabSite site, lab_.find_site(string_at(json, {"site"})));
+  co_return co_await start_command(http, {"move", node.name, site.name});
 }
 
 Task<Result<>> LabUiHandler::handle_node(HttpExchange& http, const NodeRoute& route) {
@@ -297,6 +276,7 @@ Task<Result<>> LabUiHandler::handle_node(HttpExchange& http, const NodeRoute& ro
   }
   if (request.method == "GET" && route.rest == "terminal") co_return co_await open_terminal(http, node);
   if (request.method == "POST" && route.rest == "files") co_return co_await accept_file(http, node);
+  if (request.method == "POST" && route.rest == "site") co_return co_await move_node(http, node);
   if (request.method == "POST" && (route.rest == "power" || route.rest == "network")) {
     CO_TRY(const std::string body, co_await http.body(kMaxBodyBytes));
     CO_TRY(const Json json, parse_json(body));
@@ -322,6 +302,11 @@ Task<Result<>> LabUiHandler::dispatch(HttpExchange& http) {
     co_return co_await handle_node(
         http, {suffix.substr(0, slash), suffix.substr(std::min(slash + 1, suffix.size()))});
   }
+  constexpr std::string_view kSites = "/lab/sites/";
+  if (request.method == "DELETE" && request.path.starts_with(kSites)) {
+    CO_TRY(const LabSite site, lab_.find_site(request.path.substr(kSites.size())));
+    co_return co_await start_command(http, {"site", "rm", site.name});
+  }
   if (request.method == "GET" && request.path == "/lab/ask") {
     CO_TRY(const uint16_t port, parse_lab_port(request.param("port")));
     co_return co_await stream_probes(http, port);
@@ -332,9 +317,7 @@ Task<Result<>> LabUiHandler::dispatch(HttpExchange& http) {
   CO_TRY(const Json json, parse_json(body.empty() ? "{}" : body));
   if (request.path == "/lab/down") co_return co_await start_command(http, {"down"});
   if (request.path == "/lab/images") co_return co_await accept_image(http, json);
-  if (request.path != "/lab/up" && request.path != "/lab/nodes")
-    co_return fail(Code::kNotFound, "page not found");
-  CO_TRY(auto args, request.path == "/lab/up" ? up_args(json) : add_args(json));
+  CO_TRY(auto args, lab_command_args(request.path, json));
   co_return co_await start_command(http, std::move(args));
 }
 

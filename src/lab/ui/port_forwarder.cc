@@ -10,8 +10,10 @@
 
 namespace panal {
 
-Result<Fd> connect_in_netns(const std::string& netns, const std::string& address, uint16_t port) {
-  TRY(const auto inside, NamespaceGuard::enter(netns));
+// Blocks for up to 2 seconds.
+static Result<Fd> connect_to_target(const NodeTarget& target, uint16_t port) {
+  const std::string& address = target.address;
+  TRY(const auto inside, NamespaceGuard::enter(target.netns));
   Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!socket) return fail(sys_error(errno, "socket"));
   const timeval timeout{.tv_sec = 2, .tv_usec = 0};  // also applies to connect()
@@ -26,8 +28,9 @@ Result<Fd> connect_in_netns(const std::string& netns, const std::string& address
   return socket;
 }
 
-ProbeResult probe_http(const std::string& netns, const std::string& address, uint16_t port) {
-  const auto socket = connect_in_netns(netns, address, port);
+ProbeResult probe_http(const NodeTarget& target, uint16_t port) {
+  const std::string& address = target.address;
+  const auto socket = connect_to_target(target, port);
   if (!socket) return {false, socket.error().message};
   const auto sent = write_all(socket->get(), "GET / HTTP/1.0\r\nHost: " + address + "\r\n\r\n");
   const auto response = read_all(socket->get(), 1 << 20);
@@ -45,9 +48,8 @@ static uint16_t listener_port(const Fd& listener) {
   return ntohs(address.sin_port);
 }
 
-Result<uint16_t> PortForwarder::open(uint16_t port, std::vector<std::string> addresses) {
+Result<uint16_t> PortForwarder::open(uint16_t port) {
   Forward& forward = forwards_[port];
-  forward.addresses = std::move(addresses);
   if (forward.listener) return forward.local_port;
   auto listener = listen_tcp("127.0.0.1", port);
   if (!listener) listener = listen_tcp("127.0.0.1", 0);
@@ -69,10 +71,10 @@ static Task<void> copy(Stream& from, Stream& to) {
 }
 
 Task<void> PortForwarder::forward_connection(uint16_t port, Stream& client) {
-  const std::function<Result<Fd>()> connect = [netns = netns_, addresses = forwards_[port].addresses, port] {
+  const std::function<Result<Fd>()> connect = [targets = find_targets_(), port] {
     Result<Fd> last = fail(Code::kUnavailable, "no lab node is running");
-    for (const auto& address : addresses) {
-      last = connect_in_netns(netns, address, port);
+    for (const NodeTarget& target : targets) {
+      last = connect_to_target(target, port);
       if (last) break;
     }
     return last;

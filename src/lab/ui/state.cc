@@ -3,18 +3,23 @@
 #include <algorithm>
 
 #include "base/json.h"
-#include "lab/machines.h"
+#include "lab/network.h"
 
 namespace panal {
 
-static JsonObject node_row(const LabNode& node) {
-  JsonObject row{{"name", node.name},
-                 {"address", ip_address(node)},
-                 {"manager", node.is_manager},
-                 {"power", is_running(node)},
-                 {"network", !node.is_disconnected}};
+static JsonObject node_row(const LabState& lab, const LabNode& node) {
+  JsonObject row{{"name", node.name},         {"address", lab.address(node)},
+                 {"site", node.site},         {"manager", node.is_manager},
+                 {"power", is_running(node)}, {"network", !node.is_disconnected}};
   if (node.is_standalone) row["alone"] = true;
   if (node.is_unfinished) row["unfinished"] = true;
+  return row;
+}
+
+static JsonObject site_row(const LabSite& site) {
+  JsonObject row{{"name", site.name}, {"subnet", site_subnet(site)},          {"nat", nat_name(site.nat)},
+                 {"mtu", site.mtu},   {"no-fragments", site.drops_fragments}, {"no-udp", site.drops_udp}};
+  if (site.has_router()) row["address"] = router_public_address(site);
   return row;
 }
 
@@ -30,11 +35,18 @@ std::string lab_state_line(const LabState& lab, const LabActivity& activity) {
   const std::string_view state = lab_phase(lab, step, activity);
   JsonArray nodes;
   if (state != "none")
-    for (const LabNode& node : lab.nodes()) nodes.emplace_back(node_row(node));
+    for (const LabNode& node : lab.nodes()) nodes.emplace_back(node_row(lab, node));
+  JsonArray sites;
+  for (const LabSite& site : lab.sites()) sites.emplace_back(site_row(site));
   // The start time of the first node's init process distinguishes this lab from earlier ones of that name.
   const std::string id = nodes.empty() ? "" : std::to_string(lab.nodes()[0].init_start_time);
-  JsonObject line{{"available", true},      {"id", id},     {"name", lab.name()},
-                  {"state", state},         {"step", step}, {"nodes", std::move(nodes)},
+  JsonObject line{{"available", true},
+                  {"id", id},
+                  {"name", lab.name()},
+                  {"state", state},
+                  {"step", step},
+                  {"nodes", std::move(nodes)},
+                  {"sites", std::move(sites)},
                   {"error", activity.error}};
   if (!activity.image.empty())
     line["image"] = JsonObject{{"name", activity.image}, {"here", activity.is_image_loaded}};
