@@ -1,15 +1,19 @@
 // A mock of the /lab routes of `panal ui`, with a shell that understands the tour's commands.
 import type { WebSocket } from 'ws';
-import type { LabState, LabNode } from '../src/lab/lab';
+import { type LabNode, type LabSite, type LabState, type SiteOptions, defaultSite, lanSite } from '../src/lab/lab';
 import type { NodeRow, ServiceRow } from '../src/state/rows';
 import { handleRequest, stream } from './routes';
 import { World } from './world';
 
 const bootMs = 150;
+const builtInSites: LabSite[] = [
+  { ...defaultSite, name: lanSite, nat: 'none', subnet: '10.88.0.0/24' },
+  { ...defaultSite, name: 'public', nat: 'none', subnet: '203.0.113.0/24' },
+];
 
 export class MockLab {
   private world = new World('laboratorio', false);
-  private readonly state: LabState = { available: true, id: '', name: 'lab', state: 'none', step: '', nodes: [], error: '' };
+  private readonly state: LabState = { available: true, id: '', name: 'lab', state: 'none', step: '', nodes: [], sites: builtInSites, error: '' };
   /** Uploaded files, keyed by "MACHINE/NAME". */
   readonly files = new Map<string, string>();
   private readonly listeners = new Set<() => void>();
@@ -28,7 +32,7 @@ export class MockLab {
 
   private addMachine(manager: boolean): LabNode {
     const number = this.state.nodes.length + 1;
-    const created = { name: `node${number}`, address: `10.88.0.${number}`, manager, power: false, network: true };
+    const created = { name: `node${number}`, address: `10.88.0.${number}`, site: lanSite, manager, power: false, network: true };
     this.state.nodes = [...this.state.nodes, created];
     setTimeout(() => {
       created.power = true;
@@ -37,15 +41,29 @@ export class MockLab {
     return created;
   }
 
-  private up(managers: number, workers: number): void {
+  private up(managers: number, workers: number, placements: string[]): void {
     this.world = new World('laboratorio', false);
-    Object.assign(this.state, { id: String(Date.now()), state: 'starting', step: 'nodes', nodes: [] });
+    Object.assign(this.state, { id: String(Date.now()), state: 'starting', step: 'nodes', nodes: [], sites: builtInSites });
     for (let i = 0; i < managers + workers; i += 1) this.addMachine(i < managers);
+    for (const [site = '', names = ''] of placements.map((placement) => placement.split('='))) {
+      if (!this.state.sites.some(({ name }) => name === site)) this.addSite({ ...defaultSite, name: site });
+      for (const machine of this.state.nodes) if (names.split(',').includes(machine.name)) this.move(machine, site);
+    }
     setTimeout(() => {
       for (const machine of this.state.nodes) this.join(machine, machine.manager ? 'manager' : 'worker');
       Object.assign(this.state, { state: 'up', step: '' });
       this.notify();
     }, bootMs * (managers + workers + 2));
+  }
+
+  private addSite(options: SiteOptions): void {
+    const number = this.state.sites.length - builtInSites.length + 1;
+    this.state.sites = [...this.state.sites, { ...options, subnet: `192.168.${number}.0/24`, address: `203.0.113.${100 + number}` }];
+  }
+
+  private move(machine: LabNode, site: string): void {
+    const subnet = this.state.sites.find(({ name }) => name === site)?.subnet ?? '';
+    Object.assign(machine, { site, address: subnet.replace('0/24', machine.name.replace('node', '')) });
   }
 
   /** Every import succeeds, except that of "missing". */
@@ -59,7 +77,7 @@ export class MockLab {
 
   /** `path` is relative to /lab. */
   handle(method: string, path: string, query: URLSearchParams, body: unknown): { status: number; body?: unknown } {
-    const request = (body ?? {}) as { managers?: number; workers?: number; on?: boolean; alone?: boolean; port?: number; image?: string };
+    const request = (body ?? {}) as { managers?: number; workers?: number; on?: boolean; alone?: boolean; port?: number; image?: string; site?: string; sites?: string[] };
     const [, name = '', rest = ''] = /^\/nodes\/(\w+)\/?(.*)$/.exec(path) ?? [];
     const machine = this.state.nodes.find((item) => item.name === name);
     if (rest === 'files') {
@@ -71,14 +89,18 @@ export class MockLab {
     if (path === '/engine/swarm') return { status: 200, body: { JoinTokens: { Worker: 'SWMTKN-1-mock' } } };
     if (path.startsWith('/engine/')) return handleRequest(this.world, method, path.slice('/engine'.length), query, body);
     if (path === '/ports') return { status: 200, body: { port: request.port } };
-    if (path === '/up') this.up(request.managers ?? 3, request.workers ?? 2);
+    if (path === '/up') this.up(request.managers ?? 3, request.workers ?? 2, request.sites ?? []);
     else if (path === '/down') Object.assign(this.state, { state: 'none', nodes: [] });
     else if (path === '/images') this.importImage(request.image ?? '');
+    else if (path === '/sites') this.addSite(body as SiteOptions);
+    else if (path.startsWith('/sites/')) this.state.sites = this.state.sites.filter((site) => path !== `/sites/${site.name}`);
     else if (path === '/nodes') {
       const created = this.addMachine(false);
+      this.move(created, request.site ?? lanSite);
       if (request.alone) created.alone = true;
       else this.join(created, 'worker');
     } else if (!machine) return { status: 404, body: { message: `no node ${name} in the playground` } };
+    else if (rest === 'site') this.move(machine, request.site ?? lanSite);
     else if (method === 'DELETE') {
       this.state.nodes = this.state.nodes.filter((item) => item !== machine);
       this.world.nodes.delete(`n-${name}`);

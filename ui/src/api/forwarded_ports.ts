@@ -6,8 +6,8 @@ import { ApiClient } from './client';
 /** Maps a published port to a port on 127.0.0.1. */
 export type ForwardedPorts = ReadonlyMap<number, number>;
 
-/** Every lab uses this subnet. */
-export const isLabAddress = (address: string): boolean => address.startsWith('10.88.0.');
+/** Every lab uses these subnets for its built-in sites. */
+export const isLabAddress = (address: string): boolean => ['10.88.0.', '203.0.113.'].some((prefix) => address.startsWith(prefix));
 
 /** With `isShown`, the ports are forwarded only if the lab is also the cluster in the Cluster tab. */
 export function useForwardedPorts(ports: readonly number[], isShown = false): ForwardedPorts {

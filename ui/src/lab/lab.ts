@@ -8,6 +8,7 @@ import { shellQuote } from '../text/shell_quote';
 export interface LabNode {
   name: string;
   address: string;
+  site: string;
   /** The role at creation. The cluster has the current role. */
   manager: boolean;
   power: boolean;
@@ -16,6 +17,26 @@ export interface LabNode {
   alone?: boolean;
   /** The machine is being added or removed. */
   unfinished?: boolean;
+}
+
+/** The arguments of `panal lab site add`. */
+export interface SiteOptions {
+  name: string;
+  nat: 'none' | 'plain' | 'random';
+  mtu: number;
+  'no-fragments': boolean;
+  'no-udp': boolean;
+}
+
+export const defaultSite: SiteOptions = { name: '', nat: 'plain', mtu: 1500, 'no-fragments': false, 'no-udp': false };
+
+/** The site at which machines start. */
+export const lanSite = 'lan';
+
+export interface LabSite extends SiteOptions {
+  subnet: string;
+  /** The public address of the site's router. The built-in sites have none. */
+  address?: string;
 }
 
 export interface LabState {
@@ -28,6 +49,7 @@ export interface LabState {
   state: 'none' | 'starting' | 'up' | 'stopping';
   step: string;
   nodes: LabNode[];
+  sites: LabSite[];
   /** The most recent image import. */
   image?: { name: string; here: boolean };
   error: string;
@@ -43,6 +65,18 @@ export const templates: readonly Template[] = [
   { managers: 5, workers: 0 },
   { managers: 1, workers: 2 },
 ];
+
+/** With 'nat', the swarm uses WireGuard, its managers are public, and its workers are behind one NAT. */
+export const networkLayouts = ['plain', 'wireguard', 'nat'] as const;
+export type NetworkLayout = (typeof networkLayouts)[number];
+
+/** Returns the values of `panal lab up --site` for the layout 'nat'. */
+function natPlacements({ managers, workers }: Template): string[] {
+  const names = Array.from({ length: managers + workers }, (_, i) => `node${i + 1}`);
+  return [`public=${names.slice(0, managers).join()}`, ...(workers ? [`home=${names.slice(managers).join()}`] : [])];
+}
+
+const joinArguments = (...args: (string | false | undefined)[]): string => args.filter(Boolean).join(' ');
 
 /** The default of `panal lab --name`. */
 const defaultName = 'lab';
@@ -70,8 +104,13 @@ export class Lab {
     this.feed.stop();
   }
 
-  up({ managers, workers }: Template): Promise<void> {
-    return this.runCommand(`up --managers ${managers} --workers ${workers}`, () => this.engine.post('/up', { managers, workers }));
+  up(template: Template, layout: NetworkLayout): Promise<void> {
+    const transport = layout === 'plain' ? undefined : 'wireguard';
+    const sites = layout === 'nat' ? natPlacements(template) : [];
+    const args = joinArguments(
+      `up --managers ${template.managers} --workers ${template.workers}`, transport && `--transport ${transport}`, ...sites.map((site) => `--site ${site}`),
+    );
+    return this.runCommand(args, () => this.engine.post('/up', { ...template, transport, sites }));
   }
 
   down(): Promise<void> {
@@ -79,8 +118,8 @@ export class Lab {
   }
 
   /** With `alone`, the new machine does not join the swarm. */
-  add(alone = false): Promise<void> {
-    return this.runCommand(alone ? 'add --alone' : 'add', () => this.engine.post('/nodes', { alone }));
+  add({ alone, site }: { alone?: boolean; site?: string } = {}): Promise<void> {
+    return this.runCommand(joinArguments('add', alone && '--alone', site && `--site ${site}`), () => this.engine.post('/nodes', { alone, site }));
   }
 
   remove(node: string): Promise<void> {
@@ -93,6 +132,22 @@ export class Lab {
 
   network(node: string, on: boolean): Promise<void> {
     return this.runCommand(`${on ? 'heal' : 'cut'} ${node}`, () => this.engine.post(`/nodes/${node}/network`, { on }));
+  }
+
+  addSite(site: SiteOptions): Promise<void> {
+    const args = joinArguments(
+      `site add ${shellQuote(site.name)}`, site.nat !== defaultSite.nat && `--nat ${site.nat}`, site.mtu !== defaultSite.mtu && `--mtu ${site.mtu}`,
+      site['no-fragments'] && '--no-fragments', site['no-udp'] && '--no-udp',
+    );
+    return this.runCommand(args, () => this.engine.post('/sites', site));
+  }
+
+  removeSite(site: string): Promise<void> {
+    return this.runCommand(`site rm ${site}`, () => this.engine.del(`/sites/${site}`));
+  }
+
+  move(node: string, site: string): Promise<void> {
+    return this.runCommand(`move ${node} ${site}`, () => this.engine.post(`/nodes/${node}/site`, { site }));
   }
 
   /** Makes an image available on every machine. */

@@ -2,15 +2,16 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { Command } from '../components/command';
 import { Workbench } from './workbench';
-import { Lab, type LabState, type Template, templates } from './lab';
+import { Lab, type LabState, type NetworkLayout, type Template, networkLayouts, templates } from './lab';
 import './lab.css';
-import { msg } from './messages';
+import { layoutOf, msg } from './messages';
 
 const describeTemplate = ({ managers, workers }: Template): string =>
   [msg('managers', { n: managers }), workers ? msg('workers', { n: workers }) : ''].filter(Boolean).join(', ');
 
 function StartScreen({ lab, error }: { lab: Lab; error: string }) {
   const [chosen, choose] = useState(0);
+  const [layout, setLayout] = useState<NetworkLayout>('plain');
   const template = templates[chosen] ?? templates[0];
   return (
     <section class="notice-page lab-start">
@@ -21,7 +22,12 @@ function StartScreen({ lab, error }: { lab: Lab; error: string }) {
           <button key={i} type="button" aria-pressed={i === chosen} onClick={() => choose(i)}>{describeTemplate(item)}</button>
         ))}
       </div>
-      <p><button type="button" class="button go" data-key="lab-up" onClick={() => template && void lab.up(template)}>{msg('begin')}</button></p>
+      <div class="choice" role="group" aria-label={msg('network')}>
+        {networkLayouts.map((item) => (
+          <button key={item} type="button" aria-pressed={item === layout} onClick={() => setLayout(item)}>{layoutOf(item)}</button>
+        ))}
+      </div>
+      <p><button type="button" class="button go" data-key="lab-up" onClick={() => template && void lab.up(template, layout)}>{msg('begin')}</button></p>
       {error && <p class="bad" role="alert">{error}</p>}
     </section>
   );

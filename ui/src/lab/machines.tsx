@@ -1,11 +1,13 @@
-// The lab's machines and their tasks, with buttons to select a terminal, cut the power and disconnect the network.
+// The lab's machines and their tasks, with buttons to select a terminal, cut the power, disconnect the network and
+// change the site.
 import { Honeycomb } from '../components/honeycomb';
 import { Icon } from '../components/icon';
 import { describeCard } from '../cluster/format';
 import { isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
-import type { Lab, LabNode } from './lab';
+import type { Lab, LabNode, LabSite } from './lab';
 import { msg } from './messages';
+import { SitePicker } from './sites';
 
 const perRow = 9;
 
@@ -41,11 +43,13 @@ interface Props {
   lab: Lab;
   cluster: Cluster;
   machines: readonly LabNode[];
+  /** The sites that a machine can move to, or null to hide that control. */
+  sites: readonly LabSite[] | null;
   chosen: string;
   choose: (name: string) => void;
 }
 
-export function Machines({ lab, cluster, machines, chosen, choose }: Props) {
+export function Machines({ lab, cluster, machines, sites, chosen, choose }: Props) {
   return (
     <ul class="machines">
       {machines.map((machine) => {
@@ -59,6 +63,7 @@ export function Machines({ lab, cluster, machines, chosen, choose }: Props) {
               <span class="head"><b class="cut">{name}</b><span class={`small ${isBad ? 'bad' : 'muted'}`}>{label}</span></span>
               <Tasks cluster={cluster} machine={machine} />
             </button>
+            {sites && <SitePicker lab={lab} sites={sites} machine={machine} />}
             <span class="powers">
               <button type="button" class="quiet" data-key={`plug-${name}`} disabled={unfinished} aria-label={`${powerLabel}: ${name}`} title={powerLabel} onClick={() => void lab.power(name, !power)}>
                 <Icon of="plug" /><span>{powerLabel}</span>

@@ -16,6 +16,7 @@ export const msg = defineMessages({
     'El laboratorio ejecuta varios nodos pequeños en esta computadora, sin acceso a redes externas. Un recorrido guiado te enseña a usar un swarm.',
   ],
   template: ['Nodes', 'Nodos'],
+  network: ['Network', 'Red'],
   managersAndWorkers: ['{managers}, {workers}', '{managers}, {workers}'],
   managers: ['{n} manager|{n} managers', '{n} manager|{n} managers'],
   workers: ['{n} worker|{n} workers', '{n} worker|{n} workers'],
@@ -68,6 +69,21 @@ export const msg = defineMessages({
   keepFile: ['Keep existing', 'Conservar el actual'],
   lastClick: ['Command for your last action', 'Comando de tu última acción'],
 
+  sites: ['Sites', 'Sitios'],
+  siteOf: ['Site of {node}', 'Sitio de {node}'],
+  siteName: ['Site name', 'Nombre del sitio'],
+  addSite: ['Add a site', 'Agregar un sitio'],
+  removeSite: ['Remove the site', 'Quitar el sitio'],
+  addHere: ['Add a node here', 'Agregar un nodo aquí'],
+  randomPorts: ['Random ports', 'Puertos aleatorios'],
+  noFragments: ['No fragments', 'Sin fragmentos'],
+  noUdp: ['No UDP', 'Sin UDP'],
+  noNat: ['no NAT', 'sin NAT'],
+  behindNat: ['NAT at {address}', 'NAT en {address}'],
+  behindRandomNat: ['NAT with random ports at {address}', 'NAT con puertos aleatorios en {address}'],
+  dropsFragments: ['drops fragments', 'descarta fragmentos'],
+  dropsUdp: ['drops UDP', 'descarta UDP'],
+
   tour: ['Tour', 'Recorrido'],
   step: ['Step {a} of {b}', 'Paso {a} de {b}'],
   runOn: ['Run on {node}', 'Ejecutar en {node}'],
@@ -82,6 +98,13 @@ export const msg = defineMessages({
   ],
   hears: ['Response from {address}:', 'Respuesta de {address}:'],
   hearsNothing: ['{address} is not responding.', '{address} no responde.'],
+});
+
+/** The names of the network layouts. */
+export const layoutOf = defineMessages({
+  plain: ['Local network', 'Red local'],
+  wireguard: ['WireGuard', 'WireGuard'],
+  nat: ['WireGuard and NAT', 'WireGuard y NAT'],
 });
 
 /** The titles of the steps. */

@@ -6,11 +6,12 @@ import { Icon } from '../components/icon';
 import { Cluster } from '../state/cluster';
 import { formatTaskCount } from '../state/rows';
 import { ImportImage } from './import_image';
-import type { Lab, LabState } from './lab';
+import { type Lab, type LabState, lanSite } from './lab';
 import { Machines } from './machines';
 import { ConfirmButton } from './confirm_button';
 import { Terminals, type TerminalInputs } from './terminals';
 import { msg } from './messages';
+import { Sites } from './sites';
 import { Tour } from './tour/tour';
 
 /**
@@ -67,6 +68,7 @@ function Running({ cluster }: { cluster: Cluster }) {
 export function Workbench({ lab, state }: { lab: Lab; state: LabState }) {
   const cluster = useCluster(state);
   const [chosen, choose] = useState('');
+  const [showsSites, setShowsSites] = useState(state.nodes.some((node) => node.site !== lanSite));
   const inputs = useRef<TerminalInputs>(new Map());
   const machine = state.nodes.find((node) => node.name === chosen) ?? state.nodes[0];
   const container = useRef<HTMLDivElement>(null);
@@ -84,11 +86,13 @@ export function Workbench({ lab, state }: { lab: Lab; state: LabState }) {
       <section class="workbench" aria-label={msg('machines')}>
         <div class="lab-tools">
           <button type="button" class="button" data-key="lab-add" onClick={() => void lab.add()}>{msg('add')}</button>
+          <button type="button" class="button" data-key="lab-sites" aria-expanded={showsSites} onClick={() => setShowsSites(!showsSites)}>{msg('sites')}</button>
           <ImportImage lab={lab} image={state.image} />
           <ConfirmButton label={msg('end')} prompt={msg('endSure')} onConfirm={() => void lab.down()} name="lab-down" />
           <Running cluster={cluster} />
         </div>
-        <Machines lab={lab} cluster={cluster} machines={state.nodes} chosen={machine?.name ?? ''} choose={choose} />
+        {showsSites && <Sites lab={lab} sites={state.sites} machines={state.nodes} />}
+        <Machines lab={lab} cluster={cluster} machines={state.nodes} sites={showsSites ? state.sites : null} chosen={machine?.name ?? ''} choose={choose} />
         <div class="terminals" ref={container}>
           {machine && <Terminals lab={lab} cluster={cluster} machines={state.nodes} machine={machine} inputs={inputs.current} />}
         </div>

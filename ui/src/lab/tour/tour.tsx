@@ -40,7 +40,7 @@ function TourActionView({ step, action, subject, join, lab, type }: { step: Step
     return (
       <li>
         <p>{text}</p>
-        <button type="button" class="button" data-key={`tour-${action.key}`} disabled={subject !== ''} onClick={() => void lab.add(true)}>{msg('add')}</button>
+        <button type="button" class="button" data-key={`tour-${action.key}`} disabled={subject !== ''} onClick={() => void lab.add({ alone: true })}>{msg('add')}</button>
       </li>
     );
   }
