@@ -52,6 +52,7 @@ struct NodeDescription {
   std::vector<std::string> routes = {};  // IPv4 subnets that the host routes to; default subnets avoid them
   bool has_battery = false;              // probably a laptop, which sleeps and moves
   DeviceOffer device_offer = {};
+  std::string variant = {};  // the newest one that the CPU supports, such as "v7"; empty: unknown
   bool operator==(const NodeDescription&) const = default;
 };
 
@@ -138,6 +139,9 @@ struct Placement {
   std::vector<std::string> constraints, spread;  // `spread` has entries like "node.labels.zone"
   uint64_t max_replicas = 0;
   std::vector<Platform> platforms;  // the platforms that the image supports; empty: unknown
+  // The image's platforms as the daemon has found them, such as "linux/arm/v7"; empty: unknown. Clients set
+  // `platforms` and cannot express variants. The API neither accepts nor returns this list.
+  std::vector<std::string> image_platforms = {};
   bool operator==(const Placement&) const = default;
 };
 

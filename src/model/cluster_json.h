@@ -179,6 +179,7 @@ void fields(A& a, Placement& p) {
   a.opt("Preferences", preferences);
   a.opt("MaxReplicas", p.max_replicas);
   a.opt("Platforms", p.platforms);
+  a.opt("ImagePlatforms", p.image_platforms);
   p.spread.clear();
   for (auto& s : preferences) p.spread.push_back(s.spread.descriptor);
 }
@@ -358,6 +359,7 @@ void fields(A& a, NodeDescription& d) {
   a.opt("Issuer", d.issuer_fingerprint);
   a.opt("Trusts", d.trusted_fingerprints);
   a.opt("Routes", d.routes);
+  a.opt("Variant", d.variant);
   a.opt("Battery", d.has_battery);
   if (A::kReading || d.device_offer != DeviceOffer{}) a("DeviceOffer", d.device_offer);
 }
