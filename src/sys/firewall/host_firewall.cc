@@ -73,6 +73,10 @@ void HostFirewall::set_vxlan_port(uint16_t port) {
   if (std::exchange(state_.vxlan_port, port) != port) declare();
 }
 
+void HostFirewall::set_tunnel_port(uint16_t port) {
+  if (std::exchange(state_.tunnel_port, port) != port) declare();
+}
+
 void HostFirewall::add_encrypted_port(uint16_t port) {
   if (add_once<int>(state_.encrypted_ports, port)) declare();
 }
@@ -154,7 +158,8 @@ FilterSpec HostFirewall::filter_spec(IpVersion version) const {
       .enabled = manages(version), .tcp_ports = tcp_ports_, .esp = !state_.encrypted_ports.empty()};
   spec.interfaces.insert(state_.interfaces.begin(), state_.interfaces.end());
   spec.interfaces.insert(state_.shared_bridges.begin(), state_.shared_bridges.end());
-  if (state_.vxlan_port != 0) spec.udp_ports.insert(static_cast<uint16_t>(state_.vxlan_port));
+  for (const int port : {state_.vxlan_port, state_.tunnel_port})
+    if (port != 0) spec.udp_ports.insert(static_cast<uint16_t>(port));
   for (const int port : state_.encrypted_ports) spec.udp_ports.insert(static_cast<uint16_t>(port));
   return spec;
 }

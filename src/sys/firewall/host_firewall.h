@@ -28,6 +28,7 @@ class HostFirewall {
   void remove_interface(const std::string& name);
   void set_tcp_ports(std::set<uint16_t> ports);
   void set_vxlan_port(uint16_t port);
+  void set_tunnel_port(uint16_t port);
   void add_encrypted_port(uint16_t port);
   void remove_encrypted_port(uint16_t port);
   void require_forwarding(IpVersion version);

@@ -17,6 +17,7 @@ void fields(A& a, StateFile& file) {
   a("Interfaces", file.state.interfaces);
   a("SharedBridges", file.state.shared_bridges);
   a("VXLANPort", file.state.vxlan_port);
+  a("TunnelPort", file.state.tunnel_port);
   a("EncryptedPorts", file.state.encrypted_ports);
   a("EnabledIPv4Forwarding", file.state.enabled_ipv4_forwarding);
   a("EnabledIPv6Forwarding", file.state.enabled_ipv6_forwarding);

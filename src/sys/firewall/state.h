@@ -13,6 +13,7 @@ struct FirewallState {
   std::vector<std::string> interfaces;      // created by Panal
   std::vector<std::string> shared_bridges;  // existing bridges that a network uses
   int vxlan_port = 0;                       // 0: none
+  int tunnel_port = 0;                      // 0: none
   std::vector<int> encrypted_ports;
   bool enabled_ipv4_forwarding = false;
   bool enabled_ipv6_forwarding = false;
