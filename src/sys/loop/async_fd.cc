@@ -307,10 +307,11 @@ static std::unexpected<Error> dial_error(int error, const std::string& name) {
               sys_error(error, "dial tcp", name).message);
 }
 
-Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout) {
+Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout, Fd socket) {
   socklen_t length = 0;
   CO_TRY(auto address, ip_address(host, port, length));
-  Fd fd(::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  Fd fd = socket ? std::move(socket)
+                 : Fd(::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) co_return fail(sys_error(errno, "socket"));
   const int one = 1;
   ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);

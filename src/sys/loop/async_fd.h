@@ -58,7 +58,9 @@ Result<Fd> listen_tcp(const std::string& host, uint16_t port);
 Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer);
 // Returns the IP addresses of a host name or address. It blocks.
 Result<std::vector<std::string>> resolve_host(const std::string& host);
-Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout);
+// `socket` may be a non-blocking TCP socket to connect, such as one from another namespace.
+Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout,
+                             Fd socket = {});
 // `type` is a socket type such as SOCK_STREAM. If the listener's backlog is full, the call fails with
 // kUnavailable if `type` has SOCK_NONBLOCK, and blocks otherwise.
 Result<Fd> connect_unix(const std::string& path, int type);

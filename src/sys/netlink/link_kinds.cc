@@ -72,6 +72,14 @@ Result<> add_vxlan(Rtnl& rtnl, const std::string& name, uint32_t vni, uint16_t p
   return rtnl.request(message.header, "create vxlan", name, {EEXIST});
 }
 
+Result<> add_wireguard(Rtnl& rtnl, const std::string& name) {
+  Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
+  message.body<ifinfomsg>();
+  mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());
+  put_kind(message, "wireguard", [] {});
+  return rtnl.request(message.header, "create WireGuard interface", name, {EEXIST});
+}
+
 Result<> add_dummy(Rtnl& rtnl, const std::string& name) {
   Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
   message.body<ifinfomsg>();

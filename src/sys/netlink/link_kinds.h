@@ -13,6 +13,8 @@ Result<> add_veth(Rtnl& rtnl, const std::string& name, const std::string& peer, 
 // With `proxy`, it responds to ARP requests from its neighbor table. `local` and `mac` may be empty.
 Result<> add_vxlan(Rtnl& rtnl, const std::string& name, uint32_t vni, uint16_t port, const std::string& local,
                    bool proxy, const std::string& mac);
+// Its UDP socket stays in this namespace even if the device is moved.
+Result<> add_wireguard(Rtnl& rtnl, const std::string& name);
 Result<> add_dummy(Rtnl& rtnl, const std::string& name);
 Result<> add_vlan(Rtnl& rtnl, const std::string& name, const std::string& parent, int id);
 // These create a subinterface of `parent` in the namespace of the descriptor `ns`. An `mtu` of 0 means the

@@ -4,9 +4,11 @@
 #include <linux/magic.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/socket.h>
 #include <sys/statfs.h>
 
 #include <cstdlib>
+#include <thread>
 
 namespace panal {
 
@@ -23,6 +25,24 @@ Result<NamespaceGuard> NamespaceGuard::enter(const std::string& path) {
 NamespaceGuard::~NamespaceGuard() {
   if (original_ && ::setns(original_.get(), CLONE_NEWNET) != 0)
     std::abort();  // A pool thread must not continue in the wrong namespace.
+}
+
+Result<Fd> open_in_namespace(const std::string& path, const std::function<Result<Fd>()>& open) {
+  const auto enter_and_open = [&]() -> Result<Fd> {
+    TRY(auto ns, NamespaceGuard::enter(path));
+    return open();
+  };
+  Result<Fd> socket;
+  std::thread([&] { socket = enter_and_open(); }).join();
+  return socket;
+}
+
+Result<Fd> socket_in_namespace(const std::string& path, int family, int type, int protocol) {
+  return open_in_namespace(path, [&]() -> Result<Fd> {
+    Fd socket(::socket(family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol));
+    if (!socket) return fail(sys_error(errno, "open a socket in", path));
+    return socket;
+  });
 }
 
 bool is_namespace(const std::string& path) {

@@ -1,6 +1,7 @@
 // Creates, enters and removes network namespaces, which are kept alive by a bind mount on a file, and sets
 // their sysctls. The calls block.
 #pragma once
+#include <functional>
 #include <string>
 
 #include "base/fd.h"
@@ -20,6 +21,12 @@ class NamespaceGuard {
   explicit NamespaceGuard(Fd original) : original_(std::move(original)) {}
   Fd original_;  // Invalid if there is nothing to restore.
 };
+
+// Calls `open` in a namespace and returns its socket, which stays there. The event loop may call this,
+// because a temporary thread enters the namespace.
+Result<Fd> open_in_namespace(const std::string& path, const std::function<Result<Fd>()>& open);
+// Like socket(2). The socket is non-blocking.
+Result<Fd> socket_in_namespace(const std::string& path, int family, int type, int protocol);
 
 // Returns whether a namespace is mounted on the file. After a reboot, only a plain file remains.
 bool is_namespace(const std::string& path);

@@ -20,8 +20,11 @@ using netlink::Message;
 using netlink::parse_address;
 using netlink::parse_mac;
 
-Result<Rtnl> Rtnl::open() {
-  mnl_socket* socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
+Result<Rtnl> Rtnl::open() { return open_protocol(NETLINK_ROUTE); }
+Result<Rtnl> Rtnl::open_generic() { return open_protocol(NETLINK_GENERIC); }
+
+Result<Rtnl> Rtnl::open_protocol(int protocol) {
+  mnl_socket* socket = mnl_socket_open2(protocol, SOCK_CLOEXEC);
   if (!socket) return fail(sys_error(errno, "netlink socket"));
   Rtnl out(socket);
   if (mnl_socket_bind(socket, 0, MNL_SOCKET_AUTOPID) < 0) return fail(sys_error(errno, "netlink bind"));
@@ -55,9 +58,12 @@ Result<> Rtnl::request(nlmsghdr* message, std::string_view what, const std::stri
 
 Result<> Rtnl::dump(nlmsghdr* message, std::function<void(const nlmsghdr*)> visit) {
   message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+  return query(message, "netlink dump", std::move(visit));
+}
+
+Result<> Rtnl::query(nlmsghdr* message, std::string_view what, std::function<void(const nlmsghdr*)> visit) {
   message->nlmsg_seq = ++sequence_;
-  if (mnl_socket_sendto(socket_, message, message->nlmsg_len) < 0)
-    return fail(sys_error(errno, "netlink dump"));
+  if (mnl_socket_sendto(socket_, message, message->nlmsg_len) < 0) return fail(sys_error(errno, what));
   std::vector<char> buffer(32768);
   const auto callback = [](const nlmsghdr* h, void* data) -> int {
     (*static_cast<std::function<void(const nlmsghdr*)>*>(data))(h);
@@ -65,11 +71,11 @@ Result<> Rtnl::dump(nlmsghdr* message, std::function<void(const nlmsghdr*)> visi
   };
   for (;;) {
     const ssize_t n = mnl_socket_recvfrom(socket_, buffer.data(), buffer.size());
-    if (n < 0) return fail(sys_error(errno, "netlink dump"));
+    if (n < 0) return fail(sys_error(errno, what));
     const int code = mnl_cb_run(buffer.data(), static_cast<size_t>(n), sequence_,
                                 mnl_socket_get_portid(socket_), callback, &visit);
     if (code == MNL_CB_STOP) return {};
-    if (code < 0) return fail(sys_error(errno, "netlink dump"));
+    if (code < 0) return fail(sys_error(errno, what));
   }
 }
 
@@ -156,6 +162,13 @@ Result<> Rtnl::disable_gso(const std::string& name) {
   return request(message.header, "disable segmentation offload on", name);
 }
 
+Result<> Rtnl::set_queue_length(const std::string& name, uint32_t packets) {
+  Message message(RTM_NEWLINK);
+  message.body<ifinfomsg>()->ifi_index = index(name);
+  mnl_attr_put_u32(message.header, IFLA_TXQLEN, packets);
+  return request(message.header, "set queue length of", name);
+}
+
 Result<> Rtnl::set_mac(const std::string& name, const std::string& mac) {
   Message message(RTM_NEWLINK);
   message.body<ifinfomsg>()->ifi_index = index(name);
@@ -189,11 +202,20 @@ Result<> Rtnl::set_hairpin(const std::string& name) {
   return set_port_flag(name, IFLA_BRPORT_MODE, "enable hairpin mode on");
 }
 
+static void read_vxlan_option(const nlattr* option, LinkInfo& link) {
+  const int type = mnl_attr_get_type(option);
+  if (type == IFLA_VXLAN_LOCAL) link.vxlan_local = address_text(option, AF_INET);
+  if (type == IFLA_VXLAN_LOCAL6) link.vxlan_local = address_text(option, AF_INET6);
+  if (type == IFLA_VXLAN_PORT) link.vxlan_port = ntohs(mnl_attr_get_u16(option));
+}
+
 static void read_link_info(const nlattr* info, LinkInfo& link) {
   bool is_bridge_port = false;
   each_nested(info, [&](const nlattr* a) {
     const int type = mnl_attr_get_type(a);
     if (type == IFLA_INFO_KIND) link.kind = mnl_attr_get_str(a);
+    if (type == IFLA_INFO_DATA && link.kind == "vxlan")
+      each_nested(a, [&](const nlattr* option) { read_vxlan_option(option, link); });
     if (type == IFLA_INFO_SLAVE_KIND) is_bridge_port = std::string_view(mnl_attr_get_str(a)) == "bridge";
     if (type != IFLA_INFO_SLAVE_DATA || !is_bridge_port) return;
     each_nested(a, [&](const nlattr* option) {
@@ -204,11 +226,14 @@ static void read_link_info(const nlattr* info, LinkInfo& link) {
 
 LinkInfo parse_link(const nlmsghdr* message) {
   LinkInfo out;
-  out.index = static_cast<uint32_t>(static_cast<const ifinfomsg*>(mnl_nlmsg_get_payload(message))->ifi_index);
+  const auto* body = static_cast<const ifinfomsg*>(mnl_nlmsg_get_payload(message));
+  out.index = static_cast<uint32_t>(body->ifi_index);
+  out.is_up = (body->ifi_flags & IFF_UP) != 0;
   each_attribute(message, sizeof(ifinfomsg), [&](const nlattr* a) {
     const int type = mnl_attr_get_type(a);
     if (type == IFLA_IFNAME) out.name = mnl_attr_get_str(a);
     if (type == IFLA_MASTER) out.master = mnl_attr_get_u32(a);
+    if (type == IFLA_MTU) out.mtu = static_cast<int>(mnl_attr_get_u32(a));
     if (type == IFLA_GROUP) out.group = mnl_attr_get_u32(a);
     if (type == IFLA_LINKINFO) read_link_info(a, out);
   });
@@ -318,6 +343,10 @@ static Result<> fill_route(Rtnl& rtnl, Message& message, const Route& route) {
   if (!route.via.empty()) {
     TRY(const Address via, parse_address(route.via));
     mnl_attr_put(message.header, RTA_GATEWAY, via.size(), via.bytes.data());
+  }
+  if (!route.source.empty()) {
+    TRY(const Address source, parse_address(route.source));
+    mnl_attr_put(message.header, RTA_PREFSRC, source.size(), source.bytes.data());
   }
   if (!route.device.empty())
     mnl_attr_put_u32(message.header, RTA_OIF, static_cast<uint32_t>(rtnl.index(route.device)));

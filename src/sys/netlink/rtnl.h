@@ -24,7 +24,8 @@ struct Route {
   // 254 is the main routing table.
   uint32_t table = 254, metric = 0;
   bool onlink = false, unreachable = false, link_scope = false;
-  uint32_t mtu = 0;  // 0 for the MTU of the device.
+  std::string source = {};  // The source address of local packets; empty to let the kernel choose.
+  uint32_t mtu = 0;         // 0 for the MTU of the device.
 };
 
 // Routes packets from `source` (CIDR) that have `mark` by `table`. An empty source or a mark of 0 matches all
@@ -39,6 +40,11 @@ struct LinkInfo {
   std::string kind;  // Such as "bridge" or "macvlan"; empty for hardware.
   uint32_t index = 0, master = 0, group = 0;
   bool is_isolated = false;  // As a bridge port.
+  bool is_up = false;
+  int mtu = 0;
+  // Of a VXLAN device.
+  std::string vxlan_local;
+  uint16_t vxlan_port = 0;
 };
 // Reads an RTM_NEWLINK or RTM_DELLINK message.
 LinkInfo parse_link(const nlmsghdr* message);
@@ -46,6 +52,8 @@ LinkInfo parse_link(const nlmsghdr* message);
 class Rtnl {
  public:
   static Result<Rtnl> open();
+  // Opens a generic netlink socket, which supports only request(), query() and dump().
+  static Result<Rtnl> open_generic();
   Rtnl(Rtnl&& other) noexcept;
   ~Rtnl();
 
@@ -65,6 +73,7 @@ class Rtnl {
   Result<> set_mtu(const std::string& name, int mtu);
   // Makes the kernel segment offloaded batches of packets before it sends them through the interface.
   Result<> disable_gso(const std::string& name);
+  Result<> set_queue_length(const std::string& name, uint32_t packets);
   Result<> set_mac(const std::string& name, const std::string& mac);
   Result<> set_isolated(const std::string& name);
   // Lets frames leave through the bridge port on which they arrived.
@@ -89,11 +98,14 @@ class Rtnl {
   // Sends a request and waits for its acknowledgment. `what` and `object` describe it in an error.
   Result<> request(nlmsghdr* message, std::string_view what, const std::string& object,
                    std::initializer_list<int> ignored_errors = {});
+  // Sends a request and calls `visit` for each response.
+  Result<> query(nlmsghdr* message, std::string_view what, std::function<void(const nlmsghdr*)> visit);
   // Sends a dump request and calls `visit` for each response.
   Result<> dump(nlmsghdr* message, std::function<void(const nlmsghdr*)> visit);
 
  private:
   explicit Rtnl(mnl_socket* socket) : socket_(socket) {}
+  static Result<Rtnl> open_protocol(int protocol);
   Result<> set_port_flag(const std::string& name, uint16_t flag, std::string_view what);
 
   mnl_socket* socket_ = nullptr;
