@@ -68,6 +68,19 @@ void Agent::restart_session() {
   if (stream_) stream_->cancel();
 }
 
+void Agent::set_addresses(std::string address, std::string data_address, std::string error) {
+  deps_.address = std::move(address);
+  deps_.data_address = std::move(data_address);
+  address_error_ = std::move(error);
+  restart_session();
+  retry_now();
+}
+
+void Agent::retry_now() {
+  retry_now_ = true;
+  wake_.notify(deps_.loop);
+}
+
 // ---- Finding the leader
 
 Task<void> Agent::run() {
@@ -75,6 +88,7 @@ Task<void> Agent::run() {
   while (!stopping_) {
     co_await try_managers();
     if (stopping_) break;
+    if (retry_now_) backoff_ = kMinReconnectBackoff;
     (void)co_await wake_.wait(deps_.loop, backoff_);
     backoff_ = std::min<Duration>(backoff_ * 2, kMaxReconnectBackoff);
   }
@@ -88,13 +102,14 @@ bool Agent::has_failed_recently(const std::string& address) const {
 // Tries each manager once, and returns early when one names the leader. A call to a machine that is off takes
 // seconds, so the managers that have failed recently come last.
 Task<void> Agent::try_managers() {
+  retry_now_ = false;
   auto addresses = deps_.managers();
   std::ranges::stable_partition(addresses, [this](const std::string& a) { return !has_failed_recently(a); });
   if (!leader_hint_.empty()) addresses.insert(addresses.begin(), std::exchange(leader_hint_, {}));
 
   bool any_responded = false;
   for (const auto& address : addresses) {
-    if (stopping_) co_return;
+    if (stopping_ || retry_now_) co_return;
     // A manager that has responded will know the leader as soon as there is one.
     if (any_responded && has_failed_recently(address)) continue;
 
@@ -151,6 +166,7 @@ AgentMessage Agent::make_hello() const {
   hello.description = deps_.describe ? deps_.describe() : deps_.executor.describe();
   hello.address = deps_.address;
   hello.data_address = deps_.data_address;
+  hello.address_error = address_error_;
   std::tie(hello.manager_address, hello.raft_id) = deps_.manager_identity();
   return hello;
 }

@@ -43,6 +43,10 @@ class Agent {
 
   // Starts a new session in order to send a new node description.
   void restart_session();
+  // Reports new addresses in a new session. A non-empty `error` makes the leader mark the node as down.
+  void set_addresses(std::string address, std::string data_address, std::string error);
+  // Ends the current round of connection attempts, because a manager has a new address.
+  void retry_now();
   // Returns true once the current session has delivered assignments.
   bool is_connected() const { return connected_; }
   const std::string& last_error() const { return last_error_; }
@@ -71,11 +75,13 @@ class Agent {
   std::string leader_hint_;                    // From the last redirect.
   std::map<std::string, MonoTime> failed_at_;  // By manager address.
   Duration backoff_{};
+  bool retry_now_ = false;
   std::string last_error_;
 
   // The session.
   RpcStream* stream_ = nullptr;
   bool connected_ = false;
+  std::string address_error_;
   uint64_t description_version_ = 0;                    // Counts the calls of restart_session().
   std::map<std::string, TaskStatus> pending_statuses_;  // Not sent yet, by task.
   uint64_t applied_index_ = 0;

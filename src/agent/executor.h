@@ -27,6 +27,8 @@ class Executor {
   virtual NodeDescription describe() = 0;
   // Sets the node's ID, and the address and port of its overlay network traffic. It also undoes interrupt().
   virtual void set_node(std::string, std::string, uint16_t) {}
+  // Changes the address of the overlay network traffic. It takes effect with the next apply_tables().
+  virtual void set_data_address(std::string) {}
   // Makes every call that waits return, because the agent is stopping. The containers keep running.
   virtual void interrupt() {}
   // Prepares to leave the swarm. When this returns, other nodes send no new connections to the local tasks.
@@ -70,6 +72,7 @@ class Executor {
 
   LeaderCall call_leader;                        // Set by the node while it is in a swarm.
   std::function<void()> on_attachments_changed;  // Set by the worker while it runs.
+  std::function<void()> on_description_changed;  // Set by the agent while it runs.
 };
 
 }  // namespace panal

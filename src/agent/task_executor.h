@@ -24,6 +24,7 @@ class TaskExecutor final : public Executor {
 
   NodeDescription describe() override;
   void set_node(std::string node_id, std::string address, uint16_t port) override;
+  void set_data_address(std::string address) override { tables_.data_address = std::move(address); }
   void interrupt() override;
   Task<void> withdraw() override { return reachability_.withdraw(); }
   Task<void> leave() override;

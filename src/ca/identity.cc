@@ -1,5 +1,9 @@
 #include "ca/identity.h"
 
+#include <algorithm>
+#include <array>
+#include <utility>
+
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -10,6 +14,22 @@
 namespace panal {
 
 static constexpr size_t kMaxIdentityFileBytes = 16 << 20;
+
+// In the order of AddressSource::Kind.
+static constexpr std::array<std::string_view, 6> kSourceKindNames = {"",         "detected", "interface",
+                                                                     "hostname", "literal",  "external"};
+
+// A kind from a newer release is read as kUnknown.
+template <class A>
+void fields(A& a, AddressSource& source) {
+  std::string kind(kSourceKindNames[std::to_underlying(source.kind)]);
+  a.opt("Kind", kind);
+  a.opt("Name", source.name);
+  const auto found = std::ranges::find(kSourceKindNames, kind);
+  source.kind = found == kSourceKindNames.end()
+                    ? AddressSource::Kind::kUnknown
+                    : static_cast<AddressSource::Kind>(found - kSourceKindNames.begin());
+}
 
 template <class A>
 void fields(A& a, Membership& m) {
@@ -23,6 +43,11 @@ void fields(A& a, Membership& m) {
   a.opt("Port", m.port);
   a.opt("DataAddress", m.data_address);
   a.opt("DataPort", m.data_port);
+  a("AddressSource", m.sources.advertise);
+  a("DataAddressSource", m.sources.data_path);
+  a("ListenSource", m.sources.listen);
+  a.opt("HasMoved", m.has_moved);
+  a.opt("JoinHosts", m.join_hosts);
 }
 
 std::string Membership::manager_address() const { return HostPort{address, port}.text(); }

@@ -11,6 +11,7 @@
 #include "io/durable_files.h"
 #include "io/rpc/transport.h"
 #include "io/vault.h"
+#include "model/address_source.h"
 #include "model/cluster.h"
 #include "model/swarm_ports.h"
 
@@ -27,6 +28,10 @@ struct Membership {
   std::string data_address;         // For overlay traffic. Defaults to `address`.
   uint16_t data_port = kDataPort;
   std::vector<std::pair<std::string, std::string>> managers;  // Node IDs and addresses.
+  AddressSources sources = {};
+  bool has_moved = false;  // `address` has changed, so a node that was off may know only an earlier one.
+  // The host names and ports through which the node joined. They may lead to a manager that has moved.
+  std::vector<std::string> join_hosts = {};
 
   std::string manager_address() const;
 };

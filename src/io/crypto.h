@@ -43,6 +43,12 @@ class Crypto {
   // Validates a user-supplied CA and returns it in the form of create_ca(). `key` is empty for an external
   // CA. The error explains why a CA cannot sign for a swarm.
   virtual Result<KeyPair> parse_ca(const std::string& certificate, const std::string& key) = 0;
+
+  // Returns the signature of `message` with a node's private key, as raw bytes.
+  virtual Result<std::string> sign_message(const std::string& key, const std::string& message) = 0;
+  // Returns whether the certificate's key has signed `message`. It does not verify the certificate.
+  virtual bool verify_message(const std::string& certificate, const std::string& message,
+                              const std::string& signature) = 0;
 };
 
 }  // namespace panal

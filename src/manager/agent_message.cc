@@ -48,6 +48,7 @@ void fields(A& a, AgentMessage& m) {
     a("ManagerAddress", m.manager_address);
     a("RaftID", m.raft_id);
     a.opt("DataAddress", m.data_address);
+    a.opt("AddressError", m.address_error);
   }
   // These two keys differ from the field names, and are fixed by the wire format.
   a.opt("RunsOn", m.containers_keep_running);

@@ -46,6 +46,7 @@ struct AgentMessage {
   bool containers_keep_running = false;  // In the final message: only the daemon is stopping.
   bool supports_scaling = false;         // In the hello: the agent follows the heartbeat scale.
   std::vector<std::pair<std::string, TaskUsage>> usage = {};  // For autoscaled tasks.
+  std::string address_error = {};  // In the hello: why other nodes cannot reach this one.
 };
 std::string encode(const AgentMessage& message);
 Result<AgentMessage> decode_agent_message(const std::string& bytes);

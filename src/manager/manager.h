@@ -49,6 +49,10 @@ class Manager final : private RaftNode::Listener {
   bool is_voter() const;
   // Returns the addresses of the other Raft members.
   std::vector<std::string> other_addresses() const;
+  // See RaftNode for these three.
+  void set_address(std::string address) { raft_.set_address(std::move(address)); }
+  void learn_address(raft::Id id, const std::string& address) { raft_.learn_address(id, address); }
+  const std::string* reported_address(raft::Id id) const { return raft_.reported_address(id); }
   // Returns why a manager cannot write its Raft log. Empty if it can, or if it has not responded recently.
   std::string log_error(raft::Id id) const { return raft_.log_error(id); }
   // Explains to the user why writes are failing.
@@ -62,6 +66,8 @@ class Manager final : private RaftNode::Listener {
   }
   // Records that the node has left the swarm and runs no more tasks. Leader only.
   void mark_node_left(const std::string& node_id) { dispatcher_.on_node_left(node_id); }
+  // The state of the nodes' sessions. It is meaningful only on the leader.
+  NodeMonitor& node_monitor() { return nodes_; }
 
  private:
   void on_progress() override { leader_loop_.on_raft_progress(); }

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "swarm/assignments.h"
 #include "swarm/orchestrator/service_update.h"
 
 namespace panal {
 
 static constexpr Duration kTimeoutScanInterval = 1s;
+static constexpr size_t kMaxAddressErrorBytes = 512;
 
 // ---- Events
 
@@ -24,7 +26,8 @@ void NodeMonitor::end_term() {
 }
 
 void NodeMonitor::on_connected(const std::string& node_id, AgentMessage hello, MonoTime now) {
-  connections_[node_id] = {.last_heartbeat = now};
+  connections_[node_id] = {.last_heartbeat = now,
+                           .address_error = to_utf8(hello.address_error.substr(0, kMaxAddressErrorBytes))};
   pending_.dirty_nodes.insert(node_id);
   pending_.hellos[node_id] = std::move(hello);
   restarting_.erase(node_id);
@@ -55,6 +58,13 @@ void NodeMonitor::on_left(const std::string& node_id) {
 void NodeMonitor::restore(const Pending& earlier) {
   pending_.dirty_nodes.insert(earlier.dirty_nodes.begin(), earlier.dirty_nodes.end());
   pending_.hellos.insert(earlier.hellos.begin(), earlier.hellos.end());
+}
+
+std::vector<std::string> NodeMonitor::disconnected_nodes() const {
+  std::vector<std::string> ids;
+  ids.reserve(disconnected_since_.size());
+  for (const auto& [id, since] : disconnected_since_) ids.push_back(id);
+  return ids;
 }
 
 // ---- Timeouts
@@ -131,8 +141,9 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
 void NodeMonitor::update_connected(Node& node) {
   const std::string& id = node.meta.id;
   disconnected_since_.erase(id);
-  node.state = NodeState::kReady;
-  node.message.clear();
+  // A node without its address has a session, but other nodes cannot reach its tasks.
+  node.message = connections_.at(id).address_error;
+  node.state = node.message.empty() ? NodeState::kReady : NodeState::kDown;
   if (!restarting_.contains(id)) node.restart_grace_until = {};
 
   const auto entry = pending_.hellos.extract(id);

@@ -33,6 +33,8 @@ class NodeMonitor {
   // Starts the grace period in which no node is marked down. The leader also calls it after a stall.
   void begin_term(MonoTime now);
   void end_term();
+  // Starts the grace period again, because the nodes cannot know where the leader is.
+  void restart_grace(MonoTime now) { term_start_ = now; }
 
   void on_connected(const std::string& node_id, AgentMessage hello, MonoTime now);
   void on_heartbeat(const std::string& node_id, MonoTime now);
@@ -51,6 +53,8 @@ class NodeMonitor {
   const Pending& pending() const { return pending_; }
   void restore(const Pending& earlier);
 
+  // Returns the IDs of the nodes that have no live session, in order.
+  std::vector<std::string> disconnected_nodes() const;
   // Returns the factor by which the heartbeat interval is stretched for the current number of sessions.
   uint32_t heartbeat_scale() const;
   // Returns the time until the next disconnected node may be marked down, or `limit` if that is shorter.
@@ -60,6 +64,7 @@ class NodeMonitor {
   struct Connection {
     MonoTime last_heartbeat;
     uint32_t heartbeat_scale = 1;
+    std::string address_error = {};  // From the hello.
   };
 
   std::set<std::string> take_nodes_to_check(MonoTime now);

@@ -109,13 +109,35 @@ bool RaftMembership::has_manager_node(raft::Id id) const {
   return std::ranges::any_of(store.indexes.nodes_by_raft_id(std::to_string(id)), is_manager);
 }
 
+// Returns the member's new address if it has moved, and otherwise null. The member and its node must agree on
+// it, and no other member may report it too, or the leader would move it back and forth.
+const std::string* RaftMembership::new_address_of(const raft::Server& server) const {
+  const std::string* address = raft_.reported_address(server.id);
+  if (!address || *address == server.address) return nullptr;
+
+  const Store& store = raft_.store();
+  const auto is_at_address = [&](const std::string& id) {
+    return store.node(id)->manager_address == *address;
+  };
+  const auto reports_it_too = [&](const raft::Server& other) {
+    const std::string* reported = raft_.reported_address(other.id);
+    return other.id != server.id && reported && *reported == *address;
+  };
+  const bool is_confirmed =
+      std::ranges::any_of(store.indexes.nodes_by_raft_id(std::to_string(server.id)), is_at_address);
+  return is_confirmed && std::ranges::none_of(raft_.replica().configuration(), reports_it_too) ? address
+                                                                                               : nullptr;
+}
+
 // Returns the first change that is due: removing a member without a manager node, promoting a standby that
-// has caught up, or adding a ready manager as a standby.
+// has caught up, recording a member's new address, or adding a ready manager as a standby.
 std::optional<RaftMembership::MemberChange> RaftMembership::next_change() const {
   for (const raft::Server& server : raft_.replica().configuration()) {
     const bool is_obsolete = server.id != raft_.id() && !has_manager_node(server.id);
     if (is_obsolete && can_remove_member(raft_.member_health(), server.id)) return MemberChange{server, true};
     if (raft_.is_promotable(server)) return MemberChange{{server.id, server.address, raft::Role::kVoter}};
+    if (const std::string* address = new_address_of(server))
+      return MemberChange{{server.id, *address, server.role}};
   }
 
   const Store& store = raft_.store();

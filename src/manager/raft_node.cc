@@ -36,11 +36,7 @@ RaftNode::RaftNode(Deps deps, Listener& listener)
       peers_(deps_.loop, deps_.transport),
       replica_(
           std::move(deps_.core), deps_.id, *deps_.disk, *this,
-          [this](raft::Message message) {
-            const raft::Index match_index = replica_.match_index(message.to).value_or(0);
-            peers_.send(std::move(message), match_index);
-          },
-          deps_.retention),
+          [this](raft::Message message) { send(std::move(message)); }, deps_.retention),
       snapshots_(deps_.loop, deps_.transport, replica_) {
   replica_.on_progress = [this] { on_replica_event(); };
   replica_.on_snapshot_offer = [this](std::shared_ptr<raft::SnapshotDownload> download) {
@@ -54,6 +50,7 @@ Result<> RaftNode::start(RaftStartMode mode) {
   TRYV(mode == RaftStartMode::kForceNew ? replica_.start_alone(now_ms(), deps_.address)
                                         : replica_.start(now_ms(), bootstrap));
 
+  deps_.transport.set_local_address(deps_.address);
   deps_.transport.serve(kRaftMethod, {"manager"}, [this](Peer peer, std::string bytes) {
     return on_messages(std::move(peer), std::move(bytes));
   });
@@ -74,9 +71,18 @@ Task<void> RaftNode::join() {
   co_await deps_.transport.stop_serving(kRaftMethod);
   co_await snapshots_.join();
   co_await peers_.join();
+  deps_.transport.set_local_address("");
 }
 
 // ---- Driving the replica
+
+void RaftNode::send(raft::Message message) {
+  if (std::string address = preferred_address(message.to); !address.empty())
+    message.address = std::move(address);
+  message.sender_address = deps_.address;
+  const raft::Index match_index = replica_.match_index(message.to).value_or(0);
+  peers_.send(std::move(message), match_index);
+}
 
 void RaftNode::schedule_tick() {
   if (stopping_) return;
@@ -101,11 +107,18 @@ void RaftNode::on_replica_event() {
 
 Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
   CO_TRY(auto messages, raft::decode_batch(bytes));
+  if (std::exchange(timeouts_, peers_.timeouts()) != peers_.timeouts())
+    replica_.set_timeouts(timeouts_.election_ms, timeouts_.heartbeat_ms);
+
   for (raft::Message& message : messages) {
     if (message.to != deps_.id) continue;
     peers_.record_contact(message.from);
-    const raft::Server* sender = find_member(message.from);
-    message.address = sender ? sender->address : deps_.address_of(peer);
+    if (!message.sender_address.empty()) learn_address(message.from, message.sender_address);
+    message.address = preferred_address(message.from);
+    if (message.address.empty()) {
+      const raft::Server* sender = find_member(message.from);
+      message.address = sender ? sender->address : deps_.address_of(peer);
+    }
     replica_.receive(now_ms(), message);
     schedule_tick();
   }
@@ -167,9 +180,34 @@ static const Node* find_node_by_raft_id(const Store& store, raft::Id id) {
   return nodes.empty() ? nullptr : store.node(*nodes.begin());
 }
 
+void RaftNode::set_address(std::string address) {
+  deps_.address = std::move(address);
+  deps_.transport.set_local_address(deps_.address);
+}
+
+void RaftNode::learn_address(raft::Id id, const std::string& address) {
+  if (id == deps_.id) return;
+  addresses_.learn(id, address, deps_.loop.now());
+  if (const auto& download = replica_.download(); download && download->from == id)
+    download->address = preferred_address(id);
+}
+
+const std::string* RaftNode::reported_address(raft::Id id) const {
+  return id == deps_.id ? &deps_.address : addresses_.find(id, deps_.loop.now());
+}
+
+// Returns the address that overrides the configuration, or an empty string.
+std::string RaftNode::preferred_address(raft::Id id) const {
+  if (id == 0) return "";
+  if (std::string address = deps_.tunnel_address_of(id); !address.empty()) return address;
+  const std::string* reported = reported_address(id);
+  return reported ? *reported : "";
+}
+
 // A manager that is still catching up may know its leader only from the messages that it has received.
 std::string RaftNode::leader_address() const {
   const raft::Id leader = replica_.leader_id();
+  if (std::string address = preferred_address(leader); !address.empty()) return address;
   if (const Node* node = find_node_by_raft_id(store_, leader)) return node->manager_address;
   if (const raft::Server* server = find_member(leader); server && leader != 0) return server->address;
   return peers_.address(leader);

@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "manager/quorum.h"
+#include "manager/raft_address_book.h"
 #include "manager/raft_peers.h"
 #include "manager/snapshot_transfer.h"
 #include "store/store.h"
@@ -32,6 +33,8 @@ class RaftNode final : public raft::StateMachine {
     raft::Retention retention{};
     // Returns the address of a manager that is not in the Raft configuration yet.
     std::function<std::string(const Peer&)> address_of;
+    // Returns a member's address inside the tunnel, or an empty string while Raft does not use the tunnel.
+    std::function<std::string(raft::Id)> tunnel_address_of = [](raft::Id) { return std::string(); };
   };
 
   class Listener {
@@ -72,6 +75,12 @@ class RaftNode final : public raft::StateMachine {
   // Returns false if this manager is still the leader after a short wait.
   Task<bool> transfer_leadership(raft::Id successor);
 
+  // Changes this manager's address, which the other members learn from its next message.
+  void set_address(std::string address);
+  // Sends to a member at this address for a while, whatever the configuration says.
+  void learn_address(raft::Id id, const std::string& address);
+  // Returns the address that this manager or another member has recently reported for itself, or null.
+  const std::string* reported_address(raft::Id id) const;
   // Returns an empty string if the leader is unknown.
   std::string leader_address() const;
   // Returns the member in the committed configuration, or null.
@@ -102,6 +111,8 @@ class RaftNode final : public raft::StateMachine {
   };
 
   uint64_t now_ms() const { return static_cast<uint64_t>(deps_.loop.now().time_since_epoch() / 1ms); }
+  std::string preferred_address(raft::Id id) const;
+  void send(raft::Message message);
   void schedule_tick();
   void on_replica_event();
   Task<Result<std::string>> on_messages(Peer peer, std::string bytes);
@@ -109,7 +120,9 @@ class RaftNode final : public raft::StateMachine {
   Deps deps_;
   Listener& listener_;
   Store store_;
+  RaftAddressBook addresses_;
   RaftPeers peers_;
+  RaftTimeouts timeouts_;  // Those that the replica uses.
   raft::Replica replica_;  // Refers to the disk and the store, so it is declared after them.
   SnapshotTransfer snapshots_;
   Event changed_;

@@ -1,5 +1,6 @@
 #include "manager/raft_peers.h"
 
+#include "base/host_port.h"
 #include "base/text.h"
 #include "raft/codec.h"
 
@@ -26,8 +27,12 @@ bool RaftPeers::Outbox::can_send() const {
 void RaftPeers::send(raft::Message message, raft::Index match_index) {
   const raft::Id to = message.to;
   Outbox& box = outboxes_[to];
-  if (!message.address.empty()) box.address = message.address;
   if (stopping_) return;
+  if (!message.address.empty() && message.address != box.address) {
+    const auto previous = parse_host_port(std::exchange(box.address, message.address), 0);
+    // Calls to the previous address would occupy the outbox until they time out.
+    if (previous && !box.can_send()) scope_.spawn(abort_calls(previous->host));
+  }
 
   if (box.large_batch_in_flight && box.calls_in_flight < kMaxCallsInFlight &&
       can_bypass_queue(message, match_index)) {
@@ -41,6 +46,12 @@ void RaftPeers::send(raft::Message message, raft::Index match_index) {
   if (!box.can_send() || box.flush_scheduled) return;
   box.flush_scheduled = true;
   scope_.spawn(flush(to));
+}
+
+// Closing a connection resumes its callers, which must not happen inside an event of the replica.
+Task<void> RaftPeers::abort_calls(std::string ip) {
+  co_await loop_.yield();
+  transport_.disconnect(ip);
 }
 
 // Sends a heartbeat in a call of its own, so that it does not wait behind a large batch.
@@ -63,7 +74,9 @@ Task<void> RaftPeers::flush(raft::Id to) {
     box.large_batch_in_flight |= is_large;
     ++box.calls_in_flight;
 
+    const MonoTime start_time = loop_.now();
     const auto response = co_await transport_.call(box.address, kRaftMethod, batch, kRaftCallTimeout);
+    if (response && !is_large) timing_.record_round_trip(to, loop_.now() - start_time, loop_.now());
     box.log_error = response ? response->substr(0, kMaxLogErrorBytes) : "";
     if (!response) {
       box.messages.clear();

@@ -1,5 +1,6 @@
-// Sends Raft messages to the other managers, and remembers when each was last seen and whether it can write
-// its log. Delivery is best effort: if a call fails, the queued messages are dropped and Raft repeats them.
+// Sends Raft messages to the other managers, and remembers when each was last seen, how far away it is and
+// whether it can write its log. Delivery is best effort: if a call fails, the queued messages are dropped and
+// Raft repeats them.
 //
 // The messages of one event form a batch, and several batches can be in flight. A large batch is sent alone,
 // because later batches would overtake it and be rejected. Only heartbeats bypass it, so that a slow link
@@ -9,7 +10,7 @@
 
 #include "io/loop.h"
 #include "io/rpc/transport.h"
-#include "raft/core.h"
+#include "manager/raft_timing.h"
 
 namespace panal {
 
@@ -34,6 +35,7 @@ class RaftPeers {
   std::string log_error(raft::Id id) const;
   // Returns the address of the last message to the peer, or an empty string.
   std::string address(raft::Id id) const;
+  RaftTimeouts timeouts() const { return timing_.timeouts(); }
 
  private:
   struct Outbox {
@@ -48,12 +50,14 @@ class RaftPeers {
   };
 
   Task<void> flush(raft::Id to);
+  Task<void> abort_calls(std::string ip);
   Task<void> send_out_of_band(raft::Message message);
 
   Loop& loop_;
   Transport& transport_;
   std::map<raft::Id, Outbox> outboxes_;  // Never erased, so references stay valid across a suspension.
   std::map<raft::Id, MonoTime> last_seen_;
+  RaftTiming timing_;
   bool stopping_ = false;
   Scope scope_;
 };

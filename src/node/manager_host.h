@@ -6,10 +6,6 @@
 
 namespace panal {
 
-// The Raft election timeout and heartbeat interval.
-constexpr uint32_t kElectionMs = 700;
-constexpr uint32_t kHeartbeatMs = 40;
-
 // Returns the error for every swarm request while autolock waits for the unlock key.
 Error swarm_locked_error();
 

@@ -48,6 +48,7 @@ std::string encode_batch(const std::vector<Message>& messages) {
     out->set_commit(m.commit);
     out->set_rejected(m.rejected);
     out->set_last_index(m.last_index);
+    out->set_sender_address(m.sender_address);
     out->set_granted(m.granted);
     out->set_pre_vote(m.pre_vote);
     out->set_disrupt(m.disrupt);
@@ -69,6 +70,7 @@ Result<std::vector<Message>> decode_batch(const std::string& bytes) {
     m.type = static_cast<MessageType>(in.type());
     m.from = in.from();
     m.to = in.to();
+    m.sender_address = in.sender_address();
     m.term = in.term();
     m.prev_index = in.prev_index();
     m.prev_term = in.prev_term();

@@ -72,6 +72,7 @@ struct Message {
   bool granted = false, pre_vote = false, disrupt = false;
   Snapshot snapshot;            // For kInstall.
   bool supports_chunks = true;  // False if the sender runs 0.3.0 or older.
+  std::string sender_address;   // The sender's current address. Empty if it runs 0.6.2 or older.
 };
 
 struct Effects {
@@ -107,6 +108,7 @@ class Core {
                                   Effects& out) = 0;
   virtual Result<> snapshot_installed(uint64_t now_ms, const Snapshot& snapshot, Effects& out) = 0;
   virtual Result<> transfer(uint64_t now_ms, Id to, Effects& out) = 0;
+  virtual void set_timeouts(uint32_t election_ms, uint32_t heartbeat_ms) = 0;
 
   virtual State state() const = 0;
   virtual Term term() const = 0;

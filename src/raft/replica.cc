@@ -389,6 +389,11 @@ void Replica::change(uint64_t now_ms, Server server, bool remove, Done done) {
     if (*it == server) return done(Index{0});
     *it = server;
   }
+  // The core also requires unique addresses. A member whose address now belongs to another one has moved, so
+  // it gets a placeholder until its new address is known.
+  for (Server& other : next)
+    if (!remove && other.id != server.id && other.address == server.address)
+      other.address = "moved-" + std::to_string(other.id);
   submit(now_ms, EntryType::kChange, core_->encode(next), std::move(done));
 }
 

@@ -54,12 +54,15 @@ class Replica {
 
   using Done = std::function<void(Result<Index>)>;
   void propose(uint64_t now_ms, std::string command, Done done);
-  // Adds one server as a standby, promotes it, or removes it.
+  // Adds one server as a standby, promotes it, changes its address, or removes it.
   // If the configuration needs no change, `done` receives the index 0.
   void change(uint64_t now_ms, Server server, bool remove, Done done);
   // Calls `done` once every previously acknowledged write is applied here.
   void barrier(uint64_t now_ms, Done done);
   void transfer(uint64_t now_ms, Id to);
+  void set_timeouts(uint32_t election_ms, uint32_t heartbeat_ms) {
+    core_->set_timeouts(election_ms, heartbeat_ms);
+  }
 
   bool is_leader() const { return !failed_ && !deferred_ && core_->state() == State::kLeader; }
   // Returns true if this replica is the leader and has applied all entries of earlier terms. Only then may

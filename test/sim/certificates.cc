@@ -110,6 +110,20 @@ Result<KeyPair> SimCrypto::parse_ca(const std::string& certificate, const std::s
   return KeyPair{certificate, key};
 }
 
+static std::string signature_of(const std::string& key_id, const std::string& message) {
+  return key_id + " " + std::to_string(std::hash<std::string>{}(message));
+}
+
+Result<std::string> SimCrypto::sign_message(const std::string& key, const std::string& message) {
+  return signature_of(key_of(key), message);
+}
+
+bool SimCrypto::verify_message(const std::string& certificate, const std::string& message,
+                               const std::string& signature) {
+  const auto signer = SimCertificate::read(certificate);
+  return signer && signature == signature_of(signer->key, message);
+}
+
 Result<> check_certificate(const SimCertificate& presented, const SimCertificate& own,
                            const std::vector<SimCertificate>& trusted_cas, WallTime now,
                            bool accept_expired) {

@@ -31,6 +31,9 @@ class SimCrypto final : public Crypto {
   Result<std::string> find_issuer(const std::string& certificate, const std::string& trusted_cas) override;
   Result<IssuerInfo> issuer_info(const std::string& certificate) override;
   Result<KeyPair> parse_ca(const std::string& certificate, const std::string& key) override;
+  Result<std::string> sign_message(const std::string& key, const std::string& message) override;
+  bool verify_message(const std::string& certificate, const std::string& message,
+                      const std::string& signature) override;
 
  private:
   Entropy& entropy_;

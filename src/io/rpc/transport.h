@@ -86,6 +86,12 @@ class Transport {
   virtual void recheck_peers() = 0;
   virtual Result<> listen(const std::string& address, uint16_t port) = 0;
   virtual void stop_listening() = 0;
+  // Sets the address and port of this node's manager, or clears it. Calls to it do not use the network, so
+  // they succeed even if the host no longer has that address.
+  virtual void set_local_address(const std::string& address) { (void)address; }
+  // Closes all connections that have this IP address at either end, and fails the dials to it. Call it when
+  // this node or a peer has lost the address, because TCP takes ten seconds to notice that.
+  virtual void disconnect(const std::string& ip) { (void)ip; }
 };
 
 }  // namespace panal

@@ -111,6 +111,9 @@ class LibraftCore final : public Core {
     out_ = &out;
     return check(praft_transfer(raft_, now, to));
   }
+  void set_timeouts(uint32_t election_ms, uint32_t heartbeat_ms) override {
+    praft_set_timeouts(raft_, election_ms, heartbeat_ms);
+  }
 
   State state() const override { return static_cast<State>(praft_state(raft_)); }
   Term term() const override { return praft_term(raft_); }

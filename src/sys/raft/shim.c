@@ -22,8 +22,7 @@ struct praft* praft_new(uint64_t id, const char* address, unsigned seed, unsigne
     return NULL;
   }
   raft_seed(&p->raft, seed); /* First, because the setters draw random numbers. */
-  raft_set_election_timeout(&p->raft, election_ms);
-  raft_set_heartbeat_timeout(&p->raft, heartbeat_ms);
+  praft_set_timeouts(p, election_ms, heartbeat_ms);
   raft_set_pre_vote(&p->raft, true);
   raft_set_max_inflight_entries(&p->raft, 1024);
   return p;
@@ -33,6 +32,11 @@ void praft_free(struct praft* p) {
   if (!p) return;
   raft_close(&p->raft, NULL);
   free(p);
+}
+
+void praft_set_timeouts(struct praft* p, unsigned election_ms, unsigned heartbeat_ms) {
+  raft_set_election_timeout(&p->raft, election_ms);
+  raft_set_heartbeat_timeout(&p->raft, heartbeat_ms);
 }
 
 /* One allocation holds the data of all entries, because libraft frees or returns a batch as a whole. */

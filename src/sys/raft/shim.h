@@ -47,6 +47,7 @@ struct praft_sink {
 struct praft* praft_new(uint64_t id, const char* address, unsigned seed, unsigned election_ms,
                         unsigned heartbeat_ms, struct praft_sink sink);
 void praft_free(struct praft* p);
+void praft_set_timeouts(struct praft* p, unsigned election_ms, unsigned heartbeat_ms);
 
 /* These return 0 or one of libraft's error codes. */
 int praft_start(struct praft* p, uint64_t now, uint64_t term, uint64_t vote,

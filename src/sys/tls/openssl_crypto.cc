@@ -23,6 +23,7 @@ using Bio = std::unique_ptr<BIO, Free<BIO, BIO_free_all>>;
 using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY, EVP_PKEY_free>>;
 using Cert = std::unique_ptr<X509, Free<X509, X509_free>>;
 using Request = std::unique_ptr<X509_REQ, Free<X509_REQ, X509_REQ_free>>;
+using DigestContext = std::unique_ptr<EVP_MD_CTX, Free<EVP_MD_CTX, EVP_MD_CTX_free>>;
 
 std::unexpected<Error> openssl_error(const char* what) {
   char text[256] = "unknown error";
@@ -35,6 +36,9 @@ std::string text_of(BIO* bio) {
   char* data = nullptr;
   const long size = BIO_get_mem_data(bio, &data);
   return {data, static_cast<size_t>(size)};
+}
+const unsigned char* bytes_of(const std::string& text) {
+  return reinterpret_cast<const unsigned char*>(text.data());
 }
 Bio memory_bio(const std::string& text) {
   return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
@@ -205,6 +209,34 @@ class OpensslCrypto final : public Crypto {
     }
     ERR_clear_error();
     return fail(Code::kInvalid, "the node's certificate was not issued by any of the swarm's CAs");
+  }
+
+  Result<std::string> sign_message(const std::string& key_pem, const std::string& message) override {
+    const Key key(PEM_read_bio_PrivateKey(memory_bio(key_pem).get(), nullptr, nullptr, nullptr));
+    const DigestContext context(EVP_MD_CTX_new());
+    if (!key || !context) return openssl_error("sign message");
+
+    std::string signature(static_cast<size_t>(EVP_PKEY_get_size(key.get())), '\0');
+    size_t size = signature.size();
+    if (EVP_DigestSignInit(context.get(), nullptr, digest_for(key.get()), nullptr, key.get()) != 1 ||
+        EVP_DigestSign(context.get(), reinterpret_cast<unsigned char*>(signature.data()), &size,
+                       bytes_of(message), message.size()) != 1)
+      return openssl_error("sign message");
+    signature.resize(size);
+    return signature;
+  }
+
+  bool verify_message(const std::string& certificate, const std::string& message,
+                      const std::string& signature) override {
+    const Cert cert = read_certificate(certificate);
+    EVP_PKEY* key = cert ? X509_get0_pubkey(cert.get()) : nullptr;
+    const DigestContext context(EVP_MD_CTX_new());
+    const bool is_valid = key && context &&
+                          EVP_DigestVerifyInit(context.get(), nullptr, digest_for(key), nullptr, key) == 1 &&
+                          EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(),
+                                           bytes_of(message), message.size()) == 1;
+    ERR_clear_error();
+    return is_valid;
   }
 
   Result<IssuerInfo> issuer_info(const std::string& certificate) override {
