@@ -53,6 +53,8 @@ class Executor {
   virtual std::map<std::string, std::string> task_containers() = 0;
   // Returns kNotStarted for an unknown container.
   virtual Stage stage(const std::string& container_id) = 0;
+  // Returns true while another task's container holds an exclusive device that this container needs.
+  virtual bool is_waiting_for_devices(const std::string&) { return false; }
   // Returns the container's ports that are published in host mode.
   virtual std::vector<PortConfig> host_ports(const std::string&) { return {}; }
   // Returns true if the container also listens on its published ports over IPv6.

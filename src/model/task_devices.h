@@ -1,6 +1,6 @@
 // Host devices in a swarm: what a service requests, what a node offers, and what the scheduler assigns to a
 // task. The Docker Engine API has no fields for these, so clients request devices with service labels (see
-// swarm/spec/device_labels.h).
+// model/device_labels.h).
 #pragma once
 #include <string>
 #include <vector>
@@ -44,9 +44,10 @@ struct NamedDevice {
   auto operator<=>(const NamedDevice&) const = default;
 };
 
-// The devices that are present on a node and that its daemon settings allow services to use.
+// What a node's daemon settings allow services to use.
 struct DeviceOffer {
-  std::vector<NamedDevice> devices;  // sorted by name
+  std::vector<std::string> patterns;  // the allowed paths and CDI names, with wildcards
+  std::vector<NamedDevice> devices;   // the allowed devices that are present, sorted by name
   std::vector<std::string> cgroup_rules;
   bool privileged = false;
   bool operator==(const DeviceOffer&) const = default;

@@ -27,6 +27,7 @@ void fields(A& a, NamedDevice& d) {
 }
 template <class A>
 void fields(A& a, DeviceOffer& o) {
+  a.opt("Allowed", o.patterns);
   a.opt("Devices", o.devices);
   a.opt("CgroupRules", o.cgroup_rules);
   a.opt("Privileged", o.privileged);
