@@ -39,8 +39,6 @@ struct JoinRequest {
   std::string secret, csr, availability;
   std::string certificate;  // Replaces the secret when a node renews an expired certificate.
   std::string version;      // Panal's version; empty up to 0.4.0.
-  // The node's WireGuard key, or else why it has none. Only a swarm with that transport reads them.
-  std::string public_key, tunnel_error;
 };
 template <class A>
 void fields(A& a, JoinRequest& j) {
@@ -49,8 +47,6 @@ void fields(A& a, JoinRequest& j) {
   a("Availability", j.availability);
   a.opt("Certificate", j.certificate);
   a.opt("Version", j.version);
-  a.opt("PublicKey", j.public_key);
-  a.opt("TunnelError", j.tunnel_error);
 }
 
 struct JoinResponse {
@@ -59,6 +55,7 @@ struct JoinResponse {
   uint16_t data_port = kDataPort;
   NodeRole role = NodeRole::kWorker;
   std::vector<std::pair<std::string, std::string>> managers;
+  bool has_tunnel = false;  // The node must open the WireGuard tunnel to complete its join.
 };
 template <class A>
 void fields(A& a, JoinResponse& j) {
@@ -69,6 +66,7 @@ void fields(A& a, JoinResponse& j) {
   a("Role", j.role);
   a.opt("Address", j.address);
   a.opt("DataPathPort", j.data_port);
+  a.opt("Tunnel", j.has_tunnel);
   manager_list(a, "Managers", j.managers);
 }
 

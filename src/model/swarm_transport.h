@@ -21,7 +21,7 @@ enum class TransportPhase {
   kCheckingTunnel,  // Nodes check their paths in the tunnel. A failure returns to kPlain.
   kEnteringTunnel,  // Nodes move their traffic into the tunnel.
   kWireGuard,
-  kCheckingPlain,  // Nodes check their paths outside the tunnel. A failure returns to kWireGuard.
+  kCheckingPlain,  // Nodes check their paths outside the tunnel. A failure returns to kEnteringTunnel.
   kLeavingTunnel,  // Nodes move their traffic out of the tunnel, which stays open for the slower ones.
 };
 std::string_view name_of(TransportPhase);
@@ -52,9 +52,8 @@ struct NodeTransport {
   // WireGuard keys in base64. A node announces `next_public_key` before it starts to use that key, so that
   // its peers accept both.
   std::string public_key = {}, next_public_key = {};
-  // The last generation of a switch that the node has carried out, and the result.
-  uint64_t generation = 0;
-  std::string error = {};                           // why the node cannot take part
+  uint64_t generation = 0;  // of the last phase of a switch that the node has carried out
+  std::string error = {};   // why the node cannot open the tunnel
   std::vector<std::string> unreachable_nodes = {};  // IDs of the nodes that failed its path check
   // IDs of the managers to which the node has no direct path. It starts to report them only when the relay is
   // among them.

@@ -19,6 +19,7 @@ struct MeshNodeInfo {
   std::string address, mesh_address, data_address;
   uint32_t mesh_index = 0;
   NodeTransport transport;  // only the keys
+  uint64_t raft_id = 0;     // only with a key; it leads a restarted manager to the others' tunnel addresses
   std::string hostname, release;
   bool is_down = false;
 
@@ -43,6 +44,7 @@ struct MeshNodeInfo {
     n.data_address = std::move(data_address);
     n.mesh_index = mesh_index;
     n.transport = std::move(transport);
+    n.raft_id = raft_id;
     n.description.hostname = std::move(hostname);
     n.description.engine_version = std::move(release);
     if (is_down) n.state = NodeState::kDown;
@@ -61,6 +63,7 @@ void fields(A& a, MeshNodeInfo& n) {
   a.opt("MeshAddress", n.mesh_address);
   a.opt("DataAddress", n.data_address);
   a.opt("Transport", n.transport);
+  a.opt("RaftID", n.raft_id);
   a.opt("Hostname", n.hostname);
   a.opt("Release", n.release);
   a.opt("Down", n.is_down);
