@@ -34,6 +34,7 @@ void fields(A& a, MultiPlatformImage& i) {
   a.opt("RepoDigests", i.repo_digests);
   a("Variants", i.variants);
   a.opt("Attestations", i.attestations);
+  a.opt("LastPulled", i.last_pulled);
   time_field(a, "TaggedAt", i.tagged_at);
   a.opt("FromPeer", i.from_peer);
 }

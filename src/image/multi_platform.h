@@ -32,6 +32,8 @@ struct MultiPlatformImage {
   std::vector<std::string> tags, repo_digests;  // as in Image
   std::vector<ImageVariant> variants;           // in the order of the index; never empty
   std::vector<ImageAttestation> attestations;
+  // The `digest` of the variant that a user pulled or loaded last. Inspection describes it by default.
+  std::string last_pulled;
   WallTime tagged_at;
   bool from_peer = false;  // see Image::from_peer
 

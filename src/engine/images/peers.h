@@ -61,6 +61,8 @@ class ImagePeers {
   // Searches this node first, unless the scope is kWorkers. An image for another platform is returned only if
   // no node has a compatible one.
   Task<Result<Location>> find(std::string reference, PeerScope scope);
+  // Asks one node. It describes the variant for this machine, or another one if it lacks that.
+  Task<Result<Location>> ask_peer(std::string address, std::string reference);
   // Returns a warning if the image was found by tag on a worker only, or else "". Anyone with access to that
   // worker controls what runs under the tag.
   std::string warning_for(const std::string& reference) const;
@@ -71,7 +73,6 @@ class ImagePeers {
   Task<Result<std::string>> fetch(ImageRef ref, Location found, std::shared_ptr<CancelToken> cancel);
   Result<> verify_digest(const ImageRef& ref, const Location& found) const;
   void record_worker_warning(const std::string& reference, const Location& found);
-  Task<Result<Location>> ask_peer(std::string address, std::string reference);
   Task<Result<std::string>> add_fetched(ImageRef ref, Location found);
   Task<Result<std::string>> on_find(Peer peer, std::string request);
   Task<Result<std::string>> on_find_variant(Peer peer, std::string request);
