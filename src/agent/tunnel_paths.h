@@ -1,9 +1,8 @@
 // Configures the peers of the node's WireGuard device so that every node is reachable at its tunnel address,
 // directly or through a relay. It performs the I/O for wireguard::PathSelector, which makes the decisions.
-// The caller opens and closes the tunnel; this class owns its peers, its forwarding and the filter of
-// encrypted networks. docs/internals/wireguard.md describes the protocol.
+// The caller opens and closes the tunnel; this class owns its peers and its forwarding.
+// docs/internals/wireguard.md describes the protocol.
 #pragma once
-#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -16,7 +15,8 @@ namespace panal {
 
 namespace wireguard {
 class PathSelector;
-}
+struct Destination;
+}  // namespace wireguard
 
 class TunnelPaths {
  public:
@@ -62,7 +62,33 @@ class TunnelPaths {
   Event& changed() { return changed_; }
 
  private:
+  Task<void> run();
+  Task<void> read_device();
+  Task<void> step();
+  Task<Result<>> update_forwarding();
+  Task<void> receive_messages();
+  Task<void> probe(wireguard::Destination destination);
+  void create_selector(const std::vector<TunnelPeerStatus>& device, const Endpoints& saved);
+  void apply_hints();
+  void request_step();
+
+  Loop& loop_;
+  Tunnel& tunnel_;
+  uint64_t random_seed_;
+  wireguard::Topology topology_;
+  std::vector<std::string> local_addresses_;
+  std::map<std::string, std::string> pending_hints_;  // For nodes that are not in the topology yet.
+
+  std::unique_ptr<wireguard::PathSelector> selector_;  // Null unless started.
+  std::unique_ptr<DatagramSocket> socket_;
+  std::optional<TunnelForwarding> forwarding_;  // What the tunnel was last set to.
+  bool is_running_ = false;
+  bool has_events_ = false;          // The selector has received events since its last step.
+  bool is_device_in_doubt_ = false;  // An update has failed, so the device must be read again.
+  size_t waiter_count_ = 0;          // The running calls of wait_for_peer().
+  Event wakeup_;
   Event changed_;
+  Scope scope_;
 };
 
 }  // namespace panal

@@ -19,6 +19,8 @@ struct Member {
   std::string public_key;
   std::string address;  // The advertised IP address, without a port. It may be empty or private.
   bool is_manager = false;
+  // The key to which the node is about to switch, or empty. Peers accept it from its first handshake on.
+  std::string next_public_key;
   bool operator==(const Member&) const = default;
 };
 

@@ -1,0 +1,112 @@
+#include "network/wireguard/endpoint_search.h"
+
+#include <algorithm>
+
+#include "network/tunnel_address.h"
+
+namespace panal::wireguard {
+
+// An attempt in round N lasts N times as long, so slow links get their turn in a later round.
+static constexpr Duration kFirstAttemptDuration = 1s;
+
+// Returns true for an address in 2000::/3, which needs no NAT.
+static bool is_global_ipv6(const IpAddress& address) { return address.ipv6 && address.value >> 125 == 1; }
+
+std::vector<IpSubnet> usable_addresses(const std::vector<std::string>& addresses) {
+  static const IpSubnet kUnusable[] = {*parse_subnet("127.0.0.0/8"), *parse_subnet("::1/128"),
+                                       *parse_subnet("fe80::/10")};
+  std::vector<IpSubnet> result;
+  for (const std::string& text : addresses) {
+    const auto subnet = parse_subnet(text);
+    if (subnet &&
+        std::ranges::none_of(kUnusable, [&](const IpSubnet& s) { return s.contains(subnet->base); }))
+      result.push_back(*subnet);
+  }
+  // An offer holds only the first few, and a host can have many temporary IPv6 addresses.
+  std::ranges::stable_partition(result, [](const IpSubnet& subnet) { return !subnet.base.ipv6; });
+  return result;
+}
+
+void EndpointSearch::set_hint(const Endpoint& endpoint) {
+  if (std::exchange(hint_, endpoint) != endpoint) speed_up();
+}
+
+void EndpointSearch::set_advertised(std::optional<Endpoint> endpoint) {
+  if (std::exchange(advertised_, endpoint) != endpoint) speed_up();
+}
+
+void EndpointSearch::set_peer_addresses(const std::vector<IpAddress>& addresses) {
+  if (std::exchange(peer_addresses_, addresses) != addresses) speed_up();
+}
+
+void EndpointSearch::set_observed(NodeIndex manager, const Endpoint& endpoint) {
+  const auto it = observed_.find(manager);
+  if (it != observed_.end() && it->second == endpoint) return;
+  // The peer has moved, so the other managers' reports are outdated. They report again with the next message.
+  if (it != observed_.end()) observed_.clear();
+  observed_[manager] = endpoint;
+  speed_up();
+}
+
+std::vector<Endpoint> EndpointSearch::candidates(const std::vector<IpSubnet>& local) const {
+  std::vector<Endpoint> result;
+  const auto add = [&](const std::optional<Endpoint>& endpoint) {
+    if (!endpoint || std::ranges::count(result, *endpoint) > 0) return;
+    // A peer at another site can have the same private address as this host.
+    if (endpoint->port == kTunnelPort && std::ranges::count(local, endpoint->address, &IpSubnet::base) > 0)
+      return;
+    result.push_back(*endpoint);
+  };
+
+  add(hint_);
+  add(last_working_);
+  for (const IpAddress& address : peer_addresses_)
+    if (std::ranges::any_of(local, [&](const IpSubnet& subnet) { return subnet.contains(address); }))
+      add(Endpoint{address, kTunnelPort});
+  add(advertised_);
+  for (const auto& [manager, endpoint] : observed_) add(endpoint);
+  if (std::ranges::any_of(local, is_global_ipv6, &IpSubnet::base))
+    for (const IpAddress& address : peer_addresses_)
+      if (is_global_ipv6(address)) add(Endpoint{address, kTunnelPort});
+  return result;
+}
+
+void EndpointSearch::restart() {
+  tried_.clear();
+  earliest_attempt_ = kImmediately;
+  speed_up();
+}
+
+void EndpointSearch::speed_up() {
+  round_ = 1;
+  next_attempt_ = std::min(next_attempt_, earliest_attempt_);
+}
+
+void EndpointSearch::extend_attempt(MonoTime now) {
+  earliest_attempt_ = now + kFirstAttemptDuration;
+  next_attempt_ = std::max(next_attempt_, earliest_attempt_);
+}
+
+std::optional<Endpoint> EndpointSearch::poll(MonoTime now, const std::vector<IpSubnet>& local,
+                                             Duration max_duration, Jitter& jitter) {
+  if (now < next_attempt_) return std::nullopt;
+  const std::vector<Endpoint> all = candidates(local);
+  if (all.empty()) {
+    next_attempt_ = kNever;
+    return std::nullopt;
+  }
+
+  auto next =
+      std::ranges::find_if(all, [&](const Endpoint& e) { return std::ranges::count(tried_, e) == 0; });
+  if (next == all.end()) {
+    tried_.clear();
+    if (kFirstAttemptDuration * round_ < max_duration) ++round_;
+    next = all.begin();
+  }
+  tried_.push_back(*next);
+  earliest_attempt_ = now + jitter.around(kFirstAttemptDuration / 2);
+  next_attempt_ = now + jitter.around(std::min(kFirstAttemptDuration * round_, max_duration));
+  return *next;
+}
+
+}  // namespace panal::wireguard

@@ -1,0 +1,67 @@
+// Tracks whether one address responds to probes, and when the next probe is due. An address is down after
+// three seconds without a response. Probes are counted as well as seconds, so that a stalled daemon does not
+// blame the network. Pure.
+#pragma once
+#include "base/time.h"
+
+namespace panal::wireguard {
+
+// The due time of something that should happen at once, and of something that is not scheduled.
+constexpr MonoTime kImmediately = MonoTime::min();
+constexpr MonoTime kNever = MonoTime::max();
+
+class Liveness {
+ public:
+  static constexpr Duration kTimeout = 3s;
+
+  // True if the address responds or is assumed to. A new address is neither up nor down.
+  bool is_up() const { return state_ == State::kUp || state_ == State::kAssumedUp; }
+  bool is_confirmed() const { return state_ == State::kUp; }
+  bool is_down() const { return state_ == State::kDown; }
+  std::optional<Duration> rtt() const { return is_confirmed() ? std::optional(rtt_) : std::nullopt; }
+
+  // Treats the address as up until probes show otherwise.
+  void assume_up() { state_ = State::kAssumedUp; }
+  // Call it when probing stops. The last verdict remains as an assumption.
+  void suspend() {
+    if (is_confirmed()) assume_up();
+    unanswered_count_ = 0;
+    probe_now();
+  }
+  void probe_now() { last_probe_.reset(); }
+
+  // `interval` applies unless a response is outstanding.
+  MonoTime next_probe(Duration interval) const {
+    if (!last_probe_) return kImmediately;
+    return *last_probe_ + (unanswered_count_ > 0 && !is_down() ? kRetryInterval : interval);
+  }
+
+  // Returns true if the caller must send a probe now.
+  bool poll(MonoTime now, Duration interval) {
+    if (now < next_probe(interval)) return false;
+    if (unanswered_count_ == 0) unanswered_since_ = now;
+    if (unanswered_count_ >= kMinUnanswered && now - unanswered_since_ >= kTimeout) state_ = State::kDown;
+    if (!is_down()) ++unanswered_count_;
+    last_probe_ = now;
+    return true;
+  }
+
+  void record_response(Duration rtt) {
+    state_ = State::kUp;
+    unanswered_count_ = 0;
+    rtt_ = rtt;
+  }
+
+ private:
+  enum class State { kUnknown, kAssumedUp, kUp, kDown };
+  static constexpr Duration kRetryInterval = 250ms;
+  static constexpr int kMinUnanswered = 6;
+
+  State state_ = State::kUnknown;
+  int unanswered_count_ = 0;
+  MonoTime unanswered_since_{};
+  std::optional<MonoTime> last_probe_;
+  Duration rtt_{};
+};
+
+}  // namespace panal::wireguard

@@ -1,0 +1,436 @@
+#include "network/wireguard/path_selector.h"
+
+#include <algorithm>
+
+#include "network/tunnel_address.h"
+
+namespace panal::wireguard {
+
+// The kernel's keepalives hold NAT mappings open while the daemon is stopped.
+static constexpr Duration kKeepaliveInterval = 5s;
+static constexpr Duration kSessionLifetime = 3min;  // WireGuard rejects older sessions.
+// A manager of a large swarm contacts its workers at this pace.
+static constexpr Duration kWakeSpacing = 1ms;
+// In a large swarm, all workers retransmit to a failed manager, so they must do it rarely.
+static constexpr Duration kSmallSwarmMaxBackoff = 5s;
+static constexpr Duration kLargeSwarmMaxBackoff = 30s;
+
+// The device can only be read as a whole, so the time between two reads grows with the number of peers.
+static constexpr Duration kMinReadInterval = 100ms;
+static constexpr Duration kReadIntervalPerPeer = 200us;
+static constexpr int kRoutineReadFactor = 200;  // Reads without a reason are this many times as rare.
+static constexpr size_t kMaxForwardedMessages = 1024;
+static constexpr Duration kKeyWatchDuration = 30s;
+
+PathSelector::PathSelector(const Topology& topology, const std::vector<TunnelPeerStatus>& device,
+                           const std::map<std::string, std::string>& saved_endpoints, uint64_t random_seed,
+                           MonoTime now)
+    : membership_(topology), jitter_(random_seed), device_read_at_(now), routine_read_at_(now) {
+  adopt(device, now);
+  reconcile_peers(now);
+  for (auto& [index, peer] : peers_) {
+    const auto saved = saved_endpoints.find(membership_.find(index)->id);
+    if (saved == saved_endpoints.end()) continue;
+    if (const auto endpoint = parse_endpoint(saved->second))
+      peer.session.search().set_last_working(*endpoint);
+  }
+  on_device_read(device, now);
+}
+
+// Creates the sessions for the device's peers with the carriers that they have, so that no path changes.
+void PathSelector::adopt(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
+  std::map<std::string_view, const TunnelPeerStatus*> by_key;
+  for (const TunnelPeerStatus& status : device) by_key[status.public_key] = &status;
+
+  std::map<NodeIndex, const TunnelPeerStatus*> adopted;
+  std::map<std::string, NodeIndex> owners;  // By allowed prefix.
+  for (const auto& [index, member] : membership_.peers()) {
+    auto found = by_key.find(member.next_public_key);
+    if (found == by_key.end() || found->second->allowed.empty()) found = by_key.find(member.public_key);
+    if (found == by_key.end()) continue;
+    adopted[index] = found->second;
+    for (const std::string& prefix : found->second->allowed) owners[prefix] = index;
+  }
+
+  const NodeIndex default_relay = owners[kTunnelSubnet];
+  if (membership_.is_other_manager(default_relay)) device_.set_default_relay(default_relay);
+  for (const auto& [index, status] : adopted) {
+    const NodeIndex owner = owners[tunnel_address(index) + "/32"];
+    const NodeIndex carrier = owner == kNoNode ? default_relay : owner;
+    const Member& member = *membership_.find(index);
+    PeerSession& session = add_peer(member, carrier).session;
+    peers_.at(index).public_key = status->public_key;
+    if (membership_.upkeep(member) == Upkeep::kWhileUsed) session.note_traffic(now);
+    if (carrier != kNoNode &&
+        adopted.at(carrier)->handshake_age.value_or(kSessionLifetime) < kSessionLifetime)
+      session.adopt();
+  }
+  wake_all(now);
+}
+
+PathSelector::Peer& PathSelector::add_peer(const Member& member, NodeIndex carrier) {
+  const uint64_t seed = uint64_t{jitter_.next()} << 32 | member.index;
+  Peer& peer = peers_
+                   .emplace(member.index,
+                            Peer{{membership_.self().index, member.index, carrier, seed}, member.public_key})
+                   .first->second;
+  peer.session.search().set_advertised(parse_endpoint(member.address));
+  configure_peer(member);
+  return peer;
+}
+
+void PathSelector::configure_peer(const Member& member) {
+  const std::string& key = peers_.at(member.index).public_key;
+  device_.set_peer(member.index, key, key == member.public_key ? member.next_public_key : "",
+                   membership_.upkeep(member) == Upkeep::kOnRequest ? 0s : kKeepaliveInterval);
+}
+
+void PathSelector::remove_peer(NodeIndex index) {
+  schedule_.erase({peers_.at(index).due, index});
+  peers_.erase(index);
+  device_.remove_peer(index);
+  actions_.has_status_changed = true;
+}
+
+void PathSelector::set_topology(const Topology& topology, MonoTime now) {
+  const Membership previous = std::exchange(membership_, Membership(topology));
+  const bool has_new_key = previous.self().public_key != membership_.self().public_key;
+  for (const auto& [index, before] : previous.peers()) {
+    const auto it = peers_.find(index);
+    if (it == peers_.end()) continue;
+    const Member* member = membership_.find(index);
+    if (!member || member->id != before.id) {
+      remove_peer(index);
+      continue;
+    }
+    if (has_new_key) it->second.session.on_key_change();
+    if (*member != before) update_member(before, *member, now);
+    if (membership_.upkeep(*member) != Upkeep::kOnRequest) schedule(index, now);
+  }
+  reconcile_peers(now);
+  if (has_new_key) wake_all(now);
+  actions_.has_status_changed = true;
+}
+
+void PathSelector::update_member(const Member& before, const Member& member, MonoTime now) {
+  Peer& peer = peers_.at(member.index);
+  if (peer.public_key != member.public_key && peer.public_key != member.next_public_key) {
+    peer.public_key = member.public_key;
+    peer.session.on_key_change();
+  }
+  if (!member.next_public_key.empty() && member.next_public_key != before.next_public_key)
+    watch_keys_until_ = now + kKeyWatchDuration;
+  peer.session.search().set_advertised(parse_endpoint(member.address));
+  peer.session.wake(now);
+  schedule(member.index, now);
+}
+
+void PathSelector::accept_next_keys(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
+  std::set<std::string_view> proven_keys;
+  for (const TunnelPeerStatus& status : device)
+    if (status.allowed.empty() && status.handshake_age) proven_keys.insert(status.public_key);
+  if (proven_keys.empty()) return;
+
+  for (auto& [index, peer] : peers_) {
+    const Member& member = *membership_.find(index);
+    if (!proven_keys.contains(member.next_public_key)) continue;
+    peer.public_key = member.next_public_key;
+    configure_peer(member);
+    peer.session.search().extend_attempt(now);
+    peer.session.wake(now);
+    schedule(index, now);
+  }
+}
+
+// Adds the sessions that the topology calls for, and moves all traffic away from nodes that are not managers.
+void PathSelector::reconcile_peers(MonoTime now) {
+  MonoTime due = now;
+  for (const auto& [index, member] : membership_.peers()) {
+    const Upkeep upkeep = membership_.upkeep(member);
+    if (upkeep == Upkeep::kWhileUsed && !peers_.contains(index)) continue;
+    if (!peers_.contains(index)) {
+      const MonoTime start = upkeep == Upkeep::kOnRequest ? due += kWakeSpacing : now;
+      add_peer(member, kNoNode).session.wake(start);
+      schedule(index, start);
+    }
+    configure_peer(member);
+  }
+
+  update_relays();
+  for (auto& [index, peer] : peers_) {
+    PeerSession& session = peer.session;
+    if (session.carrier() != index && !membership_.is_other_manager(session.carrier()))
+      session.set_carrier(first_carrier(*membership_.find(index)), now);
+    device_.set_carrier(index, session.carrier());
+  }
+}
+
+// Returns the carrier that both nodes use before they have exchanged offers.
+NodeIndex PathSelector::first_carrier(const Member& member) const {
+  const bool is_direct =
+      member.is_manager || membership_.self().is_manager || device_.default_relay() == kNoNode;
+  return is_direct ? member.index : device_.default_relay();
+}
+
+void PathSelector::update_relays() {
+  std::vector<NodeIndex> direct;
+  for (const NodeIndex manager : membership_.other_managers())
+    if (peers_.at(manager).session.is_direct()) direct.push_back(manager);
+  if (direct != direct_managers_) {
+    direct_managers_ = std::move(direct);
+    actions_.has_status_changed = true;
+    for (const auto& [index, peer] : peers_)
+      if (peer.status.first != PathState::kIdle && !peer.session.is_link_shared())
+        schedule(index, kImmediately);
+  }
+
+  // Workers that reach the same managers choose the same one. A manager keeps the leader's choice, because
+  // two managers that chose each other would pass packets for unknown addresses back and forth.
+  NodeIndex relay = membership_.chosen_relay();
+  if (!membership_.self().is_manager && !std::ranges::binary_search(direct_managers_, relay)) {
+    if (!direct_managers_.empty())
+      relay = direct_managers_.front();
+    else if (membership_.is_other_manager(device_.default_relay()))
+      relay = device_.default_relay();
+    else if (relay == kNoNode && !membership_.other_managers().empty())
+      relay = membership_.other_managers().front();
+  }
+  device_.set_default_relay(relay);
+}
+
+// Makes the peer's next step no later than `due`.
+void PathSelector::schedule(NodeIndex index, MonoTime due) {
+  Peer& peer = peers_.at(index);
+  if (due >= peer.due) return;
+  schedule_.erase({peer.due, index});
+  schedule_.emplace(due, index);
+  peer.due = due;
+}
+
+void PathSelector::wake_all(MonoTime now) {
+  MonoTime due = now;
+  for (auto& [index, peer] : peers_) {
+    const bool is_paced = membership_.upkeep(*membership_.find(index)) == Upkeep::kOnRequest;
+    const MonoTime start = is_paced ? due += kWakeSpacing : now;
+    peer.session.wake(start);
+    schedule(index, start);
+  }
+}
+
+// A worker cannot report a failure if this manager's NAT has dropped its mapping and there is no other
+// manager.
+void PathSelector::wake_silent_workers(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
+  std::map<std::string_view, uint64_t> received;  // By key.
+  for (const TunnelPeerStatus& status : device) received[status.public_key] = status.received_bytes;
+  MonoTime due = now;
+  for (auto& [index, peer] : peers_) {
+    const uint64_t bytes = received[peer.public_key];
+    if (std::exchange(peer.received_bytes, bytes) != bytes) continue;
+    if (membership_.upkeep(*membership_.find(index)) != Upkeep::kOnRequest) continue;
+    due += kWakeSpacing;
+    peer.session.wake(due);
+    schedule(index, due);
+  }
+}
+
+void PathSelector::set_local_addresses(const std::vector<std::string>& addresses, MonoTime now) {
+  local_addresses_ = usable_addresses(addresses);
+  for (auto& [index, peer] : peers_) peer.session.on_local_address_change();
+  wake_all(now);
+}
+
+void PathSelector::add_address_hint(NodeIndex peer, const std::string& address, MonoTime now) {
+  const auto endpoint = parse_endpoint(address);
+  if (!endpoint || !peers_.contains(peer)) return;
+  PeerSession& session = peers_.at(peer).session;
+  session.search().set_hint(*endpoint);
+  session.wake(now);
+  schedule(peer, now);
+}
+
+void PathSelector::note_traffic(NodeIndex peer, MonoTime now) {
+  const Member* member = membership_.find(peer);
+  if (!member) return;
+  if (!peers_.contains(peer)) add_peer(*member, first_carrier(*member));
+  for (const NodeIndex index : {peer, peers_.at(peer).session.carrier()}) {
+    peers_.at(index).session.note_traffic(now);
+    schedule(index, now);
+  }
+}
+
+void PathSelector::on_probe_response(Destination destination, MonoTime sent_at, Duration rtt) {
+  const auto it = peers_.find(destination.node);
+  if (it == peers_.end()) return;
+  PeerSession& session = it->second.session;
+  if (destination.channel == Channel::kLink && !session.link().is_confirmed()) needs_device_read_ = true;
+  session.on_probe_response(destination.channel, sent_at, rtt);
+  schedule(destination.node, kImmediately);
+}
+
+void PathSelector::on_datagram(Destination source, std::string_view payload, MonoTime now) {
+  auto message = decode_message(payload);
+  const Member* sender = message ? membership_.find(message->from) : nullptr;
+  if (!sender) return;
+  const bool is_forwarded = source.node != sender->index;
+  if (message->to != membership_.self().index) {
+    if (!is_forwarded && membership_.self().is_manager) forward(std::move(*message));
+    return;
+  }
+  if (is_forwarded && !membership_.is_other_manager(source.node)) return;
+
+  if (!peers_.contains(sender->index)) {
+    if (!message->offer.is_wanted) return;
+    add_peer(*sender, first_carrier(*sender));
+  }
+  PeerSession& session = peers_.at(sender->index).session;
+  if (is_forwarded && message->observed) session.search().set_observed(source.node, *message->observed);
+  session.on_message(*message, is_forwarded ? Channel::kPath : source.channel, now);
+  schedule(sender->index, now);
+}
+
+// The sender may have moved since the last read of the device. on_device_read() then forwards it again.
+void PathSelector::forward(PathMessage message) {
+  if (!peers_.contains(message.to)) return;
+  message.observed = peers_.at(message.from).session.search().last_working();
+  actions_.messages.push_back({{message.to, Channel::kLink}, encode_message(message)});
+  if (forwarded_.size() < kMaxForwardedMessages) forwarded_.push_back(std::move(message));
+  needs_device_read_ = true;
+}
+
+void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
+  device_read_at_ = now;
+  needs_device_read_ = false;
+  accept_next_keys(device, now);
+  device_.compare(device);
+  if (now >= routine_read_at_ + read_interval() * kRoutineReadFactor) {
+    routine_read_at_ = now;
+    wake_silent_workers(device, now);
+  }
+
+  std::map<std::string_view, std::string_view> endpoints;  // By key.
+  for (const TunnelPeerStatus& status : device) endpoints[status.public_key] = status.endpoint;
+  std::set<NodeIndex> senders;
+  for (const PathMessage& message : forwarded_) senders.insert(message.from);
+
+  for (auto& [index, peer] : peers_) {
+    // The endpoint of any other peer is only the candidate that is being tried.
+    if (!peer.session.link().is_up() && !senders.contains(index)) continue;
+    const auto endpoint = parse_endpoint(endpoints[peer.public_key]);
+    EndpointSearch& search = peer.session.search();
+    if (!endpoint || endpoint == search.last_working()) continue;
+    search.set_last_working(*endpoint);
+    actions_.has_status_changed = true;
+  }
+
+  for (PathMessage& message : std::exchange(forwarded_, {})) {
+    const auto sender = peers_.find(message.from);
+    if (sender != peers_.end() && sender->second.session.search().last_working() != message.observed)
+      forward(std::move(message));
+  }
+}
+
+Actions PathSelector::step(MonoTime now) {
+  while (!schedule_.empty() && schedule_.begin()->first <= now) {
+    const NodeIndex index = schedule_.extract(schedule_.begin()).value().second;
+    peers_.at(index).due = kNever;
+    step_peer(index, now);
+    if (membership_.is_other_manager(index)) update_relays();
+  }
+  actions_.device = device_.take_update();
+  return std::exchange(actions_, {});
+}
+
+void PathSelector::step_peer(NodeIndex index, MonoTime now) {
+  const Member& member = *membership_.find(index);
+  Peer& peer = peers_.at(index);
+  PeerSession& session = peer.session;
+  const std::vector<NodeIndex> relays = membership_.rank_relays(index, direct_managers_);
+  const PeerSession::Output output =
+      session.step({.now = now,
+                    .upkeep = membership_.upkeep(member),
+                    .local_addresses = local_addresses_,
+                    .relays = relays,
+                    .default_relay = device_.default_relay(),
+                    .max_backoff = membership_.is_small() ? kSmallSwarmMaxBackoff : kLargeSwarmMaxBackoff});
+  if (output.message) send(*output.message, session);
+  if (output.has_ended) {
+    remove_peer(index);
+    return;
+  }
+
+  device_.set_carrier(index, session.carrier());
+  if (output.attempt) device_.reconnect(index, output.attempt->text());
+  // A link fails when the peer switches to its next key, and only the device knows whether it has.
+  if (!member.next_public_key.empty() && output.probe_link && !session.link().is_up())
+    needs_device_read_ = true;
+  if (output.probe_link) actions_.probes.push_back({index, Channel::kLink});
+  if (output.probe_path) actions_.probes.push_back({index, Channel::kPath});
+  schedule(index, output.next_step);
+
+  const PathState state = session.state();
+  const std::pair status(state, state == PathState::kRelayed ? session.carrier() : kNoNode);
+  if (std::exchange(peer.status, status) == status) return;
+  actions_.has_status_changed = true;
+  const bool is_verdict = state != PathState::kIdle && state != PathState::kConnecting;
+  if (is_verdict && std::exchange(peer.announced, status) != status)
+    actions_.transitions.push_back(path_to(member));
+}
+
+// While the path is in doubt, a message takes every route, because any one of them may be the only one.
+void PathSelector::send(const PathMessage& message, const PeerSession& session) {
+  const std::string payload = encode_message(message);
+  actions_.messages.push_back({{message.to, Channel::kLink}, payload});
+  if (session.is_link_shared() && session.is_direct() && message.offer.is_wanted) return;
+  if (session.carrier() != message.to) actions_.messages.push_back({{message.to, Channel::kPath}, payload});
+  for (const NodeIndex manager : direct_managers_)
+    if (manager != message.to) actions_.messages.push_back({{manager, Channel::kLink}, payload});
+}
+
+MonoTime PathSelector::next_step() const { return schedule_.empty() ? kNever : schedule_.begin()->first; }
+
+Duration PathSelector::read_interval() const {
+  return kMinReadInterval + kReadIntervalPerPeer * static_cast<int>(peers_.size());
+}
+
+MonoTime PathSelector::next_device_read() const {
+  if (needs_device_read_ || device_read_at_ < watch_keys_until_) return device_read_at_ + read_interval();
+  return routine_read_at_ + read_interval() * kRoutineReadFactor;
+}
+
+PeerPath PathSelector::path_to(const Member& member) const {
+  const auto it = peers_.find(member.index);
+  const PeerSession* session = it == peers_.end() ? nullptr : &it->second.session;
+  PeerPath path{.node_id = member.id, .state = session ? session->state() : PathState::kIdle};
+
+  const NodeIndex carrier = session ? session->carrier() : device_.default_relay();
+  const bool has_relay = path.state == PathState::kIdle || path.state == PathState::kRelayed;
+  if (has_relay && carrier != member.index && carrier != kNoNode) {
+    path.relay_id = membership_.find(carrier)->id;
+    path.blocked_vnis = membership_.blocked_vnis(member.index, carrier);
+  }
+  if (path.state == PathState::kIdle) return path;
+
+  path.rtt = session->path().rtt();
+  if (path.state != PathState::kDirect)
+    path.reason = session->explain(local_addresses_);
+  else if (const auto& endpoint = session->search().last_working())
+    path.endpoint = endpoint->text();
+  return path;
+}
+
+std::vector<PeerPath> PathSelector::active_paths() const {
+  std::vector<PeerPath> paths;
+  for (const auto& [index, peer] : peers_)
+    if (peer.session.state() != PathState::kIdle) paths.push_back(path_to(*membership_.find(index)));
+  return paths;
+}
+
+std::map<std::string, std::string> PathSelector::endpoints() const {
+  std::map<std::string, std::string> result;
+  for (const auto& [index, peer] : peers_)
+    if (const auto& endpoint = peer.session.search().last_working())
+      result[membership_.find(index)->id] = endpoint->text();
+  return result;
+}
+
+}  // namespace panal::wireguard

@@ -1,0 +1,238 @@
+#include "network/wireguard/peer_session.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace panal::wireguard {
+
+static constexpr Duration kBusyProbeInterval = 1s;
+static constexpr Duration kIdleProbeInterval = 5s;  // Also keeps NAT mappings alive.
+static constexpr Duration kDownProbeInterval = 2s;
+static constexpr Duration kBusyAfterTraffic = 10s;
+static constexpr Duration kWantedAfterTraffic = 5min;
+
+// Offers are repeated while the link is down, so that the managers report new NAT mappings.
+static constexpr Duration kRelayedRenewalInterval = 15s;
+static constexpr Duration kUnreachableRenewalInterval = 5s;
+static constexpr Duration kAwakeDuration = kRelayedRenewalInterval + 5s;
+
+// The longest attempts. The search is faster when no relay carries the traffic meanwhile.
+static constexpr Duration kRelayedAttemptDuration = 6s;
+static constexpr Duration kUnreachableAttemptDuration = 3s;
+
+static constexpr Duration kStableLinkDuration = 1min;  // An earlier failure counts as a repeated one.
+static constexpr Duration kLinkHoldStep = 5s;
+static constexpr int kMaxLinkHoldSteps = 4;
+
+static constexpr Duration kAckTimeout = 1s;  // The peer's daemon is then presumed to be stopped.
+static constexpr Duration kFallbackStep = 1500ms;
+static constexpr size_t kMaxFallbackSteps = 8;
+
+PeerSession::PeerSession(NodeIndex self, NodeIndex peer, NodeIndex carrier, uint64_t random_seed)
+    : peer_(peer), carrier_(carrier), jitter_(random_seed), negotiation_(self, peer, jitter_.next()) {}
+
+void PeerSession::adopt() {
+  path_.assume_up();
+  if (carrier_ == peer_) link_.assume_up();
+}
+
+void PeerSession::note_traffic(MonoTime now) {
+  busy_until_ = now + kBusyAfterTraffic;
+  wanted_until_ = now + kWantedAfterTraffic;
+  awake_until_ = std::max(awake_until_, busy_until_);
+}
+
+void PeerSession::wake(MonoTime now) {
+  awake_until_ = std::max(awake_until_, now + kAwakeDuration);
+  link_.probe_now();
+  path_.probe_now();
+}
+
+void PeerSession::on_local_address_change() {
+  search_.restart();
+  link_failure_count_ = 0;
+}
+
+void PeerSession::on_key_change() {
+  needs_handshake_ = true;
+  search_.restart();
+}
+
+void PeerSession::on_probe_response(Channel channel, MonoTime sent_at, Duration rtt) {
+  if (channel == Channel::kPath) {
+    if (sent_at < carrier_since_) return;
+    // A message that could not get through may do so now.
+    if (!path_.is_up() && !negotiation_.is_acknowledged()) negotiation_.renew();
+    path_.record_response(rtt);
+    return;
+  }
+  if (!link_.is_up()) {
+    link_up_since_ = sent_at + rtt;
+    link_hold_ = kLinkHoldStep * std::clamp(link_failure_count_ - 1, 0, kMaxLinkHoldSteps);
+    if (!path_.is_up()) path_.probe_now();
+  }
+  needs_handshake_ = false;
+  link_.record_response(rtt);
+}
+
+void PeerSession::on_message(const PathMessage& message, Channel channel, MonoTime now) {
+  awake_until_ = std::max(awake_until_, now + kAwakeDuration);
+  if (channel == Channel::kLink && is_searching()) {
+    search_.extend_attempt(now);
+    link_.probe_now();
+  }
+  const bool was_link_shared = is_link_shared();
+  if (!negotiation_.receive(message)) return;
+  if (!message.offer.addresses.empty()) search_.set_peer_addresses(message.offer.addresses);
+  if (was_link_shared && !is_link_shared()) link_.probe_now();
+  if (!path_.is_up()) path_.probe_now();
+}
+
+void PeerSession::set_carrier(NodeIndex carrier, MonoTime now) {
+  if (std::exchange(carrier_, carrier) == carrier) return;
+  carrier_since_ = now;
+  path_.probe_now();
+}
+
+PeerSession::Output PeerSession::step(const Context& context) {
+  Output output;
+  is_suspended_ = context.upkeep == Upkeep::kOnRequest && context.now >= awake_until_;
+  if (is_suspended_) {
+    link_.suspend();
+    path_.suspend();
+    return output;
+  }
+
+  probe(context, output);
+  update_offer(context);
+  if (context.now >= next_renewal()) negotiation_.renew();
+  if (const NodeIndex agreed = negotiation_.agreed_carrier(); agreed != kNoNode)
+    set_carrier(agreed, context.now);
+  fall_back(context);
+  // A new carrier is probed at once.
+  if (path_.poll(context.now, probe_interval(path_, context))) output.probe_path = true;
+
+  output.message = negotiation_.poll(context.now, context.max_backoff);
+  output.has_ended = has_ended(context);
+  output.next_step = next_step(context);
+  return output;
+}
+
+Duration PeerSession::probe_interval(const Liveness& liveness, const Context& context) const {
+  if (liveness.is_down()) return kDownProbeInterval;
+  const bool is_busy = context.upkeep == Upkeep::kFrequent || context.now < busy_until_;
+  return is_busy ? kBusyProbeInterval : kIdleProbeInterval;
+}
+
+void PeerSession::probe(const Context& context, Output& output) {
+  const MonoTime now = context.now;
+  const bool was_link_up = link_.is_up();
+  output.probe_link = link_.poll(now, probe_interval(link_, context));
+  if (was_link_up && !link_.is_up()) {
+    link_failure_count_ = now - link_up_since_ < kStableLinkDuration ? link_failure_count_ + 1 : 1;
+    search_.restart();
+  }
+
+  const bool was_path_down = path_.is_down();
+  output.probe_path = path_.poll(now, probe_interval(path_, context));
+  if (!was_path_down && path_.is_down()) negotiation_.renew();
+
+  if (!is_searching()) return;
+  const Duration max_duration = path_.is_up() ? kRelayedAttemptDuration : kUnreachableAttemptDuration;
+  output.attempt = search_.poll(now, context.local_addresses, max_duration, jitter_);
+  // The probe starts the handshake, and WireGuard sends it as soon as that completes.
+  if (output.attempt) output.probe_link = true;
+}
+
+void PeerSession::update_offer(const Context& context) {
+  const bool has_working_relay = carrier_ != peer_ && path_.is_up();
+  if (!has_working_relay || context.now >= link_up_since_ + link_hold_) link_hold_ = {};
+
+  Offer offer{.is_link_up = link_.is_up() && link_hold_ == Duration::zero(),
+              .is_wanted = context.upkeep != Upkeep::kWhileUsed || context.now < wanted_until_};
+  // Without these lists, the offers of direct paths do not change when a manager fails.
+  const auto& peer_offer = negotiation_.peer_offer();
+  if (!offer.is_link_up || !peer_offer || !peer_offer->is_link_up) {
+    offer.relays = context.relays;
+    for (const IpSubnet& subnet : context.local_addresses) offer.addresses.push_back(subnet.base);
+  }
+  negotiation_.set_offer(std::move(offer));
+}
+
+// Without an agreement, this node tries the carriers in turn until it finds the one that the peer's kernel
+// uses. That happens while the peer's daemon is stopped, or while no manager's daemon forwards messages.
+void PeerSession::fall_back(const Context& context) {
+  if (!path_.is_down() || negotiation_.is_acknowledged()) {
+    fallback_options_.clear();
+    return;
+  }
+  std::vector<NodeIndex> options = context.relays;
+  if (link_.is_up()) options.insert(options.begin(), peer_);
+  if (options != fallback_options_) {
+    fallback_options_ = std::move(options);
+    fallback_count_ = 0;
+    fallback_due_ = kImmediately;
+  }
+  if (context.now < next_fallback()) return;
+
+  set_carrier(fallback_options_[fallback_count_ % fallback_options_.size()], context.now);
+  ++fallback_count_;
+  const auto steps = static_cast<int>(std::min(fallback_count_, kMaxFallbackSteps));
+  fallback_due_ = context.now + jitter_.around(kFallbackStep * steps);
+}
+
+bool PeerSession::has_ended(const Context& context) const {
+  if (negotiation_.own_offer().is_wanted) return false;
+  const auto& peer_offer = negotiation_.peer_offer();
+  if (peer_offer && !peer_offer->is_wanted) return true;
+  if (context.now < awake_until_) return false;
+  // The kernel of a peer whose daemon is stopped cannot follow to the default relay.
+  return path_.is_down() || (!negotiation_.is_acknowledged() && carrier_ == context.default_relay &&
+                             negotiation_.unacknowledged_since() < context.now - kAwakeDuration);
+}
+
+MonoTime PeerSession::next_renewal() const {
+  if (!negotiation_.is_acknowledged() || (is_link_shared() && !path_.is_down())) return kNever;
+  return negotiation_.last_sent_at() +
+         (path_.is_down() ? kUnreachableRenewalInterval : kRelayedRenewalInterval);
+}
+
+MonoTime PeerSession::next_fallback() const {
+  const MonoTime since = negotiation_.unacknowledged_since();
+  if (fallback_options_.empty() || since == kNever) return kNever;
+  return std::max(since + kAckTimeout, fallback_due_);
+}
+
+MonoTime PeerSession::next_step(const Context& context) const {
+  return std::min({link_.next_probe(probe_interval(link_, context)),
+                   path_.next_probe(probe_interval(path_, context)),
+                   is_searching() ? search_.next_attempt() : kNever, negotiation_.next_message(),
+                   next_renewal(), next_fallback()});
+}
+
+bool PeerSession::is_link_shared() const {
+  const auto& peer_offer = negotiation_.peer_offer();
+  return negotiation_.own_offer().is_link_up && peer_offer && peer_offer->is_link_up;
+}
+
+PathState PeerSession::state() const {
+  if (is_suspended_) return PathState::kIdle;
+  if (path_.is_down()) return PathState::kUnreachable;
+  if (!path_.is_confirmed()) return PathState::kConnecting;
+  return carrier_ == peer_ ? PathState::kDirect : PathState::kRelayed;
+}
+
+std::string PeerSession::explain(const std::vector<IpSubnet>& local_addresses) const {
+  if (link_.is_up()) {
+    return link_hold_ > Duration::zero() ? "the direct path has failed repeatedly"
+                                         : "the node has not yet agreed to the direct path";
+  }
+  std::vector<std::string> endpoints;
+  for (const Endpoint& endpoint : search_.candidates(local_addresses))
+    endpoints.push_back(endpoint.text() + "/udp");
+  if (endpoints.empty()) return "no usable address of the node is known";
+  return "no response from " + join(endpoints, ", ");
+}
+
+}  // namespace panal::wireguard
