@@ -30,7 +30,8 @@ struct MeshNodeInfo {
         mesh_address(n.mesh_address),
         data_address(n.data_address),
         mesh_index(n.mesh_index),
-        transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key} {
+        transport{.public_key = n.transport.public_key, .next_public_key = n.transport.next_public_key},
+        raft_id(n.transport.public_key.empty() ? 0 : n.raft_id) {
     if (n.mesh_index > kMaxDescribedIndex) return;
     hostname = n.description.hostname;
     release = n.description.engine_version;
