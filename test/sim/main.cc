@@ -1,5 +1,5 @@
-// Runs the cluster simulator (scenario.h) or, with --engine, the engine simulator (engine/scenario.h) for a
-// range of seeds.
+// Runs a simulator for a range of seeds: the cluster simulator (scenario.h), with --engine the engine
+// simulator (engine/scenario.h), or with --paths the path simulator (paths/scenario.h).
 //
 // A failing seed prints the violation and the end of its trace. A seed that crashes the simulator also ends
 // the run, unless --keep-going is given. To test determinism, every tenth cluster seed runs twice; with 100
@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "sim/engine/scenario.h"
+#include "sim/paths/scenario.h"
 #include "sim/scenario.h"
 
 namespace {
@@ -25,12 +26,16 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--engine] [--seed N] [--seeds COUNT] [--minutes M] [--keep-going] [--verbose] [--stats]\n";
+    "usage: sim [--engine | --paths] [--seed N] [--seeds COUNT] [--minutes M] [--keep-going] [--verbose] "
+    "[--stats]\n";
+
+enum class Simulator { kCluster, kEngine, kPaths };
 
 struct Options {
+  Simulator simulator = Simulator::kCluster;
   uint64_t first = 1, count = 1;
   Clock::time_point deadline = Clock::time_point::max();
-  bool engine = false, keep_going = false, verbose = false, print_stats = false;
+  bool keep_going = false, verbose = false, print_stats = false;
 };
 
 // The results of the seeds that have finished, which are always the first ones of the range.
@@ -64,7 +69,9 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.deadline = Clock::now() + std::chrono::duration_cast<Clock::duration>(limit);
       if (options.count == 1) options.count = UINT64_MAX;
     } else if (arg == "--engine") {
-      options.engine = true;
+      options.simulator = Simulator::kEngine;
+    } else if (arg == "--paths") {
+      options.simulator = Simulator::kPaths;
     } else if (arg == "--keep-going") {
       options.keep_going = true;
     } else if (arg == "--verbose") {
@@ -107,16 +114,20 @@ void on_crash(void (*handler)(int)) {
   std::signal(SIGSEGV, handler);
 }
 
+std::string run_seed(const Options& options, uint64_t seed) {
+  if (options.simulator == Simulator::kEngine) return panal::engine_sim::run_seed(seed, options.verbose);
+  if (options.simulator == Simulator::kPaths) return panal::path_sim::run_seed(seed, options.verbose);
+  const uint64_t repeat_every = options.count < 100 ? 10 : 100;
+  return panal::sim::run_seed(
+      seed,
+      {.verbose = options.verbose, .print_stats = options.print_stats, .repeat = seed % repeat_every == 0});
+}
+
 // Runs the seeds that have no result yet.
 void run_seeds(const Options& options, const std::function<void(bool passed)>& report) {
-  const uint64_t repeat_every = options.count < 100 ? 10 : 100;
   for (uint64_t i = g_results.finished(); i < options.count && Clock::now() < options.deadline; ++i) {
     g_seed = options.first + i;
-    const std::string violation = options.engine
-                                      ? panal::engine_sim::run_seed(g_seed, options.verbose)
-                                      : panal::sim::run_seed(g_seed, {.verbose = options.verbose,
-                                                                      .print_stats = options.print_stats,
-                                                                      .repeat = g_seed % repeat_every == 0});
+    const std::string violation = run_seed(options, g_seed);
     if (!violation.empty()) print_failure(g_seed, violation);
     std::fflush(stdout);
     report(violation.empty());

@@ -1,0 +1,51 @@
+#include "network/wireguard/endpoint_search.h"
+
+#include <doctest/doctest.h>
+
+namespace panal::wireguard {
+
+static std::string candidates_of(const EndpointSearch& search, const std::vector<std::string>& local) {
+  std::string text;
+  for (const Endpoint& endpoint : search.candidates(usable_addresses(local))) text += endpoint.text() + " ";
+  return text;
+}
+
+TEST_CASE("endpoint search: the order of the candidates") {
+  EndpointSearch search;
+  search.set_observed(1, *parse_endpoint("192.0.2.4:20000"));
+  search.set_advertised(parse_endpoint("192.0.2.3"));
+  search.set_peer_addresses({*parse_ip("2001:db8:2::1"), *parse_ip("10.9.9.9"), *parse_ip("192.168.1.7")});
+  search.set_last_working(*parse_endpoint("192.0.2.2:7946"));
+  search.set_hint(*parse_endpoint("192.0.2.1"));
+  const std::string ipv4 = "192.0.2.1:7946 192.0.2.2:7946 192.168.1.7:7946 192.0.2.3:7946 192.0.2.4:20000 ";
+  CHECK(candidates_of(search, {"192.168.1.2/24", "fe80::1/64"}) == ipv4);
+  CHECK(candidates_of(search, {"192.168.1.2/24", "2001:db8:1::1/64"}) == ipv4 + "[2001:db8:2::1]:7946 ");
+}
+
+TEST_CASE("endpoint search: a node does not try its own address, which a peer at another site may have") {
+  EndpointSearch search;
+  search.set_advertised(parse_endpoint("192.168.1.2"));
+  search.set_peer_addresses({*parse_ip("192.168.1.2"), *parse_ip("127.0.0.2")});
+  CHECK(candidates_of(search, {"127.0.0.1/8", "192.168.1.2/24"}).empty());
+}
+
+TEST_CASE("endpoint search: attempts slow down until a new candidate appears") {
+  EndpointSearch search;
+  Jitter jitter(1);
+  MonoTime now{1h};
+  CHECK(!search.poll(now, {}, 6s, jitter));
+  CHECK(search.next_attempt() == kNever);
+
+  search.set_advertised(parse_endpoint("192.0.2.1"));
+  for (int attempt = 0; attempt < 10; ++attempt) {
+    now = std::max(now, search.next_attempt());
+    CHECK(search.poll(now, {}, 6s, jitter) == parse_endpoint("192.0.2.1"));
+  }
+  CHECK(!search.poll(now + 4s, {}, 6s, jitter));
+  CHECK(search.next_attempt() < now + 8s);
+
+  search.set_observed(1, *parse_endpoint("192.0.2.9:20000"));
+  CHECK(search.poll(now + 4s, {}, 6s, jitter) == parse_endpoint("192.0.2.9:20000"));
+}
+
+}  // namespace panal::wireguard

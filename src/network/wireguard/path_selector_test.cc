@@ -1,0 +1,109 @@
+// The path simulator tests whole swarms. These tests cover what it cannot: invalid input, and the cost in a
+// swarm of 10,000 nodes.
+#include "network/wireguard/path_selector.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+namespace panal::wireguard {
+
+namespace {
+
+constexpr MonoTime kStart{1h};
+
+// The nodes 1 to 3 are managers, and node 1 is the relay.
+Topology swarm_of(NodeIndex size, NodeIndex self) {
+  Topology topology{.self = self, .relay = 1};
+  for (NodeIndex index = 1; index <= size; ++index) {
+    const std::string name = std::to_string(index);
+    topology.members.push_back({"n" + name, index, "key" + name, "192.0.2.1", index <= 3});
+  }
+  return topology;
+}
+
+std::string offer_from(NodeIndex from, NodeIndex to) {
+  return encode_message({.from = from, .to = to, .id = {1, 1}, .offer = {.is_wanted = true}});
+}
+
+std::vector<std::string> changed_keys(const Actions& actions) {
+  std::vector<std::string> keys;
+  keys.reserve(actions.device.changed.size());
+  for (const TunnelPeer& peer : actions.device.changed) keys.push_back(peer.public_key);
+  return keys;
+}
+
+}  // namespace
+
+TEST_CASE("path selector: a worker of a large swarm keeps the managers and its active peers") {
+  PathSelector selector(swarm_of(10000, 5000), {}, {}, 1, kStart);
+  const Actions actions = selector.step(kStart);
+  REQUIRE(changed_keys(actions) == std::vector<std::string>{"key1", "key2", "key3"});
+  CHECK(actions.device.changed[0].allowed == std::vector<std::string>{"240.80.0.0/16", "240.81.0.1/32"});
+  CHECK(selector.path_to(*selector.membership().find(77)).relay_id == "n1");
+
+  // The traffic stays on the relay while the link is probed.
+  selector.note_traffic(77, kStart);
+  const Actions next = selector.step(kStart);
+  REQUIRE(changed_keys(next) == std::vector<std::string>{"key77"});
+  CHECK(next.device.changed[0].allowed == std::vector<std::string>{"240.81.0.77/32"});
+}
+
+TEST_CASE("path selector: a manager contacts its workers gradually, and then leaves the probing to them") {
+  PathSelector selector(swarm_of(300, 1), {}, {}, 1, kStart);
+  const Actions first = selector.step(kStart);
+  CHECK(first.device.changed.size() == 299);
+  CHECK(first.probes.size() == 4);
+
+  MonoTime last_worker_probe = kStart;
+  for (MonoTime now = kStart; now < kStart + 1min; now += 1s) {
+    for (const Destination& probe : selector.step(now).probes) {
+      selector.on_probe_response(probe, now, 1ms);
+      if (probe.node > 3) last_worker_probe = now;
+    }
+  }
+  CHECK(last_worker_probe > kStart);
+  CHECK(last_worker_probe < kStart + 25s);
+  CHECK(selector.active_paths().size() == 2);
+}
+
+TEST_CASE("path selector: only managers forward messages, and only those of the sender itself") {
+  const auto forwards = [](NodeIndex self, NodeIndex source) {
+    PathSelector selector(swarm_of(6, self), {}, {}, 1, kStart);
+    (void)selector.step(kStart);  // The first offers are of no interest.
+    selector.on_datagram({source, Channel::kLink}, offer_from(5, 6), kStart);
+    return !selector.step(kStart).messages.empty();
+  };
+  CHECK(forwards(1, 5));
+  CHECK(!forwards(1, 4));
+  CHECK(!forwards(4, 5));
+}
+
+TEST_CASE("path selector: a worker cannot speak for another node") {
+  PathSelector selector(swarm_of(100, 4), {}, {}, 1, kStart);
+  (void)selector.step(kStart);  // It adds the managers.
+  selector.on_datagram({5, Channel::kPath}, offer_from(6, 4), kStart);
+  selector.on_datagram({2, Channel::kLink}, offer_from(101, 4), kStart);
+  CHECK(selector.step(kStart).device.is_empty());
+  selector.on_datagram({2, Channel::kLink}, offer_from(6, 4), kStart);
+  CHECK(changed_keys(selector.step(kStart)) == std::vector<std::string>{"key6"});
+}
+
+TEST_CASE("path selector: a worker that claims a manager's key is ignored") {
+  Topology topology = swarm_of(5, 5);
+  topology.members[3].public_key = "key2";
+  std::ranges::reverse(topology.members);
+  const Membership membership(topology);
+  CHECK(membership.find(2));
+  CHECK(!membership.find(4));
+}
+
+TEST_CASE("path selector: a stalled daemon does not declare its peers down") {
+  Liveness liveness;
+  liveness.record_response(1ms);
+  CHECK(liveness.poll(kStart, 1s));
+  CHECK(liveness.poll(kStart + 1min, 1s));
+  CHECK(liveness.is_up());
+}
+
+}  // namespace panal::wireguard
