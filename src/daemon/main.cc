@@ -47,6 +47,7 @@
 #include "sys/log/log_sink.h"
 #include "sys/log/write_notifier.h"
 #include "sys/loop/unix_listener.h"
+#include "sys/network/linux_host_network.h"
 #include "sys/network/linux_network.h"
 #include "sys/process/git_cli.h"
 #include "sys/raft/libraft_core.h"
@@ -353,9 +354,9 @@ Result<> run(DaemonOptions options) {
                                 repositories, options.data_root + "/builds"},
                                image_push, networks);
   TaskExecutor executor({loop, containers, networks, peers, description, secrets_dir, ids});
+  LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
-      {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(),
-       std::bind_front(&KernelNetwork::host_addresses, &kernel),
+      {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,
        [&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
        options.data_root + "/swarm", open_vault(options.data_root + "/swarm")});

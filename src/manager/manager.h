@@ -53,6 +53,7 @@ class Manager final : private RaftNode::Listener {
   void set_address(std::string address) { raft_.set_address(std::move(address)); }
   void learn_address(raft::Id id, const std::string& address) { raft_.learn_address(id, address); }
   const std::string* reported_address(raft::Id id) const { return raft_.reported_address(id); }
+  bool is_responsive(raft::Id id) const { return raft_.peers().is_responsive(id); }
   // Returns why a manager cannot write its Raft log. Empty if it can, or if it has not responded recently.
   std::string log_error(raft::Id id) const { return raft_.log_error(id); }
   // Explains to the user why writes are failing.

@@ -109,24 +109,28 @@ bool RaftMembership::has_manager_node(raft::Id id) const {
   return std::ranges::any_of(store.indexes.nodes_by_raft_id(std::to_string(id)), is_manager);
 }
 
-// Returns the member's new address if it has moved, and otherwise null. The member and its node must agree on
-// it, and no other member may report it too, or the leader would move it back and forth.
-const std::string* RaftMembership::new_address_of(const raft::Server& server) const {
-  const std::string* address = raft_.reported_address(server.id);
-  if (!address || *address == server.address) return nullptr;
-
+// Returns the member's address, or null if it is uncertain. A member that is in contact must agree
+// with its node. A standby cannot make contact until the leader knows its address, so its session suffices.
+const std::string* RaftMembership::current_address(raft::Id id) const {
   const Store& store = raft_.store();
-  const auto is_at_address = [&](const std::string& id) {
-    return store.node(id)->manager_address == *address;
+  const auto& node_ids = store.indexes.nodes_by_raft_id(std::to_string(id));
+  const Node* node = node_ids.empty() ? nullptr : store.node(*node_ids.begin());
+  if (!node || node->manager_address.empty()) return nullptr;
+  const std::string* reported = raft_.reported_address(id);
+  const bool is_confirmed = reported ? *reported == node->manager_address : node->state == NodeState::kReady;
+  return is_confirmed ? &node->manager_address : nullptr;
+}
+
+// Returns null unless the member has moved. If two members claim one address, neither gets it, or the leader
+// would pass it back and forth.
+const std::string* RaftMembership::new_address_of(const raft::Server& server) const {
+  const std::string* address = current_address(server.id);
+  if (!address || *address == server.address) return nullptr;
+  const auto claims_it_too = [&](const raft::Server& other) {
+    const std::string* claimed = other.id == server.id ? nullptr : current_address(other.id);
+    return claimed && *claimed == *address;
   };
-  const auto reports_it_too = [&](const raft::Server& other) {
-    const std::string* reported = raft_.reported_address(other.id);
-    return other.id != server.id && reported && *reported == *address;
-  };
-  const bool is_confirmed =
-      std::ranges::any_of(store.indexes.nodes_by_raft_id(std::to_string(server.id)), is_at_address);
-  return is_confirmed && std::ranges::none_of(raft_.replica().configuration(), reports_it_too) ? address
-                                                                                               : nullptr;
+  return std::ranges::any_of(raft_.replica().configuration(), claims_it_too) ? nullptr : address;
 }
 
 // Returns the first change that is due: removing a member without a manager node, promoting a standby that

@@ -26,6 +26,7 @@ class RaftMembership {
   Task<Result<>> update_node(std::string node_id, raft::Server server, bool remove);
   Task<void> step_down();
   bool has_manager_node(raft::Id id) const;
+  const std::string* current_address(raft::Id id) const;
   const std::string* new_address_of(const raft::Server& server) const;
   std::optional<MemberChange> next_change() const;
 

@@ -11,7 +11,7 @@ struct AddressSource {
     kDetected,   // The user gave no address. `name` is the interface on which the node found it.
     kInterface,  // The user gave the interface `name`.
     kHostName,   // The user gave the host name `name`.
-    kLiteral,    // The user gave an IP address of this host.
+    kLiteral,    // The user gave an IP address of this host, which was on the interface `name`.
     kExternal,   // The IP address never belonged to this host. It is a wildcard, or a router forwards it.
   };
   Kind kind = Kind::kUnknown;

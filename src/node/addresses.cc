@@ -61,7 +61,7 @@ static std::string ambiguous_address_message(const HostAddresses& addresses) {
          (same_interface ? "interface " + first : "different interfaces") + " (" + list + ")";
 }
 
-static bool is_engine_bridge(const std::string& interface, const std::set<std::string>& bridges) {
+bool is_engine_bridge(const std::string& interface, const std::set<std::string>& bridges) {
   return interface.starts_with("br-") || interface.starts_with("panal") || interface == "docker0" ||
          interface == "docker_gwbridge" || bridges.contains(interface);
 }

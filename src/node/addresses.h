@@ -20,6 +20,8 @@ Result<HostPort> listen_address(const HostAddresses& host, const std::string& re
 Result<HostPort> advertised_address(const HostAddresses& host, const std::string& requested, uint16_t port,
                                     const std::set<std::string>& bridges);
 
+bool is_engine_bridge(const std::string& interface, const std::set<std::string>& bridges);
+
 // Accepts an interface or an address. Returns an empty string if `requested` is empty.
 Result<std::string> data_path_address(const HostAddresses& host, const std::string& requested);
 

@@ -30,7 +30,7 @@ static Node as_worker(Node node) {
 }
 
 Task<Result<>> SwarmBootstrap::create(InitOptions options) {
-  CO_TRYV(begin_membership(options, ""));
+  CO_TRYV(co_await begin_membership(options, ""));
   const Membership& membership = deps_.identity.membership();
 
   // A swarm always starts with a generated root. One that the user supplies replaces it by a rotation.
@@ -91,7 +91,7 @@ Task<Result<>> SwarmBootstrap::force_new_cluster() {
 }
 
 Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::string snapshot) {
-  CO_TRYV(begin_membership(options, backup.cluster.meta.id));
+  CO_TRYV(co_await begin_membership(options, backup.cluster.meta.id));
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   CO_TRY(const std::string certificate,
          co_await deps_.ca.issue(backup.cluster, csr.certificate, deps_.identity.membership().node_id,
@@ -120,23 +120,18 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
 }
 
 // Gives this node its addresses and new IDs as a manager. An empty `cluster_id` stands for a new swarm.
-Result<> SwarmBootstrap::begin_membership(const InitOptions& options, const std::string& cluster_id) {
-  TRY(const HostAddresses host, deps_.host_addresses());
-  TRY(const HostPort listen, listen_address(host, options.listen));
-  TRY(const HostPort advertised, advertised_address(host, options.advertise, listen.port, options.bridges));
-  TRY(const std::string data_address, data_path_address(host, options.data_path));
+Task<Result<>> SwarmBootstrap::begin_membership(const InitOptions& options, std::string cluster_id) {
+  CO_TRY(const NetworkFacts facts, co_await resolve_advertised_name(deps_.network, options.advertise));
+  Membership membership{.node_id = deps_.entropy.swarm_id(),
+                        .cluster_id = cluster_id.empty() ? deps_.entropy.swarm_id() : cluster_id,
+                        .role = NodeRole::kManager,
+                        .data_port = options.data_port};
+  CO_TRYV(choose_addresses(address_options(options), facts, /*observed=*/"", membership));
 
   (void)deps_.identity.remove_files();  // Usually there are none, but a crash may have left some.
-  deps_.identity.membership() = {.node_id = deps_.entropy.swarm_id(),
-                                 .cluster_id = cluster_id.empty() ? deps_.entropy.swarm_id() : cluster_id,
-                                 .role = NodeRole::kManager,
-                                 .listen = listen.text(),
-                                 .address = advertised.host,
-                                 .port = advertised.port,
-                                 .data_address = data_address,
-                                 .data_port = options.data_port};
+  deps_.identity.membership() = std::move(membership);
   deps_.host.assign_raft_id();
-  return {};
+  co_return Result<>{};
 }
 
 // A single voter becomes the leader as soon as it has written one entry.

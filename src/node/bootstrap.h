@@ -18,7 +18,7 @@ class SwarmBootstrap {
     CaServer& ca;
     ManagerHost& host;
     PeerListener& listener;
-    std::function<Result<HostAddresses>()> host_addresses;
+    HostNetwork& network;
     std::function<NodeDescription()> describe_node;
   };
   explicit SwarmBootstrap(Deps deps) : deps_(std::move(deps)) {}
@@ -31,7 +31,7 @@ class SwarmBootstrap {
   Task<Result<>> restore(InitOptions options, Store backup, std::string snapshot);
 
  private:
-  Result<> begin_membership(const InitOptions& options, const std::string& cluster_id);
+  Task<Result<>> begin_membership(const InitOptions& options, std::string cluster_id);
   Task<bool> wait_for_leadership();
   Node make_own_node(Availability availability) const;
   Task<Result<Command>> make_initial_objects(InitOptions options);

@@ -15,6 +15,7 @@ static constexpr Duration kJoinCallTimeout = 15s;
 struct Joiner::Attempt {
   JoinOptions options;
   JoinToken token;
+  NetworkFacts network;
   std::string key;        // The private key of the last CSR.
   bool detached = false;  // The user's request has timed out.
   std::optional<Result<>> result;
@@ -46,7 +47,7 @@ Task<Result<>> Joiner::join(JoinOptions options) {
                  "background. Use the \"docker info\" command to see the current swarm status of your node.");
 }
 
-// Validates the options and resolves the interface names in them.
+// Validates the options, except for the addresses, whose check may need a name lookup.
 Result<Joiner::AttemptPtr> Joiner::make_attempt(JoinOptions options) const {
   if (options.remotes.empty()) return fail(Code::kInvalid, "at least 1 RemoteAddr is required to join");
   for (auto& remote : options.remotes) {
@@ -61,12 +62,6 @@ Result<Joiner::AttemptPtr> Joiner::make_attempt(JoinOptions options) const {
     TRY(attempt->token, parse_join_token(options.token));
   }
 
-  TRY(const HostAddresses host, deps_.host_addresses());
-  TRY(const HostPort listen, listen_address(host, options.listen));
-  options.listen = listen.text();
-  TRY(options.data_path, data_path_address(host, options.data_path));
-  if (!options.advertise.empty())
-    TRYV(advertised_address(host, options.advertise, listen.port, options.bridges));
   attempt->options = std::move(options);
   return attempt;
 }
@@ -94,6 +89,8 @@ Task<void> Joiner::run(AttemptPtr attempt) {
 }
 
 Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
+  CO_TRY(attempt->network, co_await resolve_advertised_name(deps_.network, attempt->options.advertise));
+  CO_TRYV(check_address_options(address_options(attempt->options), attempt->network));
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   attempt->key = csr.key;
   const std::string request =
@@ -122,36 +119,29 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
   co_return response;
 }
 
-Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
-  const JoinOptions& options = attempt->options;
-  CO_TRY(const HostPort advertised, choose_advertise_address(options, response.address));
-  const Membership membership{.node_id = response.node_id,
-                              .cluster_id = response.cluster_id,
-                              .role = response.role,
-                              .listen = options.listen,
-                              .address = advertised.host,
-                              .port = advertised.port,
-                              .data_address = options.data_path,
-                              .data_port = response.data_port,
-                              .managers = response.managers};
-  const NodeCredentials credentials{response.certificate, attempt->key, response.ca};
-  co_return co_await deps_.on_admitted(membership, credentials);
+// Returns the remotes that are host names.
+static std::vector<std::string> join_hosts(std::vector<std::string> remotes) {
+  std::erase_if(remotes, [](const std::string& remote) {
+    return is_ip(parse_host_port(remote, kManagementPort).value_or(HostPort{}).host);
+  });
+  return remotes;
 }
 
-// Prefers the address that the manager observed, if it belongs to this host. Behind NAT it does not, and the
-// host's only address is the better guess.
-Result<HostPort> Joiner::choose_advertise_address(const JoinOptions& options,
-                                                  const std::string& observed) const {
-  TRY(const HostAddresses host, deps_.host_addresses());
-  TRY(const HostPort listen, listen_address(host, options.listen));
-  for (const auto& [interface, address] : host)
-    if (options.advertise.empty() && address == observed) return HostPort{observed, listen.port};
+Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
+  const JoinOptions& options = attempt->options;
+  Membership membership{.node_id = response.node_id,
+                        .cluster_id = response.cluster_id,
+                        .role = response.role,
+                        .data_port = response.data_port,
+                        .managers = response.managers,
+                        .join_hosts = join_hosts(options.remotes)};
+  auto chosen = choose_addresses(address_options(options), attempt->network, response.address, membership);
+  // Only the detection can still fail. The docker CLI appends this hint to a failed init, but not to a join.
+  if (!chosen)
+    co_return fail(chosen.error().code, chosen.error().message + " - specify one with --advertise-addr");
 
-  auto advertised = advertised_address(host, options.advertise, listen.port, options.bridges);
-  if (advertised || !options.advertise.empty()) return advertised;
-  if (!observed.empty()) return HostPort{observed, listen.port};
-  // The docker CLI appends this hint to a failed init, but not to a failed join.
-  return fail(advertised.error().code, advertised.error().message + " - specify one with --advertise-addr");
+  const NodeCredentials credentials{response.certificate, attempt->key, response.ca};
+  co_return co_await deps_.on_admitted(membership, credentials);
 }
 
 }  // namespace panal

@@ -18,7 +18,7 @@ class Joiner {
     Crypto& crypto;
     Transport& transport;
     Scope& background;
-    std::function<Result<HostAddresses>()> host_addresses;
+    HostNetwork& network;
     // Makes the node a member once it has been admitted. The membership has no Raft ID yet.
     std::function<Task<Result<>>(Membership, NodeCredentials)> on_admitted;
   };
@@ -40,7 +40,6 @@ class Joiner {
   Task<void> run(AttemptPtr attempt);
   Task<Result<JoinResponse>> request_admission(AttemptPtr attempt);
   Task<Result<>> complete(AttemptPtr attempt, JoinResponse response);
-  Result<HostPort> choose_advertise_address(const JoinOptions& options, const std::string& observed) const;
 
   Deps deps_;
   AttemptPtr attempt_;  // A running attempt that differs from this one has been cancelled.

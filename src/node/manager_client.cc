@@ -27,6 +27,7 @@ std::vector<std::string> ManagerClient::manager_addresses() const {
   }
   for (const auto& [id, address] : identity_.membership().managers) add(address);
   if (manager) std::ranges::for_each(manager->other_addresses(), add);
+  std::ranges::for_each(fallbacks_, add);
   return addresses;
 }
 
@@ -69,8 +70,11 @@ Task<Result<std::string>> ManagerClient::call_leader(std::string method, std::st
 
 Task<Result<>> ManagerClient::join_raft_group() {
   const Membership& membership = identity_.membership();
-  const MemberRequest request{.raft_id = membership.raft_id, .address = membership.manager_address()};
-  CO_TRYV(co_await call_leader(kMemberMethod, encode_json(request), OnRejection::kRetry));
+  MemberRequest request{.raft_id = membership.raft_id};
+  while (request.address != membership.manager_address()) {  // The node may move during the call.
+    request.address = membership.manager_address();
+    CO_TRYV(co_await call_leader(kMemberMethod, encode_json(request), OnRejection::kRetry));
+  }
   co_return Result<>{};
 }
 

@@ -17,6 +17,9 @@ class ManagerClient final : public ClusterAccess {
   // While this is set, call_leader() gives up after its current round of calls.
   void set_aborting(bool aborting) { aborting_ = aborting; }
 
+  // Sets addresses that are tried after all known managers.
+  void set_fallback_addresses(std::vector<std::string> addresses) { fallbacks_ = std::move(addresses); }
+
   Task<Result<>> join_raft_group();
   Task<Result<>> leave_raft_group();
   // Call this only after all tasks have stopped, because the leader reschedules them at once. If no manager
@@ -35,6 +38,7 @@ class ManagerClient final : public ClusterAccess {
   Transport& transport_;
   const NodeIdentity& identity_;
   const ManagerHost& host_;
+  std::vector<std::string> fallbacks_;
   bool aborting_ = false;
 };
 

@@ -2,12 +2,14 @@
 #pragma once
 #include "ca/config.h"
 #include "model/swarm_ports.h"
-#include "node/addresses.h"
+#include "node/address_options.h"
 
 namespace panal {
 
+constexpr const char* kDefaultListenAddress = "0.0.0.0:2377";
+
 struct InitOptions {
-  std::string listen = "0.0.0.0:2377", advertise, data_path;
+  std::string listen = kDefaultListenAddress, advertise, data_path;
   std::set<std::string> bridges;   // The bridges of this node's networks.
   uint16_t data_port = kDataPort;  // The VXLAN port of all nodes.
   std::vector<std::string> default_pool;
@@ -19,10 +21,15 @@ struct InitOptions {
 };
 
 struct JoinOptions {
-  std::string listen = "0.0.0.0:2377", advertise, data_path, token;
+  std::string listen = kDefaultListenAddress, advertise, data_path, token;
   std::set<std::string> bridges;  // The bridges of this node's networks.
   std::vector<std::string> remotes;
   Availability availability = Availability::kActive;
 };
+
+template <class Options>
+AddressOptions address_options(const Options& options) {
+  return {options.listen, options.advertise, options.data_path, options.bridges};
+}
 
 }  // namespace panal

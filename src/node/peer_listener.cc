@@ -22,17 +22,23 @@ PeerListener::PeerListener(Loop& loop, Transport& transport, const NodeIdentity&
 
 Result<> PeerListener::listen() {
   const Membership& membership = identity_.membership();
-  if (listening_as_ == membership.role) return {};
-  transport_.stop_listening();
-  listening_as_.reset();
-
   HostPort address =
       parse_host_port(membership.listen, kManagementPort).value_or(HostPort{"0.0.0.0", kManagementPort});
   const bool advertises_ipv6 = membership.address.contains(':');
   if (advertises_ipv6 && is_unspecified_ip(address.host)) address.host = "::";  // Both address families.
-  TRYV(transport_.listen(address.host, kPeerPort));
-  if (membership.role == NodeRole::kManager) TRYV(transport_.listen(address.host, address.port));
-  listening_as_ = membership.role;
+
+  auto bound = bind({membership.role, address.host, address.port});
+  if (bound || !address_missing_) return bound;
+  return bind({membership.role, "127.0.0.1", address.port});
+}
+
+Result<> PeerListener::bind(const Binding& binding) {
+  if (bound_ == binding) return {};
+  transport_.stop_listening();
+  bound_.reset();
+  TRYV(transport_.listen(binding.ip, kPeerPort));
+  if (binding.role == NodeRole::kManager) TRYV(transport_.listen(binding.ip, binding.management_port));
+  bound_ = binding;
   return {};
 }
 
@@ -51,7 +57,8 @@ void PeerListener::schedule_recheck(Duration delay, int remaining) {
 }
 
 void PeerListener::reset() {
-  listening_as_.reset();
+  bound_.reset();
+  address_missing_ = false;
   roster_->clear();
 }
 

@@ -10,21 +10,33 @@ class PeerListener {
  public:
   PeerListener(Loop& loop, Transport& transport, const NodeIdentity& identity, const ManagerHost& host);
 
-  // Opens the ports for the current role. It does nothing if they are already open.
+  // Opens the ports for the current role and listen address. It does nothing if they are already open.
   Result<> listen();
+  // While the host lacks the listen address, listen() falls back to the loopback interface instead of
+  // failing. Returns true if the value has changed.
+  bool set_address_missing(bool missing) { return std::exchange(address_missing_, missing) != missing; }
   void update_roster(const Assignments& assignments);
   // Call this when the node's identity is cleared, which closes the ports.
   void reset();
   void stop();
 
  private:
+  struct Binding {
+    NodeRole role;
+    std::string ip;
+    uint16_t management_port = 0;
+    bool operator==(const Binding&) const = default;
+  };
+
+  Result<> bind(const Binding& binding);
   void schedule_recheck(Duration delay, int remaining);
 
   Loop& loop_;
   Transport& transport_;
   const NodeIdentity& identity_;
   const std::shared_ptr<SwarmRoster> roster_;
-  std::optional<NodeRole> listening_as_;
+  std::optional<Binding> bound_;
+  bool address_missing_ = false;
   std::optional<TimerId> recheck_timer_;
   bool stopping_ = false;
 };

@@ -31,7 +31,8 @@ static bool has_known_leader(const Manager& manager, raft::Id leader) {
 // applies the promotion, and its vote may be needed to commit it.
 static bool is_raft_peer(Manager& manager, const Peer& peer) {
   return std::ranges::any_of(manager.replica().newest_configuration(), [&](const raft::Server& server) {
-    const auto endpoint = parse_host_port(server.address, 0);
+    const std::string* reported = manager.reported_address(server.id);
+    const auto endpoint = parse_host_port(reported ? *reported : server.address, 0);
     return endpoint && endpoint->host == peer.address;
   });
 }

@@ -48,7 +48,12 @@ SwarmNode::SwarmNode(Deps deps)
            .vault = *deps_.vault,
            .dir = deps_.dir,
            .on_certificate_changed = [this](const Crypto::Subject& subject) { renewer_.schedule(subject); },
-           .on_membership_changed = [this] { on_membership_changed(); }}),
+           .on_membership_changed =
+               [this] {
+                 locator_.reconcile_socket();
+                 announcer_.reconcile();
+                 on_membership_changed();
+               }}),
       ca_(deps_.loop, deps_.entropy, deps_.crypto, deps_.http, identity_.credentials()),
       host_({.loop = deps_.loop,
              .entropy = deps_.entropy,
@@ -80,14 +85,40 @@ SwarmNode::SwarmNode(Deps deps)
       roles_({deps_.loop, *deps_.files, *deps_.vault, identity_, renewer_, host_, client_, listener_,
               background_, deps_.dir + "/raft"}),
       autolock_({deps_.loop, *deps_.vault, identity_, renewer_, host_, background_}),
-      bootstrap_({deps_.loop, deps_.entropy, deps_.crypto, identity_, ca_, host_, listener_,
-                  deps_.host_addresses, [this] { return describe(); }}),
-      joiner_({deps_.loop, deps_.crypto, deps_.transport, background_, deps_.host_addresses,
+      bootstrap_({deps_.loop, deps_.entropy, deps_.crypto, identity_, ca_, host_, listener_, deps_.network,
+                  [this] { return describe(); }}),
+      joiner_({deps_.loop, deps_.crypto, deps_.transport, background_, deps_.network,
                std::bind_front(&SwarmNode::complete_join, this)}),
       join_server_({deps_.loop, deps_.entropy, identity_, host_, ca_}),
       image_authorizer_(deps_.transport, host_, client_),
       prefetch_server_(deps_.loop, deps_.transport, deps_.images, background_),
-      saved_tables_(deps_.loop, deps_.files, deps_.dir + "/tables.json", background_) {
+      saved_tables_(deps_.loop, deps_.files, deps_.dir + "/tables.json", background_),
+      addresses_({.loop = deps_.loop,
+                  .network = deps_.network,
+                  .transport = deps_.transport,
+                  .identity = identity_,
+                  .host = host_,
+                  .listener = listener_,
+                  .background = background_,
+                  .on_changed = [this] { on_addresses_changed(); },
+                  .on_host_changed = [] {}}),
+      locator_({.loop = deps_.loop,
+                .entropy = deps_.entropy,
+                .crypto = deps_.crypto,
+                .network = deps_.network,
+                .transport = deps_.transport,
+                .identity = identity_,
+                .host = host_,
+                .client = client_,
+                .background = background_,
+                .is_connected = [this] { return is_connected(); },
+                .on_searching = [this] { addresses_.recheck(); },
+                .on_manager_moved =
+                    [this] {
+                      if (agent_) agent_->retry_now();
+                    }}),
+      announcer_({deps_.loop, deps_.transport, identity_, host_, locator_, background_,
+                  [this] { return saved_tables_.load().value_or(Assignments{}).mesh_nodes; }}) {
   // No request arrives until the node has joined a swarm and listens.
   join_server_.serve(deps_.transport);
   if (deps_.images) {
@@ -123,12 +154,14 @@ Task<Result<>> SwarmNode::resume() {
   if (!identity_.is_sealed()) co_return resume_membership();
 
   log::warn("the swarm is locked; run docker swarm unlock to start this manager");
+  addresses_.reconcile();
   start_agent();  // The saved tables keep running containers reachable.
   co_return Result<>{};
 }
 
 Result<> SwarmNode::resume_membership() {
   TRYV(identity_.load_credentials());
+  addresses_.reconcile();
   if (role() == NodeRole::kManager)
     host_.restart_with_retry();
   else if (deps_.vault->requires_unlock_key())  // A crash interrupted the demotion.
@@ -171,6 +204,7 @@ void SwarmNode::shutdown() {
   roles_.stop();
   autolock_.stop();
   listener_.stop();
+  stop_following_addresses();
   if (agent_) agent_->shutdown(/*containers_keep_running=*/true);
 }
 
@@ -187,7 +221,7 @@ Task<void> SwarmNode::wait_stopped() {
 
 Task<Result<std::string>> SwarmNode::init(InitOptions options) {
   if (identity_.lock().is_held()) co_return operation_in_progress();
-  if (options.force_new_cluster) co_return co_await recover_quorum();
+  if (options.force_new_cluster) co_return co_await recover_quorum(address_options(options));
   if (is_active() || joiner_.is_pending()) co_return already_in_swarm();
 
   joiner_.clear_error();
@@ -198,16 +232,21 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
 }
 
 // A failure leaves the membership in place, so that the user can try again.
-Task<Result<std::string>> SwarmNode::recover_quorum() {
+Task<Result<std::string>> SwarmNode::recover_quorum(AddressOptions addresses) {
   joiner_.clear_error();
   if (identity_.is_sealed()) co_return fail(swarm_locked_error());
   if (!is_active() || raft_id() == 0)
     co_return fail(Code::kInvalid, "--force-new-cluster can only be used on a node that is or was a manager");
 
   identity_.lock().changing_membership = true;
-  co_await stop_agent_and_manager();
-  const auto recovered = co_await bootstrap_.force_new_cluster();
-  if (recovered) start_agent();
+  // Clients always send a listen address, so the default one does not replace an earlier choice.
+  if (addresses.listen == kDefaultListenAddress) addresses.listen.clear();
+  auto recovered = co_await addresses_.update(std::move(addresses));
+  if (recovered) {
+    co_await stop_agent_and_manager();
+    recovered = co_await bootstrap_.force_new_cluster();
+    if (recovered) start_agent();
+  }
   identity_.lock().changing_membership = false;
   if (!recovered) co_return fail(recovered.error());
   co_return node_id();
@@ -272,6 +311,29 @@ Task<Result<>> SwarmNode::finish_entering(Result<> result) {
   co_return result;
 }
 
+// ---- Addresses
+
+Task<Result<>> SwarmNode::update_addresses(AddressOptions options) {
+  if (!is_active()) co_return fail(Code::kUnavailable, "This node is not part of a swarm");
+  if (identity_.is_sealed()) co_return fail(swarm_locked_error());
+  if (identity_.lock().changing_membership) co_return operation_in_progress();
+  co_return co_await addresses_.update(std::move(options));
+}
+
+void SwarmNode::on_addresses_changed() {
+  const Membership& membership = identity_.membership();
+  deps_.executor.set_data_address(membership.data_address.empty() ? membership.address
+                                                                  : membership.data_address);
+  agent_->set_addresses(membership.address, membership.data_address, addresses_.error());
+  announcer_.start();
+}
+
+void SwarmNode::stop_following_addresses() {
+  addresses_.stop();
+  locator_.stop();
+  announcer_.stop();
+}
+
 // ---- Leaving a swarm
 
 Task<Result<>> SwarmNode::leave(bool force) {
@@ -320,6 +382,7 @@ Task<void> SwarmNode::remove_task_containers() {
 }
 
 Task<void> SwarmNode::stop_agent_and_manager() {
+  stop_following_addresses();
   if (agent_) {
     agent_->shutdown();
     co_await agent_->join();
@@ -334,6 +397,7 @@ Result<> SwarmNode::erase_membership() {
   root_rotation_.reset();
   roles_.reset();
   listener_.reset();
+  addresses_.reset();
   identity_.clear();
   return identity_.remove_files();
 }
@@ -362,13 +426,23 @@ void SwarmNode::start_agent() {
       .executor = deps_.executor,
       .node_id = membership.node_id,
       .address = membership.address,
-      .managers = [this] { return client_.manager_addresses(); },
+      .managers =
+          [this] {
+            locator_.on_session_lost();  // The agent asks only while it has no session.
+            return client_.manager_addresses();
+          },
       .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
       .manager_identity = manager_identity,
       .on_tables_applied = [this](const Assignments& assignments) { saved_tables_.save(assignments); },
       .saved_assignments = std::move(saved),
       .data_address = membership.data_address,
       .describe = [this] { return describe(); }});
+  agent_->set_addresses(membership.address, membership.data_address, addresses_.error());
+  if (!stopping_) {
+    addresses_.start();
+    locator_.start();
+    announcer_.start();
+  }
   agent_->start();
 }
 
@@ -398,11 +472,12 @@ void SwarmNode::update_peers(const Assignments& assignments) {
     for (const auto& [id, address] : assignments.managers) {
       const auto node = std::ranges::lower_bound(nodes, id, {}, [](const Node& n) { return n.meta.id; });
       if (node != nodes.end() && node->meta.id == id)
-        managers.push_back(node->address + ":" + std::to_string(kPeerPort));
+        managers.push_back(HostPort{node->address, kPeerPort}.text());
     }
     deps_.images->set_managers(std::move(managers));
   }
   listener_.update_roster(assignments);
+  locator_.set_node_count(assignments.mesh_nodes.size());
 }
 
 }  // namespace panal

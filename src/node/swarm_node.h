@@ -9,11 +9,13 @@
 
 #include "agent/agent.h"
 #include "ca/root_rotation.h"
+#include "node/address_tracker.h"
 #include "node/autolock.h"
 #include "node/bootstrap.h"
 #include "node/image_authorizer.h"
 #include "node/join_server.h"
 #include "node/joiner.h"
+#include "node/manager_announcer.h"
 #include "node/prefetch_server.h"
 #include "node/role_manager.h"
 #include "node/saved_tables.h"
@@ -31,7 +33,7 @@ class SwarmNode {
     Executor& executor;
     ImagePeers* images;  // Null if this node cannot share images.
     std::shared_ptr<DurableFiles> files;
-    std::function<Result<HostAddresses>()> host_addresses;
+    HostNetwork& network;
     std::function<std::shared_ptr<raft::Disk>(const std::string& dir, Vault& vault)> open_disk;
     std::function<std::unique_ptr<raft::Core>(const raft::Settings&)> make_core;
     std::string dir;
@@ -52,6 +54,8 @@ class SwarmNode {
   Task<Result<>> leave(bool force);
   // Takes the key that `docker swarm unlock-key` prints.
   Task<Result<>> unlock(std::string key);
+  // Changes this node's own addresses. Empty options keep their values.
+  Task<Result<>> update_addresses(AddressOptions options);
   // Stops the agent and the background work. The containers keep running.
   void shutdown();
   // Waits after shutdown() until all coroutines have finished. A process that exits does not need to call it.
@@ -75,6 +79,8 @@ class SwarmNode {
   std::optional<Error> lock_error() const;
   // Returns true if the agent has a session with the leader.
   bool is_connected() const { return agent_ && agent_->is_connected(); }
+  // Returns why other nodes cannot reach this one, or an empty string.
+  const std::string& address_error() const { return addresses_.error(); }
   std::string agent_error() const { return agent_ ? agent_->last_error() : ""; }
 
   // Returns null on a worker and outside a swarm, and not_manager_error() then says why.
@@ -104,13 +110,15 @@ class SwarmNode {
  private:
   // Starts this node from its saved credentials, after a daemon restart or an unlock.
   Result<> resume_membership();
-  Task<Result<std::string>> recover_quorum();
+  Task<Result<std::string>> recover_quorum(AddressOptions addresses);
   Task<Result<>> complete_join(Membership membership, NodeCredentials credentials);
   Task<Result<>> start_as_new_member(NodeCredentials credentials);
   Task<Result<>> finish_entering(Result<> result);
   Task<void> remove_task_containers();
 
   void start_agent();
+  void on_addresses_changed();
+  void stop_following_addresses();
   NodeDescription describe() const;
   void on_assignments(const Assignments& assignments);
   void update_peers(const Assignments& assignments);
@@ -137,6 +145,9 @@ class SwarmNode {
   ImageAuthorizer image_authorizer_;
   PrefetchServer prefetch_server_;
   SavedTables saved_tables_;
+  AddressTracker addresses_;
+  ManagerLocator locator_;
+  ManagerAnnouncer announcer_;
   std::unique_ptr<Agent> agent_;  // Null outside a swarm.
 };
 

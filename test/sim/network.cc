@@ -1,8 +1,8 @@
 #include "sim/network.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/host_port.h"
 #include "io/dial_error.h"
 
 namespace panal::sim {
@@ -32,6 +32,7 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
   SimNetwork& network;
   SimTransport* transport[2];
   int node[2];
+  std::string ip[2];  // Empty if a manager has connected to itself without the network.
   bool closed[2] = {false, false};
   Peer client;
   std::string server_role;  // From its certificate.
@@ -45,6 +46,11 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
 
   SimConnection(SimNetwork& n, SimTransport* c, SimTransport* s)
       : network(n), transport{c, s}, node{c->node(), s->node()} {}
+
+  bool has_lost_address() const {
+    return !ip[kClient].empty() &&
+           (ip[kClient] != network.ip(node[kClient]) || ip[kServer] != network.ip(node[kServer]));
+  }
 
   void wake(SimStream& s, int side) {
     if (transport[side]) s.ends[side].event.notify(transport[side]->loop());
@@ -74,7 +80,7 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
     const MonoTime now = network.timeline_.now;
     while (!queue[side].empty() && !closed[other(side)]) {
       if (queue[side].front().due > now) return pump_at(side, queue[side].front().due);
-      if (network.is_cut(node[side], node[other(side)]) || !network.is_powered(node[other(side)]))
+      if (!network.can_send(node[side], node[other(side)]) || has_lost_address())
         return pump_at(side, now + network.random_.between(Duration(150ms), Duration(400ms)));
       auto deliver = std::move(queue[side].front().deliver);
       queue[side].pop_front();
@@ -93,6 +99,14 @@ struct SimConnection : std::enable_shared_from_this<SimConnection> {
       }
     if (side == kClient && transport[kClient])
       std::erase_if(transport[kClient]->connected_, [this](const auto& c) { return c.second.get() == this; });
+  }
+  // The other side notices this at once only if the path still works.
+  void abort(int side) {
+    if (closed[side]) return;
+    close(side);
+    queue[side].clear();
+    const bool is_noticed = !network.is_cut(node[side], node[other(side)]) && !has_lost_address();
+    close_later(other(side), is_noticed ? network.latency() : kTcpUserTimeout);
   }
   void close_later(int side, Duration after) {
     network.world_.call_after(after, [self = shared_from_this(), side] { self->close(side); });
@@ -200,12 +214,22 @@ class StreamEnd final : public RpcStream {
 
 // ---- SimNetwork
 
-int SimNetwork::node_of(const std::string& address) {
-  const size_t dot = address.rfind('.');
-  if (dot == std::string::npos) return -1;
-  int last_octet = 0;  // A port may follow it.
-  std::from_chars(address.data() + dot + 1, address.data() + address.size(), last_octet);
-  return last_octet - 1;
+int SimNetwork::node_of(const std::string& host) const {
+  for (const auto& [node, ip] : ips_)
+    if (!ip.empty() && (host == ip || (host.ends_with(".lan") && host == host_name(node)))) return node;
+  return -1;
+}
+
+void SimNetwork::set_ip(int node, std::string ip) {
+  if (std::exchange(ips_[node], std::move(ip)).empty()) return;
+  world_.call_after(kTcpUserTimeout, [this, node] {
+    for (auto& weak : std::vector(connections_)) {
+      const auto c = weak.lock();
+      if (!c || (c->node[kClient] != node && c->node[kServer] != node) || !c->has_lost_address()) continue;
+      c->close(kClient);
+      c->close(kServer);
+    }
+  });
 }
 
 Duration SimNetwork::latency() {
@@ -267,14 +291,32 @@ SimTransport::~SimTransport() {
 }
 
 Result<> SimTransport::listen(const std::string&, uint16_t port) {
-  listening_.push_back(SimNetwork::ip(node_) + ":" + std::to_string(port));
-  network_.listeners_[listening_.back()] = this;
+  listening_.push_back(port);
+  network_.listeners_[{node_, port}] = this;
   return {};
 }
 void SimTransport::stop_listening() {
-  for (const auto& a : std::exchange(listening_, {}))
-    if (auto it = network_.listeners_.find(a); it != network_.listeners_.end() && it->second == this)
+  for (const uint16_t port : std::exchange(listening_, {}))
+    if (auto it = network_.listeners_.find({node_, port});
+        it != network_.listeners_.end() && it->second == this)
       network_.listeners_.erase(it);
+}
+
+void SimTransport::set_local_address(const std::string& address) {
+  if (address == local_address_) return;
+  for (const std::string& changed : {std::exchange(local_address_, address), address})
+    if (const auto connection = connected_.extract(changed)) connection.mapped()->abort(kClient);
+}
+
+void SimTransport::disconnect(const std::string& ip) {
+  if (dead_) return;
+  ++disconnects_[ip];
+  disconnected_.notify(loop_);
+  for (auto& weak : std::vector(network_.connections_)) {
+    const auto c = weak.lock();
+    for (int side = 0; c && side < 2; ++side)
+      if (c->transport[side] == this && (c->ip[kClient] == ip || c->ip[kServer] == ip)) c->abort(side);
+  }
 }
 
 // New calls use the new identity. Calls in progress may finish with the old one.
@@ -330,19 +372,33 @@ void SimTransport::die(CrashKind kind) {
       if (c->transport[side] != this) continue;
       c->close(side);
       c->queue[side].clear();
-      const bool is_noticed = kind == CrashKind::kProcess && !network_.is_cut(node_, c->node[other(side)]);
+      const bool is_noticed = kind == CrashKind::kProcess && !network_.is_cut(node_, c->node[other(side)]) &&
+                              !c->has_lost_address();
       c->close_later(other(side), is_noticed ? network_.latency() : kTcpUserTimeout);
     }
   }
 }
 
+static HostPort endpoint_of(const std::string& address) {
+  return parse_host_port(address, 0).value_or(HostPort{});
+}
+
+static std::unexpected<Error> dial_failure(const std::string& address, const char* reason) {
+  return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": " + reason);
+}
+
 Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connection_to(std::string address) {
+  if (auto it = connected_.find(address); it != connected_.end() && !it->second->closed[kClient])
+    co_return it->second;
+  const uint64_t& disconnects = disconnects_[endpoint_of(address).host];
+  const uint64_t disconnects_before = disconnects;
   auto& slot = connecting_[address];
   if (!slot) slot = std::make_shared<AsyncMutex>();
   auto mutex = slot;
   auto lock = co_await mutex->lock(loop_);
   if (auto it = connected_.find(address); it != connected_.end() && !it->second->closed[kClient])
     co_return it->second;
+  if (disconnects != disconnects_before) co_return dial_failure(address, "the address has changed");
   if (!identity_) co_return fail(Code::kUnavailable, "this node has no identity yet");
   const std::string name = identity_->own.text();
   auto connection = co_await connect(address, "");
@@ -362,7 +418,7 @@ Result<> SimTransport::handshake(SimConnection& c, const std::string& pin) const
   if (!server.identity_) return fail(Code::kUnavailable, "tls handshake: connection closed");
   const SimCertificate& server_certificate = server.identity_->own;
   c.server_role = server_certificate.role;
-  c.client.address = SimNetwork::ip(node_);
+  c.client.address = c.ip[kClient].empty() ? endpoint_of(local_address_).host : c.ip[kClient];
   if (!pin.empty()) {
     if (!pin.ends_with(server_certificate.issuer))
       return fail(Code::kForbidden, "remote CA does not match fingerprint");
@@ -382,25 +438,46 @@ Result<> SimTransport::handshake(SimConnection& c, const std::string& pin) const
   return {};
 }
 
-Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connect(std::string address, std::string pin) {
-  if (dead_) co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": network is down");
-  const int target = SimNetwork::node_of(address);
+// Returns the server. A dial keeps the source address with which it started.
+Task<Result<SimTransport*>> SimTransport::dial(std::string address) {
+  const HostPort endpoint = endpoint_of(address);
+  const std::string source = network_.ip(node_);
+  const uint64_t& disconnects = disconnects_[endpoint.host];
+  const uint64_t disconnects_before = disconnects;
   const MonoTime deadline = loop_.now() + kDialTimeout;
-  const auto reachable = [&] {
-    return network_.is_powered(target) && !network_.is_cut(node_, target) && !network_.is_cut(target, node_);
+  const auto is_reachable = [&](int target) {
+    return target >= 0 && source == network_.ip(node_) && network_.can_send(node_, target) &&
+           !network_.is_cut(target, node_);
   };
-  while (!reachable()) {
-    if (loop_.now() >= deadline)
-      co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
-    co_await loop_.sleep(1s);
-    if (dead_) co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": network is down");
+
+  for (;;) {
+    if (dead_ || source.empty()) co_return dial_failure(address, "network is down");
+    if (disconnects != disconnects_before) co_return dial_failure(address, "the address has changed");
+    const int target = network_.node_of(endpoint.host);
+    if (!is_reachable(target)) {
+      if (loop_.now() >= deadline)
+        co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
+      (void)co_await disconnected_.wait(loop_, 1s);
+      continue;
+    }
+
+    co_await loop_.sleep(network_.latency() + network_.latency());
+    if (dead_ || source != network_.ip(node_) || target != network_.node_of(endpoint.host)) continue;
+    const auto listener = network_.listeners_.find({target, endpoint.port});
+    if (listener == network_.listeners_.end()) co_return dial_failure(address, "connection refused");
+    co_return listener->second;
   }
-  co_await loop_.sleep(network_.latency() + network_.latency());
-  if (dead_) co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": network is down");
-  auto it = network_.listeners_.find(address);
-  if (it == network_.listeners_.end())
-    co_return fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": connection refused");
-  auto c = std::make_shared<SimConnection>(network_, this, it->second);
+}
+
+Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connect(std::string address, std::string pin) {
+  if (dead_) co_return dial_failure(address, "network is down");
+  const bool is_local = address == local_address_;
+  SimTransport* server = this;
+  if (!is_local) {
+    CO_TRY(server, co_await dial(address));
+  }
+  auto c = std::make_shared<SimConnection>(network_, this, server);
+  for (int side = 0; side < 2 && !is_local; ++side) c->ip[side] = network_.ip(c->node[side]);
   CO_TRYV(handshake(*c, pin));
   network_.connections_.push_back(c);
   co_return c;

@@ -34,13 +34,20 @@ class SimNetwork {
   void set_power(int node, bool on);
   bool is_powered(int node) const { return !off_.contains(node); }
 
-  static std::string ip(int node) { return "10.1.0." + std::to_string(node + 1); }
-  static int node_of(const std::string& address);
+  // Returns an empty string while the node has no address.
+  const std::string& ip(int node) const { return ips_.at(node); }
+  // Connections of the previous address stall, and time out unless it returns.
+  void set_ip(int node, std::string ip);
+  // The name always resolves to the node's current address.
+  static std::string host_name(int node) { return "node" + std::to_string(node + 1) + ".lan"; }
+  // Takes an IP address or a host name without a port. Returns -1 if no node has it.
+  int node_of(const std::string& host) const;
+  bool can_send(int from, int to) const { return is_powered(to) && !is_cut(from, to); }
+  Duration latency();
 
  private:
   friend class SimTransport;
   friend struct SimConnection;
-  Duration latency();
   void expire(int a, int b);
 
   Timeline& timeline_;
@@ -49,7 +56,8 @@ class SimNetwork {
   std::set<std::pair<int, int>> cuts_;
   std::map<std::pair<int, int>, MonoTime> cut_since_;
   std::set<int> off_;
-  std::map<std::string, SimTransport*> listeners_;  // By address.
+  std::map<int, std::string> ips_;
+  std::map<std::pair<int, uint16_t>, SimTransport*> listeners_;  // By node and port.
   std::vector<std::weak_ptr<SimConnection>> connections_;
 };
 
@@ -82,6 +90,8 @@ class SimTransport final : public Transport {
   void recheck_peers() override;
   Result<> listen(const std::string& address, uint16_t port) override;
   void stop_listening() override;
+  void set_local_address(const std::string& address) override;
+  void disconnect(const std::string& ip) override;
 
   // The node's certificate and trusted roots.
   struct Identity {
@@ -100,6 +110,7 @@ class SimTransport final : public Transport {
   friend struct SimConnection;
   Task<Result<std::shared_ptr<SimConnection>>> connection_to(std::string address);
   Task<Result<std::shared_ptr<SimConnection>>> connect(std::string address, std::string pin);
+  Task<Result<SimTransport*>> dial(std::string address);
   Result<> handshake(SimConnection& connection, const std::string& pin) const;
   Result<std::unique_ptr<RpcStream>> open_stream(const std::shared_ptr<SimConnection>& connection,
                                                  const std::string& method);
@@ -116,7 +127,10 @@ class SimTransport final : public Transport {
   std::shared_ptr<const Roster> roster_;
   std::map<std::string, std::shared_ptr<SimConnection>> connected_;
   std::map<std::string, std::shared_ptr<AsyncMutex>> connecting_;
-  std::vector<std::string> listening_;
+  std::vector<uint16_t> listening_;
+  std::string local_address_;
+  std::map<std::string, uint64_t> disconnects_;  // Counts the calls of disconnect(), by IP address.
+  Event disconnected_;
   Scope scope_;
 };
 

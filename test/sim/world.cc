@@ -21,8 +21,8 @@ static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
                        .http = p.http,
                        .executor = p.executor,
                        .images = nullptr,
-                       .files = node.files};
-  deps.host_addresses = [&node] { return HostAddresses{{"eth0", node.address}}; };
+                       .files = node.files,
+                       .network = p.host_network};
   deps.vault = open_vault(node.files, kDir);
   p.vault = deps.vault.get();
   deps.open_disk = [&](const std::string& dir, Vault& vault) {
@@ -50,6 +50,7 @@ Process::Process(SimWorld& world, SimNode& node)
       entropy(world.random.fork(1)),
       crypto(entropy),
       transport(world.network, loop, node.index),
+      host_network(world.lan, loop, node.index),
       executor(*node.machine, loop),
       http(loop, crypto, world.external_ca),
       swarm(make_deps(world, node, *this)) {
@@ -66,6 +67,7 @@ SimWorld::SimWorld(uint64_t s, ClusterShape cluster_shape, bool verbose)
       loop(timeline, kWorldLoop, &world_offset),
       random(s * 0x9e3779b97f4a7c15ull + 1),
       network(timeline, loop, random.fork(3)),
+      lan(network, loop, Random(s)),
       registry(*this, random.fork(6)),
       demand(*this),
       verbose_(verbose) {
@@ -75,7 +77,7 @@ SimWorld::SimWorld(uint64_t s, ClusterShape cluster_shape, bool verbose)
   for (int i = 0; i < shape.managers + shape.workers + shape.spares; ++i) {
     auto n = std::make_unique<SimNode>();
     n->index = i;
-    n->address = SimNetwork::ip(i);
+    network.set_ip(i, "10.1.0." + std::to_string(i + 1));
     n->files = std::make_shared<SimFiles>(random.fork(2));
     n->machine = std::make_unique<Machine>(loop, random.fork(5), "node" + std::to_string(i + 1));
     n->machine->violate = [this](const std::string& what) { violate(what); };
@@ -242,6 +244,12 @@ void SimWorld::restart(int index) {
   start_process(n);
 }
 
+void SimWorld::set_ip(int index, std::string ip) {
+  note("n" + std::to_string(index + 1) + (ip.empty() ? " loses its address" : " moves to " + ip));
+  network.set_ip(index, std::move(ip));
+  if (is_up(index)) node(index).process->host_network.notify();
+}
+
 SimNode* SimWorld::leader() {
   SimNode* best = nullptr;
   for (auto& n : nodes)
@@ -284,7 +292,9 @@ void SimWorld::join(SimNode& manager_node, SimNode& n, NodeRole role, bool must_
   if (on_join) on_join(manager_node);
   JoinOptions options;
   options.token = manager_node.process->swarm.join_token(role);
-  options.remotes = {manager_node.address + ":2377"};
+  options.remotes = {
+      (shape.joins_by_name ? SimNetwork::host_name(manager_node.index) : network.ip(manager_node.index)) +
+      ":2377"};
   n.process->scope.spawn(run_join(&n, std::move(options), must_succeed));
 }
 

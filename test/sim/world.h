@@ -9,6 +9,7 @@
 #include "node/swarm_node.h"
 #include "sim/disk.h"
 #include "sim/external_ca.h"
+#include "sim/lan.h"
 #include "sim/machine.h"
 #include "sim/network.h"
 #include "sim/policies/demand.h"
@@ -24,6 +25,7 @@ struct Process {
   SimEntropy entropy;
   SimCrypto crypto;
   SimTransport transport;
+  SimHostNetwork host_network;
   FakeExecutor executor;
   SimExternalCaClient http;
   std::weak_ptr<RecordedLog> log;  // Expired unless the node is a manager.
@@ -35,7 +37,6 @@ struct Process {
 
 struct SimNode {
   int index = 0;
-  std::string address;  // For example "10.1.0.1".
   Duration wall_offset{};
   std::shared_ptr<SimFiles> files;
   bool loses_power = false;  // Whether a frozen disk means a power loss.
@@ -61,7 +62,8 @@ struct SimNode {
 struct ClusterShape {
   int managers = 3, workers = 2, spares = 0;  // Spares are machines that may join later.
   raft::Retention retention{};
-  size_t heartbeat_scale_nodes = 200;          // See Manager::Deps.
+  size_t heartbeat_scale_nodes = 200;  // See Manager::Deps.
+  bool joins_by_name = false;
   Duration certificate_validity = 3650 * 24h;  // Clock steps add up to weeks.
 };
 
@@ -77,6 +79,7 @@ class SimWorld {
   SimLoop loop;  // Runs packet deliveries, faults and container exits.
   Random random;
   SimNetwork network;
+  SimLan lan;
   SimExternalCa external_ca;
   Registry registry;
   Demand demand;
@@ -99,6 +102,8 @@ class SimWorld {
   // Crashes the node after that many more disk calls.
   void crash_after(int node, Crash kind, uint64_t disk_calls);
   void restart(int node);
+  // Gives the machine another IP address, or none, whether it is on or off.
+  void set_ip(int node, std::string ip);
   // Like `docker swarm join` and `docker swarm leave`.
   void join(SimNode& manager_node, SimNode& node, NodeRole role, bool must_succeed = false);
   void leave(SimNode& node, bool force);

@@ -69,6 +69,12 @@ void HostFirewall::set_tcp_ports(std::set<uint16_t> ports) {
   if (std::exchange(tcp_ports_, ports) != ports) declare();
 }
 
+void HostFirewall::set_discovery_ports(std::set<uint16_t> udp_ports) {
+  if (discovery_ports_ == udp_ports) return;
+  discovery_ports_ = std::move(udp_ports);
+  declare();
+}
+
 void HostFirewall::set_vxlan_port(uint16_t port) {
   if (std::exchange(state_.vxlan_port, port) != port) declare();
 }
@@ -160,6 +166,7 @@ FilterSpec HostFirewall::filter_spec(IpVersion version) const {
   spec.interfaces.insert(state_.shared_bridges.begin(), state_.shared_bridges.end());
   for (const int port : {state_.vxlan_port, state_.tunnel_port})
     if (port != 0) spec.udp_ports.insert(static_cast<uint16_t>(port));
+  spec.udp_ports.insert(discovery_ports_.begin(), discovery_ports_.end());
   for (const int port : state_.encrypted_ports) spec.udp_ports.insert(static_cast<uint16_t>(port));
   return spec;
 }

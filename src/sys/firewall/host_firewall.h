@@ -27,6 +27,7 @@ class HostFirewall {
   void add_interface(const std::string& name, Ownership ownership);
   void remove_interface(const std::string& name);
   void set_tcp_ports(std::set<uint16_t> ports);
+  void set_discovery_ports(std::set<uint16_t> udp_ports);
   void set_vxlan_port(uint16_t port);
   void set_tunnel_port(uint16_t port);
   void add_encrypted_port(uint16_t port);
@@ -67,7 +68,7 @@ class HostFirewall {
   std::string exec_root_;
   FirewallOptions options_;
   FirewallState state_, saved_;
-  std::set<uint16_t> tcp_ports_;  // not stored: nothing listens on them without the daemon
+  std::set<uint16_t> tcp_ports_, discovery_ports_;  // not stored: nothing listens on them without the daemon
   std::set<IpVersion> forwarding_required_, forwarding_checked_;
   std::map<IpVersion, std::shared_ptr<AsyncFd>> forwarding_watches_;
   Firewalld firewalld_{loop_};

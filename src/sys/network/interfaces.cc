@@ -1,11 +1,6 @@
 #include "sys/network/interfaces.h"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 
@@ -13,6 +8,7 @@
 #include "sys/netlink/link_kinds.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
+#include "sys/network/host_addresses.h"
 #include "sys/network/subinterfaces.h"
 #include "sys/process/user_namespace.h"
 
@@ -109,23 +105,10 @@ Result<> set_default_routes(const std::string& ns_path, const std::string& name,
 }
 
 Result<std::vector<std::pair<std::string, std::string>>> list_host_addresses() {
-  ifaddrs* list = nullptr;
-  if (::getifaddrs(&list) != 0) return fail(sys_error(errno, "getifaddrs"));
+  TRY(const auto addresses, list_interface_addresses());
   std::vector<std::pair<std::string, std::string>> out;
-  for (const ifaddrs* entry = list; entry; entry = entry->ifa_next) {
-    if (!entry->ifa_addr || (entry->ifa_flags & IFF_LOOPBACK) || !(entry->ifa_flags & IFF_UP)) continue;
-    const int family = entry->ifa_addr->sa_family;
-    const void* address = &reinterpret_cast<sockaddr_in*>(entry->ifa_addr)->sin_addr;
-    if (family == AF_INET6) {
-      const in6_addr& ipv6 = reinterpret_cast<sockaddr_in6*>(entry->ifa_addr)->sin6_addr;
-      if (IN6_IS_ADDR_LINKLOCAL(&ipv6)) continue;
-      address = &ipv6;
-    }
-    char text[INET6_ADDRSTRLEN];
-    if ((family == AF_INET || family == AF_INET6) && ::inet_ntop(family, address, text, sizeof text))
-      out.emplace_back(entry->ifa_name, text);
-  }
-  ::freeifaddrs(list);
+  out.reserve(addresses.size());
+  for (const InterfaceAddress& entry : addresses) out.emplace_back(entry.interface, entry.address);
   return out;
 }
 

@@ -42,6 +42,8 @@ class LinuxNetwork final : public KernelNetwork {
   Task<void> sync_firewall() override { return firewall_.sync(); }
   // Opens the TCP ports on which this node serves the swarm, and closes the previous ones.
   void set_swarm_ports(std::set<uint16_t> ports) { firewall_.set_tcp_ports(std::move(ports)); }
+  // The same for the UDP ports on which nodes find each other on the LAN.
+  void set_discovery_ports(std::set<uint16_t> ports) { firewall_.set_discovery_ports(std::move(ports)); }
 
   // ---- Bridges and published ports
   Task<Result<>> ensure_bridge(BridgePlan plan) override { return bridges_.ensure(std::move(plan)); }

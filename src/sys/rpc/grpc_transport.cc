@@ -4,10 +4,13 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <array>
+
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "io/dial_error.h"
+#include "sys/loop/socket_address.h"
 #include "sys/rpc/h2_streams.h"
 
 namespace panal {
@@ -146,6 +149,54 @@ void GrpcTransport::stop_listening() {
 }
 void GrpcTransport::stop() { clear_identity(); }
 
+// Another node may be given the previous address, and may have had the new one.
+void GrpcTransport::set_local_address(const std::string& address) {
+  if (address == local_address_) return;
+  for (const std::string& changed : {std::exchange(local_address_, address), address}) {
+    if (auto connection = connections_.extract(changed)) connection.mapped()->close();
+    abort_dial(changed);
+  }
+}
+
+void GrpcTransport::disconnect(const std::string& ip) {
+  std::vector<std::shared_ptr<H2Connection>> stale;
+  for (auto [it, end] = open_by_ip_.equal_range(ip); it != end; ++it)
+    stale.push_back(it->second->shared_from_this());
+  for (const auto& connection : stale) connection->close();
+
+  std::vector<std::string> dials;
+  for (const auto& [address, attempt] : connecting_)
+    if (parse_host_port(address, 0).value_or(HostPort{}).host == ip) dials.push_back(address);
+  for (const std::string& address : dials) abort_dial(address);
+}
+
+// The callers fail at once. run_dial_attempt() discards its result later.
+void GrpcTransport::abort_dial(const std::string& address) {
+  const auto attempt = connecting_.extract(address);
+  if (!attempt) return;
+  attempt.mapped()->result =
+      fail(Code::kUnavailable, kDialFailed, "dial tcp " + address + ": the address has changed");
+  attempt.mapped()->finished.notify(loop_);
+}
+
+Task<void> GrpcTransport::run_connection(std::shared_ptr<H2Connection> connection, int socket) {
+  const auto local = open_by_ip_.emplace(SocketAddress::local_end(socket).host_port().host, connection.get());
+  const auto remote =
+      open_by_ip_.emplace(SocketAddress::remote_end(socket).host_port().host, connection.get());
+  co_await connection->run();
+  open_by_ip_.erase(local);
+  open_by_ip_.erase(remote);
+}
+
+// The connection still uses TLS, so that the server side identifies and authorizes it like any other.
+Result<Fd> GrpcTransport::dial_self() {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0)
+    return fail(sys_error(errno, "socketpair"));
+  scope_.spawn(serve_connection(Fd(ends[0]), parse_host_port(local_address_, 0).value_or(HostPort{}).host));
+  return Fd(ends[1]);
+}
+
 Task<void> GrpcTransport::accept_loop(std::shared_ptr<AsyncFd> listener) {
   for (;;) {
     std::string address;
@@ -189,7 +240,7 @@ Task<void> GrpcTransport::serve_connection(Fd fd, std::string address) {
   ConnectionLimiter& limiter = is_anonymous ? anonymous_limiter_ : member_limiter_;
   const auto ticket = limiter.add(is_anonymous ? address : peer.node_id, close);
   const auto timer = is_anonymous ? std::optional(loop_.call_after(kAnonymousTimeout, close)) : std::nullopt;
-  co_await connection->run();
+  co_await run_connection(connection, stream->fd());
   if (timer) loop_.cancel(*timer);
   limiter.remove(ticket);
   accepted_.erase(at);
@@ -208,7 +259,12 @@ Task<void> GrpcTransport::serve_call(std::shared_ptr<H2Connection> connection,
 // A non-empty `pin` is the fingerprint of the CA that must have issued the server's manager certificate.
 Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string address, TlsContext context,
                                                                    std::string pin) {
-  CO_TRY(Fd fd, co_await dial(loop_, address));
+  Result<Fd> dialed = fail(Code::kUnavailable, "this node has no swarm certificate yet");
+  if (address != local_address_)
+    dialed = co_await dial(loop_, address);
+  else if (context_)
+    dialed = dial_self();
+  CO_TRY(Fd fd, std::move(dialed));
   enable_keepalive(fd.get());
   auto stream = std::make_shared<TlsStream>(loop_, std::move(fd), context, TlsStream::Side::kClient);
   CO_TRYV(co_await stream->handshake(5s));
@@ -219,13 +275,17 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string a
   auto connection = std::make_shared<H2Connection>(loop_, stream, H2Connection::Side::kClient, kClientLimits);
   connection->peer = stream->peer();
   connection->set_keepalive = keepalive_setter(stream);
-  scope_.spawn(connection->run());
+  scope_.spawn(run_connection(connection, stream->fd()));
   co_return connection;
 }
 
 Task<void> GrpcTransport::run_dial_attempt(std::string address, std::shared_ptr<DialAttempt> result) {
   const TlsContext context = context_;
   auto connected = co_await connect(address, context, "");
+  if (result->result) {  // The attempt was aborted.
+    if (connected) (*connected)->close();
+    co_return;
+  }
   if (connected && context != context_) {
     (*connected)->close();
     connected =

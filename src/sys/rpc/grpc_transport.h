@@ -37,6 +37,8 @@ class GrpcTransport final : public Transport {
   void recheck_peers() override;
   Result<> listen(const std::string& address, uint16_t port) override;
   void stop_listening() override;
+  void set_local_address(const std::string& address) override;
+  void disconnect(const std::string& ip) override;
   // Receives all listening ports whenever they change.
   std::function<void(std::set<uint16_t>)> on_listening;
   void stop();
@@ -46,6 +48,9 @@ class GrpcTransport final : public Transport {
  private:
   Task<void> accept_loop(std::shared_ptr<AsyncFd> listener);
   Task<void> serve_connection(Fd fd, std::string address);
+  Task<void> run_connection(std::shared_ptr<H2Connection> connection, int socket);
+  Result<Fd> dial_self();
+  void abort_dial(const std::string& address);
   Task<void> serve_call(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
                         Peer peer);
   struct DialAttempt {
@@ -65,6 +70,8 @@ class GrpcTransport final : public Transport {
   std::map<std::string, std::shared_ptr<H2Connection>> connections_;
   std::map<std::string, std::shared_ptr<DialAttempt>> connecting_;  // By address.
   std::list<std::weak_ptr<H2Connection>> accepted_;
+  std::multimap<std::string, H2Connection*> open_by_ip_;  // Each running connection, under both of its ends.
+  std::string local_address_;
   std::shared_ptr<const Roster> roster_;
   const std::function<bool()> accepts_expired_ = [this] {
     return roster_ && roster_->accepts_expired_certificates();

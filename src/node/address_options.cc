@@ -1,0 +1,133 @@
+#include "node/address_options.h"
+
+#include <algorithm>
+
+#include "node/addresses.h"
+
+namespace panal {
+
+using Kind = AddressSource::Kind;
+
+static HostAddresses by_interface(const NetworkFacts& facts) {
+  HostAddresses pairs;
+  for (const InterfaceAddress& entry : facts.host) pairs.emplace_back(entry.interface, entry.address);
+  return pairs;
+}
+
+static bool is_interface(const NetworkFacts& facts, const std::string& name) {
+  return std::ranges::find(facts.host, name, &InterfaceAddress::interface) != facts.host.end();
+}
+
+// Returns the option without its port.
+static std::string host_of(const std::string& option) {
+  return parse_host_port(option, kManagementPort).value_or(HostPort{}).host;
+}
+
+// Resolvers read text such as "10.77.0" as an IP address, so the last label must start with a letter.
+static bool is_host_name(const std::string& text) {
+  const size_t last_label = text.rfind('.') + 1;  // 0 without a dot.
+  return !is_ip(text) && last_label < text.size() &&
+         std::isalpha(static_cast<unsigned char>(text[last_label]));
+}
+
+// `option` is the interface, IP address or host name from which `ip` was chosen, or empty if it was detected.
+static AddressSource source_of(const NetworkFacts& facts, const std::string& option, const std::string& ip) {
+  if (is_interface(facts, option)) return {Kind::kInterface, option};
+  if (!option.empty() && !is_ip(option)) return {Kind::kHostName, option};
+  const InterfaceAddress* local = find_address(facts.host, ip);
+  if (!local) return {Kind::kExternal};
+  if (!option.empty()) return {Kind::kLiteral, local->interface};
+  // Traffic that ran through a VPN must not move to another network when the VPN goes down.
+  return {local->is_tunnel ? Kind::kInterface : Kind::kDetected, local->interface};
+}
+
+Task<Result<NetworkFacts>> resolve_advertised_name(HostNetwork& network, std::string advertise) {
+  NetworkFacts facts;
+  CO_TRY(facts.host, network.addresses());
+  const std::string name = host_of(advertise);
+  if (!is_host_name(name) || is_interface(facts, name)) co_return facts;
+  // An unknown name gets Docker's error for an invalid advertise address later.
+  if (auto resolved = co_await network.resolve(name)) facts.resolved = std::move(*resolved);
+  co_return facts;
+}
+
+static Result<> set_listen(const std::string& option, const NetworkFacts& facts, Membership& membership) {
+  TRY(const HostPort listen, listen_address(by_interface(facts), option));
+  membership.listen = listen.text();
+  membership.sources.listen = source_of(facts, host_of(option), listen.host);
+  return {};
+}
+
+static Result<> set_data_path(const std::string& option, const NetworkFacts& facts, Membership& membership) {
+  TRY(membership.data_address, data_path_address(by_interface(facts), option));
+  membership.sources.data_path =
+      option.empty() ? AddressSource{} : source_of(facts, option, membership.data_address);
+  return {};
+}
+
+// `membership.port` is the default port.
+static Result<> set_advertise(const AddressOptions& options, const NetworkFacts& facts,
+                              Membership& membership) {
+  std::string requested = options.advertise;
+  if (const std::string ip = pick_resolved_address(facts, ""); !ip.empty())
+    requested = HostPort{ip, parse_host_port(requested, membership.port).value_or(HostPort{}).port}.text();
+  TRY(const HostPort advertised,
+      advertised_address(by_interface(facts), requested, membership.port, options.bridges));
+  membership.address = advertised.host;
+  membership.port = advertised.port;
+  membership.sources.advertise = source_of(facts, host_of(options.advertise), advertised.host);
+  return {};
+}
+
+static uint16_t listen_port(const Membership& membership) {
+  return parse_host_port(membership.listen, kManagementPort).value_or(HostPort{"", kManagementPort}).port;
+}
+
+Result<> check_address_options(const AddressOptions& options, const NetworkFacts& facts) {
+  Membership unused;
+  TRYV(set_listen(options.listen, facts, unused));
+  TRYV(set_data_path(options.data_path, facts, unused));
+  return options.advertise.empty() ? Result<>{} : set_advertise(options, facts, unused);
+}
+
+// A joining node prefers the address that the manager observed, if it belongs to this host. Behind NAT it
+// does not, and the host's only address is the better guess.
+Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& facts,
+                          const std::string& observed, Membership& membership) {
+  TRYV(set_listen(options.listen, facts, membership));
+  membership.port = listen_port(membership);
+
+  const Result<> advertised = set_advertise(options, facts, membership);
+  const bool may_use_observed = options.advertise.empty() && !observed.empty();
+  if (may_use_observed && (!advertised || find_address(facts.host, observed))) {
+    membership.address = observed;
+    membership.sources.advertise = source_of(facts, "", observed);
+  } else if (!advertised) {
+    return advertised;
+  }
+  return set_data_path(options.data_path, facts, membership);
+}
+
+Result<> change_addresses(const AddressOptions& options, const NetworkFacts& facts, Membership& membership) {
+  const std::string previous = membership.address;
+  const uint16_t previous_listen_port = listen_port(membership);
+  if (!options.listen.empty()) TRYV(set_listen(options.listen, facts, membership));
+  if (membership.port == previous_listen_port) membership.port = listen_port(membership);
+  if (!options.data_path.empty()) TRYV(set_data_path(options.data_path, facts, membership));
+  if (options.advertise.empty()) return {};
+
+  TRYV(set_advertise(options, facts, membership));
+  if (!find_address(facts.host, membership.address)) return {};
+  const AddressSource& source = membership.sources.advertise;
+  if (options.data_path.empty() && membership.data_address == previous) {
+    membership.data_address.clear();
+    membership.sources.data_path = {};
+  }
+  if (options.listen.empty() && host_of(membership.listen) == previous) {
+    membership.listen = HostPort{membership.address, listen_port(membership)}.text();
+    membership.sources.listen = source;
+  }
+  return {};
+}
+
+}  // namespace panal

@@ -1,0 +1,29 @@
+// Turns the address flags of init, join and update into a node's addresses, and records how each was chosen.
+// Only resolve_advertised_name() does I/O.
+#pragma once
+#include <set>
+
+#include "ca/identity.h"
+#include "node/address_policy.h"
+
+namespace panal {
+
+// The values of --listen-addr, --advertise-addr and --data-path-addr.
+struct AddressOptions {
+  std::string listen, advertise, data_path;
+  std::set<std::string> bridges;  // The bridges of this node's networks.
+};
+
+// Returns the host's addresses, and those of the advertise option if it is a host name.
+Task<Result<NetworkFacts>> resolve_advertised_name(HostNetwork& network, std::string advertise);
+
+// Fails if an option is invalid. It accepts an empty advertise option even if no address can be detected.
+Result<> check_address_options(const AddressOptions& options, const NetworkFacts& facts);
+// Sets all addresses of a new membership. `observed` is this node's address as a manager saw it, or empty.
+Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& facts,
+                          const std::string& observed, Membership& membership);
+// Changes only the addresses whose option is not empty, and those that were equal to the advertised one.
+// After an error, `membership` may be partly changed.
+Result<> change_addresses(const AddressOptions& options, const NetworkFacts& facts, Membership& membership);
+
+}  // namespace panal

@@ -1,0 +1,225 @@
+#include "node/address_tracker.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "network/subnet.h"
+
+namespace panal {
+
+// A new lease removes one address and adds another. The delay lets both changes share a check.
+static constexpr Duration kSettleDelay = 200ms;
+static constexpr Duration kRetryInterval = 2s;
+// A literal address may return, for example when a cable is plugged in again.
+static constexpr Duration kLostAddressGrace = 4s;
+// DNS follows an address change with some delay, so a host name is resolved often for this long.
+static constexpr Duration kDnsUpdatePeriod = 2min;
+static constexpr Duration kResolveInterval = 30s;
+// After this time, a leader without a network marks the other nodes as down and takes over their tasks.
+static constexpr Duration kMaxOfflineGrace = 1min;
+
+static HostPort listen_address_of(const Membership& membership) {
+  return parse_host_port(membership.listen, kManagementPort).value_or(HostPort{"0.0.0.0", kManagementPort});
+}
+
+void AddressTracker::start() {
+  if (std::exchange(running_, true)) return;
+  deps_.network.watch([this] { recheck(); });
+  needs_check_ = true;
+  deps_.background.spawn(run(generation_));
+}
+
+void AddressTracker::stop() {
+  if (!std::exchange(running_, false)) return;
+  deps_.network.watch(nullptr);
+  ++generation_;
+  wake_.notify(deps_.loop);
+}
+
+void AddressTracker::reset() {
+  resolved_.clear();
+  removed_.clear();
+  missing_since_.reset();
+  error_since_.reset();
+  error_.clear();
+  needs_save_ = false;
+  needs_listen_ = false;
+}
+
+void AddressTracker::recheck() {
+  needs_check_ = true;
+  wake_.notify(deps_.loop);
+}
+
+Task<void> AddressTracker::run(uint64_t generation) {
+  while (generation == generation_) {
+    if (!needs_check_) (void)co_await wake_.wait(deps_.loop, poll_interval());
+    if (generation != generation_) break;
+    co_await deps_.loop.sleep(kSettleDelay);
+    if (generation != generation_) break;
+    needs_check_ = false;
+    reconcile();
+    if (deps_.identity.membership().sources.advertise.kind == AddressSource::Kind::kHostName)
+      co_await resolve_name(generation);
+  }
+}
+
+Task<void> AddressTracker::resolve_name(uint64_t generation) {
+  const AddressSource source = deps_.identity.membership().sources.advertise;
+  auto resolved = co_await deps_.network.resolve(source.name);
+  if (!resolved || generation != generation_ || source != deps_.identity.membership().sources.advertise)
+    co_return;
+  resolved_ = std::move(*resolved);
+  reconcile();
+}
+
+// Returns nullopt if only a notification can change anything.
+std::optional<Duration> AddressTracker::poll_interval() const {
+  if (missing_since_ || error_since_ || needs_listen_ || needs_save_) return kRetryInterval;
+  if (deps_.identity.membership().sources.advertise.kind != AddressSource::Kind::kHostName)
+    return std::nullopt;
+  return deps_.loop.now() - last_host_change_ < kDnsUpdatePeriod ? kRetryInterval : kResolveInterval;
+}
+
+// Returns the IP address of another manager. Without one, a documentation address selects the default route.
+std::string AddressTracker::route_destination() const {
+  const Membership& membership = deps_.identity.membership();
+  for (const auto& [id, address] : membership.managers)
+    if (const auto manager = parse_host_port(address, 0); manager && id != membership.node_id)
+      return manager->host;
+  return is_ipv6_address(membership.address) ? "2001:db8::1" : "192.0.2.1";
+}
+
+void AddressTracker::reconcile() {
+  auto host = deps_.network.addresses();
+  if (!host) return log::warn("failed to list the host's addresses", {{"error", host.error().message}});
+  const bool has_host_changed = *host != host_;
+  if (has_host_changed) update_host(std::move(*host));
+
+  Membership next = deps_.identity.membership();
+  const HostPort listen = listen_address_of(next);
+  const LocalAddresses current{next.address, next.data_address, listen.host, next.sources};
+  AddressPlan plan =
+      reconcile_addresses(current, {host_, deps_.network.source_address(route_destination()), resolved_});
+
+  needs_listen_ |= deps_.listener.set_address_missing(plan.lacks_listen_address);
+  if (plan.addresses != current) {
+    next.address = plan.addresses.advertise;
+    next.data_address = plan.addresses.data_path;
+    next.listen = HostPort{plan.addresses.listen, listen.port}.text();
+    next.sources = plan.addresses.sources;
+    apply(std::move(next));
+  }
+  if (!plan.lacks_advertise_address)
+    missing_since_.reset();
+  else if (!missing_since_)
+    missing_since_ = deps_.loop.now();
+  update_error(std::move(plan.error));
+
+  if (!running_) return;
+  protect_nodes();
+  finish_changes();
+  if (has_host_changed) deps_.on_host_changed();
+}
+
+// Connections survive if their address returns, so they are closed only once the host has a different one.
+void AddressTracker::update_host(std::vector<InterfaceAddress> host) {
+  last_host_change_ = deps_.loop.now();
+  for (const InterfaceAddress& entry : host_)
+    if (!find_address(host, entry.address)) removed_.insert(entry.address);
+
+  bool has_new_address = false;
+  for (const InterfaceAddress& entry : host)
+    has_new_address |= removed_.erase(entry.address) == 0 && !find_address(host_, entry.address);
+  host_ = std::move(host);
+  if (has_new_address)
+    for (const std::string& ip : std::exchange(removed_, {})) deps_.transport.disconnect(ip);
+}
+
+// `next` differs from the membership only in its addresses and their sources.
+void AddressTracker::apply(Membership next) {
+  Membership& membership = deps_.identity.membership();
+  const bool has_moved = next.manager_address() != membership.manager_address();
+  const bool is_visible = has_moved || next.data_address != membership.data_address;
+  if (is_visible)
+    log::info(
+        "the address of this node has changed",
+        {{"previous", membership.address}, {"address", next.address}, {"data_path", next.data_address}});
+
+  next.has_moved |= has_moved;
+  for (auto& [id, address] : next.managers)
+    if (id == next.node_id) address = next.manager_address();
+  membership = std::move(next);
+  needs_save_ = true;
+  needs_listen_ = true;
+
+  if (const ManagerPtr& manager = deps_.host.manager(); manager && has_moved) {
+    manager->set_address(membership.manager_address());
+    manager->node_monitor().restart_grace(deps_.loop.now());
+  }
+  if (is_visible && running_) deps_.on_changed();
+}
+
+void AddressTracker::update_error(std::string error) {
+  if (error.empty())
+    error_since_.reset();
+  else if (!error_since_)
+    error_since_ = deps_.loop.now();
+  if (error_since_ && deps_.loop.now() - *error_since_ < kLostAddressGrace) return;
+  if (error == error_) return;
+
+  error_ = std::move(error);
+  if (!error_.empty()) log::error("other nodes cannot reach this node", {{"error", error_}});
+  if (running_) deps_.on_changed();
+}
+
+// The nodes cannot reach a leader that has lost its address, and that is no reason to replace their tasks.
+void AddressTracker::protect_nodes() {
+  const ManagerPtr& manager = deps_.host.manager();
+  const MonoTime now = deps_.loop.now();
+  if (manager && (error_since_ || (missing_since_ && now - *missing_since_ < kMaxOfflineGrace)))
+    manager->node_monitor().restart_grace(now);
+}
+
+// A step that fails is repeated with the next check. A locked node does both after it has been unlocked.
+void AddressTracker::finish_changes() {
+  if (deps_.identity.is_sealed()) return;
+  if (needs_listen_) {
+    const auto listening = deps_.listener.listen();
+    needs_listen_ = !listening;
+    if (!listening) log::warn("failed to listen on the new address", {{"error", listening.error().message}});
+  }
+  if (needs_save_) {
+    const auto saved = deps_.identity.save();
+    needs_save_ = !saved;
+    if (!saved) log::warn("failed to save the address of this node", {{"error", saved.error().message}});
+  }
+}
+
+Task<Result<>> AddressTracker::update(AddressOptions options) {
+  const std::string node_id = deps_.identity.membership().node_id;
+  CO_TRY(const NetworkFacts facts, co_await resolve_advertised_name(deps_.network, options.advertise));
+  Membership& membership = deps_.identity.membership();
+  if (membership.node_id != node_id) co_return fail(Code::kUnavailable, "this node has left the swarm");
+
+  Membership next = membership;
+  CO_TRYV(change_addresses(options, facts, next));
+
+  // Try the new listen address first, so that a port that is in use changes nothing.
+  const std::string previous_listen = std::exchange(membership.listen, next.listen);
+  const bool changes_listen = previous_listen != next.listen;
+  if (changes_listen) deps_.listener.set_address_missing(false);
+  const auto listening = deps_.listener.listen();
+  membership.listen = previous_listen;
+  if (listening) {
+    resolved_ = facts.resolved;
+    apply(std::move(next));
+  }
+  needs_listen_ = true;
+  reconcile();
+  CO_TRYV(listening);
+  // The host cannot restore the user's choice after a restart, so a failure to save it is an error.
+  co_return needs_save_ ? deps_.identity.save() : Result<>{};
+}
+
+}  // namespace panal

@@ -1,0 +1,179 @@
+#include "node/manager_locator.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+
+namespace panal {
+
+// Most sessions are restored within this time, at the known addresses.
+static constexpr Duration kSearchDelay = 1s;
+static constexpr Duration kMaxSearchInterval = 4s;
+// With this much more time for each node, all nodes together send at most 40 queries a second.
+static constexpr Duration kSearchIntervalPerNode = 25ms;
+static constexpr Duration kLocationTimeout = 3s;
+static constexpr size_t kMaxAddressesPerJoinHost = 4;
+static constexpr Duration kAnnouncementLifetime = 15s;
+
+ManagerLocator::ManagerLocator(Deps deps)
+    : deps_(std::move(deps)),
+      lan_({.loop = deps_.loop,
+            .entropy = deps_.entropy,
+            .crypto = deps_.crypto,
+            .network = deps_.network,
+            .identity = deps_.identity,
+            .background = deps_.background,
+            .port = kPeerPort,
+            .make_response = [this]() -> std::optional<std::string> {
+              const auto location = own_location();
+              return location ? std::optional(encode(std::vector{*location})) : std::nullopt;
+            },
+            .on_response = std::bind_front(&ManagerLocator::on_lan_response, this)}) {
+  deps_.transport.serve(kAnnounceMethod, {"manager"}, std::bind_front(&ManagerLocator::on_announce, this));
+  deps_.transport.serve(kLocationMethod, {"worker", "manager"},
+                        [this](Peer, std::string) { return on_location_request(); });
+}
+
+void ManagerLocator::start() {
+  running_ = true;
+  reconcile_socket();
+}
+
+void ManagerLocator::stop() {
+  running_ = false;
+  announced_.clear();
+  reconcile_socket();
+  wake_.notify(deps_.loop);
+}
+
+void ManagerLocator::set_enabled(bool enabled) {
+  if (std::exchange(enabled_, enabled) == enabled) return;
+  reconcile_socket();
+  on_session_lost();
+}
+
+// The port stays open between searches, because some firewalls take seconds to open it.
+void ManagerLocator::reconcile_socket() {
+  if (!running_ || !enabled_) return lan_.close();
+  const auto opened = lan_.open();
+  if (!opened && !std::exchange(has_logged_socket_error_, true))
+    log::warn("failed to open the port for finding managers on the LAN", {{"error", opened.error().message}});
+  if (deps_.identity.membership().role == NodeRole::kManager) lan_.serve_queries();
+}
+
+std::optional<ManagerLocation> ManagerLocator::own_location() const {
+  if (!deps_.host.manager()) return std::nullopt;
+  const Membership& membership = deps_.identity.membership();
+  return ManagerLocation{membership.node_id, membership.raft_id, membership.manager_address()};
+}
+
+// ---- Searching
+
+void ManagerLocator::on_session_lost() {
+  if (should_search() && !std::exchange(searching_, true)) deps_.background.spawn(search());
+}
+
+bool ManagerLocator::should_search() const {
+  return running_ && enabled_ && !deps_.identity.is_sealed() && !deps_.is_connected();
+}
+
+Task<void> ManagerLocator::search() {
+  for (Duration interval = kSearchDelay;; interval = std::min(interval * 2, kMaxSearchInterval)) {
+    // The random part keeps the nodes of a large swarm from all asking at once.
+    const Duration spread = kSearchIntervalPerNode * (deps_.entropy.number() % (2 * node_count_ + 1));
+    (void)co_await wake_.wait(deps_.loop, interval + spread);
+    if (!should_search()) break;
+
+    deps_.on_searching();
+    reconcile_socket();
+    lan_.query();
+    if (!std::exchange(asking_join_hosts_, true)) deps_.background.spawn(ask_join_hosts());
+  }
+  deps_.client.set_fallback_addresses({});
+  searching_ = false;
+}
+
+// A manager that this node does not know, or one of an older release, is reached by the agent through the
+// fallback addresses.
+Task<void> ManagerLocator::ask_join_hosts() {
+  std::vector<std::string> addresses;
+  for (const std::string& text : std::vector(deps_.identity.membership().join_hosts)) {
+    const auto host = parse_host_port(text, kManagementPort);
+    if (!host || !should_search()) continue;
+    auto resolved = (co_await deps_.network.resolve(host->host)).value_or(std::vector<std::string>{});
+    resolved.resize(std::min(resolved.size(), kMaxAddressesPerJoinHost));
+    for (const std::string& ip : resolved) addresses.push_back(HostPort{ip, host->port}.text());
+  }
+  if (should_search()) deps_.client.set_fallback_addresses(addresses);
+
+  for (const std::string& address : addresses) {
+    if (!should_search()) break;
+    const auto response = co_await deps_.transport.call(address, kLocationMethod, "", kLocationTimeout);
+    if (!response || !should_search()) continue;
+    if (const auto locations = decode_manager_locations(*response); locations && locations->size() == 1)
+      learn(locations->front());
+  }
+  asking_join_hosts_ = false;
+}
+
+void ManagerLocator::on_lan_response(const LanDiscovery::Response& response) {
+  const auto locations = decode_manager_locations(response.payload);
+  if (response.role == "manager" && locations && locations->size() == 1 &&
+      locations->front().node_id == response.node_id)
+    learn(locations->front());
+}
+
+// ---- Serving other nodes
+
+// Managers that have all moved find each other through a node that has not.
+Task<Result<std::string>> ManagerLocator::on_announce(Peer peer, std::string request) {
+  CO_TRY(const auto locations, decode_manager_locations(request));
+  if (locations.size() != 1 || locations.front().node_id != peer.node_id)
+    co_return fail(Code::kForbidden, "a manager may announce only its own address");
+  if (!running_) co_return fail(Code::kUnavailable, "this node is not running as a member of the swarm");
+  learn(locations.front());
+
+  const MonoTime now = deps_.loop.now();
+  std::erase_if(announced_, [&](const auto& entry) {
+    return entry.first == peer.node_id || now - entry.second.second > kAnnouncementLifetime;
+  });
+  std::vector<ManagerLocation> others;
+  for (const auto& [id, entry] : announced_) others.push_back(entry.first);
+  announced_[peer.node_id] = {locations.front(), now};
+  co_return encode(others);
+}
+
+Task<Result<std::string>> ManagerLocator::on_location_request() {
+  const auto location = own_location();
+  if (!location) co_return fail(deps_.host.not_manager_error());
+  co_return encode(std::vector{*location});
+}
+
+// ---- Recording
+
+void ManagerLocator::learn_unless_in_contact(const ManagerLocation& location) {
+  const ManagerPtr& manager = deps_.host.manager();
+  if (manager && !manager->is_responsive(location.raft_id)) learn(location);
+}
+
+void ManagerLocator::learn(const ManagerLocation& location) {
+  Membership& membership = deps_.identity.membership();
+  if (!running_ || location.node_id == membership.node_id) return;
+  if (const ManagerPtr& manager = deps_.host.manager())
+    manager->learn_address(location.raft_id, location.address);
+
+  const auto known = std::ranges::find_if(membership.managers,
+                                          [&](const auto& entry) { return entry.first == location.node_id; });
+  if (known == membership.managers.end() || known->second == location.address) return;
+  const std::string previous = std::exchange(known->second, location.address);
+  log::info("found a manager at a new address",
+            {{"node", location.node_id}, {"previous", previous}, {"address", location.address}});
+  (void)deps_.identity.save();  // After a restart, the node finds the manager again.
+
+  // This node may have been given the manager's previous address.
+  const auto old = parse_host_port(previous, 0);
+  if (old && old->host != membership.address) deps_.transport.disconnect(old->host);
+  deps_.on_manager_moved();
+}
+
+}  // namespace panal

@@ -1,0 +1,68 @@
+// Finds the managers again after their addresses have changed. While the node has no session, it asks the
+// hosts through which the node joined, and the LAN. It also accepts the announcements of ManagerAnnouncer at
+// any time. It records what it learns in the membership's list of managers and in the Raft address book.
+//
+// It only moves managers that the node already knows, so that a restored copy of the swarm on the same LAN
+// cannot take over its nodes.
+#pragma once
+#include "node/lan_discovery.h"
+#include "node/manager_client.h"
+#include "node/manager_location.h"
+
+namespace panal {
+
+class ManagerLocator {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    Crypto& crypto;
+    HostNetwork& network;
+    Transport& transport;
+    NodeIdentity& identity;
+    ManagerHost& host;
+    ManagerClient& client;
+    Scope& background;
+    std::function<bool()> is_connected;  // Whether the agent has a session.
+    std::function<void()> on_searching;  // Called before each round of a search.
+    std::function<void()> on_manager_moved;
+  };
+  explicit ManagerLocator(Deps deps);
+
+  // It runs from start() until stop(). The pair may be repeated.
+  void start();
+  void stop();
+  // A disabled locator does not search, and has released its UDP port when this returns.
+  void set_enabled(bool enabled);
+  // Call it when the node's role has changed, because only managers respond to queries.
+  void reconcile_socket();
+  // Starts a search unless the agent has a session within a second.
+  void on_session_lost();
+  // Large swarms search less often, to limit the load on their managers.
+  void set_node_count(size_t count) { node_count_ = count; }
+
+  // Returns nullopt unless a manager is running on this node.
+  std::optional<ManagerLocation> own_location() const;
+  // Records the location unless the manager is in direct contact. Use it for reports of third parties.
+  void learn_unless_in_contact(const ManagerLocation& location);
+
+ private:
+  bool should_search() const;
+  Task<void> search();
+  Task<void> ask_join_hosts();
+  void on_lan_response(const LanDiscovery::Response& response);
+  Task<Result<std::string>> on_announce(Peer peer, std::string request);
+  Task<Result<std::string>> on_location_request();
+  void learn(const ManagerLocation& location);
+
+  Deps deps_;
+  LanDiscovery lan_;
+  std::map<std::string, std::pair<ManagerLocation, MonoTime>> announced_;  // By node ID, with the time.
+  size_t node_count_ = 0;
+  bool running_ = false, enabled_ = true;
+  bool searching_ = false, asking_join_hosts_ = false;
+  bool has_logged_socket_error_ = false;
+  Event wake_;
+};
+
+}  // namespace panal

@@ -1,0 +1,69 @@
+#include "sys/network/host_addresses.h"
+
+#include <linux/rtnetlink.h>
+#include <net/if.h>
+#include <sys/ioctl.h>
+
+#include "base/fd.h"
+#include "model/swarm_ports.h"
+#include "sys/loop/socket_address.h"
+#include "sys/netlink/attributes.h"
+#include "sys/netlink/message.h"
+#include "sys/netlink/rtnl.h"
+
+namespace panal {
+
+// Returns nullopt if the address is of no use to other hosts. `socket` is any socket.
+static std::optional<InterfaceAddress> parse_interface_address(const nlmsghdr* message, int socket) {
+  const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(message));
+  const bool is_ipv6 = body->ifa_family == AF_INET6;
+  if (!is_ipv6 && body->ifa_family != AF_INET) return std::nullopt;
+  if (is_ipv6 && (body->ifa_scope >= RT_SCOPE_LINK || (body->ifa_flags & IFA_F_DADFAILED)))
+    return std::nullopt;
+
+  ifreq link{};
+  link.ifr_ifindex = static_cast<int>(body->ifa_index);
+  if (::ioctl(socket, SIOCGIFNAME, &link) != 0 || ::ioctl(socket, SIOCGIFFLAGS, &link) != 0)
+    return std::nullopt;
+  if ((link.ifr_flags & IFF_LOOPBACK) || !(link.ifr_flags & IFF_UP)) return std::nullopt;
+
+  // For IPv4, the bit of IFA_F_TEMPORARY marks a secondary address.
+  InterfaceAddress out{.interface = link.ifr_name,
+                       .address = {},
+                       .prefix_length = body->ifa_prefixlen,
+                       .is_temporary = is_ipv6 && (body->ifa_flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)),
+                       .is_tunnel = (link.ifr_flags & IFF_POINTOPOINT) != 0};
+  each_attribute(message, sizeof(ifaddrmsg), [&](const nlattr* attribute) {
+    const int type = mnl_attr_get_type(attribute);
+    // If both are present, IFA_ADDRESS is the peer's.
+    if (type == IFA_LOCAL || (type == IFA_ADDRESS && out.address.empty()))
+      out.address = address_text(attribute, body->ifa_family);
+    if (type == IFA_LABEL) out.interface = mnl_attr_get_str(attribute);  // An alias such as "eth0:1".
+  });
+  return out;
+}
+
+Result<std::vector<InterfaceAddress>> list_interface_addresses() {
+  TRY(auto rtnl, Rtnl::open());
+  const Fd socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket) return fail(sys_error(errno, "socket"));
+
+  netlink::Message request(RTM_GETADDR);
+  request.body<ifaddrmsg>();
+  std::vector<InterfaceAddress> out;
+  TRYV(rtnl.dump(request.header, [&](const nlmsghdr* message) {
+    if (auto address = parse_interface_address(message, socket.get())) out.push_back(std::move(*address));
+  }));
+  return out;
+}
+
+// Connecting a UDP socket selects the route and sends nothing.
+std::string route_source_address(const std::string& destination) {
+  const auto remote = SocketAddress::parse({destination, kPeerPort});
+  if (!remote) return "";
+  const Fd socket(::socket(remote->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket || ::connect(socket.get(), remote->get(), remote->size) != 0) return "";
+  return SocketAddress::local_end(socket.get()).host_port().host;
+}
+
+}  // namespace panal

@@ -1,0 +1,90 @@
+#include "sys/network/linux_host_network.h"
+
+#include <libmnl/libmnl.h>
+#include <linux/rtnetlink.h>
+
+#include <array>
+
+#include "base/log.h"
+#include "sys/network/host_addresses.h"
+
+namespace panal {
+
+Result<std::vector<InterfaceAddress>> LinuxHostNetwork::addresses() { return list_interface_addresses(); }
+
+std::string LinuxHostNetwork::source_address(const std::string& destination) {
+  return route_source_address(destination);
+}
+
+Task<Result<std::vector<std::string>>> LinuxHostNetwork::resolve(std::string name) {
+  return blocking(loop_, [name = std::move(name)] { return resolve_host(name); }, Lane::kRemote);
+}
+
+void LinuxHostNetwork::watch(std::function<void()> on_change) {
+  on_change_ = std::move(on_change);
+  if (on_change_) subscribe();
+}
+
+Result<std::unique_ptr<MulticastSocket>> LinuxHostNetwork::open_multicast(uint16_t port) {
+  const auto on_close = [this, port] {
+    sockets_.erase(port);
+    publish_ports();
+  };
+  TRY(auto socket, LanSocket::open(loop_, port, on_close));
+  sockets_[port] = socket.get();
+  publish_ports();
+  subscribe();
+  return socket;
+}
+
+void LinuxHostNetwork::publish_ports() {
+  std::set<uint16_t> ports;
+  for (const auto& [port, socket] : sockets_) ports.insert(port);
+  on_ports_changed_(std::move(ports));
+}
+
+// An IPv4 interface keeps its addresses while it is down, but it gets its routes again when it comes up.
+void LinuxHostNetwork::subscribe() {
+  if (notifications_) return;
+  Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
+  const sockaddr_nl groups{.nl_family = AF_NETLINK,
+                           .nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE};
+  if (!socket || ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&groups), sizeof groups) != 0)
+    return log::warn("failed to watch the host's addresses",
+                     {{"error", sys_error(errno, "netlink").message}});
+  notifications_ = std::make_unique<AsyncFd>(loop_, std::move(socket));
+  scope_.spawn(receive_notifications());
+}
+
+// Every container's interface gets a link-local IPv6 address.
+static bool is_relevant(const nlmsghdr* message) {
+  if (message->nlmsg_type != RTM_NEWADDR && message->nlmsg_type != RTM_DELADDR) return true;
+  const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(message));
+  return body->ifa_family != AF_INET6 || body->ifa_scope < RT_SCOPE_LINK;
+}
+
+// Reads all pending notifications, and returns whether the host's addresses may have changed.
+static bool drain_notifications(int socket) {
+  bool changed = false;
+  alignas(nlmsghdr) std::array<char, 16384> buffer;
+  for (;;) {
+    int left = static_cast<int>(::recv(socket, buffer.data(), buffer.size(), MSG_DONTWAIT));
+    if (left < 0 && errno == ENOBUFS)  // The kernel has dropped notifications.
+      changed = true;
+    else if (left <= 0)
+      return changed;
+    for (const auto* h = reinterpret_cast<const nlmsghdr*>(buffer.data()); left > 0 && mnl_nlmsg_ok(h, left);
+         h = mnl_nlmsg_next(h, &left))
+      changed |= is_relevant(h);
+  }
+}
+
+Task<void> LinuxHostNetwork::receive_notifications() {
+  while (co_await notifications_->readable() != AsyncFd::Ready::kClosed) {
+    if (!drain_notifications(notifications_->get())) continue;
+    for (const auto& [port, socket] : sockets_) socket->on_addresses_changed();
+    if (on_change_) on_change_();
+  }
+}
+
+}  // namespace panal
