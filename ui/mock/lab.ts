@@ -1,6 +1,7 @@
 // A mock of the /lab routes of `panal ui`, with a shell that understands the tour's commands.
 import type { WebSocket } from 'ws';
-import { type LabNode, type LabSite, type LabState, type SiteOptions, defaultSite, lanSite } from '../src/lab/lab';
+import type { LabState, LabNode } from '../src/lab/lab';
+import { type LabSite, type SiteOptions, defaultSite, lanSite } from '../src/lab/site';
 import type { NodeRow, ServiceRow } from '../src/state/rows';
 import { handleRequest, stream } from './routes';
 import { World } from './world';

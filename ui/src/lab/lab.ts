@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { ApiClient, ApiError } from '../api/client';
 import { Feed } from '../api/feed';
 import { shellQuote } from '../text/shell_quote';
+import { type LabSite, type SiteOptions, defaultSite } from './site';
 
 export interface LabNode {
   name: string;
@@ -17,26 +18,6 @@ export interface LabNode {
   alone?: boolean;
   /** The machine is being added or removed. */
   unfinished?: boolean;
-}
-
-/** The arguments of `panal lab site add`. */
-export interface SiteOptions {
-  name: string;
-  nat: 'none' | 'plain' | 'random';
-  mtu: number;
-  'no-fragments': boolean;
-  'no-udp': boolean;
-}
-
-export const defaultSite: SiteOptions = { name: '', nat: 'plain', mtu: 1500, 'no-fragments': false, 'no-udp': false };
-
-/** The site at which machines start. */
-export const lanSite = 'lan';
-
-export interface LabSite extends SiteOptions {
-  subnet: string;
-  /** The public address of the site's router. The built-in sites have none. */
-  address?: string;
 }
 
 export interface LabState {

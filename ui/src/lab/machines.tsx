@@ -5,8 +5,9 @@ import { Icon } from '../components/icon';
 import { describeCard } from '../cluster/format';
 import { isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
-import type { Lab, LabNode, LabSite } from './lab';
+import type { Lab, LabNode } from './lab';
 import { msg } from './messages';
+import type { LabSite } from './site';
 import { SitePicker } from './sites';
 
 const perRow = 9;

@@ -1,7 +1,8 @@
 // The lab's sites: their list, the form that adds one, and the control that moves a machine.
 import { useState } from 'preact/hooks';
-import { type Lab, type LabNode, type LabSite, type SiteOptions, defaultSite } from './lab';
+import type { Lab, LabNode } from './lab';
 import { msg } from './messages';
+import { type LabSite, type SiteOptions, defaultSite } from './site';
 
 function describeSite(site: LabSite): string {
   return [

@@ -6,11 +6,12 @@ import { Icon } from '../components/icon';
 import { Cluster } from '../state/cluster';
 import { formatTaskCount } from '../state/rows';
 import { ImportImage } from './import_image';
-import { type Lab, type LabState, lanSite } from './lab';
+import type { Lab, LabState } from './lab';
 import { Machines } from './machines';
 import { ConfirmButton } from './confirm_button';
 import { Terminals, type TerminalInputs } from './terminals';
 import { msg } from './messages';
+import { lanSite } from './site';
 import { Sites } from './sites';
 import { Tour } from './tour/tour';
 
