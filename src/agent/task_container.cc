@@ -1,7 +1,10 @@
 #include "agent/task_container.h"
 
+#include <set>
+
 #include "base/text.h"
 #include "engine/containers/validation.h"
+#include "model/device_offer.h"
 #include "swarm/spec/task_template.h"
 
 namespace panal {
@@ -63,6 +66,19 @@ void set_limits(const TaskSpec& spec, HostConfig& host) {
   host.memory_swappiness = spec.memory_swappiness;
 }
 
+// The scheduler has chosen the GPUs, and recorded them among the task's devices by their CDI names.
+void set_devices(const ClusterTask& task, HostConfig& host) {
+  const TaskDevices& requested = task.spec.devices;
+  host.devices = requested.paths;
+  host.device_cgroup_rules = requested.cgroup_rules;
+  host.privileged = requested.privileged;
+  std::set<std::string> cdi_names(requested.cdi_names.begin(), requested.cdi_names.end());
+  for (const NamedDevice& device : task.devices)
+    if (is_cdi_name(device.name)) cdi_names.insert(device.name);
+  if (!cdi_names.empty())
+    host.device_requests = {{.driver = "cdi", .device_ids = {cdi_names.begin(), cdi_names.end()}}};
+}
+
 // Leaves the Go templates in the spec as they are; make_task_container() expands them.
 TaskContainer make_unexpanded_container(const ClusterTask& task, const std::string& node_id) {
   const ContainerSpec& spec = task.spec.container;
@@ -110,6 +126,7 @@ TaskContainer make_unexpanded_container(const ClusterTask& task, const std::stri
   host.security_opt = security_options(spec.privileges);
   host.oom_score_adj = static_cast<int>(spec.oom_score_adj);
   set_limits(task.spec, host);
+  set_devices(task, host);
   for (const auto& n : task.spec.networks)
     if (is_predefined_network(n.target)) host.network_mode = n.target;
   if (task.spec.log_driver) host.log_config = {task.spec.log_driver->name, task.spec.log_driver->options};

@@ -19,8 +19,16 @@ static Json swarm_tls_info(const SwarmNode& swarm) {
   return swarm.manager() ? tls_info(swarm) : Json(JsonObject{});
 }
 
-static JsonArray sorted_plugins() {
+// The offered devices are also listed as plugins, because stock clients show only the fields that they know.
+static JsonArray sorted_plugins(const DeviceOffer& offer) {
   JsonArray plugins = node_plugins();
+  const auto add_device = [&](const std::string& name) {
+    plugins.push_back(JsonObject{{"Type", "Device"}, {"Name", name}});
+  };
+  for (const NamedDevice& device : offer.devices)
+    add_device(device.name + (device.units.empty() ? " (shared)" : ""));
+  for (const std::string& rule : offer.cgroup_rules) add_device(rule + " (cgroup rule)");
+  if (offer.privileged) add_device("all (privileged)");
   std::ranges::stable_sort(plugins, {}, [](const Json& plugin) { return str(plugin.at("Type")); });
   return plugins;
 }
@@ -40,11 +48,13 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
                   JsonObject{{"NanoCPUs", description.nano_cpus}, {"MemoryBytes", description.memory_bytes}}},
                  {"Engine", JsonObject{{"EngineVersion", description.engine_version},
                                        {"Labels", to_json(description.engine_labels)},
-                                       {"Plugins", sorted_plugins()}}},
+                                       {"Plugins", sorted_plugins(description.device_offer)}}},
                  {"TLSInfo", tls}};
   if (!description.generic_resources.empty())
     object["Description"].get_object()["Resources"].get_object()["GenericResources"] =
         to_json(description.generic_resources);
+  if (description.device_offer != DeviceOffer{})
+    object["Description"].get_object()["DeviceOffer"] = to_json(description.device_offer);
   object["Status"] = JsonObject{{"State", name_of(node.state)}, {"Addr", node.address}};
   if (!node.message.empty()) object["Status"].get_object()["Message"] = node.message;
   if (node.raft_id != 0) {

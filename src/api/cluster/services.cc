@@ -144,8 +144,9 @@ static std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& 
   return deps.networks.mesh_ports().warnings_for(ports);
 }
 
-static std::vector<std::string> spec_warnings(ApiDeps& deps, const ServiceSpec& spec) {
+static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store, const ServiceSpec& spec) {
   std::vector<std::string> warnings = control::ignored_options(spec);
+  warnings.push_back(control::device_warning(store, spec));
   for (auto& warning : port_warnings(deps, spec)) warnings.push_back(std::move(warning));
   return warnings;
 }
@@ -168,7 +169,7 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
   CO_TRY(Service service, control::new_service(control_context(deps, *manager), std::move(spec)));
   CO_TRY(service.registry_auth, registry_auth_header(call));
 
-  std::vector<std::string> warnings = spec_warnings(deps, service.spec);
+  std::vector<std::string> warnings = spec_warnings(deps, manager->store(), service.spec);
   if (const auto first_run = next_job_run(service))
     warnings.push_back("the job runs for the first time at " + rfc3339(*first_run));
   std::string& image = service.spec.task.container.image;
@@ -220,7 +221,7 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
   std::vector<std::string> warnings;
   if (update.spec) {
     CO_TRY(update.spec, parse_updated_spec(control_context(deps, *manager), json, before));
-    warnings = spec_warnings(deps, *update.spec);
+    warnings = spec_warnings(deps, manager->store(), *update.spec);
     std::string& image = update.spec->task.container.image;
     image = co_await current_local_image(deps, before, *update.spec);
     const std::string& auth = update.registry_auth.empty() ? before.registry_auth : update.registry_auth;

@@ -113,6 +113,7 @@ static Json task_json(const Manager& manager, const ClusterTask& task) {
   }
   if (!attachments.empty()) object["NetworksAttachments"] = attachments;
   if (!task.generic_resources.empty()) object["GenericResources"] = to_json(task.generic_resources);
+  if (!task.devices.empty()) object["Devices"] = to_json(task.devices);
   object["Volumes"] = nullptr;  // CSI volumes are not supported
   return out;
 }

@@ -10,6 +10,8 @@
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
 #include "swarm/scheduler/constraint.h"
+#include "swarm/scheduler/devices.h"
+#include "swarm/scheduler/filter_report.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/task_template.h"
@@ -321,6 +323,16 @@ std::vector<std::string> ignored_options(const ServiceSpec& spec) {
             port.published, port.target));
   }
   return warnings;
+}
+
+std::string device_warning(const Store& store, const ServiceSpec& spec) {
+  FilterReport report;
+  for (const auto& [id, node] : store.nodes) {
+    const auto devices = claim_devices(node.description.device_offer, spec.task.devices, {});
+    if (devices) return {};
+    report.add(SchedulingFilter::kDeviceOffer, explain_shortage(devices.error()));
+  }
+  return "service " + spec.name + " cannot run yet: " + report.message();
 }
 
 }  // namespace panal::control

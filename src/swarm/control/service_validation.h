@@ -14,5 +14,7 @@ Result<> check_service_spec(const Context& context, const ServiceSpec& spec, con
 
 // Returns a warning for each option that Docker accepts, but that has no effect.
 std::vector<std::string> ignored_options(const ServiceSpec& spec);
+// Explains why no node offers the devices of the service. Returns an empty string if a node does.
+std::string device_warning(const Store& store, const ServiceSpec& spec);
 
 }  // namespace panal::control

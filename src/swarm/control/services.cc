@@ -7,6 +7,7 @@
 #include "swarm/orchestrator/service_update.h"
 #include "swarm/policy/rebalance.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/policies.h"
 
 namespace panal::control {
 
@@ -28,6 +29,7 @@ void normalize_service_spec(const Context& context, ServiceSpec& spec) {
 
   TaskSpec& task = spec.task;
   if (!task.restart.condition.is_set()) task.restart.condition = RestartCondition::kAny;
+  task.devices = requested_devices(spec).value_or(TaskDevices{});  // validate_service() reports the error
   if (task.runtime.empty()) task.runtime = "container";
   for (Mount& mount : task.container.mounts) mount.type = mount.type.empty() ? "bind" : lower(mount.type);
   if (lower(task.container.isolation) == "default") task.container.isolation.clear();

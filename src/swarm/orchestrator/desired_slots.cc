@@ -1,5 +1,6 @@
 #include "swarm/orchestrator/desired_slots.h"
 
+#include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/scheduler.h"
 
 namespace panal {
@@ -86,11 +87,21 @@ static void freeze_slot(ServiceSlots& slots, Slot& slot) {
   if (survivor) slots.keep_serving(slot, survivor);
 }
 
+// A global service runs only where its devices are. A task that has them keeps its slot, even if the node no
+// longer offers them.
+static bool has_devices_on(const ServiceSlots& slots, const Node& node) {
+  if (offers_devices(node.description.device_offer, slots.service.spec.task.devices)) return true;
+  const auto slot = slots.all.find(node.meta.id);
+  return slot != slots.all.end() && std::ranges::any_of(slot->second.tasks, [&](const ClusterTask* task) {
+           return slots.is_current(*task) && should_run(*task) && is_placed(*task);
+         });
+}
+
 void select_global_slots(ServiceSlots& slots) {
   for (const auto& [id, node] : slots.draft.base.nodes) {
     // A node that is down keeps its task, because it may return with the container still running.
     if (node.state == NodeState::kDown) continue;
-    const bool is_eligible = node.spec.availability != Availability::kDrain &&
+    const bool is_eligible = node.spec.availability != Availability::kDrain && has_devices_on(slots, node) &&
                              satisfies_constraints(slots.service.spec.task, node);
     const auto slot = slots.all.find(id);
     if (is_eligible && node.spec.availability == Availability::kActive)

@@ -11,13 +11,17 @@ namespace panal {
 
 // The messages are in the order of SchedulingFilter.
 static constexpr std::array<const char*, kFilterCount> kDockerMessages = {
-    "not available for new tasks",  "Panal release too old for this service",
-    "unsupported platform",         "scheduling constraints not satisfied",
-    "insufficient resources",       "max replicas per node limit exceed",
+    "not available for new tasks",
+    "Panal release too old for this service",
+    "unsupported platform",
+    "scheduling constraints not satisfied",
+    "devices not available",
+    "insufficient resources",
+    "max replicas per node limit exceed",
+    "device already in use",
     "host-mode port already in use"};
 
-// Conjugates a detail for a single node: "lack a disk" becomes "lacks a disk".
-static std::string singular(const std::string& detail) {
+std::string singular(const std::string& detail) {
   const size_t space = detail.find(' ');
   const std::string verb = detail.substr(0, space);
   const std::string rest = detail.substr(space);

@@ -19,8 +19,10 @@ enum class SchedulingFilter {
   kRelease,
   kPlatform,
   kConstraints,
+  kDeviceOffer,
   kResources,
   kMaxReplicas,
+  kDevicesInUse,
   kHostPorts
 };
 constexpr size_t kFilterCount = static_cast<size_t>(SchedulingFilter::kHostPorts) + 1;
@@ -37,6 +39,9 @@ class FilterReport {
   std::array<int, kFilterCount> counts_{};
   std::map<std::string, int> details_;
 };
+
+// Conjugates a detail for a single node: "lack a disk" becomes "lacks a disk".
+std::string singular(const std::string& detail);
 
 std::string explain_availability(const Node& node);
 // Describes the first constraint that the node does not satisfy.

@@ -7,6 +7,8 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "swarm/scheduler/devices.h"
+#include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
@@ -14,9 +16,9 @@
 namespace panal {
 
 std::string_view name_of(ObstacleCode code) {
-  static constexpr std::string_view kNames[] = {"down",    "not-ready", "drained",    "paused",
-                                                "release", "platform",  "constraint", "processors",
-                                                "memory",  "resource",  "replicas",   "port"};
+  static constexpr std::string_view kNames[] = {"down",     "not-ready",  "drained",    "paused", "release",
+                                                "platform", "constraint", "processors", "memory", "resource",
+                                                "replicas", "port",       "device"};
   return kNames[static_cast<size_t>(code)];
 }
 
@@ -112,6 +114,9 @@ void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const Cl
   for (const GenericResource& resource : requested.generic)
     if (!claim_resources(free, {resource}))
       out.push_back({ObstacleCode::kGenericResource, resource.kind, 0, static_cast<double>(resource.count)});
+  if (const auto devices = claim_devices(node.description.device_offer, task.spec.devices, reserved.devices);
+      !devices)
+    out.push_back({ObstacleCode::kDevice, singular(explain_shortage(devices.error()))});
   for (const PortConfig& port : task.ports)
     if (port.mode == PublishMode::kHost && port.published &&
         reserved.host_ports.contains({port.protocol, port.published}))

@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "swarm/scheduler/constraint.h"
+#include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/distribution.h"
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
@@ -43,10 +44,27 @@ static bool supports_platform(const std::vector<Platform>& platforms, const Node
 }
 
 bool satisfies_placement(const TaskSpec& spec, const Node& node) {
-  return supports_platform(spec.placement.platforms, node) && satisfies_constraints(spec, node);
+  return supports_platform(spec.placement.platforms, node) && satisfies_constraints(spec, node) &&
+         offers_devices(node.description.device_offer, spec.devices);
 }
 
 namespace {
+
+bool has_port_conflict(const ClusterTask& task, const Reservations& reserved) {
+  return std::ranges::any_of(task.ports, [&](const PortConfig& port) {
+    return port.mode == PublishMode::kHost && port.published &&
+           reserved.host_ports.contains({port.protocol, port.published});
+  });
+}
+
+DeviceClaim claim_devices_on(const Node& node, const ClusterTask& task, const HeldDevices& held) {
+  return claim_devices(node.description.device_offer, task.spec.devices, held);
+}
+
+void release_devices(const ClusterTask& task, HeldDevices& held) {
+  for (const NamedDevice& device : task.devices)
+    if (const auto it = held.find(device); it != held.end()) held.erase(it);
+}
 
 class Scheduler {
  public:
@@ -92,17 +110,19 @@ class Scheduler {
     draft_.put(std::move(task));
   }
 
-  bool is_blocked_by_ports_of(const ClusterTask& next, const ClusterTask& old) {
-    const Node* node = draft_.node(old.node_id);
+  bool is_blocked_by(const ClusterTask& next, const ClusterTask& old) {
     cache_requirements(next);
-    if (!node || failed_filter(next, *node) != SchedulingFilter::kHostPorts)
-      return false;  // ports are checked last
-    auto reserved = draft_.inventory.reservations_on(old.node_id).host_ports;
-    for (const auto& port : old.ports)
-      if (port.mode == PublishMode::kHost) reserved.erase({port.protocol, port.published});
-    return std::ranges::none_of(next.ports, [&](const PortConfig& port) {
-      return port.mode == PublishMode::kHost && reserved.contains({port.protocol, port.published});
-    });
+    const Node* node = draft_.node(old.node_id);
+    // Devices and ports are checked last, so the node passes all other filters.
+    if (node && failed_filter(next, *node) >= SchedulingFilter::kDevicesInUse) {
+      Reservations remaining = draft_.inventory.reservations_on(old.node_id);
+      for (const auto& port : old.ports)
+        if (port.mode == PublishMode::kHost) remaining.host_ports.erase({port.protocol, port.published});
+      release_devices(old, remaining.devices);
+      if (claim_devices_on(*node, next, remaining.devices) && !has_port_conflict(next, remaining))
+        return true;
+    }
+    return has_exclusive_device(old.devices) && waits_for_earlier_update(next, old);
   }
 
   std::optional<TaskMove> find_better_node(const Service& service) {
@@ -126,10 +146,32 @@ class Scheduler {
   }
 
  private:
+  // Whether `next` waits for devices that an earlier update of another service is about to release. That
+  // update may in turn wait for the devices of `old`, so the later update gives way.
+  bool waits_for_earlier_update(const ClusterTask& next, const ClusterTask& old) {
+    const uint64_t version = draft_.service(next.service_id)->meta.user_version;
+    return std::ranges::any_of(draft_.base.nodes, [&](const auto& entry) {
+      const auto& [node_id, node] = entry;
+      if (!next.node_id.empty() && next.node_id != node_id) return false;
+      if (failed_filter(next, node) != SchedulingFilter::kDevicesInUse) return false;
+      HeldDevices remaining = draft_.inventory.reservations_on(node_id).devices;
+      for (const auto& id : draft_.base.indexes.tasks_by_node(node_id)) {
+        const ClusterTask* task = draft_.task(id);
+        const Service* service = task && is_placed(*task) ? draft_.service(task->service_id) : nullptr;
+        const bool is_being_replaced = service && task->spec_version != service->spec_version &&
+                                       is_rollout_active(*service) && service->meta.user_version < version;
+        if (is_being_replaced || id == old.meta.id) release_devices(*task, remaining);
+      }
+      return claim_devices_on(node, next, remaining).has_value();
+    });
+  }
+
   void assign(ClusterTask task, const Node& node) {
     task.node_id = node.meta.id;
     task.next_node.clear();
     task.generic_resources = claim_generic_resources(node, task).value_or(std::vector<GenericResource>{});
+    task.devices = claim_devices_on(node, task, draft_.inventory.reservations_on(node.meta.id).devices)
+                       .value_or(std::vector<NamedDevice>{});
     task.status = {
         .state = TaskState::kAssigned, .time = draft_.now, .message = "scheduler assigned task to node"};
 
@@ -224,6 +266,8 @@ class Scheduler {
     if (!supports_task(node, task)) return SchedulingFilter::kRelease;
     if (!supports_platform(task.spec.placement.platforms, node)) return SchedulingFilter::kPlatform;
     if (!matches_all(requirements_->constraints, node)) return SchedulingFilter::kConstraints;
+    if (!offers_devices(node.description.device_offer, task.spec.devices))
+      return SchedulingFilter::kDeviceOffer;
     const Reservations& reserved = draft_.inventory.reservations_on(node.meta.id);
     const auto& requested = task.spec.reservations;
     if (requested.nano_cpus > 0 && reserved.nano_cpus + requested.nano_cpus > node.description.nano_cpus)
@@ -236,10 +280,8 @@ class Scheduler {
         distribution_of(task.service_id).other_slots_on(node.meta.id, task.slot) >=
             task.spec.placement.max_replicas)
       return SchedulingFilter::kMaxReplicas;
-    for (const auto& port : task.ports)
-      if (port.mode == PublishMode::kHost && port.published &&
-          reserved.host_ports.contains({port.protocol, port.published}))
-        return SchedulingFilter::kHostPorts;
+    if (!claim_devices_on(node, task, reserved.devices)) return SchedulingFilter::kDevicesInUse;
+    if (has_port_conflict(task, reserved)) return SchedulingFilter::kHostPorts;
     return std::nullopt;
   }
 
@@ -270,8 +312,8 @@ class Scheduler {
       const Node* node = draft_.node(id);
       const auto filter = node ? failed_filter(task, *node) : SchedulingFilter::kAvailability;
       if (!filter) return node;
-      // The filters up to the constraints do not depend on the node's load, so their result can be cached.
-      if (*filter <= SchedulingFilter::kConstraints) requirements_->ineligible.insert(id);
+      // The filters up to the device offer do not depend on the node's load, so their result can be cached.
+      if (*filter <= SchedulingFilter::kDeviceOffer) requirements_->ineligible.insert(id);
     }
     return nullptr;
   }
@@ -336,6 +378,11 @@ class Scheduler {
                ", which the image does not support";
       case SchedulingFilter::kConstraints:
         return explain_constraints(requirements_->constraints.value_or(std::vector<Constraint>{}), node);
+      case SchedulingFilter::kDeviceOffer:
+        return explain_shortage(claim_devices_on(node, task, {}).error());
+      case SchedulingFilter::kDevicesInUse:
+        return explain_shortage(
+            claim_devices_on(node, task, draft_.inventory.reservations_on(node.meta.id).devices).error());
       case SchedulingFilter::kResources:
         return explain_resources(task.spec.reservations, node,
                                  draft_.inventory.reservations_on(node.meta.id));
@@ -382,8 +429,8 @@ class Scheduler {
 
 }  // namespace
 
-bool is_blocked_by_ports_of(Draft& draft, const ClusterTask& next, const ClusterTask& old) {
-  return Scheduler(draft).is_blocked_by_ports_of(next, old);
+bool is_blocked_by(Draft& draft, const ClusterTask& next, const ClusterTask& old) {
+  return Scheduler(draft).is_blocked_by(next, old);
 }
 
 std::optional<TaskMove> find_better_node(Draft& draft, const Service& service) {

@@ -8,7 +8,7 @@ namespace panal {
 // Whether the node satisfies the spec's constraints. The orchestrator uses this to place global tasks and to
 // move tasks off nodes that no longer qualify.
 bool satisfies_constraints(const TaskSpec& spec, const Node& node);
-// Like satisfies_constraints(), but also checks the image's platforms.
+// Like satisfies_constraints(), but also checks the image's platforms and the devices that the node offers.
 bool satisfies_placement(const TaskSpec& spec, const Node& node);
 // Whether the task may have a running container on its node. A singleton's next task waits until none may.
 bool may_be_running(const ClusterTask& task, const Node& node, WallTime now);
@@ -19,9 +19,9 @@ inline constexpr const char* kNoNextNode = "none";
 // Assigns each pending task of the draft's subjects to a node, or records why it stays pending.
 void schedule(Draft& draft);
 
-// True if the node of `old` would accept `next` as soon as `old` releases its host ports. A start-first
-// update then has to stop `old` first.
-bool is_blocked_by_ports_of(Draft& draft, const ClusterTask& next, const ClusterTask& old);
+// Whether a start-first update has to stop `old` first, because `next` would otherwise wait forever for the
+// host ports or the devices that `old` holds.
+bool is_blocked_by(Draft& draft, const ClusterTask& next, const ClusterTask& old);
 
 struct TaskMove {
   std::string task_id, node_id;

@@ -44,7 +44,10 @@ static std::string release6_feature(const TaskSpec& task) {
   return std::ranges::any_of(task.reservations.generic, is_named) ? "reservations of named resources" : "";
 }
 
+static constexpr const char* kDevicesFeature = "devices and privileged mode in services";
+
 bool supports_task(const Node& node, const ClusterTask& task) {
+  if (!task.spec.devices.empty() && is_older(node, kRelease7)) return false;
   if (!is_older(node, kRelease4)) return true;
   const auto is_node_local = [](const TaskNetwork& network) { return network.address.empty(); };
   return release4_feature(task.spec).empty() && std::ranges::none_of(task.networks, is_node_local);
@@ -72,6 +75,7 @@ Result<> check_nodes_support(const Store& store, const std::string& feature, con
   return check_support(store, feature, since, /*include_workers=*/true);
 }
 Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
+  if (!spec.task.devices.empty()) TRYV(check_managers_support(store, kDevicesFeature, kRelease7));
   TRYV(check_managers_support(store, release4_feature(spec.task)));
   return check_managers_support(store, release6_feature(spec.task), kRelease6);
 }
@@ -80,6 +84,10 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
 static std::string feature_in_use(const Store& store, const Release& release) {
   if (release == kRelease7) {
     if (store.cluster.transport.has_tunnel()) return kWireGuardFeature;
+    // An older manager would drop the devices, and then run the tasks without them.
+    for (const auto& [id, service] : store.services)
+      if (!service.spec.task.devices.empty() || (service.previous && !service.previous->task.devices.empty()))
+        return kDevicesFeature;
     return {};
   }
   if (release == kRelease6) {

@@ -20,7 +20,7 @@ struct ScopeLabels {
 
 static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
   static const std::map<LabelScope, ScopeLabels> kScopes = {
-      {LabelScope::kService, {"services", policy_labels()}},
+      {LabelScope::kService, {"services", service_labels()}},
       {LabelScope::kNode, {"nodes", {kManagerCandidateLabel}}},
       {LabelScope::kSecret, {"secrets and configs", {kVersionsLabel, kVersionOfLabel}}},
       {LabelScope::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},

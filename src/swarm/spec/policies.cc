@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "container/devices/devices.h"
+#include "model/device_labels.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 
@@ -62,10 +64,7 @@ class LabelParser {
 }  // namespace
 
 static Result<bool> parse_switch(const LabelParser& label) {
-  const std::string token = label.args().size() == 1 ? lower(label.args()[0]) : "";
-  if (token == "yes" || token == "on") return true;
-  if (token == "no" || token == "off") return false;
-  const auto value = parse_bool(token);
+  const auto value = parse_yes_no(label.args().size() == 1 ? label.args()[0] : "");
   return value ? Result<bool>(*value) : label.error("the value must be yes or no");
 }
 
@@ -229,13 +228,27 @@ const std::vector<std::string>& policy_labels() {
                                                   kFollowTagLabel};
   return kKnown;
 }
-static bool is_policy_label(const std::string& label) {
-  return std::ranges::find(policy_labels(), label) != policy_labels().end();
+
+const std::vector<std::string>& service_labels() {
+  static const std::vector<std::string> kKnown = [] {
+    std::vector<std::string> labels = policy_labels();
+    labels.insert(labels.end(), std::begin(kDeviceLabels), std::end(kDeviceLabels));
+    return labels;
+  }();
+  return kKnown;
+}
+
+Result<TaskDevices> requested_devices(const ServiceSpec& spec) {
+  TRY(TaskDevices devices, parse_device_labels(spec.labels));
+  for (const std::string& rule : devices.cgroup_rules)
+    if (const auto parsed = parse_device_rule(rule); !parsed)
+      return fail(wrap(std::string("label ") + kCgroupRulesLabel, parsed.error()));
+  return devices;
 }
 
 static Result<> check_label_names(const ServiceSpec& spec) {
   for (const auto& [label, value] : spec.task.container.labels)
-    if (is_policy_label(label))
+    if (std::ranges::find(service_labels(), label) != service_labels().end())
       return fail(Code::kInvalid, "label " + label +
                                       " must be a service label, not a container label: use --label, or "
                                       "deploy.labels in a stack file");
@@ -246,6 +259,7 @@ static Result<> check_label_names(const ServiceSpec& spec) {
 }
 
 static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec) {
+  TRYV(requested_devices(spec));
   TRYV(check_label_names(spec));
   TRYV(parse_policies(spec));
   for (const auto& label : policy_labels())

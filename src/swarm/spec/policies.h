@@ -15,6 +15,8 @@ constexpr const char *kRebalanceLabel = "panal.rebalance", *kAutoscaleLabel = "p
                      *kScheduleLabel = "panal.schedule", *kFollowTagLabel = "panal.follow-tag";
 
 const std::vector<std::string>& policy_labels();
+// Returns all "panal.*" labels of services: the policies and the device labels.
+const std::vector<std::string>& service_labels();
 
 // Moves tasks to less loaded nodes, one at a time.
 struct RebalancePolicy {
@@ -56,6 +58,8 @@ struct Policies {
 
 // Fails with kInvalid if a label's value is malformed or does not apply to this kind of service.
 Result<Policies> parse_policies(const ServiceSpec& spec);
+// Returns the devices that the labels request. Fails with kInvalid if a label is malformed.
+Result<TaskDevices> requested_devices(const ServiceSpec& spec);
 // Validates the labels of a service that is being written. It also rejects misspelled labels, labels that
 // were set on the containers, and labels that a manager does not support. `before` is the current spec, if
 // any. Older releases accepted any label, so an error that `before` already has is tolerated.

@@ -1,0 +1,32 @@
+// Decides which of a node's devices a task gets. An exclusive device goes to one task at a time, under
+// whichever name it is requested. The agent repeats the decision against its own offer before it starts a
+// container. These functions do no I/O.
+#pragma once
+#include <expected>
+#include <set>
+
+#include "model/task_devices.h"
+
+namespace panal {
+
+// The devices of the tasks on one node.
+using HeldDevices = std::multiset<NamedDevice>;
+
+// The first part of a request that a node cannot satisfy.
+struct DeviceShortage {
+  enum class Cause { kDeviceNotAllowed, kRuleNotAllowed, kPrivilegedNotAllowed, kMissing, kInUse };
+  Cause cause = Cause::kMissing;
+  std::string what;  // such as "/dev/ttyUSB0" or "2 GPUs"
+};
+
+using DeviceClaim = std::expected<std::vector<NamedDevice>, DeviceShortage>;
+
+DeviceClaim claim_devices(const DeviceOffer& offer, const TaskDevices& request, const HeldDevices& held);
+// Whether the node could satisfy the request if no other task ran there.
+bool offers_devices(const DeviceOffer& offer, const TaskDevices& request);
+bool has_exclusive_device(const std::vector<NamedDevice>& devices);
+
+// Returns a predicate in the plural with the remedy, such as "lack /dev/ttyUSB0 (connect the hardware)".
+std::string explain_shortage(const DeviceShortage& shortage);
+
+}  // namespace panal
