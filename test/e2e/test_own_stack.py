@@ -98,8 +98,8 @@ class Stacks(SwarmCase):
         until(lambda: "2/2" in self.docker("stack", "services", "shop").out, "one task has gone")
 
     def test_what_a_swarm_cannot_do_is_refused_by_name(self):
-        self.text = "services: {web: {image: hostname, privileged: true}}"
-        self.assertFails(self.panal("up", "--swarm"), "services.web.privileged: use cap_add")
+        self.text = "services: {web: {image: hostname, pid: host}}"
+        self.assertFails(self.panal("up", "--swarm"), "services.web.pid: tasks cannot share namespaces")
         self.assertEqual(self.docker("service", "ls", "-q").lines, [])
 
     def test_waiting_for_a_node_that_does_not_exist_ends_with_the_reason(self):

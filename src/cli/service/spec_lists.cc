@@ -9,6 +9,7 @@
 #include "cli/options/mount.h"
 #include "cli/options/service_ports.h"
 #include "cli/service/spec.h"
+#include "cli/service/spec_devices.h"
 
 namespace panal::cli {
 
@@ -254,7 +255,7 @@ Result<> apply_list_flags(Session& session, JsonObject& spec) {
     if (args.has(name) || args.has(name + "-add") || args.has(name + "-rm"))
       update_strings(args, name, ensure_object(container, "DNSConfig"), key);
   }
-  return {};
+  return apply_device_flags(session, spec);
 }
 
 }  // namespace panal::cli

@@ -26,10 +26,7 @@ constexpr FieldRestriction kRejectedFields[] = {
     {"cpu_rt_runtime", "tasks cannot use real-time CPU scheduling"},
     {"cpu_shares", "use deploy.resources.reservations.cpus"},
     {"cpuset", "tasks cannot be pinned to CPUs"},
-    {"device_cgroup_rules", "tasks cannot use host devices"},
-    {"devices", "tasks cannot use host devices"},
     {"external_links", "attach both services to the same network"},
-    {"gpus", "use deploy.resources.reservations.generic_resources"},
     {"ipc", "tasks cannot share namespaces"},
     {"mac_address", "the swarm assigns MAC addresses"},
     {"models", "AI models are not supported"},
@@ -37,7 +34,6 @@ constexpr FieldRestriction kRejectedFields[] = {
     {"pid", "tasks cannot share namespaces"},
     {"post_start", "tasks cannot have lifecycle hooks"},
     {"pre_stop", "tasks cannot have lifecycle hooks"},
-    {"privileged", "use cap_add to grant the capabilities that the service needs"},
     {"provider", "provider services are not supported"},
     {"runtime", "set default-runtime in each node's daemon settings instead"},
     {"storage_opt", "tasks cannot have storage options"},
@@ -50,14 +46,12 @@ constexpr FieldRestriction kRejectedFields[] = {
 // `docker stack deploy` deploys the service without these fields, so the stack dialect only warns about them.
 constexpr FieldRestriction kUnsupportedInStacks[] = {
     {"cgroup_parent", "each task has its own cgroup"},
-    {"devices", "tasks cannot use devices; see deploy.resources.reservations.generic_resources"},
     {"external_links", "attach both services to the same network"},
     {"ipc", "tasks cannot share namespaces"},
     {"mac_address", "the swarm assigns MAC addresses"},
     {"network_mode", "to use the host's network, attach a network with `external: true` and `name: host`"},
     {"oom_score_adj", "deploy with `panal compose up --swarm` to apply it"},
     {"pid", "tasks cannot share namespaces"},
-    {"privileged", "use cap_add to grant the capabilities that the service needs"},
     {"security_opt",
      "deploy with `panal compose up --swarm` to apply no-new-privileges, seccomp and apparmor"},
     {"shm_size", "mount a volume of type tmpfs at /dev/shm"},
@@ -136,8 +130,6 @@ std::vector<std::string> ignored_stack_fields(const Project& project) {
     };
     for (const std::string_view field : kIgnoredFields) report(service.value, field);
     if (service.value.text_of("isolation") != "default") report(service.value, "isolation");
-    if (const YamlNode* reservations = find_path(service.value, {"deploy", "resources", "reservations"}))
-      report(*reservations, "devices", "deploy.resources.reservations.");
     const YamlNode* networks = service.value.find("networks");
     for (const YamlEntry& network : networks ? networks->entries : std::vector<YamlEntry>()) {
       for (const std::string_view field : kIgnoredInNetworks)

@@ -14,6 +14,10 @@ struct SpecField {
 };
 constexpr SpecField kSpecFields[] = {
     {"Labels.com.docker.stack.image", "image"},
+    {"Labels.panal.devices", "devices"},
+    {"Labels.panal.gpus", "gpus"},
+    {"Labels.panal.device-cgroup-rules", "device_cgroup_rules"},
+    {"Labels.panal.privileged", "privileged"},
     {"Mode", "deploy.mode"},
     {"EndpointSpec.Ports", "ports"},
     {"EndpointSpec.Mode", "deploy.endpoint_mode"},

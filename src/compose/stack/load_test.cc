@@ -68,13 +68,13 @@ TEST_CASE("stack dialect: a difference in notation gives no warning") {
 
 TEST_CASE("stack dialect: options for a single host are ignored with a warning") {
   const auto project = stack_with(
-      "restart: 'no'\n    network_mode: host\n    privileged: true\n    container_name: c\n    "
+      "restart: 'no'\n    network_mode: host\n    pid: host\n    container_name: c\n    "
       "deploy: {replicas: 2}\n    security_opt: ['no-new-privileges:true']");
   CHECK(task_field(project, "RestartPolicy") == "absent");
   CHECK(task_field(project, "Networks") == R"([{"Target":"Shop_default","Aliases":["s"]}])");
   CHECK(task_field(project, "Privileges") == "{}");
   const std::string warnings = join(unsupported_stack_field_warnings(*project), "\n");
-  for (const std::string field : {"restart", "network_mode", "privileged", "security_opt"})
+  for (const std::string field : {"restart", "network_mode", "pid", "security_opt"})
     CHECK(warnings.contains("services.s." + field + ": "));
 }
 

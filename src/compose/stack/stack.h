@@ -26,7 +26,7 @@ bool is_node_network(std::string_view name);
 // Returns the name of a resource in the swarm, such as "shop_web".
 std::string scoped_name(const std::string& stack, const std::string& key);
 
-// Returns a message such as "services.web.privileged: REASON" for each field that prevents the deployment.
+// Returns a message such as "services.web.cpuset: REASON" for each field that prevents the deployment.
 std::vector<std::string> rejected_stack_fields(const Project& project);
 // Returns the fields that have no meaning in a swarm and that are safe to ignore.
 std::vector<std::string> ignored_stack_fields(const Project& project);
@@ -39,7 +39,7 @@ Result<JsonObject> make_stack_network_request(const Project& project, const std:
 // `section` is "secrets" or "configs". `content` is the raw data; the function encodes it.
 JsonObject make_stack_file_request(const Project& project, const std::string& stack, std::string_view section,
                                    const std::string& key, std::string_view content);
-// Returns the body of POST /services/create.
+// Returns the body of POST /services/create, without the labels of devices.h.
 Result<JsonObject> make_stack_service_request(const Project& project, const std::string& stack,
                                               const std::string& service, const std::string& image,
                                               const StackIds& ids);

@@ -99,21 +99,17 @@ TEST_CASE("a service that others wait for to complete becomes a job") {
 
 TEST_CASE("fields that a swarm does not support are rejected with a hint") {
   const auto project = load_test_project(
-      "services:\n  web: {image: b, privileged: true, container_name: own, network_mode: \"service:db\"}\n  "
+      "services:\n  web: {image: b, pid: host, container_name: own, network_mode: \"service:db\"}\n  "
       "db: {image: b, cpuset: \"0\"}\n");
   CHECK(rejected_stack_fields(*project) ==
-        std::vector<std::string>{
-            "services.db.cpuset: tasks cannot be pinned to CPUs",
-            "services.web.privileged: use cap_add to grant the capabilities that the service needs",
-            "services.web.network_mode: tasks cannot share namespaces; only \"host\" "
-            "and \"none\" are supported"});
+        std::vector<std::string>{"services.db.cpuset: tasks cannot be pinned to CPUs",
+                                 "services.web.pid: tasks cannot share namespaces",
+                                 "services.web.network_mode: tasks cannot share namespaces; only \"host\" "
+                                 "and \"none\" are supported"});
   CHECK(ignored_stack_fields(*project) == std::vector<std::string>{"services.web.container_name"});
   const auto fixed = load_test_project(
-      "services: {web: {image: b, networks: {n: {ipv4_address: 10.1.1.5}}, deploy: {resources: "
-      "{reservations: {devices: [{capabilities: [gpu]}]}}}}}\nnetworks: {n: }\n");
-  CHECK(ignored_stack_fields(*fixed) ==
-        std::vector<std::string>{"services.web.deploy.resources.reservations.devices",
-                                 "services.web.networks.n.ipv4_address"});
+      "services: {web: {image: b, networks: {n: {ipv4_address: 10.1.1.5}}}}\nnetworks: {n: }\n");
+  CHECK(ignored_stack_fields(*fixed) == std::vector<std::string>{"services.web.networks.n.ipv4_address"});
 }
 
 }  // namespace panal::compose

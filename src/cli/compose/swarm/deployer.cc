@@ -6,10 +6,12 @@
 #include "cli/compose/swarm/service_images.h"
 #include "cli/compose/swarm/service_wait.h"
 #include "client/networks.h"
+#include "client/service_devices.h"
 #include "client/swarm.h"
 #include "compose/plan/convert.h"
 #include "compose/plan/requests.h"
 #include "compose/stack/canonical.h"
+#include "compose/stack/devices.h"
 #include "compose/stack/stack.h"
 
 namespace panal::compose {
@@ -28,6 +30,7 @@ class StackDeployer {
 
   Result<> run() {
     TRYV(check_deployable());
+    TRYV(choose_device_labels());
     if (options_.prune) TRYV(prune());
     for (const YamlEntry& network : project_.section("networks").entries) TRYV(ensure_network(network));
     TRY(ids_, ensure_secrets_and_configs(ctx_, project_, options_));
@@ -62,6 +65,22 @@ class StackDeployer {
       options_.warn("Ignoring options that do not apply to swarm services: " + join(ignored, ", "));
     for (const std::string& warning : unsupported_stack_field_warnings(project_)) options_.warn(warning);
     return {};
+  }
+
+  // Runs before anything is created, because it may reject the file.
+  Result<> choose_device_labels() {
+    const auto& services = project_.section("services").entries;
+    if (std::ranges::none_of(services, has_device_fields, &YamlEntry::value)) return {};
+    TRY(const std::vector<DeviceOffer> nodes, client::list_device_offers(ctx_.client));
+    TRY(const ServicesByName existing, list_services());
+    for (const YamlEntry& service : services) {
+      const auto current = existing.find(scoped_name(project_.name, service.key));
+      TRY(DevicePlan plan, plan_devices(project_, service.key, nodes,
+                                        current == existing.end() ? nullptr : &current->second.labels));
+      for (const std::string& warning : plan.warnings) options_.warn(warning);
+      if (!plan.labels.empty()) device_labels_[service.key] = std::move(plan.labels);
+    }
+    return device_labels_.empty() ? Result<>{} : client::check_service_devices_supported(ctx_.client);
   }
 
   Result<ServicesByName> list_services() const {
@@ -112,6 +131,7 @@ class StackDeployer {
     TRYV(images_.prepare(service));
     TRY(JsonObject spec,
         make_stack_service_request(project_, project_.name, service, service_image(project_, service), ids_));
+    for (const auto& [label, value] : device_labels_[service]) spec["Labels"].as_object()[label] = value;
     TRY(const client::WriteResult response,
         current ? update_service(service, *current, spec) : create_service(std::move(spec)));
     const std::string name = scoped_name(project_.name, service);
@@ -176,7 +196,8 @@ class StackDeployer {
   const DeployOptions& options_;
   ServiceImages images_;
   StackIds ids_;
-  std::map<std::string, std::string> network_names_;  // by ID
+  std::map<std::string, ServiceLabels> device_labels_;  // by service
+  std::map<std::string, std::string> network_names_;    // by ID
 };
 
 }  // namespace

@@ -1,0 +1,14 @@
+// The requests that a client needs before it gives devices to a service.
+#pragma once
+#include "client/client.h"
+#include "model/task_devices.h"
+
+namespace panal::client {
+
+// Fails with kUnsupported if the daemon would store the device labels without applying them, as Docker and
+// older releases of Panal do.
+Result<> check_service_devices_supported(const Client& client);
+// Returns the offer of every node in the swarm.
+Result<std::vector<DeviceOffer>> list_device_offers(const Client& client);
+
+}  // namespace panal::client
