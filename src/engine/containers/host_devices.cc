@@ -35,7 +35,7 @@ static void collect_devices(HostFiles& files, const std::string& dir, int depth,
   }
 }
 
-static Result<std::vector<DeviceNode>> devices_at(HostFiles& files, const std::string& path) {
+Result<std::vector<DeviceNode>> devices_at(HostFiles& files, const std::string& path) {
   const auto device_error = [&](const std::string& reason) {
     return fail(Code::kInvalid,
                 "error gathering device information while adding custom device \"" + path + "\": " + reason);

@@ -9,6 +9,8 @@
 
 namespace panal {
 
+// Returns the device node at `path`, which may be a symlink, or all nodes below a directory.
+Result<std::vector<DeviceNode>> devices_at(HostFiles& files, const std::string& path);
 // Returns the nodes that --device and --privileged add to the default ones. A directory stands for all
 // devices in it.
 Result<std::vector<DeviceNode>> gather_devices(HostFiles& files, const HostConfig& host);

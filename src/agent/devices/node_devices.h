@@ -1,0 +1,49 @@
+// Owns the node's offer of devices, and keeps it current as devices, CDI specs and the settings change. It
+// also enforces the offer: whatever a manager assigns, a task's container starts only with devices that this
+// node allows. It lives as long as the daemon.
+#pragma once
+#include <set>
+
+#include "agent/devices/scan.h"
+#include "engine/containers/containers.h"
+
+namespace panal {
+
+class NodeDevices {
+ public:
+  struct Deps {
+    Loop& loop;
+    HostFiles& files;
+    DirectoryWatch& watch;
+    Containers& containers;
+    std::vector<std::string> cdi_dirs;
+  };
+  NodeDevices(Deps deps, DevicePolicy policy);
+
+  // Containers that are running keep their devices.
+  void set_policy(DevicePolicy policy);
+  const DeviceOffer& offer() const { return offer_; }
+
+  // Checks a task's container before it is created, and records its devices in a label.
+  Result<> admit(const HostConfig& host, ContainerConfig& config);
+  // Whether another task's container holds one of this container's exclusive devices. The leader cannot rule
+  // that out, because it forgets a removed task whose container may still be stopping.
+  bool is_waiting(const Container& container) const;
+  // Checks the container again, because the settings or a symlink may have changed, and starts it.
+  Task<Result<>> start(LivePtr live);
+
+  std::function<void()> on_offer_changed;
+
+ private:
+  void schedule_scan();
+  void scan();
+  Result<std::vector<NamedDevice>> authorize(const HostConfig& host);
+
+  Deps deps_;
+  DevicePolicy policy_;
+  DeviceOffer offer_;
+  bool is_scan_scheduled_ = false;
+  std::multiset<std::string> starting_;  // container IDs
+};
+
+}  // namespace panal

@@ -1,0 +1,223 @@
+#include "agent/devices/scan.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/log.h"
+#include "base/path.h"
+#include "base/text.h"
+#include "engine/containers/host_devices.h"
+#include "model/device_offer.h"
+
+namespace panal {
+
+namespace {
+
+using Units = std::set<std::string>;
+using UnitsByName = std::map<std::string, Units>;
+using Changes = DirectoryWatch::Changes;
+enum class Sharing { kExclusive, kShared };
+
+// The offer is part of the node's description, whose size the leader limits.
+constexpr size_t kMaxOfferBytes = 64 << 10;
+constexpr size_t kJsonOverheadBytes = 32;  // per device
+// Where udev creates symlinks with stable names.
+constexpr const char* kAliasPatterns[] = {"/dev/*",          "/dev/serial/by-*/*", "/dev/disk/by-*/*",
+                                          "/dev/dri/by-*/*", "/dev/input/by-*/*",  "/dev/snd/by-*/*",
+                                          "/dev/v4l/by-*/*"};
+
+std::string unit_of(const DeviceNode& node) {
+  return fmt::format("{} {}:{}", node.type, node.major, node.minor);
+}
+std::string directory_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
+
+// Some vendors list a control node, such as /dev/kfd, in each device of a kind. It does not identify any of
+// them, unless a device has no other node.
+void remove_common_units(UnitsByName& devices) {
+  if (devices.empty()) return;
+  Units common = devices.begin()->second;
+  for (const auto& [name, units] : devices)
+    std::erase_if(common, [&](const std::string& unit) { return !units.contains(unit); });
+  if (std::ranges::any_of(devices, [&](const auto& device) { return device.second == common; })) return;
+  for (auto& [name, units] : devices)
+    std::erase_if(units, [&](const std::string& unit) { return common.contains(unit); });
+}
+
+void truncate_offer(std::vector<NamedDevice>& devices) {
+  size_t size_bytes = 0;
+  const auto first_omitted = std::ranges::find_if(devices, [&](const NamedDevice& device) {
+    size_bytes += kJsonOverheadBytes + device.name.size() + join(device.units, "\",\"").size();
+    return size_bytes > kMaxOfferBytes;
+  });
+  if (first_omitted == devices.end()) return;
+  log::warn("the settings allow too many devices; offering only some of them to services",
+            {{"offered", first_omitted - devices.begin()}, {"allowed", devices.size()}});
+  devices.erase(first_omitted, devices.end());
+}
+
+class DeviceScan {
+ public:
+  DeviceScan(const std::vector<std::string>& cdi_dirs, HostFiles& files, DirectoryWatch& watch)
+      : cdi_dirs_(cdi_dirs), files_(files), watch_(watch) {}
+
+  void allow(const std::string& pattern, Sharing sharing) {
+    if (is_cdi_name(pattern)) return allow_cdi(pattern, sharing);
+    for (const std::string& path : expand(pattern)) allow_path(path, sharing);
+  }
+
+  // Adds the other names of the allowed device nodes. Call it after the last allow().
+  void add_aliases() {
+    if (allowed_nodes_.empty()) return;
+    std::set<std::string> candidates;
+    for (const auto& [name, units] : names_)
+      if (name.starts_with("/dev/") && directory_of(name) != "/dev") candidates.insert(directory_of(name));
+    for (const char* pattern : kAliasPatterns)
+      for (const std::string& path : expand(pattern))
+        if (is_symlink_to_node(path)) candidates.insert(path);
+
+    for (const std::string& path : candidates) {
+      Units units;
+      for (const DeviceNode& node : nodes_at(path)) units.insert(unit_of(node));
+      if (!units.empty() && std::ranges::includes(allowed_nodes_, units)) names_[path] = std::move(units);
+    }
+  }
+
+  std::vector<NamedDevice> devices() const {
+    std::vector<NamedDevice> devices;
+    Units gpu_units;  // of the GPUs so far
+    for (const auto& [name, units] : names_) {
+      NamedDevice device{.name = name};
+      std::ranges::set_difference(units, shared_units_, std::back_inserter(device.units));
+      // Vendors list each GPU by index and by UUID, and all of them together as "all".
+      const std::string_view id = gpu_id(name, "");
+      device.is_gpu =
+          !id.empty() && id != "all" && std::ranges::find_first_of(units, gpu_units) == units.end();
+      if (device.is_gpu) gpu_units.insert(units.begin(), units.end());
+      devices.push_back(std::move(device));
+    }
+    return devices;
+  }
+
+ private:
+  // Returns the existing paths that match, and watches each directory on the way to them.
+  std::vector<std::string> expand(const std::string& pattern) {
+    std::vector<std::string> matches = {""};
+    for (const std::string& component : split(pattern.substr(1), '/')) {
+      const bool has_wildcard = component.find_first_of("*?") != std::string::npos;
+      for (const std::string& directory : std::exchange(matches, {})) {
+        const std::string path = directory.empty() ? "/" : directory;
+        // An entry of a directory such as /tmp or /run changes often, and matters only while it is missing.
+        const bool is_present = !has_wildcard && files_.is_directory(directory + "/" + component);
+        if (!is_present || directory.starts_with("/dev")) watch_.add(path, Changes::kEntries);
+        for (const std::string& name : has_wildcard ? files_.list_dir(path) : std::vector{component})
+          if (glob_match(component, name) && files_.exists(directory + "/" + name))
+            matches.push_back(directory + "/" + name);
+      }
+    }
+    return matches;
+  }
+
+  bool is_symlink_to_node(const std::string& path) {
+    return files_.stat(path, HostFiles::Symlink::kNoFollow).value_or(FileInfo{}).is_symlink() &&
+           !files_.is_directory(path);
+  }
+
+  // Returns the nodes that a container would get for this path.
+  std::vector<DeviceNode> nodes_at(const std::string& path) {
+    if (files_.is_directory(path)) watch_.add(path, Changes::kEntries);
+    return devices_at(files_, path).value_or(std::vector<DeviceNode>{});
+  }
+
+  void allow_path(const std::string& path, Sharing sharing) {
+    // Otherwise, a user who may write to the directory could make any device match a wildcard.
+    const auto entry = files_.stat(path, HostFiles::Symlink::kNoFollow);
+    if (!entry || (entry->is_symlink() && entry->uid != 0)) return;
+
+    for (const DeviceNode& node : nodes_at(path)) {
+      const std::string unit = unit_of(node), real_path = files_.real_path(node.path).value_or(node.path);
+      watch_.add(directory_of(real_path), Changes::kEntries);
+      allowed_nodes_.insert(unit);
+      if (sharing == Sharing::kShared) shared_units_.insert(unit);
+      for (const std::string& name : {path, node.path, real_path}) names_[name].insert(unit);
+    }
+  }
+
+  void allow_cdi(const std::string& pattern, Sharing sharing) {
+    for (const auto& [name, units] : cdi_devices_of(pattern.substr(0, pattern.find('=')))) {
+      if (!matches_device_pattern(pattern, name)) continue;
+      names_[name] = units;
+      if (sharing == Sharing::kShared) shared_units_.insert(units.begin(), units.end());
+    }
+  }
+
+  const CdiDevices& cdi_specs() {
+    if (cdi_specs_) return *cdi_specs_;
+    for (const std::string& directory : cdi_dirs_)
+      for (const std::string& path : expand("/" + clean_path(directory)))
+        watch_.add(path, Changes::kEntriesAndContent);
+    return cdi_specs_.emplace(read_cdi_devices(files_, cdi_dirs_));
+  }
+
+  // Returns the devices of a kind, such as "nvidia.com/gpu", whose device nodes are all present.
+  UnitsByName cdi_devices_of(const std::string& kind) {
+    UnitsByName devices;
+    for (const auto& [name, spec] : cdi_specs().by_name()) {
+      if (spec->kind != kind || !spec->edits.unsupported_field.empty() || !resolve_units(spec->edits))
+        continue;
+      const OciEdits& edits = spec->devices.at(name.substr(kind.size() + 1));
+      if (const auto units = resolve_units(edits); units && edits.unsupported_field.empty())
+        devices[name] = units->empty() ? Units{name} : *units;
+    }
+    remove_common_units(devices);
+
+    // By convention, "all" includes every other device, even one without device nodes.
+    if (const auto all = devices.find(kind + "=all"); all != devices.end())
+      for (const auto& [name, units] : devices)
+        if (name != all->first) all->second.insert(units.begin(), units.end());
+    return devices;
+  }
+
+  // Returns nullopt if a device node is missing.
+  std::optional<Units> resolve_units(const OciEdits& edits) {
+    Units units;
+    for (const CdiNode& requested : edits.nodes) {
+      const std::string& path = requested.host_path.empty() ? requested.path : requested.host_path;
+      if (path.starts_with('/')) (void)expand(path);  // Only the watches are needed.
+      const auto node = resolve_cdi_node(files_, requested, /*uid=*/0, /*gid=*/0);
+      if (!node) return std::nullopt;
+      if (node->type != 'p') units.insert(unit_of(*node));
+    }
+    return units;
+  }
+
+  const std::vector<std::string>& cdi_dirs_;
+  HostFiles& files_;
+  DirectoryWatch& watch_;
+  std::optional<CdiDevices> cdi_specs_;  // read on first use
+  UnitsByName names_;                    // with shared units, too
+  Units allowed_nodes_;                  // those that a path allows; a CDI name allows only itself
+  Units shared_units_;
+};
+
+}  // namespace
+
+DeviceOffer scan_devices(const DevicePolicy& policy, const std::vector<std::string>& cdi_dirs,
+                         HostFiles& files, DirectoryWatch& watch) {
+  DeviceScan scan(cdi_dirs, files, watch);
+  for (const std::string& pattern : policy.exclusive) scan.allow(pattern, Sharing::kExclusive);
+  for (const std::string& pattern : policy.shared) scan.allow(pattern, Sharing::kShared);
+  scan.add_aliases();
+
+  DeviceOffer offer{.patterns = policy.exclusive,
+                    .devices = scan.devices(),
+                    .cgroup_rules = policy.cgroup_rules,
+                    .privileged = policy.privileged};
+  offer.patterns.insert(offer.patterns.end(), policy.shared.begin(), policy.shared.end());
+  truncate_offer(offer.devices);
+  return offer;
+}
+
+}  // namespace panal
