@@ -5,10 +5,16 @@
 
 #include "base/result.h"
 #include "base/task.h"
+#include "model/swarm_paths.h"
 #include "swarm/assignments.h"
 #include "swarm/policy/autoscaler.h"
 
 namespace panal {
+
+struct PathQuery;
+struct PathReport;
+class Tunnel;
+class TunnelPaths;
 
 class Executor {
  public:
@@ -71,6 +77,12 @@ class Executor {
   virtual Task<Result<>> apply_tables(const Assignments& assignments) = 0;
   // Returns the state of a standalone container's attachment, by the ID of the attachment's task.
   virtual AttachmentState attachment_state(const std::string&) { return AttachmentState::kNone; }
+  // Sets the open WireGuard tunnel and its path selection. Both are null while the node has none.
+  virtual void set_tunnel(Tunnel*, TunnelPaths*) {}
+  // Returns what this node knows about its paths to other nodes, or null. Do not keep the pointer.
+  virtual const PathReport* path_report() const { return nullptr; }
+  // Returns the same in the form of the API.
+  virtual SwarmPaths summarize_own_paths(const PathQuery&) const { return {}; }
 
   LeaderCall call_leader;                        // Set by the node while it is in a swarm.
   std::function<void()> on_attachments_changed;  // Set by the worker while it runs.

@@ -54,6 +54,7 @@ void fields(A& a, AgentMessage& m) {
   a.opt("RunsOn", m.containers_keep_running);
   a.opt("Calms", m.supports_scaling);
   usage_field(a, m);
+  a.opt("Paths", m.paths);
   m.statuses.clear();
   for (auto& r : rows) m.statuses.emplace_back(r.id, r.status);
 }

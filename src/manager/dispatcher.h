@@ -12,6 +12,8 @@
 
 namespace panal {
 
+class PathCollector;
+
 class Dispatcher {
  public:
   struct Deps {
@@ -22,6 +24,7 @@ class Dispatcher {
     TaskStatusBuffer& statuses;
     DrainTracker& drains;
     Autoscaler& autoscaler;
+    PathCollector& paths;
     Event& wake_leader;  // Notified when the leader loop has new input.
   };
   explicit Dispatcher(Deps deps) : deps_(deps) {}

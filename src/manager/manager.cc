@@ -11,6 +11,7 @@ Manager::Manager(Deps deps)
       proposer_(loop_, transport_, raft_),
       membership_(loop_, raft_),
       nodes_(raft_.store(), deps.heartbeat_scale_nodes),
+      paths_(transport_, raft_),
       dispatcher_({.loop = loop_,
                    .transport = transport_,
                    .raft = raft_,
@@ -18,6 +19,7 @@ Manager::Manager(Deps deps)
                    .statuses = statuses_,
                    .drains = drains_,
                    .autoscaler = policies_.autoscaler,
+                   .paths = paths_,
                    .wake_leader = wake_leader_}),
       leader_loop_({.loop = loop_,
                     .entropy = deps.entropy,
@@ -46,6 +48,7 @@ Result<> Manager::start(RaftStartMode mode) {
   proposer_.start();
   dispatcher_.start();
   attachments_.start();
+  paths_.start();
   key_rotator_.start();
   return {};
 }
@@ -62,6 +65,7 @@ void Manager::shutdown() {
 Task<void> Manager::join() {
   co_await proposer_.join();
   co_await attachments_.join();
+  co_await paths_.join();
   co_await dispatcher_.join();
   co_await raft_.join();
   co_await leader_loop_.join();

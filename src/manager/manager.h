@@ -7,6 +7,7 @@
 #include "manager/attachment_server.h"
 #include "manager/key_rotator.h"
 #include "manager/leader_loop.h"
+#include "manager/path_collector.h"
 
 namespace panal {
 
@@ -69,6 +70,7 @@ class Manager final : private RaftNode::Listener {
   void mark_node_left(const std::string& node_id) { dispatcher_.on_node_left(node_id); }
   // The state of the nodes' sessions. It is meaningful only on the leader.
   NodeMonitor& node_monitor() { return nodes_; }
+  PathCollector& paths() { return paths_; }
 
  private:
   void on_progress() override { leader_loop_.on_raft_progress(); }
@@ -91,6 +93,7 @@ class Manager final : private RaftNode::Listener {
   TaskStatusBuffer statuses_;
   DrainTracker drains_;
   PolicyState policies_;
+  PathCollector paths_;
   Event wake_leader_;
 
   Dispatcher dispatcher_;

@@ -15,7 +15,8 @@ struct NodePath {
   // Where the packets go: the node's data address, or its outer address and port on a direct WireGuard path.
   std::string address;
   std::string relay_id;  // The manager that relays the packets; empty for a direct path.
-  bool is_up = false;    // The node responds to probes.
+  // Whether the node responds to probes. Neither is set while the result is still open.
+  bool is_up = false, is_down = false;
   // On a failed path: the node's own probes arrive, so packets are lost only on the way to it.
   bool is_heard = false;
   int64_t rtt_us = 0;  // 0 if unknown.
@@ -25,7 +26,6 @@ struct NodePath {
 };
 
 struct PathReport {
-  bool uses_wireguard = false;
   uint16_t port = 0;        // The UDP port on which nodes receive each other's packets.
   std::string vpn_device;   // The user's VPN device, if the node's data address is on one.
   std::string nat_address;  // The address from which the leader sees the node, if it is behind NAT.
@@ -39,6 +39,7 @@ void fields(A& a, NodePath& path) {
   a.opt("Address", path.address);
   a.opt("Relay", path.relay_id);
   a.opt("Up", path.is_up);
+  a.opt("Down", path.is_down);
   a.opt("Heard", path.is_heard);
   a.opt("RTT", path.rtt_us);
   a.opt("MTU", path.mtu);
@@ -46,7 +47,6 @@ void fields(A& a, NodePath& path) {
 }
 template <class A>
 void fields(A& a, PathReport& report) {
-  a.opt("WireGuard", report.uses_wireguard);
   a("Port", report.port);
   a.opt("VPNDevice", report.vpn_device);
   a.opt("NATAddress", report.nat_address);

@@ -4,9 +4,7 @@
 
 namespace panal {
 
-static constexpr int kVxlanOverhead = 50;  // The IPv4, UDP, VXLAN and inner Ethernet headers.
-static constexpr int kMinMtu = 68;         // The minimum for IPv4 (RFC 791).
-static constexpr int kEspOverhead = 38;    // The header, padding and trailer of ESP.
+static constexpr int kMinMtu = 68;  // The minimum for IPv4 (RFC 791).
 
 Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options) {
   OverlayOptions out;
@@ -19,6 +17,7 @@ Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::st
       if (*mtu < kMinMtu + kVxlanOverhead + kEspOverhead || *mtu > 65535)
         return fail(Code::kInvalid, "invalid MTU value: " + value);
       out.mtu = static_cast<int>(*mtu) - kVxlanOverhead;
+      out.has_mtu = true;
     } else if (key == "encrypted") {
       const auto encrypted = value.empty() ? true : parse_bool(value);
       if (!encrypted) return fail(Code::kInvalid, "failed to parse encrypted value: " + value);

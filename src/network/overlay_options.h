@@ -7,8 +7,12 @@
 
 namespace panal {
 
+constexpr int kVxlanOverhead = 50;  // The IPv4, UDP, VXLAN and inner Ethernet headers.
+constexpr int kEspOverhead = 38;    // The header, padding and trailer of ESP.
+
 struct OverlayOptions {
-  int mtu = 1450;  // Of container interfaces: the underlay's MTU minus the encapsulation.
+  int mtu = 1450;        // Of container interfaces: the underlay's MTU minus the encapsulation.
+  bool has_mtu = false;  // The user has chosen the MTU.
   bool encrypted = false;
 };
 

@@ -1,5 +1,6 @@
 #include "api/server/routes.h"
 
+#include "api/cluster/paths.h"
 #include "api/cluster/routes.h"
 #include "api/ui/node_query.h"
 #include "api/ui/routes.h"
@@ -27,6 +28,7 @@ void add_all_routes(Api& api) {
     add_autolock_routes(api);
     add_backup_routes(api);
     add_node_routes(api);
+    add_path_routes(api);
     add_service_routes(api);
     add_service_log_routes(api);
     add_task_routes(api);

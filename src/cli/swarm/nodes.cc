@@ -10,6 +10,7 @@
 #include "cli/options/key_values.h"
 #include "cli/service/spec.h"
 #include "cli/service/tasks.h"
+#include "cli/swarm/paths.h"
 
 namespace panal::cli {
 
@@ -24,6 +25,8 @@ constexpr Flag kTaskFlags[] = {
     {"no-resolve", 0, FlagType::kBool, "Show IDs instead of service and node names"},
     {"no-trunc", 0, FlagType::kBool, "Show full IDs and error messages instead of truncating them"},
 };
+constexpr Flag kPathFlags[] = {
+    {"format", 0, FlagType::kString, "Output format: table, json or a Go template (default table)"}};
 constexpr Flag kInspectFlags[] = {
     {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
     {"pretty", 0, FlagType::kBool, "Print a human-readable summary instead of JSON"},
@@ -234,6 +237,12 @@ CommandTable node_commands() {
        "List the tasks on nodes (default: this node)",
        {kListFlags, kTaskFlags},
        list_node_tasks},
+      {"node paths",
+       "",
+       "[NODE...]",
+       "Show the network paths between nodes (default: all nodes)",
+       {kPathFlags},
+       list_node_paths},
       {"node inspect",
        "",
        "self|NODE [NODE...]",

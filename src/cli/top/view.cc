@@ -6,6 +6,7 @@
 
 #include "cli/format/list.h"
 #include "cli/format/values.h"
+#include "client/paths.h"
 #include "client/swarm.h"
 
 namespace panal::cli {
@@ -110,6 +111,15 @@ class SwarmViewBuilder {
   TopSection problems_{"NOT RUNNING", {"NODE", "STATE", "REASON"}, {}, false};
 };
 
+// A daemon that does not report paths adds nothing.
+void add_path_problems(const client::Client& daemon, TopView& view) {
+  const auto paths = client::PathApi(daemon).summary();
+  if (!paths || paths->problems.empty()) return;
+  TopSection section{.title = "NO PATH", .has_usage = false};
+  for (const PathProblem& problem : paths->problems) section.rows.push_back({.name = problem.message});
+  view.sections.push_back(std::move(section));
+}
+
 Result<TopView> collect_swarm_view(const client::Client& daemon, UsageSampler& sampler) {
   SwarmObjects swarm;
   TRY(swarm.nodes, daemon.nodes().list());
@@ -119,7 +129,9 @@ Result<TopView> collect_swarm_view(const client::Client& daemon, UsageSampler& s
   for (const TaskInfo& task : swarm.tasks)
     if (task.state == TaskInfo::State::kRunning) containers.push_back(task.container_id);
   sampler.sample(containers);
-  return SwarmViewBuilder(swarm, sampler).build();
+  TopView view = SwarmViewBuilder(swarm, sampler).build();
+  add_path_problems(daemon, view);
+  return view;
 }
 
 Result<TopSection> collect_containers(const client::Client& daemon, UsageSampler& sampler) {
@@ -185,7 +197,9 @@ Result<TopView> collect_view(const client::Client& daemon, UsageSampler& sampler
       node.state == "active"
           ? " is a worker; run this command on a manager to see the whole swarm"
           : ": " + format_count(containers.rows.size(), "container") + " (this node is not part of a swarm)";
-  return TopView{.summary = node.hostname + summary, .sections = {containers}};
+  TopView view{.summary = node.hostname + summary, .sections = {containers}};
+  if (node.state == "active") add_path_problems(daemon, view);
+  return view;
 }
 
 std::string render_view(const TopView& view, SortOrder order, size_t max_lines) {

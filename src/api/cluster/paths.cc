@@ -1,0 +1,58 @@
+#include "api/cluster/paths.h"
+
+#include "api/cluster/common.h"
+#include "swarm/control/lookup.h"
+
+namespace panal {
+
+// A node that has just joined has no report until the leader has sent its tables.
+static constexpr Duration kFirstReportTimeout = 2s, kFirstReportPollInterval = 20ms;
+
+Task<SwarmPaths> collect_paths(ApiDeps& deps, PathQuery query) {
+  if (!deps.swarm || !deps.swarm->is_active()) co_return SwarmPaths{};
+  if (const ManagerPtr manager = deps.swarm->manager())
+    if (auto paths = co_await manager->paths().summarize(query)) co_return std::move(*paths);
+  co_return deps.swarm->executor().summarize_own_paths(query);
+}
+
+// A worker knows no names of nodes, so it accepts only itself.
+static Task<Result<std::vector<std::string>>> resolve_nodes(Api& api, std::vector<std::string> names) {
+  std::vector<std::string> ids;
+  for (const auto& name : names) {
+    std::string id = resolve_self(api.deps(), name);
+    if (id != api.deps().swarm->node_id()) {
+      CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+      CO_TRY(const Node* node, control::find_node(manager->store(), id));
+      id = node->meta.id;
+    }
+    ids.push_back(std::move(id));
+  }
+  co_return ids;
+}
+
+static Task<Result<>> handle_paths(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  SwarmNode& swarm = *deps.swarm;
+  if (!swarm.is_active()) co_return fail(swarm.not_manager_error());
+  if (const auto locked = swarm.lock_error()) co_return fail(*locked);
+
+  const HttpRequest& request = call.request();
+  PathQuery query{.lists_paths = !request.flag("summary")};
+  std::vector<std::string> names;
+  for (const auto& [key, value] : request.query)
+    if (key == "node") names.push_back(value);
+  CO_TRY(query.node_ids, co_await resolve_nodes(api, std::move(names)));
+  const MonoTime deadline = deps.loop.now() + kFirstReportTimeout;
+  while (!swarm.executor().path_report() && deps.loop.now() < deadline)
+    co_await deps.loop.sleep(kFirstReportPollInterval);
+
+  const SwarmPaths paths = co_await collect_paths(deps, std::move(query));
+  co_await call.http.reply(200, encode_json(paths));
+  co_return Result<>{};
+}
+
+void add_path_routes(Api& api) {
+  api.route("GET", "/panal/paths", [&api](Call& c) { return handle_paths(api, c); });
+}
+
+}  // namespace panal

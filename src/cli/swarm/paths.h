@@ -1,0 +1,11 @@
+// Implements `node paths`, and prints the warnings about the swarm's transport.
+#pragma once
+#include "cli/command/session.h"
+
+namespace panal::cli {
+
+Result<int> list_node_paths(Session& session);
+// Prints nothing if the daemon does not report paths.
+void print_transport_warnings(const Session& session);
+
+}  // namespace panal::cli

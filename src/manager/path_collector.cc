@@ -1,0 +1,46 @@
+#include "manager/path_collector.h"
+
+#include "base/json.h"
+#include "manager/leader_errors.h"
+
+namespace panal {
+
+static constexpr const char* kPathsMethod = "/panal.Manager/Paths";
+// `docker info` waits for this call, and must stay usable while the leader hangs.
+static constexpr Duration kPathsTimeout = 1s;
+
+void PathCollector::start() {
+  transport_.serve(kPathsMethod, {"manager"},
+                   [this](Peer, std::string request) { return on_request(std::move(request)); });
+}
+
+Task<void> PathCollector::join() { co_await transport_.stop_serving(kPathsMethod); }
+
+void PathCollector::record(const std::string& node_id, PathReport report) {
+  reports_[node_id] = sanitize_report(std::move(report));
+}
+
+Task<Result<SwarmPaths>> PathCollector::summarize(PathQuery query) {
+  if (raft_.is_leader()) co_return summarize_reports(query);
+  const std::string leader = raft_.leader_address();
+  if (leader.empty()) co_return not_leader();
+  CO_TRY(const std::string response,
+         co_await transport_.call(leader, kPathsMethod, encode_json(query), kPathsTimeout));
+  co_return decode_json<SwarmPaths>(response);
+}
+
+Task<Result<std::string>> PathCollector::on_request(std::string request) {
+  if (!raft_.is_leader()) co_return not_leader();
+  CO_TRY(const auto query, decode_json<PathQuery>(request));
+  co_return encode_json(summarize_reports(query));
+}
+
+SwarmPaths PathCollector::summarize_reports(const PathQuery& query) const {
+  const Store& store = raft_.store();
+  std::vector<const Node*> nodes;
+  nodes.reserve(store.nodes.size());
+  for (const auto& [id, node] : store.nodes) nodes.push_back(&node);
+  return summarize_paths(nodes, store.cluster.transport, reports_, query);
+}
+
+}  // namespace panal

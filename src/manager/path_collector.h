@@ -1,0 +1,31 @@
+// Keeps the path reports that agents send to the leader, in memory and for as long as their sessions last.
+// The other managers request a summary from the leader when a user needs one, so paths cause no Raft writes.
+#pragma once
+#include "manager/raft_node.h"
+#include "swarm/path_summary.h"
+
+namespace panal {
+
+class PathCollector {
+ public:
+  PathCollector(Transport& transport, RaftNode& raft) : transport_(transport), raft_(raft) {}
+
+  void start();
+  Task<void> join();
+
+  void record(const std::string& node_id, PathReport report);
+  void forget(const std::string& node_id) { reports_.erase(node_id); }
+
+  // Works on any manager. Fails quickly if there is no leader, or if it runs a release without path reports.
+  Task<Result<SwarmPaths>> summarize(PathQuery query);
+
+ private:
+  Task<Result<std::string>> on_request(std::string request);
+  SwarmPaths summarize_reports(const PathQuery& query) const;
+
+  Transport& transport_;
+  RaftNode& raft_;
+  PathReports reports_;
+};
+
+}  // namespace panal

@@ -1,0 +1,211 @@
+#include "swarm/path_summary.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/text.h"
+#include "network/public_address.h"
+
+namespace panal {
+namespace {
+
+constexpr size_t kMaxNamedNodes = 5, kMaxDescribedProblems = 2, kMaxWarnedProblems = 8;
+constexpr size_t kMaxTextBytes = 256;
+constexpr const char* kUseWireGuard = "`panal swarm update --transport wireguard`";
+
+// The tables of a worker lack the hostnames of some nodes in a large swarm.
+std::string name_of_node(const Node& node) {
+  return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
+}
+
+std::string list_names(std::vector<std::string> names) {
+  std::ranges::sort(names);
+  const size_t count = names.size();
+  names.resize(std::min(count, kMaxNamedNodes));
+  return join(names, ", ") + (count > names.size() ? fmt::format(" and {} more", count - names.size()) : "");
+}
+
+class Summary {
+ public:
+  Summary(const std::vector<const Node*>& nodes, const PathReports& reports)
+      : nodes_(nodes), reports_(reports) {}
+
+  void add_problems(SwarmPaths& out) const {
+    std::set<std::pair<std::string, std::string>> seen;  // Both nodes usually report the same loss.
+    for (const auto& [id, report] : reports_) {
+      for (const NodePath& path : report.paths) {
+        const auto problem = problem_of(id, report, path);
+        if (!problem || !seen.emplace(problem->receiver_id, problem->sender_id).second) continue;
+        if (out.problems.size() < kMaxPathProblems) out.problems.push_back(*problem);
+      }
+    }
+    std::ranges::sort(out.problems, {}, &PathProblem::message);
+    if (seen.size() > out.problems.size())
+      out.notes.push_back(
+          fmt::format("Only {} of {} problems are listed.", out.problems.size(), seen.size()));
+  }
+
+  void add_paths(const PathQuery& query, SwarmPaths& out) const {
+    const std::set<std::string> selected(query.node_ids.begin(), query.node_ids.end());
+    size_t count = 0;
+    for (const auto& [id, report] : reports_) {
+      const Node* from = find(id);
+      for (const NodePath& path : report.paths) {
+        const Node* to = find(path.node_id);
+        const bool is_selected = selected.empty() || selected.contains(id) || selected.contains(path.node_id);
+        if (from && to && is_selected && ++count <= kMaxListedPaths)
+          out.paths.push_back(make_path(*from, *to, report, path));
+      }
+    }
+    if (count > kMaxListedPaths)
+      out.notes.push_back(fmt::format("Only {} of {} paths are listed. Name a node to see its paths.",
+                                      kMaxListedPaths, count));
+    add_notes(out);
+  }
+
+  // A node without a report is assumed to be on the VPN if any other node is.
+  void add_warnings(SwarmPaths& out) const {
+    if (nodes_.size() < 2) return;
+    const bool has_vpn =
+        std::ranges::any_of(reports_, [](const auto& r) { return !r.second.vpn_device.empty(); });
+    std::vector<std::string> public_nodes, nat_nodes;
+    for (const Node* node : nodes_) {
+      const auto report = reports_.find(node->meta.id);
+      const bool has_report = report != reports_.end();
+      const bool is_on_vpn = has_report ? !report->second.vpn_device.empty() : has_vpn;
+      if (is_on_vpn || node->state == NodeState::kDown) continue;
+      if (is_public_address(data_address(*node)))
+        public_nodes.push_back(fmt::format("{} ({})", name_of_node(*node), data_address(*node)));
+      if (has_report && !report->second.nat_address.empty())
+        nat_nodes.push_back(fmt::format("{} (seen as {})", name_of_node(*node), report->second.nat_address));
+    }
+    if (!public_nodes.empty())
+      out.warnings.push_back(fmt::format(
+          "Overlay and routing mesh traffic is not encrypted, and {} {}. To encrypt it, run {} on a manager.",
+          list_names(public_nodes),
+          public_nodes.size() == 1 ? "has a public address" : "have public addresses", kUseWireGuard));
+    if (!nat_nodes.empty())
+      out.warnings.push_back(
+          fmt::format("Overlay and routing mesh traffic cannot cross NAT, and {} {} behind NAT. To connect "
+                      "all nodes, run {} "
+                      "on a manager.",
+                      list_names(nat_nodes), nat_nodes.size() == 1 ? "is" : "are", kUseWireGuard));
+  }
+
+ private:
+  const Node* find(const std::string& id) const {
+    const auto it =
+        std::ranges::lower_bound(nodes_, id, {}, [](const Node* n) -> auto& { return n->meta.id; });
+    return it != nodes_.end() && (*it)->meta.id == id ? *it : nullptr;
+  }
+
+  std::optional<PathProblem> problem_of(const std::string& reporter_id, const PathReport& report,
+                                        const NodePath& path) const {
+    if (!path.is_down) return std::nullopt;
+    const Node* receiver = find(reporter_id);
+    const Node* sender = find(path.node_id);
+    if (!receiver || !sender || receiver->state == NodeState::kDown || sender->state == NodeState::kDown)
+      return std::nullopt;
+    if (path.is_heard) std::swap(receiver, sender);
+    return PathProblem{receiver->meta.id, sender->meta.id, report.port,
+                       fmt::format("{} gets no packets on {}/udp from {}", name_of_node(*receiver),
+                                   report.port, name_of_node(*sender))};
+  }
+
+  SwarmPath make_path(const Node& from, const Node& to, const PathReport& report,
+                      const NodePath& path) const {
+    SwarmPath out{.from_id = from.meta.id,
+                  .from = name_of_node(from),
+                  .to_id = to.meta.id,
+                  .to = name_of_node(to),
+                  .kind = kNoPath,
+                  .address = path.address,
+                  .message = path.detail};
+    if (path.is_up) {
+      const Node* relay = find(path.relay_id);
+      out.kind = path.relay_id.empty() ? kDirectPath : kRelayedPath;
+      out.relay = relay ? name_of_node(*relay) : path.relay_id;
+      out.rtt_ns = path.rtt_us * 1000;
+      out.mtu = path.mtu;
+    } else if (const auto problem = problem_of(from.meta.id, report, path)) {
+      out.message = problem->message + (path.detail.empty() ? "" : " (" + path.detail + ")");
+    } else if (to.state == NodeState::kDown) {
+      out.message = out.to + " is down";
+    } else if (out.message.empty()) {
+      out.message = "waiting for a response";
+    }
+    return out;
+  }
+
+  void add_notes(SwarmPaths& out) const {
+    std::vector<std::string> down, unreported;
+    for (const Node* node : nodes_) {
+      if (node->state == NodeState::kDown)
+        down.push_back(name_of_node(*node));
+      else if (!reports_.contains(node->meta.id))
+        unreported.push_back(name_of_node(*node));
+    }
+    if (!down.empty()) out.notes.push_back("Nodes that are down have no paths: " + list_names(down) + ".");
+    if (!unreported.empty())
+      out.notes.push_back("There is no report from " + list_names(unreported) +
+                          ". The leader collects the reports of all nodes since release 0.7.0, and only "
+                          "managers can show them.");
+  }
+
+  const std::vector<const Node*>& nodes_;
+  const PathReports& reports_;
+};
+
+void sanitize(std::string& text) {
+  text.resize(std::min(text.size(), kMaxTextBytes));
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
+}
+
+}  // namespace
+
+SwarmPaths summarize_paths(const std::vector<const Node*>& nodes, const TransportSettings& transport,
+                           const PathReports& reports, const PathQuery& query) {
+  const Summary summary(nodes, reports);
+  const TransportKind kind = transport.uses_tunnel() ? TransportKind::kWireGuard : TransportKind::kPlain;
+  SwarmPaths out{.transport = std::string(name_of(kind))};
+  summary.add_problems(out);
+  if (query.lists_paths) summary.add_paths(query, out);
+  if (kind == TransportKind::kPlain) summary.add_warnings(out);
+  return out;
+}
+
+std::string describe_problems(const std::vector<const PathProblem*>& problems) {
+  std::vector<std::string> parts;
+  for (size_t i = 0; i < std::min(problems.size(), kMaxDescribedProblems); ++i)
+    parts.push_back(problems[i]->message);
+  if (problems.size() > parts.size())
+    parts.push_back(fmt::format("and {} more", problems.size() - parts.size()));
+  return join(parts, "; ");
+}
+
+std::vector<std::string> path_warnings(const SwarmPaths& paths) {
+  std::vector<std::string> lines;
+  for (size_t i = 0; i < std::min(paths.problems.size(), kMaxWarnedProblems); ++i)
+    lines.push_back("WARNING: " + paths.problems[i].message +
+                    ", so they send each other no connections. Open that port between them.");
+  if (paths.problems.size() > lines.size())
+    lines.emplace_back("WARNING: More pairs of nodes cannot talk. Run `panal node paths` to list them.");
+  for (const auto& warning : paths.warnings) lines.push_back("WARNING: " + warning);
+  return lines;
+}
+
+PathReport sanitize_report(PathReport report) {
+  constexpr int64_t kMaxRttUs = 60'000'000;
+  report.paths.resize(std::min(report.paths.size(), kMaxReportedPaths));
+  report.paths.shrink_to_fit();
+  for (std::string* text : {&report.vpn_device, &report.nat_address}) sanitize(*text);
+  for (NodePath& path : report.paths) {
+    for (std::string* text : {&path.node_id, &path.address, &path.relay_id, &path.detail}) sanitize(*text);
+    path.rtt_us = std::clamp<int64_t>(path.rtt_us, 0, kMaxRttUs);
+  }
+  return report;
+}
+
+}  // namespace panal

@@ -1,0 +1,39 @@
+// Turns the path reports of nodes into what users see: a list of paths, the pairs of nodes that cannot talk,
+// and warnings about a plain transport that crosses the internet. The leader passes the reports of all nodes,
+// and any other node can pass its own. Pure.
+#pragma once
+#include "model/cluster.h"
+#include "model/path_report.h"
+#include "model/swarm_paths.h"
+#include "model/swarm_transport.h"
+
+namespace panal {
+
+using PathReports = std::map<std::string, PathReport>;  // By the ID of the reporting node.
+
+struct PathQuery {
+  bool lists_paths = false;           // Otherwise the result has only problems and warnings.
+  std::vector<std::string> node_ids;  // If there are any, only the paths from and to these nodes are listed.
+};
+template <class A>
+void fields(A& a, PathQuery& query) {
+  a.opt("Paths", query.lists_paths);
+  a.opt("Nodes", query.node_ids);
+}
+
+// The limits of one result. A note says if they have cut it.
+constexpr size_t kMaxListedPaths = 4096, kMaxPathProblems = 256;
+
+// `nodes` is sorted by ID. Nodes that are down cause no problems and no warnings.
+SwarmPaths summarize_paths(const std::vector<const Node*>& nodes, const TransportSettings& transport,
+                           const PathReports& reports, const PathQuery& query);
+
+// Returns the messages of the first few problems in one line, with the number of the others.
+std::string describe_problems(const std::vector<const PathProblem*>& problems);
+// Returns the lines for `docker info`.
+std::vector<std::string> path_warnings(const SwarmPaths& paths);
+
+// Limits the size of a report from another node, and replaces the control characters in its text.
+PathReport sanitize_report(PathReport report);
+
+}  // namespace panal
