@@ -262,6 +262,16 @@ Result<std::vector<LinkInfo>> Rtnl::list_links() {
   return out;
 }
 
+Result<std::optional<LinkInfo>> Rtnl::find_link(const std::string& name) {
+  std::optional<LinkInfo> out;
+  const int at = index(name);
+  if (at == 0) return out;
+  Message message(RTM_GETLINK);
+  message.body<ifinfomsg>()->ifi_index = at;
+  TRYV(query(message.header, "read link " + name, [&](const nlmsghdr* h) { out = parse_link(h); }));
+  return out;
+}
+
 Result<std::map<std::string, std::string>> Rtnl::link_kinds() {
   TRY(const auto link_names, list_links());
   std::map<std::string, std::string> out;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -90,6 +91,7 @@ class Rtnl {
   Result<std::vector<std::string>> routes_through(const std::string& name, int family = AF_INET);
   Result<std::vector<std::string>> link_names(const std::string& prefix);
   Result<std::vector<LinkInfo>> list_links();
+  Result<std::optional<LinkInfo>> find_link(const std::string& name);
   // Returns the kind of each link by name, as in LinkInfo::kind.
   Result<std::map<std::string, std::string>> link_kinds();
   // Returns the IPv4 and IPv6 addresses in CIDR form, without link-local ones.
