@@ -335,6 +335,7 @@ Result<> run(DaemonOptions options) {
 
   GrpcTransport transport(loop);
   transport.on_listening = std::bind_front(&LinuxNetwork::set_swarm_ports, &kernel);
+  kernel.tunnel_sandbox().on_change = std::bind_front(&GrpcTransport::set_tunnel_namespace, &transport);
   const auto crypto = make_openssl_crypto();
   ImagePeers peers(loop, transport, images, layers);
   const std::string secrets_dir = options.exec_root + "/secrets";

@@ -11,6 +11,7 @@ Task<void> DriftMonitor::run() {
   while (!stopped_) {
     if (is_idle()) co_await wake_.wait(deps_.loop);
     co_await deps_.loop.sleep(kCheckInterval + deps_.mesh.table().nodes.size() * kCheckIntervalPerNode);
+    report("tunnel", co_await deps_.tunnel.repair());
     for (const auto& sandbox : deps_.overlays.sandboxes())
       report(sandbox, co_await deps_.overlays.repair(sandbox));
     report("ingress", co_await deps_.mesh.repair_links());
@@ -27,7 +28,7 @@ void DriftMonitor::stop() {
 
 bool DriftMonitor::is_idle() const {
   return deps_.overlays.sandboxes().empty() && deps_.container_rules.namespaces().empty() &&
-         !deps_.mesh.is_programmed();
+         !deps_.mesh.is_programmed() && !deps_.tunnel.is_open();
 }
 
 void DriftMonitor::report(const std::string& where, const Result<bool>& repaired) {

@@ -3,6 +3,7 @@
 // way to notice them.
 #pragma once
 #include "sys/network/container_rules.h"
+#include "sys/network/linux_tunnel.h"
 #include "sys/network/overlay_ipsec.h"
 #include "sys/network/overlay_sandboxes.h"
 #include "sys/network/routing_mesh.h"
@@ -13,6 +14,7 @@ class DriftMonitor {
  public:
   struct Deps {
     Loop& loop;
+    LinuxTunnel& tunnel;
     OverlaySandboxes& overlays;
     OverlayIpsec& ipsec;
     RoutingMesh& mesh;

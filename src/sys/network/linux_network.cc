@@ -15,7 +15,9 @@ namespace panal {
 LinuxNetwork::LinuxNetwork(AsioLoop& loop, std::string namespaces_dir, FirewallOptions firewall_options)
     : loop_(loop),
       namespaces_dir_(std::move(namespaces_dir)),
-      firewall_(loop, scope_, std::filesystem::path(namespaces_dir_).parent_path(), firewall_options) {}
+      firewall_(loop, scope_, std::filesystem::path(namespaces_dir_).parent_path(), firewall_options) {
+  tunnel_.on_open = [this] { drift_monitor_.wake(); };
+}
 
 Task<Result<>> LinuxNetwork::setup() {
   CO_TRYV(make_dirs(namespaces_dir_, 0700));
@@ -35,6 +37,7 @@ void LinuxNetwork::stop() {
   docker0_.assign("");
   host_rules_.stop();
   mesh_.stop();
+  tunnel_.stop();
 }
 
 // ---- Namespaces and interfaces
@@ -113,12 +116,19 @@ std::vector<std::string> LinuxNetwork::warnings() {
 // ---- Overlay networks, the routing mesh and DNS
 
 Task<Result<bool>> LinuxNetwork::ensure_overlay(OverlayPlan plan) {
+  CO_TRYV(co_await underlays_.prepare(plan.underlay_address));
   auto existed = co_await overlays_.ensure(std::move(plan));
   drift_monitor_.wake();
   co_return existed;
 }
 
+Task<Result<bool>> LinuxNetwork::ensure_mesh(MeshTable table) {
+  CO_TRYV(co_await underlays_.prepare(table.self.node_address));
+  co_return co_await mesh_.ensure(std::move(table));
+}
+
 Task<Result<>> LinuxNetwork::set_mesh(MeshTable table) {
+  CO_TRYV(co_await underlays_.prepare(table.self.node_address));
   auto programmed = co_await mesh_.set_table(std::move(table));
   drift_monitor_.wake();
   co_return programmed;

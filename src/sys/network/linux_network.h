@@ -7,6 +7,7 @@
 #include "sys/network/docker0_alias.h"
 #include "sys/network/drift_monitor.h"
 #include "sys/network/host_ports.h"
+#include "sys/network/underlays.h"
 
 namespace panal {
 
@@ -69,12 +70,12 @@ class LinuxNetwork final : public KernelNetwork {
     return overlays_.set_peers(std::move(sandbox), std::move(peers));
   }
   Task<Result<>> set_vxlan_peers(VxlanPeers peers) override {
-    return host_rules_.set_vxlan_peers(std::move(peers));
+    return underlays_.set_vxlan_peers(std::move(peers));
   }
   Task<Result<>> encrypt_overlay(OverlayEncryption encryption) override {
-    return ipsec_.encrypt(std::move(encryption));
+    return underlays_.encrypt(std::move(encryption));
   }
-  Task<Result<>> remove_encryption(uint16_t port) override { return ipsec_.remove(port); }
+  Task<Result<>> remove_encryption(uint16_t port) override { return underlays_.remove_encryption(port); }
   Task<Result<>> set_vips(std::map<std::string, VipTable> tables) override {
     return container_rules_.set_vips(std::move(tables));
   }
@@ -86,7 +87,7 @@ class LinuxNetwork final : public KernelNetwork {
   }
 
   // ---- The routing mesh
-  Task<Result<bool>> ensure_mesh(MeshTable table) override { return mesh_.ensure(std::move(table)); }
+  Task<Result<bool>> ensure_mesh(MeshTable table) override;
   Task<Result<>> set_mesh(MeshTable table) override;
   Task<Result<>> remove_mesh() override { return mesh_.remove(); }
   Task<Result<>> attach_mesh(std::string ns_path, std::string host_name, std::string name,
@@ -101,6 +102,10 @@ class LinuxNetwork final : public KernelNetwork {
     return mesh_.prober().probe(mesh_.table().self.mesh_address, std::move(nodes), timeout);
   }
   Task<Result<>> stop_answering_probes() override { return mesh_.prober().stop_answering(); }
+
+  // ---- The WireGuard transport
+  Tunnel& tunnel() { return tunnel_; }
+  TunnelSandbox& tunnel_sandbox() { return tunnel_sandbox_; }
 
   // ---- DNS
   Task<Result<>> serve_dns(std::string ns_path, DnsHandler handler, DnsIptables iptables) override;
@@ -120,9 +125,13 @@ class LinuxNetwork final : public KernelNetwork {
   OverlaySandboxes overlays_{loop_};
   OverlayIpsec ipsec_{loop_, firewall_};
   RoutingMesh mesh_{loop_, scope_, host_rules_, firewall_, namespaces_dir_ + "/ingress"};
+  TunnelSandbox tunnel_sandbox_{loop_, namespaces_dir_};
+  LinuxTunnel tunnel_{loop_, scope_, firewall_, tunnel_sandbox_};
+  Underlays underlays_{
+      {loop_, namespaces_dir_, host_rules_, overlays_, mesh_, ipsec_, tunnel_sandbox_, tunnel_}};
   ContainerRules container_rules_{loop_, scope_};
   DnsServers dns_servers_{loop_, scope_, container_rules_};
-  DriftMonitor drift_monitor_{{loop_, overlays_, ipsec_, mesh_, container_rules_}};
+  DriftMonitor drift_monitor_{{loop_, tunnel_, overlays_, ipsec_, mesh_, container_rules_}};
 };
 
 }  // namespace panal

@@ -55,6 +55,7 @@ Result<> configure_sandbox(Rtnl& rtnl, const MeshTable& table, const std::string
   TRYV(netlink::set_neighbor(rtnl, "mesh0", ipv6_of(hop), mac));
   TRYV(rtnl.add_rule({.source = "::/0", .mark = kSteeringMark, .table = kSteeringTable}));
   TRYV(rtnl.add_route({.via = ipv6_of(hop), .device = "mesh0", .table = kSteeringTable, .onlink = true}));
+  TRYV(rtnl.add_route({.destination = "::/0", .table = kSteeringTable, .metric = 4000, .unreachable = true}));
   return rtnl.add_route(
       {.destination = std::string(nft::kMeshPrefix) + "/96", .metric = 4000, .unreachable = true});
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "network/tunnel_address.h"
 #include "sys/netlink/link_kinds.h"
 #include "sys/netlink/message.h"
 #include "sys/netlink/namespaces.h"
@@ -42,6 +43,15 @@ std::string mesh_sandbox_ruleset(const MeshTable& table) {
 
 // ---- The sandbox
 
+VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table) {
+  return {.sandbox = sandbox,
+          .name = "mesh0",
+          .vni = kMeshVni,
+          .port = table.port,
+          .local_address = table.self.node_address,
+          .mac = mesh_mac(table.self.mesh_address)};
+}
+
 // Configures the sandbox's two interfaces and their routes. Call it in the sandbox.
 static Result<> configure_sandbox(const MeshTable& table) {
   TRY(auto rtnl, Rtnl::open());
@@ -50,8 +60,8 @@ static Result<> configure_sandbox(const MeshTable& table) {
   TRYV(rtnl.add_address("gw0", std::string(kSandboxSide) + "/30"));
   TRYV(rtnl.set_up("gw0"));
   TRYV(rtnl.add_route({.via = kGateway, .device = "gw0"}));
-  // VXLAN adds 50 bytes to each packet, which must fit an MTU of 1500.
-  TRYV(rtnl.set_mtu("mesh0", 1450));
+  const bool is_in_tunnel = is_tunnel_address(table.self.node_address);
+  TRYV(rtnl.set_mtu("mesh0", is_in_tunnel ? std::min(table.mtu, kTunnelOverlayMtu) : table.mtu));
   TRYV(rtnl.add_address("mesh0", table.self.mesh_address + "/32"));
   TRYV(rtnl.set_up("mesh0"));
 
@@ -60,6 +70,8 @@ static Result<> configure_sandbox(const MeshTable& table) {
   TRYV(netlink::set_neighbor(rtnl, "mesh0", hop, kDummyHopMac));
   TRYV(rtnl.add_rule({.mark = kMarkBase, .table = 100}));
   TRYV(rtnl.add_route({.via = hop, .device = "mesh0", .table = 100, .onlink = true}));
+  // While the device is being replaced, replies must not follow the default route to the host.
+  TRYV(rtnl.add_route({.table = 100, .metric = 4000, .unreachable = true}));
   // Addresses in the subnet without a route of their own must not follow the default route to the host.
   TRYV(rtnl.add_route({.destination = table.subnet, .metric = 4000, .unreachable = true}));
   return mesh6::configure_sandbox(rtnl, table, hop, kDummyHopMac);
@@ -70,12 +82,10 @@ Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& tabl
   Fd sandbox_fd(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
   if (!sandbox_fd) return fail(sys_error(errno, "open", sandbox));
   bool has_gateway = false;
-  bool has_mesh = false;
   {
     TRY(auto ns, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
     has_gateway = rtnl.index("gw0") != 0;
-    has_mesh = rtnl.index("mesh0") != 0;
     TRYV(rtnl.set_up("lo"));
     TRYV(sysctl("net/ipv4/ip_forward", "1"));
     for (const char* name : {"all", "default"})
@@ -91,18 +101,13 @@ Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& tabl
     TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
   }
   TRYV(mesh6::configure_node(node));
-  if (!has_mesh) {
-    TRYV(node.remove("panal-mesh"));
-    TRYV(netlink::add_vxlan(node, "panal-mesh", kMeshVni, table.port, table.self.node_address, false,
-                            mesh_mac(table.self.mesh_address)));
-    TRYV(node.move("panal-mesh", sandbox_fd.get(), "mesh0"));
-  }
+  TRY(const bool has_mesh, ensure_vxlan(mesh_device(sandbox, table)));
 
   const bool node_rules = nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_host_ruleset(table));
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRYV(configure_sandbox(table));
-  const bool rules =
-      node_rules && nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_sandbox_ruleset(table));
+  const bool rules = node_rules && nft::table_exists(kMeshSteeringTable) &&
+                     nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_sandbox_ruleset(table));
   return MeshStatus{rules, has_gateway && has_mesh};
 }
 

@@ -4,6 +4,7 @@
 // The functions have no state. They block, and must be called in the host's namespace.
 #pragma once
 #include "io/network_plans.h"
+#include "sys/network/vxlan_device.h"
 #include "sys/nft/ruleset.h"
 
 namespace panal {
@@ -12,10 +13,13 @@ namespace panal {
 constexpr const char* kMeshGatewayInterface = "panal-gw";
 // The host and the sandbox each have a table of this name.
 inline const nft::TableName kMeshTable{nft::Family::kInet, "mesh"};
+inline const nft::TableName kMeshSteeringTable{nft::Family::kNetdev, "steer"};
 
 // These return input for nft.
 std::string mesh_host_ruleset(const MeshTable& table);
 std::string mesh_sandbox_ruleset(const MeshTable& table);
+
+VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table);
 
 // Which parts of the mesh were already in place.
 struct MeshStatus {

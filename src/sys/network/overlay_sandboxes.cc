@@ -1,7 +1,6 @@
 #include "sys/network/overlay_sandboxes.h"
 
-#include <fcntl.h>
-#include <fmt/format.h>
+#include <algorithm>
 
 #include "sys/netlink/link_kinds.h"
 #include "sys/netlink/namespaces.h"
@@ -10,45 +9,53 @@
 
 namespace panal {
 
+// A bridge silently drops a frame that exceeds the MTU of its port, whereas VXLAN tells the sender the MTU of
+// the route. The device therefore accepts the frames of containers that started with a larger MTU.
+static Result<> attach_vxlan(Rtnl& rtnl, int overlay_mtu) {
+  TRY(const auto links, rtnl.list_links());
+  int mtu = overlay_mtu;
+  for (const LinkInfo& link : links)
+    if (link.kind == "veth") mtu = std::max(mtu, link.mtu);
+  TRYV(rtnl.set_mtu("vxlan0", mtu));
+  TRYV(rtnl.set_master("vxlan0", "br0"));
+  return rtnl.set_up("vxlan0");
+}
+
 // Returns true if the overlay already existed.
 static Result<bool> create_overlay(const OverlayPlan& plan) {
   if (!is_namespace(plan.sandbox)) TRYV(create_net_namespace(plan.sandbox));
-  Fd sandbox(::open(plan.sandbox.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!sandbox) return fail(sys_error(errno, "open", plan.sandbox));
-  {
-    TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
-    TRY(auto rtnl, Rtnl::open());
-    // These settings belong to the sandbox. They are missing without br_netfilter, and only save time.
-    for (const char* table : {"iptables", "ip6tables", "arptables"})
-      (void)sysctl(std::string("net/bridge/bridge-nf-call-") + table, "0");
-    TRYV(rtnl.set_up("lo"));
-    TRYV(netlink::add_bridge(rtnl, "br0", 0, plan.mtu));
-    TRYV(rtnl.set_up("br0"));
-    if (rtnl.index("vxlan0") != 0) return true;
-  }
-  TRY(auto rtnl, Rtnl::open());
-  // Short enough for an interface name.
-  const std::string temporary = fmt::format("panal-vx{:x}", plan.vni);
-  TRYV(rtnl.remove(temporary));
-  TRYV(netlink::add_vxlan(rtnl, temporary, plan.vni, plan.port, plan.underlay_address, true, ""));
-  TRYV(rtnl.move(temporary, sandbox.get(), "vxlan0"));
+  TRY(const bool existed, ensure_vxlan({.sandbox = plan.sandbox,
+                                        .name = "vxlan0",
+                                        .vni = plan.vni,
+                                        .port = plan.port,
+                                        .local_address = plan.underlay_address,
+                                        .answers_arp = true}));
   TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
-  TRY(auto sandbox_rtnl, Rtnl::open());
-  TRYV(sandbox_rtnl.set_mtu("vxlan0", plan.mtu));
-  TRYV(sandbox_rtnl.set_master("vxlan0", "br0"));
-  TRYV(sandbox_rtnl.set_up("vxlan0"));
+  TRY(auto rtnl, Rtnl::open());
+  // These settings belong to the sandbox. They are missing without br_netfilter, and only save time.
+  for (const char* table : {"iptables", "ip6tables", "arptables"})
+    (void)sysctl(std::string("net/bridge/bridge-nf-call-") + table, "0");
+  TRYV(rtnl.set_up("lo"));
+  TRYV(netlink::add_bridge(rtnl, "br0", 0, plan.mtu));
+  TRYV(rtnl.set_up("br0"));
+  TRY(const auto vxlan, rtnl.find_link("vxlan0"));
+  if (vxlan && vxlan->is_up && vxlan->master != 0) return existed;
+  TRYV(attach_vxlan(rtnl, plan.mtu));
   return false;
 }
 
 // Returns true if it changed anything.
-static Result<bool> program_peers(const std::string& sandbox, const std::vector<OverlayPeer>& peers) {
-  TRY(auto ns, NamespaceGuard::enter(sandbox));
+static Result<bool> program_peers(const OverlayPlan& plan, const std::vector<OverlayPeer>& peers) {
+  const Underlay underlay = underlay_of(plan.underlay_address);
+  TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
   TRY(auto rtnl, Rtnl::open());
   TRY(const auto fdb, netlink::list_fdb(rtnl, "vxlan0"));
   TRY(auto neighbors, netlink::list_neighbors(rtnl, "vxlan0"));
   bool changed = false;
   std::set<netlink::FdbEntry> wanted;
   for (const auto& peer : peers) {
+    // The host would send a packet for a tunnel address to its default gateway, in plain text.
+    if (underlay_of(peer.node_address) != underlay) continue;
     wanted.insert({peer.mac, peer.node_address});
     if (!fdb.contains({peer.mac, peer.node_address})) {
       TRYV(netlink::set_fdb(rtnl, "vxlan0", peer.mac, peer.node_address));
@@ -71,9 +78,21 @@ static Result<bool> program_peers(const std::string& sandbox, const std::vector<
 
 Task<Result<bool>> OverlaySandboxes::ensure(OverlayPlan plan) {
   auto lock = co_await mutex_.lock(loop_);
-  auto existed = co_await blocking(loop_, [plan] { return create_overlay(plan); });
-  if (existed.has_value()) plans_[plan.sandbox] = plan;
-  co_return existed;
+  // After a failure, a repair must not bring back the device of an earlier plan.
+  plans_[plan.sandbox] = plan;
+  CO_TRY(const bool existed, co_await blocking(loop_, [plan] { return create_overlay(plan); }));
+  if (existed) co_return true;
+  if (auto peers = peers_.extract(plan.sandbox)) {
+    CO_TRYV(co_await blocking(loop_, [plan, peers = peers.mapped()] { return program_peers(plan, peers); }));
+    peers_.insert(std::move(peers));
+  }
+  co_return false;
+}
+
+Task<void> OverlaySandboxes::stop_repairing(Underlay underlay) {
+  auto lock = co_await mutex_.lock(loop_);
+  std::erase_if(plans_,
+                [&](const auto& entry) { return underlay_of(entry.second.underlay_address) == underlay; });
 }
 
 Task<Result<>> OverlaySandboxes::remove(OverlayPlan plan) {
@@ -82,7 +101,7 @@ Task<Result<>> OverlaySandboxes::remove(OverlayPlan plan) {
   plans_.erase(plan.sandbox);
   auto work = [plan]() -> Result<> {
     if (is_namespace(plan.sandbox)) {
-      // The VXLAN socket is in the host's namespace, so the device is removed before its sandbox.
+      // The VXLAN socket is in another namespace, so the device is removed before its sandbox.
       TRY(auto ns, NamespaceGuard::enter(plan.sandbox));
       TRY(auto rtnl, Rtnl::open());
       TRYV(rtnl.remove("vxlan0"));
@@ -96,8 +115,10 @@ Task<Result<>> OverlaySandboxes::set_peers(std::string sandbox, std::vector<Over
   if (const auto set = peers_.find(sandbox); set != peers_.end() && set->second == peers)
     co_return Result<>{};  // Skip the lock, because starting containers wait for this.
   auto lock = co_await mutex_.lock(loop_);
+  const auto found = plans_.find(sandbox);
+  if (found == plans_.end()) co_return fail(Code::kNotFound, "the overlay in " + sandbox + " is not set up");
   peers_.erase(sandbox);
-  CO_TRYV(co_await blocking(loop_, [=] { return program_peers(sandbox, peers); }));
+  CO_TRYV(co_await blocking(loop_, [plan = found->second, peers] { return program_peers(plan, peers); }));
   peers_[sandbox] = std::move(peers);
   co_return Result<>{};
 }
@@ -116,7 +137,7 @@ Task<Result<bool>> OverlaySandboxes::repair(std::string sandbox) {
   if (plan == plans_.end() || peers == peers_.end()) co_return false;
   auto work = [plan = plan->second, peers = peers->second]() -> Result<bool> {
     TRY(const bool existed, create_overlay(plan));
-    TRY(const bool changed, program_peers(plan.sandbox, peers));
+    TRY(const bool changed, program_peers(plan, peers));
     return changed || !existed;
   };
   co_return co_await blocking(loop_, work);

@@ -1,11 +1,12 @@
 // Owns the kernel state of overlay networks. Each one has a sandbox namespace with a bridge and a VXLAN
-// device, whose socket stays in the host's namespace. The FDB and neighbor entries are static, so no traffic
-// is flooded.
+// device, whose socket is in the host's namespace or in the tunnel's. The FDB and neighbor entries are
+// static, so no traffic is flooded.
 #pragma once
 #include <map>
 
 #include "io/async_mutex.h"
 #include "io/network_plans.h"
+#include "sys/network/vxlan_device.h"
 
 namespace panal {
 
@@ -13,8 +14,11 @@ class OverlaySandboxes {
  public:
   explicit OverlaySandboxes(Loop& loop) : loop_(loop) {}
 
-  // Returns true if the overlay already existed.
+  // Returns true if the overlay already existed. If the local address has changed, it replaces the VXLAN
+  // device, restores its peers and returns false.
   Task<Result<bool>> ensure(OverlayPlan plan);
+  // Ends the repair of the overlays on an underlay, until their next ensure().
+  Task<void> stop_repairing(Underlay underlay);
   Task<Result<>> remove(OverlayPlan plan);
   // Makes the sandbox's FDB and neighbor table equal to `peers`.
   Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers);

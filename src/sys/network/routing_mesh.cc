@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sys/netlink/namespaces.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/network/conntrack_purge.h"
 #include "sys/network/mesh_ipv6.h"
@@ -10,8 +11,17 @@
 
 namespace panal {
 
+// The host would send a packet for a tunnel address to its default gateway, in plain text.
+static void remove_nodes_on_other_underlay(MeshTable& table) {
+  const Underlay underlay = underlay_of(table.self.node_address);
+  std::erase_if(table.nodes,
+                [&](const MeshNode& node) { return underlay_of(node.node_address) != underlay; });
+}
+
 Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
+  remove_nodes_on_other_underlay(table);
   auto lock = co_await host_rules_.mutex().lock(loop_);
+  CO_TRY(const bool was_replaced, co_await replace_stale_device(table));
   auto work = [sandbox = sandbox_, table]() -> Result<MeshStatus> {
     TRY(const MeshStatus status, create_mesh(sandbox, table));
     TRY(auto rtnl, Rtnl::open());
@@ -25,24 +35,26 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
   const auto repair = [this] { return repair_rules(); };
   if (!watch_) {
     RulesetWatch::Options options{
-        .ns_path = sandbox_, .tables = {kMeshTable, {nft::Family::kNetdev, "steer"}}, .repair = repair};
+        .ns_path = sandbox_, .tables = {kMeshTable, kMeshSteeringTable}, .repair = repair};
     CO_TRY(watch_, co_await RulesetWatch::start(loop_, scope_, host_rules_.mutex(), std::move(options)));
   }
   host_rules_.watch_table(kMeshTable, repair);
   firewall_.add_interface(kMeshGatewayInterface, firewall::HostFirewall::Ownership::kOwn);
 
   // A repair before the first set_table() needs a table too.
-  const bool is_complete = status.rules && status.links;
+  const bool is_complete = status.rules && status.links && !was_replaced;
   if (is_complete) {
     table_ = table;
   } else if (table_.subnet.empty()) {
     table_.subnet = table.subnet;
     table_.port = table.port;
+    table_.self = table.self;
   }
   co_return is_complete;
 }
 
 Task<Result<>> RoutingMesh::set_table(MeshTable table) {
+  remove_nodes_on_other_underlay(table);
   // Each change would cost an RCU grace period.
   if (is_programmed_ && table_ == table) co_return Result<>{};
   const StaleMeshFlows stale = stale_mesh_flows(table_, table);
@@ -51,6 +63,7 @@ Task<Result<>> RoutingMesh::set_table(MeshTable table) {
   co_await firewall_.sync();
 
   auto lock = co_await host_rules_.mutex().lock(loop_);
+  if (!is_programmed_ || table.self != table_.self) CO_TRYV(co_await replace_stale_device(table));
   auto work = [sandbox = sandbox_, table, stale] { return program_mesh(sandbox, table, stale); };
   table_ = std::move(table);  // Even on failure, so that a repair applies the newest table.
   is_programmed_ = false;
@@ -59,6 +72,36 @@ Task<Result<>> RoutingMesh::set_table(MeshTable table) {
   if (!stale.removed_targets.empty())
     scope_.spawn(purge_conntrack_later(loop_, sandbox_, stale.removed_targets));
   co_return programmed;
+}
+
+// Replaces the VXLAN device of an existing sandbox if it is missing or has another local address, and returns
+// true if it did. The main table is not reloaded, because it resets connections until it has its elements.
+// The caller holds the mutex.
+Task<Result<bool>> RoutingMesh::replace_stale_device(MeshTable table) {
+  if (!is_namespace(sandbox_)) co_return false;
+  auto check = [device = mesh_device(sandbox_, table)] { return is_vxlan_current(device); };
+  CO_TRY(const bool is_current, co_await blocking(loop_, check));
+  if (is_current && !is_replacing_device_) co_return false;
+
+  CO_TRYV(co_await release_device());
+  CO_TRYV(co_await blocking(loop_, [sandbox = sandbox_, table] { return create_mesh(sandbox, table); }));
+  CO_TRYV(co_await load_in_sandbox(nft::mesh_steering_table()));
+  is_replacing_device_ = false;
+  co_return true;
+}
+
+// Deletes the table that belongs to the device. If the kernel deleted it, the watch would reload all rules.
+Task<Result<>> RoutingMesh::release_device() {
+  is_programmed_ = false;
+  is_replacing_device_ = true;
+  prober_.reset();
+  co_return co_await load_in_sandbox("table netdev steer { }\ndelete table netdev steer\n");
+}
+
+Task<Result<>> RoutingMesh::stop_repairing(Underlay underlay) {
+  auto lock = co_await host_rules_.mutex().lock(loop_);
+  if (!watch_ || underlay_of(table_.self.node_address) != underlay) co_return Result<>{};
+  co_return co_await release_device();
 }
 
 Task<Result<>> RoutingMesh::attach(std::string ns_path, std::string host_name, std::string name,
@@ -92,8 +135,12 @@ void RoutingMesh::stop() {
 
 Task<Result<>> RoutingMesh::load_rules(MeshTable table) {
   CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table)));
-  if (watch_) co_return co_await watch_->load(mesh_sandbox_ruleset(table));
-  co_return co_await run_nft(loop_, sandbox_, mesh_sandbox_ruleset(table));
+  co_return co_await load_in_sandbox(mesh_sandbox_ruleset(table));
+}
+
+Task<Result<>> RoutingMesh::load_in_sandbox(std::string ruleset) {
+  if (watch_) co_return co_await watch_->load(std::move(ruleset));
+  co_return co_await run_nft(loop_, sandbox_, std::move(ruleset));
 }
 
 // Reloads the rules on the host and in the sandbox. The caller holds the mutex.

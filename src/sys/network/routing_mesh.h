@@ -4,6 +4,7 @@
 #pragma once
 #include "sys/network/host_rules.h"
 #include "sys/network/neighbor_prober.h"
+#include "sys/network/vxlan_device.h"
 
 namespace panal {
 
@@ -21,8 +22,10 @@ class RoutingMesh {
   // Creates the sandbox and loads its rules. Returns true if both already existed, in which case they still
   // serve the table of an earlier daemon process.
   Task<Result<bool>> ensure(MeshTable table);
-  // Call ensure() first.
+  // Call ensure() first. Both replace the VXLAN device if the local address has changed.
   Task<Result<>> set_table(MeshTable table);
+  // If the VXLAN device is on this underlay, the caller may then remove it. The next table restores it.
+  Task<Result<>> stop_repairing(Underlay underlay);
   Task<Result<>> attach(std::string ns_path, std::string host_name, std::string name, std::string address);
   Task<Result<>> remove();
   // Stops watching the rules. The mesh keeps working.
@@ -36,7 +39,10 @@ class RoutingMesh {
   Task<Result<bool>> repair_links();
 
  private:
+  Task<Result<bool>> replace_stale_device(MeshTable table);
+  Task<Result<>> release_device();
   Task<Result<>> load_rules(MeshTable table);
+  Task<Result<>> load_in_sandbox(std::string ruleset);
   Task<Result<>> repair_rules();
 
   AsioLoop& loop_;
@@ -47,7 +53,8 @@ class RoutingMesh {
   NeighborProber prober_;
   std::shared_ptr<RulesetWatch> watch_;  // Of the sandbox; null while there is none.
   MeshTable table_;
-  bool is_programmed_ = false;  // Whether the kernel has table_.
+  bool is_programmed_ = false;        // Whether the kernel has table_.
+  bool is_replacing_device_ = false;  // Stays set after a failure, so that the next table tries again.
 };
 
 }  // namespace panal

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "model/swarm_ports.h"
+#include "network/tunnel_address.h"
 
 namespace panal::nft {
 
@@ -249,7 +250,11 @@ std::string mesh_sandbox_tables(const std::string& subnet, const std::string& no
   }}
 )",
                      subnet, kMeshPrefix, node_side);
-  return versioned("inet mesh", out) + R"(table netdev steer { }
+  return versioned("inet mesh", out) + mesh_steering_table();
+}
+
+std::string mesh_steering_table() {
+  return R"(table netdev steer { }
 delete table netdev steer
 table netdev steer {
   map mac { type mark : ether_addr; }
@@ -259,6 +264,25 @@ table netdev steer {
   }
 }
 )";
+}
+
+std::string tunnel_table() {
+  return versioned("inet tunnel", fmt::format(R"(  set encrypted {{ type inet_service; }}
+  set permitted {{ type inet_service . ipv4_addr; }}
+  chain input {{
+    type filter hook input priority 0; policy accept;
+    udp dport @encrypted udp dport . ip saddr != @permitted drop
+  }}
+  chain output {{
+    type filter hook output priority -10; policy accept;
+    udp dport @encrypted udp dport . ip daddr != @permitted drop
+  }}
+  chain forward {{
+    type filter hook forward priority 0; policy drop;
+    ip saddr {0} ip daddr {0} accept
+  }}
+)",
+                                              kTunnelSubnet));
 }
 
 }  // namespace panal::nft

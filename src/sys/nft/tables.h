@@ -43,6 +43,12 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
 // UDP clients with an address in one of the node's overlay subnets are masqueraded, because a socket bound to
 // 0.0.0.0 would send its response into that overlay network.
 std::string mesh_sandbox_tables(const std::string& subnet, const std::string& node_side);
+// The sandbox's table that addresses replies to their ingress node. mesh_sandbox_tables() includes it. It
+// belongs to the VXLAN device, so it must be loaded again when the device is replaced.
+std::string mesh_steering_table();
+// The table in the WireGuard tunnel's sandbox. Packets to the ports in `encrypted` pass only to and from the
+// nodes in `permitted`. A relay forwards only between tunnel addresses.
+std::string tunnel_table();
 // Returns the number of slots in the chain for `endpoints` endpoints: the exact count up to 64, and then 256,
 // 1024 or 4096.
 int slots_for(size_t endpoints);

@@ -10,7 +10,9 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "io/dial_error.h"
+#include "network/tunnel_address.h"
 #include "sys/loop/socket_address.h"
+#include "sys/netlink/namespaces.h"
 #include "sys/rpc/h2_streams.h"
 
 namespace panal {
@@ -70,10 +72,17 @@ H2Limits limits_of(const Peer& peer) {
 }
 
 // Connects to an address such as "192.0.2.1:2377", "[2001:db8::1]:2377" or "node1:2377".
-Task<Result<Fd>> dial(AsioLoop& loop, std::string address) {
+Task<Result<Fd>> dial(AsioLoop& loop, std::string address, std::string tunnel_namespace) {
   const auto at = parse_host_port(address, 0);
   if (!at || at->port == 0) co_return fail(Code::kInvalid, "invalid address " + address);
   const std::string host = at->host;
+  if (is_tunnel_address(host)) {
+    if (tunnel_namespace.empty())
+      co_return fail(Code::kUnavailable, kDialFailed,
+                     "dial tcp " + address + ": the WireGuard tunnel is not open");
+    CO_TRY(Fd socket, socket_in_namespace(tunnel_namespace, AF_INET, SOCK_STREAM, 0));
+    co_return co_await connect_tcp(loop, host, at->port, 5s, std::move(socket));
+  }
   Result<Fd> fd = co_await connect_tcp(loop, host, at->port, 5s);
   if (fd || fd.error().code != Code::kInvalid) co_return fd;  // The host was an IP address.
   CO_TRY(const auto found, co_await blocking(loop, [host] { return resolve_host(host); }, Lane::kRemote));
@@ -137,12 +146,32 @@ Result<> GrpcTransport::listen(const std::string& address, uint16_t port) {
   TRY(Fd fd, listen_tcp(address, port));
   listeners_.push_back(std::make_shared<AsyncFd>(loop_, std::move(fd)));
   scope_.spawn(accept_loop(listeners_.back()));
-  listening_ports_.insert(port);
+  if (listening_ports_.insert(port).second) listen_in_tunnel(port);
   if (on_listening) on_listening(listening_ports_);
   return {};
 }
 
+void GrpcTransport::listen_in_tunnel(uint16_t port) {
+  if (tunnel_namespace_.empty()) return;
+  auto fd = open_in_namespace(tunnel_namespace_, [port] { return listen_tcp("", port); });
+  if (!fd) return log::error("failed to listen in the WireGuard tunnel", {{"error", fd.error().message}});
+  tunnel_listeners_.push_back(std::make_shared<AsyncFd>(loop_, std::move(*fd)));
+  scope_.spawn(accept_loop(tunnel_listeners_.back()));
+}
+
+void GrpcTransport::set_tunnel_namespace(const std::string& path) {
+  for (auto& listener : std::exchange(tunnel_listeners_, {})) listener->close();
+  // These connections belong to the previous namespace, and would keep it alive.
+  std::set<std::string> stale;
+  for (const auto& [ip, connection] : open_by_ip_)
+    if (!tunnel_namespace_.empty() && is_tunnel_address(ip)) stale.insert(ip);
+  tunnel_namespace_ = path;
+  for (const std::string& ip : stale) disconnect(ip);
+  for (const uint16_t port : listening_ports_) listen_in_tunnel(port);
+}
+
 void GrpcTransport::stop_listening() {
+  for (auto& l : std::exchange(tunnel_listeners_, {})) l->close();
   for (auto& l : std::exchange(listeners_, {})) l->close();
   listening_ports_.clear();
   if (on_listening) on_listening(listening_ports_);
@@ -261,7 +290,7 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string a
                                                                    std::string pin) {
   Result<Fd> dialed = fail(Code::kUnavailable, "this node has no swarm certificate yet");
   if (address != local_address_)
-    dialed = co_await dial(loop_, address);
+    dialed = co_await dial(loop_, address, tunnel_namespace_);
   else if (context_)
     dialed = dial_self();
   CO_TRY(Fd fd, std::move(dialed));

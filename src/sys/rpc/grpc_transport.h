@@ -39,6 +39,9 @@ class GrpcTransport final : public Transport {
   void stop_listening() override;
   void set_local_address(const std::string& address) override;
   void disconnect(const std::string& ip) override;
+  // Tunnel addresses are dialed from this network namespace, and every listening port is also served there.
+  // The path is empty while the node has no tunnel.
+  void set_tunnel_namespace(const std::string& path);
   // Receives all listening ports whenever they change.
   std::function<void(std::set<uint16_t>)> on_listening;
   void stop();
@@ -46,6 +49,7 @@ class GrpcTransport final : public Transport {
   auto join() { return scope_.join(); }
 
  private:
+  void listen_in_tunnel(uint16_t port);
   Task<void> accept_loop(std::shared_ptr<AsyncFd> listener);
   Task<void> serve_connection(Fd fd, std::string address);
   Task<void> run_connection(std::shared_ptr<H2Connection> connection, int socket);
@@ -80,7 +84,8 @@ class GrpcTransport final : public Transport {
   // Members are limited per node, which has one connection to each port and briefly more after a certificate
   // change. Anonymous peers, which come to join, are limited per address.
   ConnectionLimiter member_limiter_{20000, 32}, anonymous_limiter_{256, 32};
-  std::vector<std::shared_ptr<AsyncFd>> listeners_;
+  std::vector<std::shared_ptr<AsyncFd>> listeners_, tunnel_listeners_;
+  std::string tunnel_namespace_;
   std::set<uint16_t> listening_ports_;
   Scope scope_;
 };

@@ -1,0 +1,55 @@
+#include "sys/network/underlays.h"
+
+#include <algorithm>
+
+#include "network/tunnel_address.h"
+
+namespace panal {
+
+Task<Result<>> Underlays::enter_tunnel() {
+  is_in_tunnel_ = true;
+  if (has_left_host_) co_return Result<>{};
+  co_await deps_.overlays.stop_repairing(Underlay::kHost);
+  CO_TRYV(co_await deps_.mesh.stop_repairing(Underlay::kHost));
+  auto work = [dir = deps_.namespaces_dir] { return remove_vxlan_devices(dir, Underlay::kHost); };
+  CO_TRYV(co_await blocking(deps_.loop, work));
+  has_left_host_ = true;
+  co_return Result<>{};
+}
+
+Task<Result<>> Underlays::prepare(std::string local_address) {
+  if (is_tunnel_address(local_address)) {
+    CO_TRYV(co_await enter_tunnel());
+    co_return co_await deps_.tunnel_sandbox.ensure();
+  }
+  if (is_in_tunnel_)
+    co_return fail(Code::kUnavailable, "the swarm uses WireGuard, but this node has no tunnel address yet");
+  co_return Result<>{};
+}
+
+Task<Result<>> Underlays::set_vxlan_peers(VxlanPeers peers) {
+  if (!peers.addresses.empty() && std::ranges::all_of(peers.addresses, is_tunnel_address)) {
+    CO_TRYV(co_await enter_tunnel());
+    peers = {};
+  } else {
+    is_in_tunnel_ = false;
+    has_left_host_ = false;
+  }
+  co_return co_await deps_.host_rules.set_vxlan_peers(std::move(peers));
+}
+
+Task<Result<>> Underlays::encrypt(OverlayEncryption encryption) {
+  CO_TRYV(co_await prepare(encryption.self.address));
+  if (!is_in_tunnel_) co_return co_await deps_.ipsec.encrypt(std::move(encryption));
+  // No device on the host needs it any more. The removal fails if the kernel has no IPsec.
+  (void)co_await deps_.ipsec.remove(encryption.port);
+  co_return co_await deps_.tunnel.restrict_network(std::move(encryption));
+}
+
+Task<Result<>> Underlays::remove_encryption(uint16_t port) {
+  CO_TRYV(co_await deps_.tunnel.forget_network(port));
+  if (is_in_tunnel_) co_return Result<>{};
+  co_return co_await deps_.ipsec.remove(port);
+}
+
+}  // namespace panal

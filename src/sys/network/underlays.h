@@ -1,0 +1,41 @@
+// Protects VXLAN traffic in the way that its underlay needs: on the host with a filter and IPsec, and in the
+// WireGuard tunnel with the tunnel's filter. Once the node has entered the tunnel, it has no VXLAN device on
+// the host and cannot create one, until it is given peers outside the tunnel again.
+#pragma once
+#include "sys/network/linux_tunnel.h"
+#include "sys/network/overlay_ipsec.h"
+#include "sys/network/overlay_sandboxes.h"
+#include "sys/network/routing_mesh.h"
+
+namespace panal {
+
+class Underlays {
+ public:
+  struct Deps {
+    Loop& loop;
+    const std::string& namespaces_dir;
+    HostRules& host_rules;
+    OverlaySandboxes& overlays;
+    RoutingMesh& mesh;
+    OverlayIpsec& ipsec;
+    TunnelSandbox& tunnel_sandbox;
+    LinuxTunnel& tunnel;
+  };
+  explicit Underlays(Deps deps) : deps_(deps) {}
+
+  // Call it before creating a VXLAN device with this local address.
+  Task<Result<>> prepare(std::string local_address);
+  // See KernelNetwork for these.
+  Task<Result<>> set_vxlan_peers(VxlanPeers peers);
+  Task<Result<>> encrypt(OverlayEncryption encryption);
+  Task<Result<>> remove_encryption(uint16_t port);
+
+ private:
+  Task<Result<>> enter_tunnel();
+
+  const Deps deps_;
+  bool is_in_tunnel_ = false;
+  bool has_left_host_ = false;  // Whether the devices on the host were removed since the node entered.
+};
+
+}  // namespace panal
