@@ -11,7 +11,7 @@ Manager::Manager(Deps deps)
       proposer_(loop_, transport_, raft_),
       membership_(loop_, raft_),
       nodes_(raft_.store(), deps.heartbeat_scale_nodes),
-      paths_(transport_, raft_),
+      paths_(loop_, transport_, raft_),
       dispatcher_({.loop = loop_,
                    .transport = transport_,
                    .raft = raft_,

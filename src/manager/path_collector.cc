@@ -8,6 +8,8 @@ namespace panal {
 static constexpr const char* kPathsMethod = "/panal.Manager/Paths";
 // `docker info` waits for this call, and must stay usable while the leader hangs.
 static constexpr Duration kPathsTimeout = 1s;
+// A summary takes time in proportion to the nodes, and a client may inspect each node in turn.
+static constexpr Duration kCacheTimePerNode = 200us;
 
 void PathCollector::start() {
   transport_.serve(kPathsMethod, {"manager"},
@@ -21,6 +23,15 @@ void PathCollector::record(const std::string& node_id, PathReport report) {
 }
 
 Task<Result<SwarmPaths>> PathCollector::summarize(PathQuery query) {
+  if (query.lists_paths) co_return co_await request_summary(std::move(query));
+  if (loop_.now() >= cache_expires_at_) {
+    CO_TRY(cached_, co_await request_summary(std::move(query)));
+    cache_expires_at_ = loop_.now() + kCacheTimePerNode * raft_.store().nodes.size();
+  }
+  co_return cached_;
+}
+
+Task<Result<SwarmPaths>> PathCollector::request_summary(PathQuery query) {
   if (raft_.is_leader()) co_return summarize_reports(query);
   const std::string leader = raft_.leader_address();
   if (leader.empty()) co_return not_leader();

@@ -8,7 +8,8 @@ namespace panal {
 
 class PathCollector {
  public:
-  PathCollector(Transport& transport, RaftNode& raft) : transport_(transport), raft_(raft) {}
+  PathCollector(Loop& loop, Transport& transport, RaftNode& raft)
+      : loop_(loop), transport_(transport), raft_(raft) {}
 
   void start();
   Task<void> join();
@@ -18,14 +19,19 @@ class PathCollector {
 
   // Works on any manager. Fails quickly if there is no leader, or if it runs a release without path reports.
   Task<Result<SwarmPaths>> summarize(PathQuery query);
-
- private:
-  Task<Result<std::string>> on_request(std::string request);
+  // Only the leader has reports.
   SwarmPaths summarize_reports(const PathQuery& query) const;
 
+ private:
+  Task<Result<SwarmPaths>> request_summary(PathQuery query);
+  Task<Result<std::string>> on_request(std::string request);
+
+  Loop& loop_;
   Transport& transport_;
   RaftNode& raft_;
   PathReports reports_;
+  SwarmPaths cached_;  // The last summary without paths.
+  MonoTime cache_expires_at_;
 };
 
 }  // namespace panal

@@ -23,6 +23,7 @@ struct SwarmPath {
 // A pair of running nodes that cannot exchange packets.
 struct PathProblem {
   std::string receiver_id, sender_id;  // The first gets no packets from the second.
+  std::string receiver, sender;        // Their hostnames.
   uint16_t port = 0;                   // UDP.
   std::string message;                 // Such as "node2 gets no packets on 4789/udp from node1".
 };
@@ -51,7 +52,9 @@ void fields(A& a, SwarmPath& path) {
 template <class A>
 void fields(A& a, PathProblem& problem) {
   a("ReceiverID", problem.receiver_id);
+  a("Receiver", problem.receiver);
   a("SenderID", problem.sender_id);
+  a("Sender", problem.sender);
   a("Port", problem.port);
   a("Message", problem.message);
 }

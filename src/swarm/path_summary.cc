@@ -109,9 +109,11 @@ class Summary {
     if (!receiver || !sender || receiver->state == NodeState::kDown || sender->state == NodeState::kDown)
       return std::nullopt;
     if (path.is_heard) std::swap(receiver, sender);
-    return PathProblem{receiver->meta.id, sender->meta.id, report.port,
-                       fmt::format("{} gets no packets on {}/udp from {}", name_of_node(*receiver),
-                                   report.port, name_of_node(*sender))};
+    PathProblem problem{receiver->meta.id, sender->meta.id, name_of_node(*receiver), name_of_node(*sender),
+                        report.port};
+    problem.message =
+        fmt::format("{} gets no packets on {}/udp from {}", problem.receiver, problem.port, problem.sender);
+    return problem;
   }
 
   SwarmPath make_path(const Node& from, const Node& to, const PathReport& report,

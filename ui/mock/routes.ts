@@ -2,6 +2,7 @@
 import type { WebSocket } from 'ws';
 import type { ServiceSpec } from '../src/actions/spec';
 import { handleNode } from './nodes';
+import { handlePaths } from './paths';
 import { createService, handleService, serviceBody } from './services';
 import { shell } from './shell';
 import type { World } from './world';
@@ -15,6 +16,7 @@ const notFound = (what: string): MockResponse => ({ status: 404, body: { message
 
 export function handleRequest(world: World, method: string, path: string, query: URLSearchParams, body: unknown): MockResponse {
   if (path === '/services') return { status: 200, body: [...world.services.values()].map((item) => serviceBody(world, item)) };
+  if (path === '/panal/paths') return handlePaths(world, query.get('node') ?? '');
   const handled = world.images.handle(method, path) ?? world.resources.handle(method, path, query, body, world);
   if (handled) return handled;
   if (path.startsWith('/distribution/')) return { status: 200, body: { Descriptor: { digest: `sha256:${'0'.repeat(64)}` } } };

@@ -1,7 +1,7 @@
 // A simulated swarm that schedules, replaces and moves tasks much faster than a real one.
 import { satisfiesConstraint } from '../src/actions/constraints';
 import { type ServiceSpec, hasSameTasks } from '../src/actions/spec';
-import { type Change, type NodeRow, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
+import { type Change, type NodeRow, type PathState, type ServiceRow, type TaskRow, isJob } from '../src/state/rows';
 import { Images } from './images';
 import { rowOfSpec, specOfRow } from './specs';
 import { MockResources } from './resources';
@@ -33,6 +33,7 @@ export class World {
   private readonly taskSpecs = new Map<string, ServiceSpec>();
   readonly images = new Images(this);
   readonly resources = new MockResources((line) => this.emit(line));
+  paths: PathState = {};
   private readonly listeners = new Set<(line: Change) => void>();
   private readonly dirty = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
   private readonly gone = { nodes: new Set<string>(), services: new Set<string>(), tasks: new Set<string>() };
@@ -59,6 +60,11 @@ export class World {
     return () => this.listeners.delete(listener);
   }
 
+  setPaths(paths: PathState): void {
+    this.paths = paths;
+    this.emit({ paths });
+  }
+
   private emit(line: Change): void {
     for (const listener of this.listeners) listener(line);
   }
@@ -69,6 +75,7 @@ export class World {
       now: this.now(),
       me: [...this.nodes.keys()][0] ?? '',
       cluster: { id: 'mock', name: this.name },
+      paths: this.paths,
       nodes: [...this.nodes.values()],
       services: [...this.services.values()],
       tasks: [...this.tasks.values()],

@@ -5,6 +5,7 @@
 
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/cluster/paths.h"
 #include "api/cluster/routes.h"
 #include "api/plugins.h"
 #include "base/text.h"
@@ -73,6 +74,8 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
 
 static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const NodeProblems problems(co_await collect_paths(api.deps()));
+  const bool is_cli = call.request().header("user-agent").starts_with("Docker-Client/");
   CO_TRY(Filters filters,
          Filters::parse(call.request(), {"id", "label", "node.label", "membership", "name", "role"}));
   CO_TRYV(filters.restrict_to("role", {"worker", "manager"}));
@@ -88,7 +91,10 @@ static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
         filters.matches_exactly("membership", "accepted") &&
         filters.matches_labels("label", node.description.engine_labels) &&
         filters.matches_labels("node.label", node.spec.labels);
-    if (is_match) out.push_back(node_json(tls, *manager, node));
+    if (!is_match) continue;
+    JsonObject& json = out.emplace_back(node_json(tls, *manager, node)).get_object();
+    problems.add_message(id, json);
+    if (is_cli) problems.add_to_engine_version(id, json);
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
@@ -96,8 +102,11 @@ static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
 
 static Task<Result<>> handle_inspect_node(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const NodeProblems problems(co_await collect_paths(api.deps()));
   CO_TRY(const Node* node, control::find_node(manager->store(), resolve_self(api.deps(), call.arg())));
-  co_await call.http.reply(200, dump(node_json(swarm_tls_info(*api.deps().swarm), *manager, *node)));
+  Json json = node_json(swarm_tls_info(*api.deps().swarm), *manager, *node);
+  problems.add_message(node->meta.id, json.get_object());
+  co_await call.http.reply(200, dump(json));
   co_return Result<>{};
 }
 

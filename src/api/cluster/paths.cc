@@ -15,7 +15,23 @@ Task<SwarmPaths> collect_paths(ApiDeps& deps, PathQuery query) {
   co_return deps.swarm->executor().summarize_own_paths(query);
 }
 
-// A worker knows no names of nodes, so it accepts only itself.
+void NodeProblems::add_message(const std::string& node_id, JsonObject& node) const {
+  std::vector<const PathProblem*> own;
+  for (const PathProblem& problem : problems_)
+    if (problem.receiver_id == node_id || problem.sender_id == node_id) own.push_back(&problem);
+  if (!own.empty()) node["Status"].get_object().emplace("Message", describe_problems(own));
+}
+
+void NodeProblems::add_to_engine_version(const std::string& node_id, JsonObject& node) const {
+  std::vector<const PathProblem*> own;
+  for (const PathProblem& problem : problems_)
+    if (problem.receiver_id == node_id) own.push_back(&problem);
+  if (own.empty()) return;
+  Json& version = node["Description"].get_object()["Engine"].get_object()["EngineVersion"];
+  version = str(version) + " (" + describe_problems(own) + ")";
+}
+
+// Only a manager can look up other nodes.
 static Task<Result<std::vector<std::string>>> resolve_nodes(Api& api, std::vector<std::string> names) {
   std::vector<std::string> ids;
   for (const auto& name : names) {

@@ -1,6 +1,7 @@
 // Gives the API's handlers the state of the paths between nodes, and handles /panal/paths.
 #pragma once
 #include "api/api.h"
+#include "base/json.h"
 #include "swarm/path_summary.h"
 
 namespace panal {
@@ -8,6 +9,21 @@ namespace panal {
 // A manager returns what all nodes have reported to the leader. A worker, or a manager that gets no response
 // from the leader, returns its own paths. Outside a swarm, the result is empty.
 Task<SwarmPaths> collect_paths(ApiDeps& deps, PathQuery query = {});
+
+// Adds the failed paths of a node to its object in a response.
+class NodeProblems {
+ public:
+  explicit NodeProblems(SwarmPaths paths) : problems_(std::move(paths.problems)) {}
+
+  // Sets Status.Message of both nodes of a pair, unless it has another text.
+  void add_message(const std::string& node_id, JsonObject& node) const;
+  // `docker node ls` does not show that message. The engine version is its only column that takes free text
+  // and that the client does not act on.
+  void add_to_engine_version(const std::string& node_id, JsonObject& node) const;
+
+ private:
+  std::vector<PathProblem> problems_;
+};
 
 void add_path_routes(Api& api);
 

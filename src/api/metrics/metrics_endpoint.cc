@@ -1,6 +1,7 @@
 #include "api/metrics/metrics_endpoint.h"
 
 #include "api/metrics/cluster_metrics.h"
+#include "api/metrics/path_metrics.h"
 #include "base/version.h"
 #include "node/swarm_node.h"
 
@@ -82,6 +83,14 @@ void MetricsEndpoint::write_swarm(Exposition& out, Manager& manager, const NodeS
   write_cluster_metrics(out, store, view, counters_, samples);
 }
 
+// A scrape sends no request to the leader, so every other node serves only its own paths.
+static SwarmPaths known_paths(SwarmNode& swarm) {
+  const PathQuery query{.lists_paths = true};
+  const ManagerPtr& manager = swarm.manager();
+  if (manager && manager->is_leader()) return manager->paths().summarize_reports(query);
+  return swarm.executor().summarize_own_paths(query);
+}
+
 Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   if (http.request().path != "/metrics" || !http.request().api_version.empty()) {
     co_await http.reply(404, "404 page not found\n", "text/plain; charset=utf-8");
@@ -99,6 +108,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
     write_node_samples(out, {{node_labels(deps_.system_info.node_name, id),
                               sample == samples.end() ? nullptr : &sample->second}});
   }
+  if (deps_.swarm->is_active()) write_path_metrics(out, known_paths(*deps_.swarm));
   co_await http.reply(200, out.take(), kExpositionContentType);
 }
 

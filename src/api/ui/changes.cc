@@ -3,6 +3,7 @@
 #include "api/ui/cluster_feed.h"
 #include "api/ui/engine_feed.h"
 #include "api/ui/line_stream.h"
+#include "api/ui/path_feed.h"
 #include "api/ui/routes.h"
 
 namespace panal {
@@ -13,7 +14,12 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   ClusterFeed::Subscription subscription(feed, *manager);
   const std::string snapshot = feed.snapshot(*manager);
   CO_TRYV(co_await stream.send(snapshot));
+  PathFeed paths(deps, stream);
   while (!stream.is_disconnected() && deps.swarm->manager() == manager) {
+    if (paths.time_until_poll() == 0s) {
+      CO_TRYV(co_await paths.poll());
+      continue;
+    }
     CO_TRY(const ClusterFeed::Line line, subscription.next());
     if (line) {
       CO_TRYV(co_await stream.send(*line));
@@ -23,8 +29,9 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
       if (*delay > Duration{}) co_await deps.loop.sleep(*delay);
       continue;
     }
-    const bool changed = co_await manager->changed().wait(deps.loop, stream.time_until_heartbeat());
-    if (!changed) CO_TRYV(co_await stream.send_heartbeat());
+    const Duration timeout = std::min(stream.time_until_heartbeat(), paths.time_until_poll());
+    const bool changed = co_await manager->changed().wait(deps.loop, timeout);
+    if (!changed && stream.time_until_heartbeat() <= 0s) CO_TRYV(co_await stream.send_heartbeat());
   }
   co_return Result<>{};
 }

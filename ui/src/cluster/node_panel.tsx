@@ -11,6 +11,7 @@ import type { NodeRow } from '../state/rows';
 import { shellQuote } from '../text/shell_quote';
 import { defineMessages } from '../text/messages';
 import { describeRole, downLabel } from './format';
+import { NodePaths } from './node_paths';
 
 const msg = defineMessages({
   address: ['Address', 'Dirección'],
@@ -60,6 +61,7 @@ export function NodePanel({ node }: { node: NodeRow }) {
           {cards.length ? <Tasks cards={cards} stats={stats} isNodeView /> : <p class="muted">{msg('none')}</p>}
         </section>
         {isUp && running > 0 && cluster.info.value?.swarm === 'manager' && <Stats stats={stats} isPublished={false} />}
+        {isUp && <NodePaths node={node} />}
         {labels.length > 0 && (
           <section>
             <h3>{msg('labels')}</h3>

@@ -4,9 +4,10 @@ import { type Card, isResponding } from '../state/cards';
 import type { Cluster } from '../state/cluster';
 import type { SelectedItem } from '../state/view_state';
 import { tagOf } from '../state/events';
-import { type NodeRow, type ServiceRow, isJob } from '../state/rows';
+import { type NodeRow, type PathProblem, type ServiceRow, isJob } from '../state/rows';
 import { defineMessages } from '../text/messages';
 import { describePendingReason } from './pending_reasons';
+import { describePathProblem } from './node_paths';
 import { failureLong } from './format';
 
 const msg = defineMessages({
@@ -14,6 +15,8 @@ const msg = defineMessages({
   nodeSilentWhy: ['Down for {t}.', 'Desde hace {t}.'],
   nodeSilentMoved: ['Down for {t}. {n} task was rescheduled.|Down for {t}. {n} tasks were rescheduled.', 'Desde hace {t}. Se reasignó {n} tarea.|Desde hace {t}. Se reasignaron {n} tareas.'],
   lastManager: ['Down for {t}. Another manager failure would lose the quorum.', 'Desde hace {t}. Si falla otro manager, se pierde el quórum.'],
+  noPath: ['{node} has a network problem', '{node} tiene un problema de red'],
+  plain: ['This swarm should use WireGuard', 'Este swarm debería usar WireGuard'],
   noPlace: ['{task} is pending', '{task} está pendiente'],
   noPlaceMany: ['{service}: {n} tasks pending', '{service}: {n} tareas pendientes'],
   failing: ['{task} keeps failing', '{task} falla una y otra vez'],
@@ -77,6 +80,21 @@ function nodeNotice(cluster: Cluster, node: NodeRow, managersLeft: number, manag
     detail: (t) => (isLast ? msg('lastManager', { t }) : msg(moved ? 'nodeSilentMoved' : 'nodeSilentWhy', { t, n: moved })),
     selection: { kind: 'node', id: node.id },
   };
+}
+
+/** Returns one notice for each node that misses packets, and one for each warning about the transport. */
+function pathNotices(cluster: Cluster): Notice[] {
+  const { problems = [], warnings = [] } = cluster.paths.value;
+  const byReceiver = new Map<string, PathProblem[]>();
+  for (const problem of problems) byReceiver.set(problem.receiver, [...(byReceiver.get(problem.receiver) ?? []), problem]);
+  const failures = [...byReceiver].map(([id, own]): Notice => ({
+    key: `path ${id}`, level: 'bad', shape: 'fail', title: msg('noPath', { node: cluster.nodeName(id) }),
+    detail: () => own.map((problem) => describePathProblem(cluster, problem)).join(' '), selection: { kind: 'node', id },
+  }));
+  const advice = warnings.map((warning): Notice => ({
+    key: `transport ${warning}`, level: 'info', shape: 'wait', title: msg('plain'), detail: () => warning, selection: { kind: 'news' },
+  }));
+  return [...failures, ...advice];
 }
 
 function updateNotice(service: ServiceRow): Omit<Notice, 'selection' | 'hue'> | null {
@@ -146,5 +164,5 @@ export function noticesOf(cluster: Cluster): Notice[] {
   const managersUp = managers.filter(isResponding).length;
   const forNodes = nodes.filter((node) => !isResponding(node)).map((node) => nodeNotice(cluster, node, managersUp, managers.length));
   const forServices = cluster.services.value.flatMap((service) => serviceNotices(cluster, service, counts.get(service.id)));
-  return [...forNodes, ...forServices].sort((a, b) => order[a.level] - order[b.level]);
+  return [...forNodes, ...forServices, ...pathNotices(cluster)].sort((a, b) => order[a.level] - order[b.level]);
 }

@@ -152,6 +152,19 @@ export interface Tables {
   configs: SecretRow;
 }
 
+/** The receiver gets no packets from the sender on this UDP port. Both are node IDs. */
+export interface PathProblem {
+  receiver: string;
+  sender: string;
+  port: number;
+}
+
+export interface PathState {
+  problems?: PathProblem[];
+  /** About public addresses and NAT, in English. */
+  warnings?: string[];
+}
+
 /** One line of the feed: a full snapshot if `all` is set, and otherwise the changes since the previous line. */
 export type Change = { [name in keyof Tables]?: Tables[name][] } & {
   all?: boolean;
@@ -160,5 +173,6 @@ export type Change = { [name in keyof Tables]?: Tables[name][] } & {
   cluster?: { id: string; name: string };
   swarm?: 'none' | 'worker';
   managers?: string[];
+  paths?: PathState;
   gone?: { [name in keyof Tables]?: string[] };
 };

@@ -32,6 +32,8 @@ constexpr AllowedField kTask[] = {
 constexpr AllowedField kNetwork[] = {{"id"}, {"name"}, {"driver"}, {"scope"}, {"subnet"}, {"ingress"}};
 constexpr AllowedField kRemoved[] = {{"nodes"}, {"services"}, {"tasks"}, {"networks"}};
 constexpr AllowedField kCluster[] = {{"id"}, {"name"}};
+constexpr AllowedField kPathProblem[] = {{"receiver"}, {"sender"}, {"port"}};
+constexpr AllowedField kPaths[] = {{"problems", kPathProblem}};
 constexpr AllowedField kLine[] = {{"all"},
                                   {"now"},
                                   {"me"},
@@ -42,6 +44,7 @@ constexpr AllowedField kLine[] = {{"all"},
                                   {"services", kService},
                                   {"tasks", kTask},
                                   {"networks", kNetwork},
+                                  {"paths", kPaths},
                                   {"gone", kRemoved}};
 
 bool is_scalar(const Json& value) { return !value.is_object() && !value.is_array(); }
