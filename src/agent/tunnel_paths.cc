@@ -119,6 +119,8 @@ Task<void> TunnelPaths::step() {
   if (applied && !actions.device.is_empty())
     applied =
         co_await tunnel_.update_peers(std::move(actions.device.changed), std::move(actions.device.removed));
+  if (applied && !actions.keepalive_keys.empty())
+    applied = co_await tunnel_.send_keepalives(std::move(actions.keepalive_keys));
   if (!applied) {
     log::warn("failed to configure the WireGuard peers", {{"error", applied.error().message}});
     is_device_in_doubt_ = true;

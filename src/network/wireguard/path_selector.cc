@@ -235,7 +235,10 @@ void PathSelector::wake_silent_workers(const std::vector<TunnelPeerStatus>& devi
 
 void PathSelector::set_local_addresses(const std::vector<std::string>& addresses, MonoTime now) {
   local_addresses_ = usable_addresses(addresses);
-  for (auto& [index, peer] : peers_) peer.session.on_local_address_change();
+  for (auto& [index, peer] : peers_) {
+    peer.session.on_local_address_change();
+    if (peer.session.link().is_up()) actions_.keepalive_keys.push_back(peer.public_key);
+  }
   wake_all(now);
 }
 

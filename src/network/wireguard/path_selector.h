@@ -18,9 +18,10 @@ struct OutgoingMessage {
   std::string payload;
 };
 
-// The caller applies the device update first, and then sends the probes and the messages.
+// The caller applies the device update first, and then sends the rest.
 struct Actions {
   DeviceUpdate device;
+  std::vector<std::string> keepalive_keys;  // The argument of Tunnel::send_keepalives().
   std::vector<Destination> probes;
   std::vector<OutgoingMessage> messages;
   std::vector<PeerPath> transitions;  // The paths that have become direct, relayed or unreachable.

@@ -110,8 +110,6 @@ PeerSession::Output PeerSession::step(const Context& context) {
   if (const NodeIndex agreed = negotiation_.agreed_carrier(); agreed != kNoNode)
     set_carrier(agreed, context.now);
   fall_back(context);
-  // A new carrier is probed at once.
-  if (path_.poll(context.now, probe_interval(path_, context))) output.probe_path = true;
 
   output.message = negotiation_.poll(context.now, context.max_backoff);
   output.has_ended = has_ended(context);
@@ -127,6 +125,9 @@ Duration PeerSession::probe_interval(const Liveness& liveness, const Context& co
 
 void PeerSession::probe(const Context& context, Output& output) {
   const MonoTime now = context.now;
+  // A direct path fails together with its link, and both must be declared down at the same time.
+  if (carrier_ == peer_ && link_.is_up() && now >= path_.next_probe(probe_interval(path_, context)))
+    link_.probe_now();
   const bool was_link_up = link_.is_up();
   output.probe_link = link_.poll(now, probe_interval(link_, context));
   if (was_link_up && !link_.is_up()) {

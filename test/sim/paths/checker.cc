@@ -45,6 +45,22 @@ std::vector<int> Checker::common_managers(Pair pair, const std::set<Pair>& links
   return managers;
 }
 
+// A manager that both nodes reach tells them each other's endpoints. It sees the outer endpoint of a node
+// behind NAT only from another site, and that endpoint is needed unless one of the two is public.
+bool Checker::can_be_introduced(Pair pair, const std::set<Pair>& links) const {
+  const Internet& internet = swarm_.internet();
+  const std::vector<int> managers = common_managers(pair, links);
+  const int first_site = internet.site_of(pair.first);
+  const int second_site = internet.site_of(pair.second);
+  if (first_site == second_site || first_site == Internet::kPublicSite ||
+      second_site == Internet::kPublicSite)
+    return !managers.empty();
+  const auto has_observer = [&](int site) {
+    return std::ranges::any_of(managers, [&](int manager) { return internet.site_of(manager) != site; });
+  };
+  return has_observer(first_site) && has_observer(second_site);
+}
+
 std::set<Pair> Checker::expected_links() const {
   Internet& internet = swarm_.internet();
   std::vector<Pair> possible = live_pairs();
@@ -70,10 +86,9 @@ std::set<Pair> Checker::expected_links() const {
   for (const auto& [a, b] : possible)
     if (finds_on_lan(a, b) || finds_on_lan(b, a)) links.emplace(a, b);
 
-  // A manager that two nodes reach tells them each other's endpoints.
   for (size_t before = 0; std::exchange(before, links.size()) != links.size();)
     for (const Pair& pair : possible)
-      if (!links.contains(pair) && !common_managers(pair, links).empty()) links.insert(pair);
+      if (!links.contains(pair) && can_be_introduced(pair, links)) links.insert(pair);
   return links;
 }
 

@@ -33,6 +33,7 @@ class Checker {
   std::set<Pair> expected_links() const;
   bool is_remembered(Pair pair) const;
   std::vector<int> common_managers(Pair pair, const std::set<Pair>& links) const;
+  bool can_be_introduced(Pair pair, const std::set<Pair>& links) const;
   std::string check_pair(Pair pair, const std::set<Pair>& links);
   std::string check_report(int from, int to, int carrier);
   std::string check_device(int index);

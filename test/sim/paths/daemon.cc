@@ -104,6 +104,12 @@ Task<Result<std::vector<TunnelPeerStatus>>> Daemon::peers() {
   co_return peers;
 }
 
+Task<Result<>> Daemon::send_keepalives(std::vector<std::string> public_keys) {
+  if (!is_killed_)
+    for (const std::string& key : public_keys) device_.send_keepalive(key);
+  co_return Result<>{};
+}
+
 Task<Result<>> Daemon::set_forwarding(TunnelForwarding forwarding) {
   if (!is_killed_) device_.is_forwarding = forwarding == TunnelForwarding::kOn;
   co_return Result<>{};

@@ -23,6 +23,7 @@ class Daemon final : private Tunnel {
 
   Task<Result<>> update_peers(std::vector<TunnelPeer> changed, std::vector<std::string> removed) override;
   Task<Result<std::vector<TunnelPeerStatus>>> peers() override;
+  Task<Result<>> send_keepalives(std::vector<std::string> public_keys) override;
   Task<Result<>> set_forwarding(TunnelForwarding forwarding) override;
   Result<std::unique_ptr<DatagramSocket>> open_socket(uint16_t port) override;
   Task<Result<std::vector<std::optional<Duration>>>> echo(std::vector<EchoRequest> requests,
@@ -35,7 +36,6 @@ class Daemon final : private Tunnel {
   Task<Result<>> open(TunnelOptions) override { std::abort(); }
   Task<Result<>> close() override { std::abort(); }
   Task<Result<>> set_path_mtu(std::string, int) override { std::abort(); }
-  Task<Result<>> send_keepalives(std::vector<std::string>) override { std::abort(); }
 
   class Socket;
   Loop& loop_;

@@ -49,8 +49,11 @@ void Device::update_peers(const std::vector<TunnelPeer>& changed, const std::vec
     Peer& peer = peers_[config.public_key];
     const bool had_keepalive = peer.config.keepalive > 0s;
     peer.config = config;
-    if (const auto endpoint = parse_host_port(config.endpoint, kTunnelPort))
-      peer.endpoint = {*parse_ip4(endpoint->host), endpoint->port};
+    if (on_peer_update) on_peer_update(config);
+    if (!config.endpoint.empty()) {
+      const HostPort endpoint = parse_host_port(config.endpoint, kTunnelPort).value();
+      peer.endpoint = {parse_ip4(endpoint.host).value(), endpoint.port};
+    }
     remove_routes(config.public_key);
     for (const std::string& prefix : config.allowed) {
       const Cidr cidr = *parse_cidr(prefix);
@@ -83,6 +86,10 @@ Device::Peer* Device::route(Ip4 address) {
   auto it = routes_.find({32, address});
   if (it == routes_.end()) it = routes_.find({kTunnelRange.prefix, address & kTunnelRange.mask()});
   return it == routes_.end() ? nullptr : &peers_.at(it->second);
+}
+
+void Device::send_keepalive(const std::string& key) {
+  if (const auto it = peers_.find(key); it != peers_.end()) send_to_peer(it->second, {});
 }
 
 void Device::send_datagram(Ip4 destination, std::string payload) {

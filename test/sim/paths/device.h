@@ -31,12 +31,14 @@ class Device {
   // Returns the node that carries the packets for the tunnel address of `node`, or 0.
   int carrier_of(int node);
 
+  void send_keepalive(const std::string& key);
   void send_datagram(Ip4 destination, std::string payload);
   // Calls `done` exactly once, with the round-trip time if there was a response.
   void echo(Ip4 destination, Duration timeout, std::function<void(std::optional<Duration>)> done);
 
   bool is_forwarding = false;
   std::function<void(const Packet&)> on_datagram;
+  std::function<void(const TunnelPeer&)> on_peer_update;
   uint64_t sent_count = 0;  // Outer packets.
 
  private:

@@ -71,6 +71,7 @@ void Scenario::create_swarm() {
     swarm_.traffic.emplace(a, random_.between(a + 1, size));
   }
   swarm_.relay = 1;
+  swarm_.trace(fmt::format("the first {} nodes are managers", manager_count));
   for (int i = 1; i <= size; ++i) {
     swarm_.start_daemon(i);
     swarm_.run_for(random_.between(0ms, 300ms));

@@ -7,7 +7,8 @@
 
 namespace panal::path_sim {
 
-// Returns the first violation, or "". With `verbose`, it prints the faults and the daemons' logs.
+// Returns the first violation, or "". With `verbose`, it prints the faults, the daemons' logs and
+// their updates of the devices.
 std::string run_seed(uint64_t seed, bool verbose);
 
 }  // namespace panal::path_sim

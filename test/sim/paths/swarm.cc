@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/text.h"
 #include "network/tunnel_address.h"
 #include "network/wireguard/membership.h"
 
@@ -22,6 +23,7 @@ Swarm::Swarm(sim::Random random, bool verbose)
 }
 
 Swarm::~Swarm() {
+  verbose_ = false;
   for (auto& [index, node] : nodes) power_off(index);
   while (!killed_daemons_.empty()) run_for(1s);
   log::set_sink(nullptr);
@@ -42,6 +44,12 @@ int Swarm::add_node(int site) {
   const int index = static_cast<int>(nodes.size()) + 1;
   internet_.place(index, site);
   devices_.try_emplace(index, loop_, internet_, devices_, index, random_.fork(index));
+  if (verbose_) {
+    device(index).on_peer_update = [this, index](const TunnelPeer& peer) {
+      trace(
+          fmt::format("  n{} sets {} {} {}", index, peer.public_key, join(peer.allowed, ","), peer.endpoint));
+    };
+  }
   Node& node = nodes[index];
   node.device_key = fmt::format("key{}", index);
   node.member = {.id = fmt::format("n{}", index),
@@ -90,8 +98,9 @@ void Swarm::move(int index, int site) {
 void Swarm::report_address(int index) {
   // Public hosts do not share a subnet.
   const int prefix = internet_.site_of(index) == Internet::kPublicSite ? 32 : 24;
+  const std::string address = fmt::format("{}/{}", format_ip4(internet_.address_of(index)), prefix);
   if (const auto& daemon = nodes.at(index).daemon)
-    daemon->paths().set_local_addresses({"127.0.0.1/8", format_cidr({internet_.address_of(index), prefix})});
+    daemon->paths().set_local_addresses({"127.0.0.1/8", address});
 }
 
 void Swarm::switch_key(int index, const std::string& key) {

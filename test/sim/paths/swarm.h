@@ -64,7 +64,7 @@ class Swarm {
   void announce_on_lan(int index);
 
   sim::Random random_;
-  const bool verbose_;
+  bool verbose_;
   const Duration wall_offset_{};
   sim::Timeline timeline_;
   sim::SimLoop loop_;
