@@ -184,6 +184,13 @@ Result<> SwarmApi::unlock(std::string_view key) const {
   return {};
 }
 
+Result<> SwarmApi::update_addresses(const NodeAddresses& addresses) const {
+  TRYV(client_.post("/swarm/addresses", JsonObject{{"ListenAddr", addresses.listen},
+                                                   {"AdvertiseAddr", addresses.advertise},
+                                                   {"DataPathAddr", addresses.data_path}}));
+  return {};
+}
+
 Result<> SwarmApi::back_up(const BodySink& sink) const {
   return client_.stream("GET", "/swarm/backup", sink);
 }

@@ -106,6 +106,8 @@ class SwarmApi {
   Result<std::string> init(const JsonObject& request) const;
   Result<> join(const JsonObject& request) const;
   Result<> leave(bool force) const;
+  // Changes the addresses of the local node that are not empty.
+  Result<> update_addresses(const NodeAddresses& addresses) const;
   Result<> update(const SwarmObject& swarm, const JsonObject& spec,
                   SwarmRotation rotation = SwarmRotation::kNothing) const;
   // Returns an empty string if autolock is off.

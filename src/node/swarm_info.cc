@@ -66,6 +66,8 @@ static size_t count_managers(const Store& store) {
 
 std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
   std::vector<std::string> warnings;
+  if (swarm && !swarm->address_error().empty())
+    warnings.push_back("WARNING: Other nodes cannot reach this node: " + swarm->address_error() + ".");
   if (!swarm || !swarm->manager()) return warnings;
   const Manager& manager = *swarm->manager();
   if (count_managers(manager.store()) == 2)

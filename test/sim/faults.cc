@@ -20,6 +20,7 @@ FaultPlan FaultPlan::draw(Random& random) {
   plan.stop_during_join = plan.membership && random.chance(0.5);
   plan.mean_interval = random.between(Duration(1s), Duration(10s));
   plan.manager_loss = random.chance(0.1);
+  plan.moves = random.chance(0.35);
   return plan;
 }
 
@@ -42,11 +43,12 @@ std::string FaultPlan::text() const {
   add(autolock, "lock");
   add(stop_during_join, "behind");
   add(manager_loss, "losses");
+  add(moves, "moves");
   return out.empty() ? "none" : out;
 }
 
-Faults::Faults(SimWorld& world, FaultPlan plan)
-    : world_(world), plan_(plan), random_(world.random.fork(12)) {}
+Faults::Faults(SimWorld& world, FaultPlan plan, Moves& moves)
+    : world_(world), plan_(plan), moves_(moves), random_(world.random.fork(12)) {}
 
 void Faults::begin() {
   running_ = true;
@@ -54,6 +56,7 @@ void Faults::begin() {
   if (plan_.packet_loss)
     world_.network.conditions = {100us, Duration(random_.between(Duration(2ms), Duration(60ms))), 0.02,
                                  0.001};
+  world_.lan.has_faults = plan_.packet_loss;
   for (auto& n : world_.nodes) n->files->short_writes = true;
   if (plan_.slow_disks)
     for (auto& n : world_.nodes) n->files->max_latency = random_.between(Duration(3ms), Duration(60ms));
@@ -87,6 +90,7 @@ void Faults::inject_one() {
   if (plan_.stalls) enabled.push_back(&Faults::stall);
   if (plan_.disk_errors) enabled.push_back(&Faults::disk_error);
   if (plan_.ca_rotation) enabled.push_back(&Faults::block_external_ca);
+  if (plan_.moves) enabled.push_back(&Faults::move);
   if (!enabled.empty()) (this->*random_.pick(enabled))();
 }
 
@@ -289,6 +293,7 @@ void Faults::heal() {
   world_.note("---- faults stop");
   world_.network.heal();
   world_.network.conditions = {};
+  world_.lan.has_faults = false;
   world_.external_ca.is_reachable = true;
   world_.registry.failure_rate = 0;
   std::vector<int> with_snapshot;

@@ -31,6 +31,7 @@ class Machine {
   std::map<std::string, Container> containers;
   // The tables in the kernel, which outlive the process.
   std::optional<Assignments> tables;
+  std::string data_address;  // The source of the overlay traffic.
   // The probability that preparing, starting, running or applying tables fails.
   double failure_rate = 0;
   std::function<void(const std::string& what)> violate;
@@ -60,7 +61,11 @@ class FakeExecutor final : public Executor {
   ~FakeExecutor() override {
     if (machine_.executor_ == this) machine_.executor_ = nullptr;
   }
-  void set_node(std::string, std::string, uint16_t) override { interrupted_ = false; }
+  void set_node(std::string, std::string address, uint16_t) override {
+    interrupted_ = false;
+    set_data_address(std::move(address));
+  }
+  void set_data_address(std::string address) override { machine_.data_address = std::move(address); }
   Task<void> leave() override {
     machine_.tables.reset();
     co_return;

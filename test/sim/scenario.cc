@@ -16,6 +16,7 @@ constexpr Duration kConvergeTimeout = 120s;
 constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // Every periodic policy has run once.
 constexpr Duration kQuiesceTimeout = 400s;     // Rebalancing avoids a node for 5 minutes after a failure.
 constexpr Duration kLeaderHangDuration = 70s;  // The longest time that agents need to detect it.
+constexpr double kMoveTrialShare = 0.5;
 const SimWorld* g_world = nullptr;
 
 struct Outcome {
@@ -42,6 +43,7 @@ ClusterShape draw_shape(Random random) {
   shape.retention.trailing = static_cast<uint32_t>(random.between(10, 40));
   if (random.chance(0.25)) shape.certificate_validity = random.between(Duration(30s), Duration(90s));
   if (random.chance(0.3)) shape.heartbeat_scale_nodes = 1;
+  shape.joins_by_name = random.chance(0.3);
   return shape;
 }
 
@@ -54,7 +56,8 @@ struct Scenario {
         convergence(world, raft),
         locks(world, raft.store_checker()),
         workload(world, raft, plan),
-        faults(world, plan),
+        moves(world),
+        faults(world, plan, moves),
         unlocker(world, locks) {
     world.on_event = [this](SimNode& n) {
       raft.check_node(n);
@@ -78,6 +81,7 @@ struct Scenario {
   ConvergenceChecker convergence;
   AutolockChecker locks;
   Workload workload;
+  Moves moves;
   Faults faults;
   Unlocker unlocker;
 };
@@ -105,6 +109,7 @@ std::string Scenario::converge() {
     if (!workload.repair()) return false;
     reason = convergence.find_problem();
     if (reason.empty()) reason = locks.find_problem();
+    if (reason.empty()) reason = find_stale_address(world, raft.store_checker().store());
     return reason.empty();
   };
   const auto backs_off = [](const auto& entry) {
@@ -177,8 +182,12 @@ Outcome run(uint64_t seed, bool verbose) {
     if (reason.empty()) reason = scenario.quiesce();
     // Real certificates last at least an hour. A short-lived one would expire while its renewal waits for the
     // leader.
-    if (reason.empty() && shape.heartbeat_scale_nodes == 1 && !short_certificates)
-      reason = scenario.hang_leader();
+    if (reason.empty() && !short_certificates) {
+      if (plans.chance(kMoveTrialShare))
+        reason = scenario.moves.run_trial(scenario.raft.store_checker().store());
+      else if (shape.heartbeat_scale_nodes == 1)
+        reason = scenario.hang_leader();
+    }
     out.converge_seconds = static_cast<double>((world.timeline.now - healed) / 1ms) / 1000;
   }
   if (!reason.empty()) world.violate(reason);

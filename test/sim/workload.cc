@@ -279,10 +279,13 @@ bool Workload::is_stranded(const SimNode& n, const SimNode& leader) const {
   if (!n.process || !n.is_member() || n.is_joining() || n.process->swarm.is_connected()) return false;
   if (!leader.manager()->store().node(n.node_id())) return true;
   const auto known = n.process->swarm.remote_managers();
-  return std::ranges::none_of(leader.manager()->replica().configuration(), [&](const auto& s) {
-    return s.id == n.raft_id() ||
-           std::ranges::any_of(known, [&](const auto& m) { return m.second == s.address; });
-  });
+  const auto is_known = [&](const raft::Server& server) {
+    const auto& ids = leader.manager()->store().indexes.nodes_by_raft_id(std::to_string(server.id));
+    return server.id == n.raft_id() || std::ranges::any_of(known, [&](const auto& manager) {
+             return ids.contains(manager.first) || manager.second == server.address;
+           });
+  };
+  return std::ranges::none_of(leader.manager()->replica().configuration(), is_known);
 }
 
 bool Workload::repair() {

@@ -2,6 +2,7 @@
 // failures of a FaultPlan. Both can be stopped, so that the cluster can converge.
 #pragma once
 #include "sim/checkers.h"
+#include "sim/moves.h"
 #include "swarm/control/context.h"
 
 namespace panal::sim {
@@ -14,12 +15,13 @@ struct FaultPlan {
   bool autolock = false;          // Autolock is toggled, and the unlock key rotates.
   bool stop_during_join = false;  // Managers stop while nodes join.
   bool manager_loss = false;      // A manager stays down until it is replaced.
+  bool moves = false;             // Machines get new IP addresses.
   Duration mean_interval = 4s;    // Between two faults.
   static FaultPlan draw(Random& random);
   // Returns true if no fault can make a manager unresponsive.
   bool keeps_managers_available() const {
     return !crashes && !partitions && !stalls && !disk_errors && !slow_disks && !autolock &&
-           !stop_during_join;
+           !stop_during_join && !moves;
   }
   std::string text() const;
 };
@@ -67,7 +69,7 @@ class Workload {
 
 class Faults {
  public:
-  Faults(SimWorld& world, FaultPlan plan);
+  Faults(SimWorld& world, FaultPlan plan, Moves& moves);
   void begin();
   // After the loss of a manager, starts no more faults, so that the swarm has time to replace it.
   void stop_new_faults() { paused_ = plan_.manager_loss; }
@@ -96,10 +98,12 @@ class Faults {
   void step_any_clock();
   void stall();
   void block_external_ca();
+  void move() { moves_.inject(); }
   Duration draw_downtime();
 
   SimWorld& world_;
   const FaultPlan plan_;
+  Moves& moves_;
   Random random_;
   bool running_ = false, paused_ = false, snapshot_forced_ = false;
   std::optional<int> lost_;  // A node index.

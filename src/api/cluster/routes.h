@@ -5,6 +5,7 @@
 namespace panal {
 
 void add_swarm_routes(Api& api);
+void add_swarm_address_routes(Api& api);
 void add_autolock_routes(Api& api);
 void add_backup_routes(Api& api);
 void add_node_routes(Api& api);

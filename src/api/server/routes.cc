@@ -25,6 +25,7 @@ void add_all_routes(Api& api) {
   add_volume_routes(api);
   if (api.deps().swarm) {
     add_swarm_routes(api);
+    add_swarm_address_routes(api);
     add_autolock_routes(api);
     add_backup_routes(api);
     add_node_routes(api);

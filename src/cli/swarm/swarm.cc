@@ -31,7 +31,7 @@ constexpr Flag kSpecFlags[] = {
 };
 constexpr Flag kNodeFlags[] = {
     {"advertise-addr", 0, FlagType::kString,
-     "Address that other nodes use to reach this node (IP or INTERFACE, with an optional :PORT)"},
+     "Address that other nodes use to reach this node (IP, INTERFACE or HOSTNAME, with an optional :PORT)"},
     {"availability", 0, FlagType::kString,
      "Scheduling state of this node: active, pause (no new tasks) or drain (no tasks)", "active"},
     {"data-path-addr", 0, FlagType::kString,
@@ -39,6 +39,13 @@ constexpr Flag kNodeFlags[] = {
     {"listen-addr", 0, FlagType::kString,
      "Address to listen on for swarm management traffic (IP or INTERFACE, with an optional :PORT)",
      "0.0.0.0:2377"},
+};
+constexpr Flag kAddressFlags[] = {
+    {"advertise-addr", 0, FlagType::kString,
+     "New address at which other nodes reach this node (IP, INTERFACE or HOSTNAME, with an optional :PORT)"},
+    {"data-path-addr", 0, FlagType::kString, "New IP address or interface for this node's overlay traffic"},
+    {"listen-addr", 0, FlagType::kString,
+     "New address on which this node listens for swarm traffic (IP or INTERFACE, with an optional :PORT)"},
 };
 constexpr Flag kInitFlags[] = {
     {"data-path-port", 0, FlagType::kUint, "UDP port for overlay network traffic (default 4789)"},
@@ -229,6 +236,15 @@ Result<int> show_join_token(Session& session) {
 Result<int> update_swarm(Session& session) {
   bool has_spec_flag = false;
   for (const Flag& flag : kSpecFlags) has_spec_flag |= session.args.has(flag.name);
+  const client::NodeAddresses addresses{.listen = std::string(session.args.get("listen-addr")),
+                                        .advertise = std::string(session.args.get("advertise-addr")),
+                                        .data_path = std::string(session.args.get("data-path-addr"))};
+  // The addresses belong to the local node, so a worker may change them too.
+  if (!addresses.listen.empty() || !addresses.advertise.empty() || !addresses.data_path.empty()) {
+    TRYV(session.client.swarm().update_addresses(addresses));
+    std::puts("Node addresses updated.");
+    if (!has_spec_flag) return 0;
+  }
   if (!has_spec_flag)
     return fail(Code::kInvalid, "no settings to update: specify at least one flag; see '" +
                                     session.command_path + " --help'");
@@ -321,7 +337,12 @@ CommandTable swarm_commands() {
        "Show or rotate the token that new nodes need to join",
        {kJoinTokenFlags},
        show_join_token},
-      {"swarm update", "", "", "Change the settings of the swarm", {kSpecFlags}, update_swarm},
+      {"swarm update",
+       "",
+       "",
+       "Change the settings of the swarm, or the addresses of this node",
+       {kAddressFlags, kSpecFlags},
+       update_swarm},
       {"swarm ca", "", "", "Show or rotate the swarm's root CA certificate", {kCaFlags}, show_ca},
       {"swarm unlock", "", "", "Unlock a manager that has restarted with autolock enabled", {}, unlock_swarm},
       {"swarm unlock-key",
