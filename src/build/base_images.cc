@@ -22,19 +22,23 @@ Task<RegistryAuth> BaseImages::credentials_for(std::string domain) {
 
 Task<Result<std::string>> BaseImages::ensure(std::string name, std::optional<ImagePlatform> platform,
                                              ProgressCallback report) {
-  const auto matches_platform = [&](const Image& image) {
-    return !platform || is_platform_compatible(platform_of(image), *platform);
-  };
   const std::string key = name + " " + (platform ? platform->text() : "");
   while (pulling_.contains(key)) (void)co_await pull_finished_.wait(deps_.loop);
   if (const auto previous = pulled_.find(key); previous != pulled_.end())
     if (deps_.images.find(previous->second)) co_return previous->second;
-  const auto local = deps_.images.find(name);
-  if (local && matches_platform(**local) && !request_.pull) co_return (*local)->id;
+  const auto local = deps_.images.resolve(name);
+  const auto variant = !local     ? std::nullopt
+                       : platform ? deps_.images.catalog().select_platform(*local, *platform)
+                                  : std::optional(*local);
+  if (variant && !request_.pull) co_return variant->image->id;
 
   CO_TRY(const ImageRef ref, parse_tagged_reference(name));
   PullOptions options;
-  options.for_builds = local && !matches_platform(**local);  // keeps the tag on the image for this platform
+  // Another platform goes into the build cache and leaves the tag as it is. This host's platform joins a
+  // pulled image, so that the name can run here whichever platform was built first.
+  const bool is_native = !platform || is_platform_compatible(host_platform(), *platform);
+  options.for_builds = local && !variant && (!is_native || local->repo_digests().empty());
+  const bool is_missing = !local;
   if (platform) {
     options.platform = *platform;
     options.platform_requested = true;
@@ -51,8 +55,7 @@ Task<Result<std::string>> BaseImages::ensure(std::string name, std::optional<Ima
     co_return pulled;
   };
   // Peers are asked only for an image that is missing here and whose platform matches this host.
-  const bool use_peers = deps_.peers.has_peers() && !local && !request_.pull &&
-                         (!platform || is_platform_compatible(host_platform(), *platform));
+  const bool use_peers = deps_.peers.has_peers() && is_missing && !request_.pull && is_native;
   auto id = use_peers ? co_await deps_.peers.ensure(name, from_registry, cancel_) : co_await from_registry();
   if (!id && pull_error) id = std::unexpected(*pull_error);
   pulling_.erase(key);

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "build/mount_stubs.h"
+#include "engine/images/emulation.h"
 
 namespace panal {
 
@@ -100,8 +101,15 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
   host.log_config.type = "none";
   if (deps_.is_buildkit()) host.extra_hosts.push_back(config.hostname + ":127.0.0.1");
 
-  CO_TRY(const int exit_code, co_await run_container(std::move(step), std::move(config), std::move(host)));
-  if (exit_code == 0) co_return Result<>{};
+  const std::string advice = emulation_advice(stage_.image().platform());
+  const auto exited = co_await run_container(std::move(step), std::move(config), std::move(host));
+  if (exited && *exited == 0) co_return Result<>{};
+  if (!advice.empty() && !deps_.cancel->is_cancelled())
+    co_return fail(Code::kInternal,
+                   "failed to run '" + command_line +
+                       "': " + (exited ? "exit code " + std::to_string(*exited) : exited.error().message) +
+                       "; " + advice);
+  CO_TRY(const int exit_code, exited);
   failed_command_ = FailedCommand{is_script ? argv[0] : command_line, exit_code};
   co_return fail(Code::kInternal,
                  "The command '" + command_line + "' returned a non-zero code: " + std::to_string(exit_code));

@@ -61,7 +61,7 @@ bool StageImage::is_cache_source(const std::string& id) const {
 
 // In the classic builder, --cache-from replaces the local cache. In BuildKit it adds to it.
 bool StageImage::try_local_cache(const std::string& key) {
-  const std::string id = StepCache(deps_.engine.loop, deps_.engine.images).find(id_, key);
+  const std::string id = StepCache(deps_.engine.loop, deps_.engine.images).find(id_, key, platform_);
   if (id.empty()) return false;
   if (!deps_.is_buildkit() && !deps_.request.cache_from.empty() && !is_cache_source(id)) return false;
   advance(id);

@@ -13,6 +13,7 @@ class StageImage {
 
   // Empty while a scratch stage has no steps.
   const std::string& id() const { return id_; }
+  const ImagePlatform& platform() const { return platform_; }
   ImageDraft& draft() { return draft_; }
   const ImageDraft& draft() const { return draft_; }
 

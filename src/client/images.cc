@@ -84,16 +84,22 @@ Result<> ImageApi::push(const PushOptions& options, const BodySink& progress) co
   return client_.stream("POST", with_platforms(query, options.platforms), progress, "", auth);
 }
 
+// Returns the client for a save or a load.
+static Result<Client> archive_client(const Client& client, const PlatformList& platforms) {
+  return platforms.size() > 1 ? client.with_api_version("1.52", "--platform with several values") : client;
+}
+
 Result<> ImageApi::save(const std::vector<std::string>& names, const PlatformList& platforms,
                         const BodySink& sink) const {
-  return client_.stream("GET", with_platforms(Query("/images/get").add_each("names", names), platforms),
-                        sink);
+  TRY(const Client client, archive_client(client_, platforms));
+  return client.stream("GET", with_platforms(Query("/images/get").add_each("names", names), platforms), sink);
 }
 
 Result<> ImageApi::load(int archive_fd, bool quiet, const PlatformList& platforms,
                         const BodySink& progress) const {
   const std::string target = with_platforms(Query("/images/load").add_bool("quiet", quiet), platforms);
-  return client_.upload("POST", target, archive_fd, progress, tar_content_type());
+  TRY(const Client client, archive_client(client_, platforms));
+  return client.upload("POST", target, archive_fd, progress, tar_content_type());
 }
 
 Result<> ImageApi::import_filesystem(const ImportOptions& options, const BodySink& progress) const {

@@ -1,7 +1,10 @@
 #include "image/archive.h"
 
+#include <algorithm>
+
 #include "base/fd.h"
 #include "base/json.h"
+#include "image/index_entries.h"
 
 namespace panal {
 
@@ -51,6 +54,9 @@ class ArchiveIndex {
     }
     return nullptr;
   }
+  bool has_blob(const std::string& digest) const {
+    return is_sha256(digest) && find("blobs/sha256/" + digest.substr(7));
+  }
   // Fails with kInvalid if the blob is missing or does not match its digest.
   Result<ArchiveFile> blob(const std::string& digest) const {
     const ArchiveFile* file = is_sha256(digest) ? find("blobs/sha256/" + digest.substr(7)) : nullptr;
@@ -75,23 +81,19 @@ static Result<ArchiveFile> require_file(const ArchiveFile* file, const std::stri
   return *file;
 }
 
-// Returns the image of a descriptor. It follows up to three nested indexes, which `depth` counts.
-static Result<ArchiveImage> from_oci_manifest(const ArchiveIndex& archive, const LayoutEntry& descriptor,
-                                              const std::optional<ImagePlatform>& platform, int depth) {
-  TRY(const ArchiveFile file, archive.blob(descriptor.digest));
-  TRY(const std::string text, read_file(file.file, 4 << 20));
-  TRY(const auto entries, parse_index(text));
-  if (entries && depth < 3) {
-    const IndexEntry* best = choose_platform(*entries, platform.value_or(best_host_platform()));
-    if (!best && !platform && entries->size() == 1) best = &entries->front();
-    if (!best)
-      return fail(Code::kNotFound, "no suitable image for platform " +
-                                       platform.value_or(host_platform()).text() + " in the archive");
-    return from_oci_manifest(archive, {best->digest, {}}, platform, depth + 1);
-  }
-  TRY(const ManifestInfo info, parse_manifest(text));
+static constexpr size_t kMaxDocumentBytes = 4 << 20;
+static constexpr size_t kMaxVariants = 256;
+static constexpr int kMaxNestedIndexes = 3;
+
+static Result<std::string> read_document(const ArchiveIndex& archive, const std::string& digest) {
+  TRY(const ArchiveFile file, archive.blob(digest));
+  return read_file(file.file, kMaxDocumentBytes);
+}
+
+static Result<ArchiveImage> from_manifest(const ArchiveIndex& archive, const std::string& manifest) {
+  TRY(const ManifestInfo info, parse_manifest(manifest));
   ArchiveImage image;
-  image.manifest = text;
+  image.manifest = manifest;
   TRY(image.config, archive.blob(info.config_digest));
   for (const auto& digest : info.layer_digests) {
     TRY(auto found, archive.blob(digest));
@@ -100,44 +102,127 @@ static Result<ArchiveImage> from_oci_manifest(const ArchiveIndex& archive, const
   return image;
 }
 
+// Docker saves the whole index of an image, but only the content of the platforms that it has pulled.
+static bool has_content(const ArchiveIndex& archive, const std::string& manifest_digest) {
+  if (!archive.has_blob(manifest_digest)) return false;
+  const auto manifest = read_document(archive, manifest_digest);
+  if (!manifest) return true;  // Loading it reports the damage.
+  const auto info = parse_manifest(*manifest);
+  const auto has_blob = [&archive](const std::string& digest) { return archive.has_blob(digest); };
+  return info && has_blob(info->config_digest) && std::ranges::all_of(info->layer_digests, has_blob);
+}
+
+static Result<ArchiveAttestation> read_attestation(const ArchiveIndex& archive,
+                                                   const AttestationEntry& entry) {
+  TRY(const std::string manifest, read_document(archive, entry.digest));
+  TRY(const ArchiveImage content, from_manifest(archive, manifest));
+  ArchiveAttestation out{{entry.digest, manifest, entry.subject, {}}, {content.config}};
+  out.blobs.insert(out.blobs.end(), content.layers.begin(), content.layers.end());
+  for (const ArchiveFile& blob : out.blobs) out.record.blobs.push_back(blob.digest);
+  return out;
+}
+
+// Returns the selected variants of an index, or nothing if the archive has none of them.
+static Result<std::vector<ArchiveImage>> from_multi_platform_index(
+    const ArchiveIndex& archive, const std::string& index, std::vector<IndexEntry> entries,
+    const std::vector<ImagePlatform>& platforms) {
+  const std::vector<AttestationEntry> attestations = list_attestations(index);
+  if (entries.size() > kMaxVariants || attestations.size() > kMaxVariants)
+    return fail(Code::kTooLarge, "the image index has more than 256 entries");
+  std::erase_if(entries, [&archive](const IndexEntry& entry) {
+    return entry.platform.os != "linux" || !has_content(archive, entry.digest);
+  });
+
+  std::vector<ArchiveImage> out;
+  for (const IndexEntry& entry : entries) {
+    const auto selects_entry = [&](const ImagePlatform& p) { return choose_platform(entries, p) == &entry; };
+    if (!platforms.empty() && std::ranges::none_of(platforms, selects_entry)) continue;
+    TRY(const std::string manifest, read_document(archive, entry.digest));
+    TRY(ArchiveImage image, from_manifest(archive, manifest));
+    image.index = index;
+    for (const AttestationEntry& attestation : attestations) {
+      if (attestation.subject != entry.digest || !has_content(archive, attestation.digest)) continue;
+      TRY(image.attestations.emplace_back(), read_attestation(archive, attestation));
+    }
+    out.push_back(std::move(image));
+  }
+  return out;
+}
+
+// Returns the images of a manifest or an index. `depth` counts the indexes that enclose it.
+static Result<std::vector<ArchiveImage>> from_document(const ArchiveIndex& archive, const std::string& digest,
+                                                       const std::vector<ImagePlatform>& platforms,
+                                                       int depth) {
+  TRY(const std::string text, read_document(archive, digest));
+  TRY(const auto entries, parse_index(text));
+  if (!entries || depth == kMaxNestedIndexes) {
+    TRY(ArchiveImage image, from_manifest(archive, text));
+    return std::vector{std::move(image)};
+  }
+  if (entries->size() > 1) {
+    TRY(auto variants, from_multi_platform_index(archive, text, *entries, platforms));
+    if (!variants.empty()) return variants;
+  }
+  const IndexEntry* best = platforms.empty() ? choose_platform(*entries, best_host_platform()) : nullptr;
+  for (const ImagePlatform& platform : platforms)
+    if (!best) best = choose_platform(*entries, platform);
+  if (!best && platforms.empty() && entries->size() == 1) best = &entries->front();
+  if (!best)
+    return fail(Code::kNotFound, "no suitable image for platform " +
+                                     (platforms.empty() ? host_platform() : platforms[0]).text() +
+                                     " in the archive");
+  return from_document(archive, best->digest, platforms, depth + 1);
+}
+
+// Returns "" for an entry without a name. A value without ":" or "/" is only a tag, such as "latest".
+static std::string image_name(const LayoutEntry& entry) {
+  for (const char* key : {"io.containerd.image.name", "org.opencontainers.image.ref.name"})
+    if (const auto it = entry.annotations.find(key);
+        it != entry.annotations.end() && it->second.find_first_of(":/") != std::string::npos)
+      return it->second;
+  return "";
+}
+
 static Result<std::vector<ArchiveImage>> from_oci_layout(const ArchiveIndex& archive,
                                                          const ArchiveFile& index,
-                                                         const std::optional<ImagePlatform>& platform) {
-  TRY(const std::string text, read_file(index.file, 4 << 20));
+                                                         const std::vector<ImagePlatform>& platforms) {
+  TRY(const std::string text, read_file(index.file, kMaxDocumentBytes));
   TRY(const auto parsed, decode_json<LayoutIndex>(text));
+  // An image may be listed under several names.
+  std::map<std::string, std::vector<std::string>> names;
+  for (const LayoutEntry& entry : parsed.manifests) {
+    std::vector<std::string>& known = names[entry.digest];
+    if (std::string name = image_name(entry); !name.empty()) known.push_back(std::move(name));
+  }
   std::vector<ArchiveImage> out;
-  std::map<std::string, size_t> image_indexes;  // an image may be listed under several names
-  for (const auto& descriptor : parsed.manifests) {
-    const auto [it, is_new] = image_indexes.emplace(descriptor.digest, out.size());
-    if (is_new) {
-      TRY(auto image, from_oci_manifest(archive, descriptor, platform, 0));
+  for (const LayoutEntry& entry : parsed.manifests) {
+    const auto tags = names.extract(entry.digest);
+    if (tags.empty()) continue;  // read under an earlier name
+    TRY(auto images, from_document(archive, entry.digest, platforms, 0));
+    for (ArchiveImage& image : images) {
+      image.tags = tags.mapped();
       out.push_back(std::move(image));
     }
-    auto& tags = out[it->second].tags;
-    // A value without ":" or "/" is only a tag, such as "latest", and cannot name the image.
-    for (const char* key : {"io.containerd.image.name", "org.opencontainers.image.ref.name"})
-      if (auto it = descriptor.annotations.find(key);
-          it != descriptor.annotations.end() && it->second.find_first_of(":/") != std::string::npos) {
-        tags.push_back(it->second);
-        break;
-      }
   }
   return out;
 }
 
 Result<std::vector<ArchiveImage>> images_in_archive(const std::vector<ArchiveFile>& files,
-                                                    const std::optional<ImagePlatform>& platform) {
+                                                    const std::vector<ImagePlatform>& platforms) {
   const ArchiveIndex archive(files);
   const ArchiveFile *list = archive.find("manifest.json"), *index = archive.find("index.json");
   if (!list && !index) return fail(Code::kInvalid, "invalid archive: does not contain a manifest.json");
-  if (!list) return from_oci_layout(archive, *index, platform);
+  if (!list) return from_oci_layout(archive, *index, platforms);
   // OCI manifests by config file, if the archive has both formats
   std::map<std::string, std::string> manifests;
   if (index)
-    if (const auto oci_images = from_oci_layout(archive, *index, platform))
-      for (const auto& image : *oci_images) manifests[image.config.file] = image.manifest;
+    if (const auto oci_images = from_oci_layout(archive, *index, platforms))
+      for (const auto& image : *oci_images) {
+        if (!image.index.empty()) return oci_images;  // manifest.json lists only one platform
+        manifests[image.config.file] = image.manifest;
+      }
   std::vector<ArchiveImage> out;
-  TRY(const std::string text, read_file(list->file, 4 << 20));
+  TRY(const std::string text, read_file(list->file, kMaxDocumentBytes));
   TRY(const auto saved, decode_json<std::vector<SavedImage>>(text));
   for (const auto& s : saved) {
     ArchiveImage image;

@@ -1,6 +1,7 @@
 #include "image/index.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "base/json.h"
 #include "base/text.h"
@@ -12,11 +13,25 @@ std::string ImagePlatform::text() const {
   return os + "/" + architecture + (variant.empty() ? "" : "/" + variant);
 }
 
+// PANAL_PLATFORM makes the daemon act as a machine of another platform, whose programs must be emulated.
+static const std::optional<ImagePlatform>& platform_override() {
+  static const std::optional<ImagePlatform> kPlatform = []() -> std::optional<ImagePlatform> {
+    const char* text = std::getenv("PANAL_PLATFORM");
+    const auto parts = split(text ? text : "", '/');
+    if (parts.size() < 2) return std::nullopt;
+    return normalize_platform({parts[0], parts[1], parts.size() > 2 ? parts[2] : ""});
+  }();
+  return kPlatform;
+}
+
 ImagePlatform host_platform() {
+  if (platform_override()) return *platform_override();
 #if defined(__x86_64__)
   return {"linux", "amd64", ""};
 #elif defined(__aarch64__)
   return {"linux", "arm64", ""};
+#elif defined(__ARM_ARCH) && __ARM_ARCH < 7
+  return {"linux", "arm", "v6"};
 #else
   return {"linux", "arm", "v7"};
 #endif
@@ -24,6 +39,7 @@ ImagePlatform host_platform() {
 
 ImagePlatform best_host_platform() {
   ImagePlatform platform = host_platform();
+  if (platform_override()) return platform;
 #if defined(__x86_64__)
   if (__builtin_cpu_supports("x86-64-v2")) platform.variant = "v2";
   if (__builtin_cpu_supports("x86-64-v3")) platform.variant = "v3";
@@ -44,6 +60,11 @@ ImagePlatform normalize_platform(ImagePlatform p) {
   if (p.architecture == "armhf") {
     p.architecture = "arm";
     p.variant = "v7";
+  }
+  // The kernel reports 32-bit ARM machines as "armv6l" or "armv7l".
+  if (constexpr std::string_view kPrefix = "armv"; p.architecture.starts_with(kPrefix)) {
+    const char version = p.architecture[kPrefix.size()];
+    if (version >= '5' && version <= '8') p = {p.os, "arm", std::string("v") + version};
   }
   if (p.architecture == "armel") {
     p.architecture = "arm";

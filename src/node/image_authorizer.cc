@@ -5,12 +5,15 @@
 #include "model/cluster_json.h"
 #include "node/image_references.h"
 #include "swarm/orchestrator/service_update.h"
+#include "swarm/spec/image_platforms.h"
 
 namespace panal {
 
 // The request is an ImageNeed. The call fails with kNotFound if the node does not need the image.
 static constexpr const char* kNeedsImageMethod = "/panal.Manager/NeedsImage";
-static constexpr Duration kNeedsImageTimeout = 10s;
+// The request is a node ID, and the response is a platform such as "linux/arm64".
+static constexpr const char* kNodePlatformMethod = "/panal.Manager/NodePlatform";
+static constexpr Duration kManagerTimeout = 10s;
 
 struct ImageNeed {
   std::string node_id;
@@ -59,6 +62,8 @@ ImageAuthorizer::ImageAuthorizer(Transport& transport, const ManagerHost& host, 
     : transport_(transport), host_(host), client_(client) {
   transport_.serve(kNeedsImageMethod, {"worker", "manager"},
                    [this](Peer, std::string request) { return on_needs_image(std::move(request)); });
+  transport_.serve(kNodePlatformMethod, {"worker", "manager"},
+                   [this](Peer, std::string node_id) { return on_node_platform(std::move(node_id)); });
 }
 
 // This manager may apply a new task later than the node that runs it, so it catches up before it rejects.
@@ -71,17 +76,33 @@ Task<Result<std::string>> ImageAuthorizer::on_needs_image(std::string request) {
   co_return std::string("{}");
 }
 
+Task<Result<std::string>> ImageAuthorizer::on_node_platform(std::string node_id) {
+  CO_TRY(const ManagerPtr manager, host_.require_manager());
+  const Node* node = manager->store().node(node_id);
+  if (!node) co_return fail(Code::kNotFound, "node " + node_id + " not found");
+  co_return node_platform(node->description).text();
+}
+
+// Tries the managers in turn, until one succeeds or responds with kNotFound.
+Task<Result<std::string>> ImageAuthorizer::call_manager(std::string method, std::string request) {
+  Result<std::string> response = fail(Code::kUnavailable, "no manager responded");
+  for (const auto& address : client_.manager_addresses()) {
+    response = co_await transport_.call(address, method, request, kManagerTimeout);
+    if (response || response.error().code == Code::kNotFound) break;
+  }
+  co_return response;
+}
+
+Task<Result<ImagePlatform>> ImageAuthorizer::platform_of(std::string node_id) {
+  auto call = host_.manager() ? on_node_platform(node_id) : call_manager(kNodePlatformMethod, node_id);
+  CO_TRY(const std::string platform, co_await std::move(call));
+  co_return parse_platform(platform);
+}
+
 Task<Result<>> ImageAuthorizer::authorize(std::string node_id, ImagePeers::ImageNames names) {
   const std::string request = encode_json(ImageNeed{std::move(node_id), std::move(names)});
-  Result<std::string> response = fail(Code::kUnavailable, "no manager responded");
-  if (host_.manager()) {
-    response = co_await on_needs_image(request);
-  } else {
-    for (const auto& address : client_.manager_addresses()) {
-      response = co_await transport_.call(address, kNeedsImageMethod, request, kNeedsImageTimeout);
-      if (response || response.error().code == Code::kNotFound) break;
-    }
-  }
+  auto call = host_.manager() ? on_needs_image(request) : call_manager(kNeedsImageMethod, request);
+  const Result<std::string> response = co_await std::move(call);
   // A manager of release 0.3.0 does not implement this RPC.
   if (!response && response.error().code != Code::kUnsupported) co_return fail(response.error());
   co_return Result<>{};

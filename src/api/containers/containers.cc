@@ -55,10 +55,11 @@ static Task<Result<>> create(Api& api, Call& call) {
         return field.key() == "HostConfig" || field.key() == "NetworkingConfig";
       }))
     co_return fail(Code::kInvalid, "config cannot be empty in order to create a container");
+  std::optional<ImagePlatform> requested;
   if (!platform.empty()) {
-    CO_TRY(const auto requested, parse_platform(platform));
-    if (const auto image = deps.images.find(request.config.image);
-        image && !is_platform_compatible(platform_of(**image), requested))
+    CO_TRY(requested, parse_platform(platform));
+    if (const auto image = deps.images.resolve(request.config.image);
+        image && !deps.images.catalog().select_platform(*image, *requested))
       co_return fail(Code::kNotFound, "image with reference " + request.config.image +
                                           " was found but does not provide the specified platform (" +
                                           platform + ")");
@@ -82,7 +83,8 @@ static Task<Result<>> create(Api& api, Call& call) {
   deps.containers.runtime().prepare_for_start();
   CO_TRY(const auto created,
          co_await deps.containers.create(call.request().param("name"), std::move(request.config),
-                                         std::move(request.host), std::move(endpoints)));
+                                         std::move(request.host), std::move(endpoints),
+                                         ContainerOrigin::kUser, requested));
   warnings.insert(warnings.begin(), created.warnings.begin(), created.warnings.end());
   if (!request.mac_address.empty() && minor >= 44)
     warnings.push_back(
@@ -151,12 +153,12 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
 
 static bool matches_filters(ApiDeps& deps, const Filters& filters, const Container& c) {
   const auto ancestor = [&](const std::string& value) {
-    const auto image = deps.images.find(value);
+    const auto image = deps.images.resolve(value);
     if (!image) return c.image_ref == value;
     for (auto it = deps.images.all().find(c.image_id); it != deps.images.all().end();
          it = deps.images.all().find(it->second.parent))
-      if (it->first == (*image)->id) return true;
-    return (*image)->id == c.image_id;
+      if (image->multi ? image->multi->has_image(it->first) : it->first == image->id()) return true;
+    return image->id() == c.image_id;
   };
   return filters.matches_regex("id", c.id) &&
          (filters.matches_regex("name", c.name) || filters.matches_regex("name", "/" + c.name)) &&

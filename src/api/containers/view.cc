@@ -1,6 +1,7 @@
 #include "api/containers/view.h"
 
 #include "base/text.h"
+#include "engine/containers/image_use.h"
 #include "engine/logs/json_log.h"
 #include "model/container_json.h"
 
@@ -170,7 +171,7 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   out["Path"] = c.path;
   out["Args"] = args;
   out["State"] = state_json(c);
-  out["Image"] = c.image_id;
+  out["Image"] = shown_image_id(c);
   for (const auto& [key, file] :
        {std::pair{"ResolvConfPath", "/resolv.conf"}, {"HostnamePath", "/hostname"}, {"HostsPath", "/hosts"}})
     out[key] = c.config.network_disabled
@@ -249,16 +250,15 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
   for (const auto& a : c.args) command += a.find(' ') == std::string::npos ? " " + a : " '" + a + "'";
   std::vector<std::string> names = {"/" + c.name};
   for (auto [at, end] = links.equal_range(c.name); at != end; ++at) names.push_back(at->second);
-  const auto image = deps.images.all().find(c.image_id);
-  auto by_name = deps.images.find(c.image_ref);
+  const auto by_name = deps.images.resolve(c.image_ref);
   // The list shows the image's ID once its name has been removed or has moved to another image.
-  const bool name_is_current = by_name && (*by_name)->id == c.image_id && image != deps.images.all().end();
+  const bool name_is_current = by_name && is_created_from(c, *by_name);
   JsonObject host{{"NetworkMode", c.host.network_mode}};
   if (!c.host.annotations.empty()) host["Annotations"] = to_json(c.host.annotations);
   JsonObject out{{"Id", c.id},
                  {"Names", to_json(names)},
-                 {"Image", name_is_current ? c.image_ref : c.image_id},
-                 {"ImageID", c.image_id},
+                 {"Image", name_is_current ? c.image_ref : shown_image_id(c)},
+                 {"ImageID", shown_image_id(c)},
                  {"Command", command},
                  {"Created", c.created.time_since_epoch() / 1s},
                  {"Ports", ports},

@@ -4,9 +4,12 @@
 
 #include "api/api.h"
 #include "api/body.h"
+#include "api/images/manifests.h"
 #include "api/images/platform_param.h"
 #include "base/text.h"
+#include "engine/containers/image_use.h"
 #include "engine/images/load.h"
+#include "engine/images/multi_platform_store.h"
 #include "engine/images/save.h"
 #include "image/progress.h"
 #include "image/reference.h"
@@ -19,18 +22,18 @@ static Json string_array_json(const std::vector<std::string>& values) { return t
 // Returns the RepoDigests field: the digests in the repositories of `tags`, and any other digest that
 // `include` accepts. A repository that was never pushed or pulled gets the local manifest digest, by which
 // the swarm knows the image.
-static Json repo_digests_json(const Image& image, const std::vector<std::string>& tags,
+static Json repo_digests_json(const NamedImage& image, const std::vector<std::string>& tags,
                               const std::function<bool(const std::string&)>& include) {
   std::set<std::string> out;
-  for (const auto& digest : image.repo_digests)
+  for (const auto& digest : image.repo_digests())
     if (include(digest)) out.insert(digest);
   for (const auto& tag : tags) {
     const std::string name = tag.substr(0, tag.rfind(':')) + "@";
-    for (const auto& digest : image.repo_digests)
+    for (const auto& digest : image.repo_digests())
       if (digest.starts_with(name)) out.insert(digest);
-    if (std::ranges::none_of(image.repo_digests,
+    if (std::ranges::none_of(image.repo_digests(),
                              [&](const std::string& digest) { return digest.starts_with(name); }))
-      out.insert(name + image.manifest_digest);
+      out.insert(name + image.local_digest());
   }
   JsonArray digests;
   for (const auto& digest : out) digests.push_back(Json(digest));
@@ -65,7 +68,37 @@ static std::vector<std::string> sort_by_full_name(std::vector<std::string> tags)
   return tags;
 }
 
-static Task<Result<>> list_images(Api& api, Call& call) {
+static JsonObject image_summary(ApiDeps& deps, const HttpRequest& request, const Filters& filters,
+                                const NamedImage& named) {
+  const int minor = api_minor_version(request);
+  const Image& image = *named.image;
+  const int64_t size = deps.images.size(named);
+  const auto passes_filter = [&filters](const std::string& name) {
+    return matches_reference_filter(filters, name);
+  };
+  std::vector<std::string> tags = named.tags();
+  std::erase_if(tags, std::not_fn(passes_filter));
+  // In SharedSize and Containers, -1 means that the value was not computed.
+  JsonObject row{{"Id", named.id()},
+                 {"ParentId", named.multi ? "" : image.parent},
+                 {"RepoTags", string_array_json(sort_by_full_name(tags))},
+                 {"RepoDigests", repo_digests_json(named, tags, passes_filter)},
+                 {"Created", image.created_at.time_since_epoch() / 1s},
+                 {"Size", size},
+                 {"SharedSize", request.flag("shared-size") ? deps.images.shared_size(named) : -1},
+                 {"Labels", to_json(image.config.labels)},
+                 {"Containers", minor < 51 ? -1 : count_containers(deps, named)}};
+  if (minor < 44) row["VirtualSize"] = size;
+  if (minor < 43 && tags.empty() && row["RepoDigests"].get_array().empty()) {
+    row["RepoTags"] = JsonArray{"<none>:<none>"};
+    row["RepoDigests"] = JsonArray{"<none>@<none>"};
+  }
+  if (named.multi && minor >= 48) row["Descriptor"] = index_descriptor_json(named);
+  if (named.multi && minor >= 47 && request.flag("manifests")) row["Manifests"] = manifests_json(deps, named);
+  return row;
+}
+
+static Task<Result<>> handle_list_images(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"before", "dangling", "label", "reference", "since", "until"}));
@@ -82,49 +115,25 @@ static Task<Result<>> list_images(Api& api, Call& call) {
     until = std::min(until.value_or(time), time);
   }
   const bool all = call.request().flag("all");
-  const int minor = api_minor_version(call.request());
-  std::vector<const Image*> found;
-  for (const auto& [id, image] : deps.images.all()) {
-    if ((image.is_hidden() && !all) || (dangling && *dangling != image.tags.empty()) ||
+  const auto passes_filter = [&filters](const std::string& name) {
+    return matches_reference_filter(filters, name);
+  };
+  std::vector<NamedImage> found;
+  for (const NamedImage& named : deps.images.catalog().list()) {
+    const Image& image = *named.image;
+    if ((named.is_hidden() && !all) || (dangling && *dangling != named.tags().empty()) ||
         (until && image.created_at >= *until))
       continue;
     if (!filters.matches_labels("label", image.config.labels)) continue;
     if ((before && image.created_at >= *before) || (since && image.created_at <= *since)) continue;
-    if (std::ranges::any_of(image.tags,
-                            [&](const std::string& t) { return matches_reference_filter(filters, t); }) ||
-        std::ranges::any_of(image.repo_digests,
-                            [&](const std::string& d) { return matches_reference_filter(filters, d); }) ||
-        !filters.has("reference"))
-      found.push_back(&image);
+    if (!filters.has("reference") || std::ranges::any_of(named.tags(), passes_filter) ||
+        std::ranges::any_of(named.repo_digests(), passes_filter))
+      found.push_back(named);
   }
-  std::ranges::sort(found, [](const Image* a, const Image* b) { return a->created_at > b->created_at; });
+  std::ranges::stable_sort(found, std::greater(),
+                           [](const NamedImage& named) { return named.image->created_at; });
   JsonArray out;
-  for (const Image* image : found) {
-    int64_t container_count = 0;
-    for (const auto& [id, container] : deps.containers.all())
-      container_count += container->record.image_id == image->id;
-    std::vector<std::string> tags = image->tags;
-    std::erase_if(tags, [&](const std::string& tag) { return !matches_reference_filter(filters, tag); });
-    // In SharedSize and Containers, -1 means that the value was not computed.
-    JsonObject row{{"Id", image->id},
-                   {"ParentId", image->parent},
-                   {"RepoTags", string_array_json(sort_by_full_name(tags))},
-                   {"RepoDigests", repo_digests_json(*image, tags,
-                                                     [&](const std::string& d) {
-                                                       return matches_reference_filter(filters, d);
-                                                     })},
-                   {"Created", image->created_at.time_since_epoch() / 1s},
-                   {"Size", image->size_bytes},
-                   {"SharedSize", call.request().flag("shared-size") ? deps.images.shared_size({image}) : -1},
-                   {"Labels", to_json(image->config.labels)},
-                   {"Containers", minor < 51 ? -1 : container_count}};
-    if (minor < 44) row["VirtualSize"] = image->size_bytes;
-    if (minor < 43 && tags.empty() && row["RepoDigests"].get_array().empty()) {
-      row["RepoTags"] = JsonArray{"<none>:<none>"};
-      row["RepoDigests"] = JsonArray{"<none>@<none>"};
-    }
-    out.push_back(std::move(row));
-  }
+  for (const NamedImage& named : found) out.push_back(image_summary(deps, call.request(), filters, named));
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
@@ -141,21 +150,36 @@ static Json graph_driver_data(ApiDeps& deps, const Image& image) {
   return out;
 }
 
+// Returns the variant that inspect and history describe. By default, it is the one that was pulled last, so
+// that a name can be inspected right after a pull for another platform.
+static Result<NamedImage> described_variant(const ImageCatalog& catalog, const std::string& name,
+                                            const std::optional<ImagePlatform>& platform) {
+  TRY(const NamedImage named, catalog.resolve(name));
+  if (platform) {
+    const auto selected = catalog.select_platform(named, *platform);
+    if (!selected) return missing_platform_error(name, named, *platform);
+    return *selected;
+  }
+  for (const NamedImage& variant : catalog.variants_of(named))
+    if (named.multi && variant.variant->digest == named.multi->last_pulled) return variant;
+  return named;
+}
+
 static Task<Result<>> inspect_image(Api& api, Call& call) {
   const int minor = api_minor_version(call.request());
   // API 1.49 added the parameter.
   CO_TRY(const auto platform, read_platform_param(call.request(), 49));
   if (platform && minor >= 48 && call.request().flag("manifests"))
     co_return fail(Code::kInvalid, "conflicting options: manifests and platform options cannot both be set");
-  CO_TRY(const Image* image, api.deps().images.find(call.arg()));
-  CO_TRYV(check_platform(call.arg(), *image, platform));
+  CO_TRY(const NamedImage named, described_variant(api.deps().images.catalog(), call.arg(), platform));
+  const Image* image = named.image;
   JsonArray layers;
   for (const auto& d : image->diff_ids) layers.push_back(Json(d));
   JsonObject out{
-      {"Id", image->id},
-      {"RepoTags", string_array_json(sort_by_full_name(image->tags))},
-      {"RepoDigests", repo_digests_json(*image, image->tags, [](const std::string&) { return true; })},
-      {"Parent", image->parent},
+      {"Id", platform ? image->id : named.id()},
+      {"RepoTags", string_array_json(sort_by_full_name(named.tags()))},
+      {"RepoDigests", repo_digests_json(named, named.tags(), [](const std::string&) { return true; })},
+      {"Parent", named.multi ? "" : image->parent},
       {"Comment", image->comment},
       {"Created", image->created},
       {"DockerVersion", ""},
@@ -166,10 +190,14 @@ static Task<Result<>> inspect_image(Api& api, Call& call) {
       {"Size", image->size_bytes},
       {"GraphDriver", JsonObject{{"Name", "overlay2"}, {"Data", graph_driver_data(api.deps(), *image)}}},
       {"RootFS", JsonObject{{"Type", "layers"}, {"Layers", layers}}},
-      {"Metadata", JsonObject{{"LastTagTime", rfc3339(image->tagged_at)}}}};
+      {"Metadata", JsonObject{{"LastTagTime", rfc3339(named.tagged_at())}}}};
   if (image->config.on_build.empty()) out["Config"].get_object()["OnBuild"] = nullptr;
   if (!image->variant.empty()) out["Variant"] = image->variant;
   if (minor < 44) out["VirtualSize"] = image->size_bytes;
+  if (named.multi && minor >= 48) {
+    out["Descriptor"] = platform ? variant_descriptor_json(named) : index_descriptor_json(named);
+    if (call.request().flag("manifests")) out["Manifests"] = manifests_json(api.deps(), named);
+  }
   // API 1.45 removed this field, but docker-compose 1.29 requests the newest version and reads volumes from
   // it.
   out["ContainerConfig"] = to_json(image->config);
@@ -180,8 +208,8 @@ static Task<Result<>> inspect_image(Api& api, Call& call) {
 static Task<Result<>> get_image_history(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const auto platform, read_platform_param(call.request(), 48));
-  CO_TRY(const Image* image, deps.images.find(call.arg()));
-  CO_TRYV(check_platform(call.arg(), *image, platform));
+  CO_TRY(const NamedImage named, described_variant(deps.images.catalog(), call.arg(), platform));
+  const Image* image = named.image;
   JsonArray out;
   size_t layer = 0;
   for (const auto& entry : image->history) {
@@ -200,8 +228,8 @@ static Task<Result<>> get_image_history(Api& api, Call& call) {
   }
   std::ranges::reverse(out);
   if (!out.empty()) {
-    out[0].get_object()["Id"] = image->id;
-    out[0].get_object()["Tags"] = string_array_json(image->tags);
+    out[0].get_object()["Id"] = named.id();
+    out[0].get_object()["Tags"] = string_array_json(named.tags());
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
@@ -212,9 +240,9 @@ static Source body_source(Call& call) {
 }
 
 static Task<Result<>> load_images(Api& api, Call& call) {
-  CO_TRY(const auto platform, read_platform_param(call.request(), 48));
+  CO_TRY(const auto platforms, read_archive_platforms(call.request()));
   const auto lines =
-      co_await load_image_archive(api.deps().images, api.deps().layers, body_source(call), platform);
+      co_await load_image_archive(api.deps().images, api.deps().layers, body_source(call), platforms);
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   if (!lines) {
     CO_TRYV(co_await call.http.write(progress_error_json(lines.error().message)));
@@ -226,15 +254,10 @@ static Task<Result<>> load_images(Api& api, Call& call) {
 }
 
 static Task<Result<>> save_images(Api& api, Call& call, std::vector<std::string> names) {
-  CO_TRY(const auto platform, read_platform_param(call.request(), 48));
+  CO_TRY(const auto platforms, read_archive_platforms(call.request()));
   names = api.deps().images.catalog().expand_repositories(names);
-  for (const auto& name : names) {
-    CO_TRY(const Image* image, api.deps().images.find(name));
-    if (!check_platform(name, *image, platform))
-      co_return fail(Code::kInternal, "no suitable export target found for platform " + platform->text());
-  }
   if (names.empty()) co_return fail(Code::kInvalid, "no image specified: give at least one image name");
-  CO_TRY(auto entries, archive_entries_for(api.deps().images, names));
+  CO_TRY(auto entries, archive_entries_for(api.deps().images, api.deps().layers, names, platforms));
   CO_TRYV(co_await call.http.begin_chunked(200, "application/x-tar"));
   const Sink sink = [&call](std::string_view data) { return call.http.write(data); };
   CO_TRYV(co_await save_image_archive(api.deps().images, api.deps().layers, std::move(entries), sink));
@@ -266,18 +289,17 @@ static Task<Result<>> remove_image(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   if (trim(call.arg()).empty()) co_return fail(Code::kInvalid, "image name cannot be blank");
   // API 1.50 added the parameter.
-  CO_TRY(const auto platform, read_platform_param(call.request(), 50, "platforms"));
-  if (platform) {
-    CO_TRY(const Image* image, deps.images.find(call.arg()));
-    CO_TRYV(check_platform(call.arg(), *image, platform));
-  }
-  const auto in_use = [&deps](const std::string& id, bool& running) {
+  CO_TRY(const auto platforms, read_platform_params(call.request(), 50, "platforms"));
+  const Images::InUse in_use = [&deps](const std::string& id, bool& running) {
     return deps.containers.records().container_using_image(id, running);
   };
-  CO_TRY(const auto removed,
-         co_await deps.images.remove(
-             call.arg(), call.request().flag("force"),
-             call.request().flag("noprune") ? Images::Parents::kKeep : Images::Parents::kRemove, in_use));
+  const bool force = call.request().flag("force");
+  const auto parents = call.request().flag("noprune") ? Images::Parents::kKeep : Images::Parents::kRemove;
+  MultiPlatformStore store(deps.images, deps.layers);
+  const MultiPlatformStore::RemoveOptions options{force, parents, in_use};
+  auto removal = platforms.empty() ? deps.images.remove(call.arg(), force, parents, in_use)
+                                   : store.remove_platforms(call.arg(), platforms, options);
+  CO_TRY(const ImageRemoval removed, co_await std::move(removal));
   JsonArray out;
   for (const auto& t : removed.untagged) out.push_back(JsonObject{{"Untagged", t}});
   for (const auto& d : removed.deleted) out.push_back(JsonObject{{"Deleted", d}});
@@ -287,16 +309,16 @@ static Task<Result<>> remove_image(Api& api, Call& call) {
 
 // Returns the tags that `image prune -a` removes from an image in use. Tags that containers refer to are
 // kept. If there is no such tag, the last one is kept.
-static std::vector<std::string> prunable_tags(ApiDeps& deps, const Image& image) {
-  std::vector<std::string> prunable = sort_by_full_name(image.tags);
+static std::vector<std::string> prunable_tags(ApiDeps& deps, const NamedImage& image) {
+  std::vector<std::string> prunable = sort_by_full_name(image.tags());
   for (const auto& [id, container] : deps.containers.all()) {
-    auto ref = container->record.image_id == image.id ? parse_tagged_reference(container->record.image_ref)
-                                                      : fail(Code::kNotFound, "");
+    auto ref = is_created_from(container->record, image) ? parse_tagged_reference(container->record.image_ref)
+                                                         : fail(Code::kNotFound, "");
     if (!ref) continue;
     ref->digest.clear();
     std::erase(prunable, ref->familiar());
   }
-  if (!prunable.empty() && prunable.size() == image.tags.size()) prunable.pop_back();
+  if (!prunable.empty() && prunable.size() == image.tags().size()) prunable.pop_back();
   return prunable;
 }
 
@@ -308,17 +330,19 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
   const bool dangling = dangling_filter.value_or(true);
   // Each candidate is the ID of an unused image with the bytes that it frees, or a tag of an image in use.
   std::vector<std::pair<std::string, int64_t>> candidates;
-  for (const auto& [id, image] : deps.images.all()) {
+  for (const NamedImage& named : deps.images.catalog().list()) {
+    const Image& image = *named.image;
+    const std::string& id = named.id();
     bool running = false;
-    if (image.is_hidden() || (dangling && !image.tags.empty())) continue;
+    if (named.is_hidden() || (dangling && !named.tags().empty())) continue;
     if (!filters.matches_labels("label", image.config.labels) ||
         (filters.has("label!") && filters.matches_any_label("label!", image.config.labels)) ||
         (until && image.created_at > *until))
       continue;
     if (deps.containers.records().container_using_image(id, running).empty())
-      candidates.emplace_back(id, image.size_bytes - deps.images.shared_size({&image}));
+      candidates.emplace_back(id, deps.images.size(named) - deps.images.shared_size(named));
     else
-      for (const auto& tag : prunable_tags(deps, image)) candidates.emplace_back(tag, 0);
+      for (const auto& tag : prunable_tags(deps, named)) candidates.emplace_back(tag, 0);
   }
   JsonArray deleted;
   int64_t reclaimed = 0;
@@ -344,7 +368,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
 }
 
 void add_image_routes(Api& api) {
-  api.route("GET", "/images/json", [&api](Call& c) { return list_images(api, c); });
+  api.route("GET", "/images/json", [&api](Call& c) { return handle_list_images(api, c); });
   api.route("POST", "/images/load", [&api](Call& c) { return load_images(api, c); });
   api.route("POST", "/images/prune", [&api](Call& c) { return prune_images(api, c); });
   api.route("GET", "/images/get", [&api](Call& c) { return save_images_by_query(api, c); });

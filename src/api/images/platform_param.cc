@@ -22,18 +22,33 @@ static Result<ImagePlatform> decode_platform(const std::string& text) {
   return parse_platform(os + "/" + architecture + (variant.empty() ? "" : "/" + variant));
 }
 
-Result<std::optional<ImagePlatform>> read_platform_param(const HttpRequest& request, int min_api_minor,
-                                                         const std::string& key) {
-  std::optional<ImagePlatform> out;
+static std::unexpected<Error> multiple_platforms_error() {
+  return fail(Code::kInvalid, "multiple platform parameters not supported");
+}
+
+Result<std::vector<ImagePlatform>> read_platform_params(const HttpRequest& request, int min_api_minor,
+                                                        const std::string& key) {
+  static constexpr size_t kMaxPlatforms = 64;
+  std::vector<ImagePlatform> out;
   if (api_minor_version(request) < min_api_minor) return out;
   for (auto [it, end] = request.query.equal_range(key); it != end; ++it) {
     if (it->second.empty()) continue;
-    if (out)
-      return fail(Code::kInvalid, key == "platforms" ? "multiple platforms are not supported"
-                                                     : "multiple platform parameters not supported");
-    TRY(out, decode_platform(it->second));
+    if (out.size() == kMaxPlatforms) return fail(Code::kInvalid, "too many platforms in one request");
+    TRY(out.emplace_back(), decode_platform(it->second));
   }
   return out;
+}
+
+Result<std::optional<ImagePlatform>> read_platform_param(const HttpRequest& request, int min_api_minor) {
+  TRY(const auto platforms, read_platform_params(request, min_api_minor, "platform"));
+  if (platforms.size() > 1) return multiple_platforms_error();
+  return platforms.empty() ? std::nullopt : std::optional(platforms[0]);
+}
+
+Result<std::vector<ImagePlatform>> read_archive_platforms(const HttpRequest& request) {
+  TRY(auto platforms, read_platform_params(request, 48, "platform"));
+  if (platforms.size() > 1 && api_minor_version(request) < 52) return multiple_platforms_error();
+  return platforms;
 }
 
 }  // namespace panal

@@ -1,5 +1,4 @@
-// Parses the `platform` query parameter of the inspect, history, save, load, push and remove endpoints. As in
-// Docker's classic image store, each local image has exactly one platform.
+// Parses the `platform` query parameter of the inspect, history, save, load, push and remove endpoints.
 #pragma once
 #include <optional>
 #include <string>
@@ -11,8 +10,12 @@ namespace panal {
 
 struct HttpRequest;
 
-// Reads an OCI platform object in JSON. The parameter is ignored in API versions before 1.`min_api_minor`.
-Result<std::optional<ImagePlatform>> read_platform_param(const HttpRequest& request, int min_api_minor,
-                                                         const std::string& key = "platform");
+// Both read OCI platform objects in JSON, and ignore the parameter in API versions before 1.`min_api_minor`.
+Result<std::vector<ImagePlatform>> read_platform_params(const HttpRequest& request, int min_api_minor,
+                                                        const std::string& key);
+// Rejects several values.
+Result<std::optional<ImagePlatform>> read_platform_param(const HttpRequest& request, int min_api_minor);
+// Reads the parameter of save and load, which API 1.48 added and API 1.52 allows several times.
+Result<std::vector<ImagePlatform>> read_archive_platforms(const HttpRequest& request);
 
 }  // namespace panal

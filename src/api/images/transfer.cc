@@ -6,17 +6,20 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/images/manifests.h"
 #include "api/images/platform_param.h"
 #include "base/fd.h"
 #include "base/text.h"
 #include "engine/containers/image_defaults.h"
 #include "engine/images/commit.h"
+#include "engine/images/multi_platform_store.h"
 #include "engine/images/registry/redirects.h"
 #include "image/config.h"
 #include "image/progress.h"
 #include "image/reference.h"
 #include "io/file_source.h"
 #include "model/container_json.h"
+#include "swarm/spec/image_platforms.h"
 
 namespace panal {
 
@@ -233,8 +236,9 @@ Task<Result<>> push_image(Api& api, Call& call) {
   // API 1.46 added the parameter.
   CO_TRY(const auto platform, read_platform_param(request, 46));
   if (platform) {
-    CO_TRY(const Image* image, deps.images.find(ref.familiar()));
-    CO_TRYV(check_platform(ref.familiar(), *image, platform));
+    CO_TRY(const NamedImage image, deps.images.resolve(ref.familiar()));
+    if (!deps.images.catalog().select_platform(image, *platform))
+      co_return missing_platform_error(ref.familiar(), image, *platform);
   }
   CO_TRY(const RegistryAuth auth, parse_registry_auth(request.header("x-registry-auth")));
   const auto cancel = std::make_shared<CancelToken>();
@@ -256,12 +260,6 @@ Task<Result<>> login_to_registry(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-Json platform_json(const ImagePlatform& platform) {
-  JsonObject out{{"architecture", platform.architecture}, {"os", platform.os}};
-  if (!platform.variant.empty()) out["variant"] = platform.variant;
-  return out;
-}
-
 Json descriptor_json_with_platforms(const DistributionInfo& descriptor) {
   JsonArray platforms;
   for (const auto& platform : descriptor.platforms) platforms.push_back(platform_json(platform));
@@ -272,12 +270,9 @@ Json descriptor_json_with_platforms(const DistributionInfo& descriptor) {
 }
 
 // Describes an image that a node of the swarm holds.
-Result<DistributionInfo> describe_cluster_image(ApiDeps& deps, const ImagePeers::Location& found) {
-  TRY(const Image image, image_from_config(found.config, deps.layers.sha256(found.config), deps.layers));
-  return DistributionInfo{deps.layers.sha256(found.top_manifest()),
-                          manifest_media_type(found.top_manifest()),
-                          found.top_manifest().size(),
-                          {platform_of(image)}};
+DistributionInfo describe_cluster_image(ApiDeps& deps, const ImagePeers::Location& found) {
+  const std::string& document = found.top_manifest();
+  return {deps.layers.sha256(document), manifest_media_type(document), document.size(), found.platforms};
 }
 
 // Looks a name up on this node, on the managers, in the registry and finally on the workers. Workers come
@@ -304,6 +299,7 @@ Task<Result<>> inspect_distribution(Api& api, Call& call) {
   const auto cancel = std::make_shared<CancelToken>();
   call.http.on_close([cancel] { cancel->cancel(); });
   CO_TRY(const DistributionInfo descriptor, co_await describe_image(api.deps(), ref, auth, cancel));
+  api.deps().swarm->images().resolved_platforms().put(descriptor.digest, descriptor.platforms);
   co_await call.http.reply(200, dump(descriptor_json_with_platforms(descriptor)));
   co_return Result<>{};
 }
@@ -316,9 +312,14 @@ Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_
   if (!ref || !auth || !ref->digest.empty()) co_return "";
   auto descriptor = co_await describe_image(deps, *ref, *auth, std::make_shared<CancelToken>());
   if (!descriptor) co_return "unable to pin image " + image + " to digest: " + descriptor.error().message;
+  deps.swarm->images().resolved_platforms().put(descriptor->digest, descriptor->platforms);
   ref->digest = descriptor->digest;
   image = ref->familiar();
   co_return "";
+}
+
+static ResolvedImage resolved_image(const DistributionInfo& info) {
+  return {info.digest, platform_names(info.platforms)};
 }
 
 // Returns the digest to which the leader updates a service that follows a tag. If the image came from a
@@ -332,16 +333,16 @@ static Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::st
   ImagePeers& peers = deps.swarm->images();
   const auto on_manager = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kManagers);
   if (on_manager && !on_manager->from_registry)
-    co_return ResolvedImage{deps.layers.sha256(on_manager->top_manifest())};
+    co_return resolved_image(describe_cluster_image(deps, *on_manager));
 
   const auto in_registry = co_await deps.image_pull.describe(ref, auth, cancel);
-  if (in_registry) co_return ResolvedImage{in_registry->digest};
+  if (in_registry) co_return resolved_image(*in_registry);
 
   // An image that was built on a worker and never pushed has no registry in its name.
   if (!on_manager && ref.domain == "docker.io" && !cancel->is_cancelled()) {
     const auto on_worker = co_await peers.find(ref.familiar(), ImagePeers::PeerScope::kWorkers);
     if (on_worker && !on_worker->from_registry)
-      co_return ResolvedImage{deps.layers.sha256(on_worker->top_manifest())};
+      co_return resolved_image(describe_cluster_image(deps, *on_worker));
   }
   co_return std::unexpected(in_registry.error());
 }

@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/containers/view.h"
+#include "api/images/manifests.h"
 #include "base/json.h"
 #include "engine/disk/disk_usage.h"
 
@@ -19,10 +20,18 @@ using LayerUsages = std::map<std::string, LayerUsage>;  // keyed by chain ID
 
 }  // namespace
 
+// The layers of all variants of the image.
+static std::set<std::string> chain_ids_of(ApiDeps& deps, const NamedImage& image) {
+  std::set<std::string> chain_ids;
+  for (const NamedImage& variant : deps.images.catalog().variants_of(image))
+    chain_ids.insert(variant.image->chain_ids.begin(), variant.image->chain_ids.end());
+  return chain_ids;
+}
+
 static LayerUsages layer_usages(ApiDeps& deps) {
   LayerUsages layers;
-  for (const auto& [id, image] : deps.images.all())
-    for (const auto& chain_id : image.chain_ids) {
+  for (const NamedImage& image : deps.images.catalog().list())
+    for (const auto& chain_id : chain_ids_of(deps, image)) {
       LayerUsage& usage = layers[chain_id];
       if (const Layer* layer = deps.images.layer(chain_id); ++usage.images == 1 && layer)
         usage.size_bytes = layer->size_bytes + archive_bytes(deps.layers, *layer);
@@ -30,26 +39,24 @@ static LayerUsages layer_usages(ApiDeps& deps) {
   return layers;
 }
 
-static Json image_usage(ApiDeps& deps, const Image& image, const LayerUsages& layers) {
-  int64_t container_count = 0;
-  for (const auto& [id, container] : deps.containers.all())
-    container_count += container->record.image_id == image.id;
+static Json image_usage(ApiDeps& deps, const NamedImage& named, const LayerUsages& layers) {
+  const Image& image = *named.image;
   int64_t size = 0;
   int64_t shared_size = 0;
-  for (const auto& chain_id : image.chain_ids) {
+  for (const auto& chain_id : chain_ids_of(deps, named)) {
     const LayerUsage& layer = layers.at(chain_id);
     size += layer.size_bytes;
     if (layer.images > 1) shared_size += layer.size_bytes;
   }
-  return JsonObject{{"Id", image.id},
+  return JsonObject{{"Id", named.id()},
                     {"ParentId", ""},
-                    {"RepoTags", to_json(image.tags)},
-                    {"RepoDigests", to_json(image.repo_digests)},
+                    {"RepoTags", to_json(named.tags())},
+                    {"RepoDigests", to_json(named.repo_digests())},
                     {"Created", image.created_at.time_since_epoch() / 1s},
                     {"Size", size},
                     {"SharedSize", shared_size},
                     {"Labels", image.config.labels.empty() ? Json(nullptr) : to_json(image.config.labels)},
-                    {"Containers", container_count}};
+                    {"Containers", count_containers(deps, named)}};
 }
 
 // Returns the visible images, and adds the size of their layers to `layers_size`, counting each layer once.
@@ -57,9 +64,9 @@ static Json image_usages(ApiDeps& deps, int64_t& layers_size) {
   JsonArray out;
   const LayerUsages layers = layer_usages(deps);
   std::set<std::string> counted;
-  for (const auto& [id, image] : deps.images.all()) {
+  for (const NamedImage& image : deps.images.catalog().list()) {
     if (image.is_hidden()) continue;
-    for (const auto& chain_id : image.chain_ids)
+    for (const auto& chain_id : chain_ids_of(deps, image))
       if (counted.insert(chain_id).second) layers_size += layers.at(chain_id).size_bytes;
     out.push_back(image_usage(deps, image, layers));
   }

@@ -209,7 +209,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   JsonObject out;
   out["ID"] = system.id;
   add_container_counts(deps, out);
-  out["Images"] = deps.images.all().size();
+  out["Images"] = deps.images.catalog().list().size();
   out["Driver"] = "overlay2";
   out["DriverStatus"] =
       JsonArray{JsonArray{"Backing Filesystem", system.file_system}, JsonArray{"Supports d_type", "true"}};

@@ -7,7 +7,7 @@
 #include "build/buildkit/session/oci_layout.h"
 #include "build/buildkit/session/send_files.h"
 #include "build/buildkit/session/services.h"
-#include "engine/images/save.h"
+#include "engine/images/multi_platform_store.h"
 #include "image/reference.h"
 
 namespace panal {
@@ -57,16 +57,30 @@ Task<Result<>> ResultExporter::export_output(const BuildOutput& output, size_t e
     case BuildOutput::Kind::kImage:
       break;
   }
-  CO_TRYV(report_image_export(output, out));
-  if (output.push) CO_TRYV(co_await push_names(output, out));
+  CO_TRY(const std::string id, store_image(output));
+  CO_TRYV(report_image_export(output, id, out));
+  if (output.push) CO_TRYV(co_await push_names(output, id, out));
   co_return Result<>{};
 }
 
-Result<> ResultExporter::report_image_export(const BuildOutput& output, buildkit::SolveResponse& out) {
+// Returns the ID of the result in the image store. A build for one platform has stored and tagged it already.
+Result<std::string> ResultExporter::store_image(const BuildOutput& output) {
+  if (!is_multi_platform()) return images_[0].id;
+  std::vector<MultiPlatformStore::BuiltImage> variants;
+  variants.reserve(images_.size());
+  for (const auto& image : images_) variants.push_back({image.id, image.platform});
+  TRY(std::string id,
+      MultiPlatformStore(deps_.images, deps_.layers).create(variants, output.index_annotations));
+  if (!output.by_digest)
+    for (const auto& name : output.names) TRYV(deps_.images.tag(id, name));
+  return id;
+}
+
+Result<> ResultExporter::report_image_export(const BuildOutput& output, const std::string& id,
+                                             buildkit::SolveResponse& out) {
   const std::string vertex = progress_.start_vertex("exporting to image");
   progress_.report_status(vertex, "exporting layers", 0, /*total=*/0, /*completed=*/true);
-  for (const auto& image : images_)
-    progress_.report_status(vertex, "writing image " + image.id, 0, /*total=*/0, /*completed=*/true);
+  progress_.report_status(vertex, "writing image " + id, 0, /*total=*/0, /*completed=*/true);
   std::vector<std::string> names;
   for (const auto& name : output.names) {
     TRY(const ImageRef ref, parse_reference(name));
@@ -75,32 +89,29 @@ Result<> ResultExporter::report_image_export(const BuildOutput& output, buildkit
   }
   progress_.finish_vertex(vertex);
   auto& response = *out.mutable_exported();
-  if (!is_multi_platform())
-    response["containerimage.digest"] = response["containerimage.config.digest"] = images_[0].id;
+  // Clients take the image ID from the second key. The first one changes if a push compresses the layers.
+  response["containerimage.digest"] = response["containerimage.config.digest"] = id;
   if (!names.empty()) response["image.name"] = join(names, ",");
   return {};
 }
 
-// In a multi-platform build, each image is pushed by digest, and the tag refers to their index.
-Task<Result<std::string>> ResultExporter::push_as(const BuildOutput& output, const ImageRef& ref,
+Task<Result<std::string>> ResultExporter::push_as(const std::string& id, const ImageRef& ref,
                                                   const std::string& vertex) {
   const RegistryAuth auth =
       (co_await get_session_credentials(*session_, ref.domain)).value_or(RegistryAuth{});
   const auto report = [&](const ProgressLine& line) {
     progress_.report_layer(vertex, "pushing layer", line);
   };
-  if (!is_multi_platform())
-    co_return co_await deps_.push.push_image(images_[0].id, ref, auth, session_->closed(), report);
-  co_return co_await deps_.push.push_index(images_, ref, auth, session_->closed(), report,
-                                           output.index_annotations);
+  co_return co_await deps_.push.push_image(id, ref, auth, session_->closed(), report);
 }
 
-Task<Result<>> ResultExporter::push_names(const BuildOutput& output, buildkit::SolveResponse& out) {
+Task<Result<>> ResultExporter::push_names(const BuildOutput& output, const std::string& id,
+                                          buildkit::SolveResponse& out) {
   for (const auto& name : output.names) {
     CO_TRY(ImageRef ref, parse_tagged_reference(name));
     if (output.by_digest) ref.tag.clear();
     const std::string vertex = progress_.start_vertex("pushing " + ref.full());
-    const auto manifest = co_await push_as(output, ref, vertex);
+    const auto manifest = co_await push_as(id, ref, vertex);
     progress_.finish_vertex(vertex, manifest ? "" : manifest.error().message);
     if (!manifest) co_return std::unexpected(manifest.error());
     (*out.mutable_exported())["containerimage.digest"] = deps_.layers.sha256(*manifest);
@@ -136,15 +147,28 @@ Task<Result<>> ResultExporter::export_files(const BuildOutput& output, size_t ex
   co_return result;
 }
 
-Task<Result<>> ResultExporter::export_archive(const BuildOutput& output, size_t exporter_index) {
-  const std::string vertex = progress_.start_vertex("exporting to image archive");
+Result<ImageArchiveEntry> ResultExporter::archive_entry(const BuildOutput& output) const {
   ImageArchiveEntry entry;
-  entry.index_annotations = output.index_annotations;
-  for (const auto& image : images_) entry.ids.push_back(image.id);
   for (const auto& name : output.names) {
-    CO_TRY(const ImageRef ref, parse_tagged_reference(name));
+    TRY(const ImageRef ref, parse_tagged_reference(name));
     entry.tags.insert(ref.familiar());
   }
+  std::vector<IndexEntry> manifests;
+  for (const auto& built : images_) {
+    TRY(const Image* image, deps_.images.find(built.id));
+    TRY(const std::string manifest, manifest_with_annotations(image->manifest, image->annotations));
+    manifests.push_back(make_index_entry(manifest, deps_.layers.sha256(manifest), built.platform));
+    entry.images.push_back(*image);
+  }
+  if (!is_multi_platform()) return entry;
+  TRY(entry.index, manifest_with_annotations(make_index(manifests), output.index_annotations));
+  entry.fallback.reset();
+  return entry;
+}
+
+Task<Result<>> ResultExporter::export_archive(const BuildOutput& output, size_t exporter_index) {
+  CO_TRY(const ImageArchiveEntry entry, archive_entry(output));
+  const std::string vertex = progress_.start_vertex("exporting to image archive");
   int64_t bytes = 0;
   const auto on_progress = [&](int64_t total) {
     progress_.report_status(vertex, "sending tarball", bytes = total, /*total=*/0, /*completed=*/false);

@@ -1,10 +1,11 @@
-// Exports the images of a finished solve. It reports and pushes them, or sends them to the client as files,
+// Exports the images of a finished solve. It stores and pushes them, or sends them to the client as files,
 // an archive or an OCI layout. Each export appears as a vertex.
 #pragma once
 #include "build/buildkit/deps.h"
 #include "build/buildkit/outputs.h"
 #include "build/buildkit/progress.h"
 #include "build/buildkit/session/session.h"
+#include "engine/images/save.h"
 
 namespace panal {
 
@@ -29,11 +30,13 @@ class ResultExporter {
   Result<> annotate(const std::vector<BuildOutput>& outputs);
   Task<Result<>> export_output(const BuildOutput& output, size_t exporter_index,
                                buildkit::SolveResponse& out);
-  Result<> report_image_export(const BuildOutput& output, buildkit::SolveResponse& out);
+  Result<std::string> store_image(const BuildOutput& output);
+  Result<> report_image_export(const BuildOutput& output, const std::string& id,
+                               buildkit::SolveResponse& out);
+  Result<ImageArchiveEntry> archive_entry(const BuildOutput& output) const;
   // Returns the manifest as the registry stores it.
-  Task<Result<std::string>> push_as(const BuildOutput& output, const ImageRef& ref,
-                                    const std::string& vertex);
-  Task<Result<>> push_names(const BuildOutput& output, buildkit::SolveResponse& out);
+  Task<Result<std::string>> push_as(const std::string& id, const ImageRef& ref, const std::string& vertex);
+  Task<Result<>> push_names(const BuildOutput& output, const std::string& id, buildkit::SolveResponse& out);
   Task<Result<>> export_files(const BuildOutput& output, size_t exporter_index);
   Task<Result<>> export_archive(const BuildOutput& output, size_t exporter_index);
   Task<Result<>> export_layout(const BuildOutput& output, buildkit::SolveResponse& out);

@@ -8,6 +8,7 @@
 #include "build/buildkit/history_service.h"
 #include "build/buildkit/messages.h"
 #include "build/buildkit/session/tunnel.h"
+#include "engine/images/emulation.h"
 
 namespace panal {
 
@@ -90,11 +91,14 @@ Task<RpcStatus> BuildKitServer::list_workers(IncomingCall& call) {
   // Without this label, clients refuse archive outputs, pushes and registry caches before they contact the
   // builder.
   (*worker.mutable_labels())["org.mobyproject.buildkit.worker.snapshotter"] = "overlay";
-  const ImagePlatform host = host_platform();
-  buildkit::Platform& platform = *worker.add_platforms();
-  platform.set_architecture(host.architecture);
-  platform.set_os(host.os);
-  platform.set_variant(host.variant);
+  std::vector<ImagePlatform> platforms = emulated_platforms();
+  platforms.insert(platforms.begin(), host_platform());  // Clients take the first one as the default.
+  for (const ImagePlatform& supported : platforms) {
+    buildkit::Platform& platform = *worker.add_platforms();
+    platform.set_architecture(supported.architecture);
+    platform.set_os(supported.os);
+    platform.set_variant(supported.variant);
+  }
   set_builder_version(*worker.mutable_version());
   co_return co_await send_response(call, out);
 }

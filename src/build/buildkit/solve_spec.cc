@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "build/buildkit/session/services.h"
+#include "image/reference.h"
 
 namespace panal {
 
@@ -23,10 +24,6 @@ static Result<> check_platforms(const std::vector<BuildOutput>& outputs, bool mu
   for (const auto& output : outputs) {
     if (!multi_platform && !output.index_annotations.empty())
       return fail(Code::kInvalid, "index annotations not supported for single platform export");
-    if (multi_platform && output.kind == BuildOutput::Kind::kImage && !output.push)
-      return fail(
-          Code::kUnsupported,
-          "the local image store cannot hold a multi-platform image: use --push or --output type=oci");
     if (multi_platform && output.platform_split == false)
       return fail(Code::kUnsupported,
                   "--output with platform-split=false is not supported for multi-platform builds");
@@ -49,11 +46,13 @@ Result<SolveSpec> parse_solve_spec(const buildkit::SolveRequest& request, const 
   spec.builds = std::move(frontend.builds);
   TRYV(check_platforms(spec.outputs, spec.is_multi_platform()));
   const std::string url = frontend_option(options, "context");
+  if (spec.is_multi_platform())
+    for (const auto& tag : image_tags(spec.outputs)) TRYV(parse_tagged_reference(tag));
   if (spec.is_multi_platform() && is_upload(url))
     return fail(Code::kUnsupported,
                 "multi-platform builds with a context from standard input are not supported yet");
   for (auto& build : spec.builds) {
-    // The local store has no multi-platform images, so those are only pushed or exported.
+    // The exporter stores and tags a multi-platform image, once all of its variants are built.
     build.keep_image = !spec.is_multi_platform() && keeps_image(spec.outputs);
     if (!spec.is_multi_platform()) build.tags = image_tags(spec.outputs);
     if (!url.empty() && !is_upload(url)) build.remote = url;

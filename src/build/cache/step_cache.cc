@@ -4,11 +4,12 @@
 
 namespace panal {
 
-std::string StepCache::find(const std::string& parent, const std::string& build_key) {
+std::string StepCache::find(const std::string& parent, const std::string& build_key,
+                            const ImagePlatform& platform) {
   const Image* newest = nullptr;
   for (const auto& [id, image] : images_.all())
     if (image.build_key == build_key && image.parent == parent &&
-        (!newest || image.used_at > newest->used_at))
+        platform_of(image).text() == platform.text() && (!newest || image.used_at > newest->used_at))
       newest = &image;
   if (!newest) return "";
 

@@ -20,6 +20,9 @@ constexpr Flag kListFlags[] = {
 };
 constexpr Flag kPlatformFlags[] = {{"platform", 0, FlagType::kString,
                                     "Select this platform of a multi-platform image, such as linux/arm64"}};
+constexpr Flag kArchivePlatformFlags[] = {
+    {"platform", 0, FlagType::kCommaList,
+     "Include only these platforms of a multi-platform image, such as linux/amd64,linux/arm64"}};
 constexpr Flag kInspectFlags[] = {
     {"format", 'f', FlagType::kString, "Output format: json or a Go template (default json)"},
 };
@@ -121,13 +124,13 @@ CommandTable image_commands() {
        "save",
        "IMAGE [IMAGE...]",
        "Save images to a tar archive",
-       {kSaveFlags, kPlatformFlags},
+       {kSaveFlags, kArchivePlatformFlags},
        save_images},
       {"image load",
        "load",
        "",
        "Load images from an archive created by \"save\"",
-       {kLoadFlags, kPlatformFlags},
+       {kLoadFlags, kArchivePlatformFlags},
        load_images},
       {"image import",
        "import",

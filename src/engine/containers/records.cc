@@ -111,7 +111,7 @@ std::string Records::container_using_image(const std::string& image_id, bool& ru
   for (const auto& [id, live] : containers_) {
     const Container& c = live->record;
     const bool mounts_image = std::ranges::find(c.mounts, image_id, &MountPoint::image_id) != c.mounts.end();
-    if (c.image_id != image_id && !mounts_image) continue;
+    if (c.image_id != image_id && c.image_index != image_id && !mounts_image) continue;
     user = id.substr(0, 12);
     running = is_up(c.state.phase);
     if (running) break;

@@ -6,7 +6,9 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "engine/images/for_each_layer.h"
+#include "engine/images/multi_platform_store.h"
 #include "engine/images/removal_plan.h"
+#include "image/progress.h"
 #include "image/reference.h"
 
 namespace panal {
@@ -213,8 +215,8 @@ Task<Result<std::string>> Images::add_incoming(IncomingImage incoming) {
 }
 
 void Images::publish_event(std::string action, const std::string& id, std::string name) {
-  const Image* image = catalog_.get(id);
-  auto attributes = image ? image->config.labels : std::map<std::string, std::string>();
+  const auto image = find(id);
+  auto attributes = image ? (*image)->config.labels : std::map<std::string, std::string>();
   attributes["name"] = std::move(name);
   events_.publish("image", std::move(action), id, std::move(attributes));
 }
@@ -222,20 +224,23 @@ void Images::publish_event(std::string action, const std::string& id, std::strin
 // ---- Names
 
 Result<> Images::tag(const std::string& name, const std::string& target, TaggedBy by) {
-  TRY(const Image* found, find(name));
+  TRY(const NamedImage found, resolve(name));
   TRY(const ImageRef ref, parse_tagged_reference(target));
   if (!ref.digest.empty()) return fail(Code::kInvalid, "refusing to create a tag with a digest reference");
   if (ref.familiar_name() == "sha256")
     return fail(Code::kInvalid, "refusing to create an ambiguous tag using digest algorithm as name");
 
-  const std::string id = found->id;
+  const std::string id = found.id();
   const std::string new_tag = ref.familiar();
-  Image updated = *found;
-  updated.tags = sorted_union(updated.tags, {new_tag});
-  updated.tagged_at = loop_.wall_now();
-  updated.from_peer = false;
-  if (by == TaggedBy::kUser) updated.pulled_for_tasks = false;
-  TRYV(catalog_.put(std::move(updated)));
+  const auto with_tag = [&](auto record) {
+    record.tags = sorted_union(record.tags, {new_tag});
+    record.tagged_at = loop_.wall_now();
+    record.from_peer = false;
+    return record;
+  };
+  if (by == TaggedBy::kUser)
+    for (const NamedImage& variant : catalog_.variants_of(found)) TRYV(claim_for_user(variant.image->id));
+  TRYV(found.multi ? catalog_.put(with_tag(*found.multi)) : catalog_.put(with_tag(*found.image)));
   TRYV(catalog_.reserve_names(id, {new_tag}));
   publish_event("tag", id, new_tag);
   return {};
@@ -289,42 +294,64 @@ int64_t Images::shared_size(const NamedImage& image) const {
 // ---- Removing images
 
 Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents parents, InUse in_use) {
-  CO_TRY(const Image* found, find(name));
-  const std::string id = found->id;
-  ImageUser user;
-  user.container = in_use(id, user.running);
-  CO_TRY(const ImageRemovalPlan plan, plan_image_removal(*found, name, force, user));
+  CO_TRY(const NamedImage named, resolve(name));
+  const std::string id = named.id();
+  if (named.multi) {
+    MultiPlatformStore store(*this, files_);
+    MultiPlatformStore::RemoveOptions options{force, parents, std::move(in_use)};
+    co_return co_await store.remove(id, std::move(name), std::move(options));
+  }
 
-  Image updated = *found;
+  // A variant of a multi-platform image only loses its own names, which no container prevents.
+  const std::vector<NamedImage> owners = catalog_.containing(id);
+  ImageUser user;
+  if (owners.empty()) user.container = in_use(id, user.running);
+  CO_TRY(const ImageRemovalPlan plan, plan_image_removal(*named.image, name, force, user));
+  if (!owners.empty() && plan.untag.empty())
+    co_return fail(Code::kConflict, "conflict: unable to delete " + short_digest(id) +
+                                        " (cannot be forced) - image is the " + owners[0].platform().text() +
+                                        " variant of image " + short_digest(owners[0].id()));
+
+  Image updated = *named.image;
   for (const auto& reference : plan.untag) {
     std::erase(updated.tags, reference);
     std::erase(updated.repo_digests, reference);
   }
-  std::string parent_id = updated.parent;
   CO_TRYV(catalog_.put(std::move(updated)));
   ImageRemoval removal{.untagged = plan.untag};
   for (size_t i = 0; i < plan.untag.size(); ++i) publish_event("untag", id, id);
-  if (!plan.deletes_image) co_return removal;
-
-  CO_TRYV(co_await erase(id));
-  removal.deleted.push_back(id);
-  while (parents == Parents::kRemove) {
-    const Image* step = catalog_.get(parent_id);
-    if (!step || !step->is_hidden() || catalog_.has_children(parent_id) || is_pinned(parent_id) ||
-        !in_use(parent_id, user.running).empty())
-      break;
-    removal.deleted.push_back(std::exchange(parent_id, step->parent));
-    CO_TRYV(co_await erase(removal.deleted.back()));
-  }
+  if (!plan.deletes_image || !owners.empty()) co_return removal;
+  CO_TRY(removal.deleted, co_await erase_with_parents(id, parents, std::move(in_use)));
   co_return removal;
 }
 
+Task<Result<std::vector<std::string>>> Images::erase_with_parents(std::string id, Parents parents,
+                                                                  InUse in_use) {
+  CO_TRY(const Image* image, find(id));
+  std::string parent_id = image->parent;
+  CO_TRYV(co_await erase(id));
+  std::vector<std::string> deleted = {id};
+  while (parents == Parents::kRemove) {
+    const Image* step = catalog_.get(parent_id);
+    bool running = false;
+    if (!step || !step->is_hidden() || catalog_.has_children(parent_id) || is_pinned(parent_id) ||
+        !in_use(parent_id, running).empty())
+      break;
+    deleted.push_back(std::exchange(parent_id, step->parent));
+    CO_TRYV(co_await erase(deleted.back()));
+  }
+  co_return deleted;
+}
+
 Task<Result<>> Images::erase(std::string id) {
+  std::vector<std::string> variant_blobs;
+  for (const NamedImage& owner : catalog_.containing(id))
+    variant_blobs = sorted_union(variant_blobs, owner.multi->blobs());
   CO_TRY(const Image image, catalog_.erase(id));
   auto attributes = image.config.labels;
   attributes["name"] = id;
   events_.publish("image", "delete", id, std::move(attributes));
-  co_await discard(image.chain_ids, blob_digests(image));
+  co_await discard(image.chain_ids, sorted_union(blob_digests(image), variant_blobs));
   co_return Result<>{};
 }
 

@@ -1,55 +1,125 @@
 #include "engine/images/load.h"
 
+#include <algorithm>
+#include <span>
+
 #include "base/fd.h"
+#include "engine/images/multi_platform_store.h"
 #include "image/archive.h"
 #include "image/reference.h"
 
 namespace panal {
 
-// The archive's manifest is kept, which preserves its digest, unless it refers to other blobs.
-static Task<Result<std::string>> load_archived_image(Images& images, LayerStore& layers,
-                                                     ArchiveImage archived,
-                                                     std::optional<ImagePlatform> platform) {
-  CO_TRY(const std::string config, read_file(archived.config.file, 8 << 20));
-  CO_TRY(Image image, image_from_config(config, layers.sha256(config), layers));
-  if (platform && !is_platform_compatible(platform_of(image), *platform))
-    co_return fail(Code::kNotFound, "requested platform (" + platform->text() + ") not found: image is for " +
-                                        platform_of(image).text());
-  std::vector<LayerBlob> blobs;
-  for (const auto& file : archived.layers) {
-    image.layer_digests.push_back(file.digest);
-    blobs.push_back(describe_layer_blob(exists(file.file) ? file.file : layers.blob_path(file.digest),
-                                        file.digest, file.size_bytes));
+namespace {
+
+class ArchiveLoader {
+ public:
+  ArchiveLoader(Images& images, LayerStore& layers, std::vector<ImagePlatform> platforms)
+      : images_(images), layers_(layers), store_(images, layers), platforms_(std::move(platforms)) {}
+
+  Task<Result<std::vector<std::string>>> load(std::vector<ArchiveFile> files) {
+    CO_TRY(const std::vector<ArchiveImage> found, images_in_archive(files, platforms_));
+    std::vector<std::string> lines;
+    for (auto first = found.begin(); first != found.end();) {
+      const auto end = std::find_if(first + 1, found.end(), [&first](const ArchiveImage& next) {
+        return next.index.empty() || next.index != first->index;
+      });
+      std::string id;
+      if (first->index.empty()) {
+        CO_TRY(id, co_await load_image(*first, first->tags));
+      } else {
+        CO_TRY(id, co_await load_variants(std::span(first, end)));
+      }
+      report(id, first->tags, lines);
+      first = end;
+    }
+    co_return lines;
   }
-  const auto archived_manifest = parse_manifest(archived.manifest);
-  const bool matches = archived_manifest && archived_manifest->config_digest == image.id &&
-                       archived_manifest->layer_digests == image.layer_digests;
-  image.manifest = matches ? archived.manifest : make_manifest(image.id, config.size(), blobs);
-  image.manifest_digest = layers.sha256(image.manifest);
-  co_return co_await images.add(std::move(image), std::move(archived.layers), std::move(archived.tags));
-}
+
+ private:
+  void report(const std::string& id, const std::vector<std::string>& tags, std::vector<std::string>& lines) {
+    if (tags.empty()) lines.push_back("Loaded image ID: " + id);
+    for (const auto& tag : tags) {
+      const auto ref = parse_tagged_reference(tag);
+      lines.push_back("Loaded image: " + (ref ? ref->familiar() : tag));
+      images_.publish_event("load", id, tag);
+    }
+  }
+
+  Result<> check_requested(const Image& image) const {
+    const auto matches = [&image](const ImagePlatform& p) {
+      return is_platform_compatible(platform_of(image), p);
+    };
+    if (platforms_.empty() || std::ranges::any_of(platforms_, matches)) return {};
+    return fail(Code::kNotFound, "requested platform (" + platforms_[0].text() +
+                                     ") not found: image is for " + platform_of(image).text());
+  }
+
+  // The archive's manifest is kept, which preserves its digest, unless it refers to other blobs.
+  Task<Result<std::string>> load_image(ArchiveImage archived, std::vector<std::string> tags) {
+    CO_TRY(const std::string config, read_file(archived.config.file, 8 << 20));
+    CO_TRY(Image image, image_from_config(config, layers_.sha256(config), layers_));
+    if (archived.index.empty()) CO_TRYV(check_requested(image));
+    std::vector<LayerBlob> blobs;
+    for (const auto& file : archived.layers) {
+      image.layer_digests.push_back(file.digest);
+      blobs.push_back(describe_layer_blob(exists(file.file) ? file.file : layers_.blob_path(file.digest),
+                                          file.digest, file.size_bytes));
+    }
+    const auto archived_manifest = parse_manifest(archived.manifest);
+    const bool matches = archived_manifest && archived_manifest->config_digest == image.id &&
+                         archived_manifest->layer_digests == image.layer_digests;
+    image.manifest = matches ? archived.manifest : make_manifest(image.id, config.size(), blobs);
+    image.manifest_digest = layers_.sha256(image.manifest);
+    co_return co_await images_.add(std::move(image), std::move(archived.layers), std::move(tags));
+  }
+
+  // The tags move with the last variant, so that a name never refers to a half-loaded image.
+  Task<Result<std::string>> load_variants(std::span<const ArchiveImage> variants) {
+    const MultiPlatformStore::Source untagged{.index = variants[0].index};
+    MultiPlatformStore::Source tagged{.index = untagged.index, .selects_variant = variants.size() == 1};
+    for (const auto& tag : variants[0].tags) {
+      CO_TRY(const ImageRef ref, parse_tagged_reference(tag));
+      tagged.tags.push_back(ref.familiar());
+    }
+
+    std::string id;
+    for (const ArchiveImage& variant : variants) {
+      CO_TRY(const std::string image_id, co_await load_image(variant, {}));
+      const bool is_last = &variant == &variants.back();
+      CO_TRY(id, is_last ? store_.assign_names(tagged, image_id) : store_.add_variant(untagged, image_id));
+      if (id != image_id) CO_TRYV(add_attestations(id, variant));
+    }
+    co_return id;
+  }
+
+  Result<> add_attestations(const std::string& id, const ArchiveImage& variant) {
+    for (const ArchiveAttestation& attestation : variant.attestations) {
+      for (const ArchiveFile& blob : attestation.blobs)
+        if (!layers_.has_blob(blob.digest)) TRYV(layers_.adopt_blob(blob.file, blob.digest));
+      TRYV(store_.add_attestation(id, attestation.record));
+    }
+    return {};
+  }
+
+  Images& images_;
+  LayerStore& layers_;
+  MultiPlatformStore store_;
+  std::vector<ImagePlatform> platforms_;
+};
+
+}  // namespace
 
 Task<Result<std::vector<std::string>>> load_image_archive(Images& images, LayerStore& layers, Source source,
-                                                          std::optional<ImagePlatform> platform) {
+                                                          std::vector<ImagePlatform> platforms) {
   const std::string dir = layers.new_ingest_dir();
-  std::vector<std::string> lines;
-  auto work = [&]() -> Task<Result<>> {
-    CO_TRY(const auto files, co_await layers.open_archive(std::move(source), dir));
-    CO_TRY(const auto found, images_in_archive(files, platform));
-    for (const auto& archived : found) {
-      CO_TRY(const std::string id, co_await load_archived_image(images, layers, archived, platform));
-      if (archived.tags.empty()) lines.push_back("Loaded image ID: " + id);
-      for (const auto& tag : archived.tags) {
-        auto ref = parse_tagged_reference(tag);
-        lines.push_back("Loaded image: " + (ref ? ref->familiar() : tag));
-        images.publish_event("load", id, tag);
-      }
-    }
-    co_return Result<>{};
+  ArchiveLoader loader(images, layers, std::move(platforms));
+  const auto work = [&]() -> Task<Result<std::vector<std::string>>> {
+    CO_TRY(auto files, co_await layers.open_archive(std::move(source), dir));
+    co_return co_await loader.load(std::move(files));
   };
-  auto result = co_await work();
+  auto lines = co_await work();
   co_await layers.remove_ingest_dir(dir);
-  if (!result) co_return std::unexpected(result.error());
   co_return lines;
 }
 

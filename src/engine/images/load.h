@@ -4,8 +4,9 @@
 
 namespace panal {
 
-// Returns the lines that the CLI prints, such as "Loaded image: alpine:latest".
+// Returns the lines that the CLI prints, such as "Loaded image: alpine:latest". If `platforms` is not empty,
+// only those variants are loaded, and each image must have one of them.
 Task<Result<std::vector<std::string>>> load_image_archive(Images& images, LayerStore& layers, Source source,
-                                                          std::optional<ImagePlatform> platform);
+                                                          std::vector<ImagePlatform> platforms);
 
 }  // namespace panal

@@ -5,11 +5,11 @@
 #include "base/fd.h"
 #include "base/log.h"
 #include "engine/images/ingest_blob.h"
+#include "engine/images/multi_platform_store.h"
+#include "engine/images/peer_location.h"
 #include "image/config.h"
-#include "image/index.h"
 #include "image/reference.h"
 #include "io/file_source.h"
-#include "model/image_json.h"
 
 #include <fcntl.h>
 
@@ -17,50 +17,48 @@ namespace panal {
 
 static constexpr Duration kAuthorizationTtl = 5min;
 static constexpr size_t kMaxWarnings = 1000;
+static constexpr Duration kFindTimeout = 3s;
+// The request of the first method is only the reference. Releases before 0.7.0 lack the second one.
+static constexpr const char* kFindMethod = "/panal.Images/Find";
+static constexpr const char* kFindVariantMethod = "/panal.Images/FindVariant";
 
-struct FindImageResponse {
-  std::string manifest, config, index;
-  bool from_registry = false;
-  std::string pushed;
-  // For a lookup by tag: when a user gave the image that tag, in Unix seconds, or 0 if the node only holds a
-  // copy. Release 0.5.0 does not send it.
-  int64_t tagged = 0;
-};
-template <class A>
-void fields(A& a, FindImageResponse& f) {
-  a("Manifest", f.manifest);
-  a("Config", f.config);
-  a.opt("Index", f.index);
-  a.opt("FromRegistry", f.from_registry);
-  a.opt("Pushed", f.pushed);
-  a.opt("Tagged", f.tagged);
-}
-
-static bool is_tag_of(const std::string& reference, const Image& image) {
+static bool is_tag_of(const std::string& reference, const NamedImage& image) {
   const auto ref = parse_tagged_reference(reference);
-  return ref && ref->digest.empty() && std::ranges::find(image.tags, ref->familiar()) != image.tags.end();
+  return ref && ref->digest.empty() && std::ranges::count(image.tags(), ref->familiar()) > 0;
 }
 
 // The node that built the image may have built the tag again since this node copied it.
-static bool is_copy_of_tag(const std::string& reference, const Image& image) {
-  return image.from_peer && image.repo_digests.empty() && is_tag_of(reference, image);
+static bool is_copy_of_tag(const std::string& reference, const NamedImage& image) {
+  return image.is_from_peer() && image.repo_digests().empty() && is_tag_of(reference, image);
 }
 
-static WallTime tag_time(const Image& image) { return std::max(image.tagged_at, image.created_at); }
+static bool has_digest(const std::string& reference) {
+  const auto ref = parse_tagged_reference(reference);
+  return ref && !ref->digest.empty();
+}
 
 void ImagePeers::serve() {
-  transport_.serve("/panal.Images/Find", {"manager", "worker"},
+  transport_.serve(kFindMethod, {"manager", "worker"},
                    [this](Peer p, std::string r) { return on_find(std::move(p), std::move(r)); });
+  transport_.serve(kFindVariantMethod, {"manager", "worker"},
+                   [this](Peer p, std::string r) { return on_find_variant(std::move(p), std::move(r)); });
   transport_.serve_stream("/panal.Images/Blob", {"manager", "worker"},
                           [this](Peer p, RpcStream& s) { return on_blob(std::move(p), s); });
 }
 
-ImagePeers::ImageNames ImagePeers::image_names(const ImageCatalog&, const Image& image,
+ImagePeers::ImageNames ImagePeers::image_names(const ImageCatalog& catalog, const Image& image,
                                                const LayerStore& layers) {
-  ImagePeers::ImageNames names{{image.id, image.manifest_digest}, image.tags};
-  if (!image.pushed_manifest.empty()) names.digests.push_back(image.pushed_digest);
+  ImageNames names{{image.id}, {}};
   if (!image.index.empty()) names.digests.push_back(layers.sha256(image.index));
-  for (const auto& name : image.repo_digests) names.digests.push_back(name.substr(name.find('@') + 1));
+  std::vector<NamedImage> all = catalog.containing(image.id);
+  all.push_back({&image});
+  for (const NamedImage& named : all) {
+    names.tags.insert(names.tags.end(), named.tags().begin(), named.tags().end());
+    names.digests.push_back(named.local_digest());
+    const std::string& pushed = named.multi ? named.multi->pushed_digest : image.pushed_digest;
+    if (!pushed.empty()) names.digests.push_back(pushed);
+    for (const auto& name : named.repo_digests()) names.digests.push_back(name.substr(name.find('@') + 1));
+  }
   return names;
 }
 
@@ -83,6 +81,11 @@ Task<Result<>> ImagePeers::authorize_blob(Peer peer, std::string digest) {
   std::vector<std::string> images;
   for (const auto& [id, image] : images_.all())
     if (std::ranges::find(image.layer_digests, digest) != image.layer_digests.end()) images.push_back(id);
+  for (const auto& [id, multi] : images_.catalog().multi_platform())
+    for (const ImageVariant& variant : multi.variants)
+      if (std::ranges::count(variant.layer_digests, digest) > 0 &&
+          std::ranges::count(images, variant.image_id) == 0)
+        images.push_back(variant.image_id);
   std::ranges::stable_partition(
       images, [&](const std::string& id) { return authorized_until_.contains({peer.node_id, id}); });
   for (const auto& id : images)
@@ -90,25 +93,44 @@ Task<Result<>> ImagePeers::authorize_blob(Peer peer, std::string digest) {
   co_return fail(Code::kNotFound, "no such blob: " + digest);
 }
 
-// An unauthorized peer gets the same error as for a missing image.
-Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) {
+// Describes the variant for `platform`, or another one if this node lacks it. An unauthorized peer gets the
+// same error as for a missing image.
+Task<Result<ImagePeers::Location>> ImagePeers::offer(Peer peer, std::string reference,
+                                                     ImagePlatform platform) {
   const Error not_found{Code::kNotFound, "No such image: " + reference};
-  const auto found = images_.find_content(reference);
+  const auto found = images_.catalog().resolve_content(reference);
   if (!found) co_return std::unexpected(not_found);
-  const std::string id = (*found)->id;
-  if (auto allowed = co_await authorize_image(peer, id); !allowed) {
+  const NamedImage named = images_.catalog().select_platform(*found, platform).value_or(*found);
+  Location location = locate(named, reference, layers_);
+  if (auto allowed = co_await authorize_image(peer, named.image->id); !allowed) {
     log::debug("refused to send an image to a peer",
                {{"node", peer.node_id}, {"image", reference}, {"error", allowed.error().message}});
     co_return std::unexpected(not_found);
   }
-  CO_TRY(const Image* image, images_.find(id));
-  for (const auto& digest : image->layer_digests)
+  CO_TRY(const ManifestInfo manifest_info, parse_manifest(location.manifest));
+  for (const auto& digest : manifest_info.layer_digests)
     if (!layers_.has_blob(digest)) co_return fail(Code::kNotFound, "blob " + digest + " no longer exists");
-  FindImageResponse response{image->manifest, image->config_json, image->index, !image->repo_digests.empty(),
-                             image->pushed_manifest};
-  // The time is at least 1, because 0 marks a copy.
-  if (!image->from_peer) response.tagged = std::max<int64_t>(tag_time(*image).time_since_epoch() / 1s, 1);
-  co_return encode_json(response);
+  co_return location;
+}
+
+Task<Result<std::string>> ImagePeers::on_find_variant(Peer peer, std::string request) {
+  CO_TRY(const FindVariantRequest decoded, decode_find_variant_request(request));
+  CO_TRY(const ImagePlatform platform, parse_platform(decoded.platform));
+  CO_TRY(const Location location, co_await offer(std::move(peer), decoded.reference, platform));
+  co_return encode_location(location);
+}
+
+// Serves the releases that store only single-platform images.
+Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) {
+  const auto named = images_.catalog().resolve_content(reference);
+  const bool is_multi_platform = named && named->multi;
+  ImagePlatform platform = best_host_platform();
+  if (is_multi_platform && platform_of_node)
+    platform = (co_await platform_of_node(peer.node_id)).value_or(platform);
+  CO_TRY(Location location, co_await offer(std::move(peer), reference, platform));
+  // Such a node can find its copy by the digest of the index only if it records that as a repository digest.
+  location.from_registry |= is_multi_platform && has_digest(reference);
+  co_return encode_location(location);
 }
 
 Task<Result<>> ImagePeers::on_blob(Peer peer, RpcStream& stream) {
@@ -151,47 +173,38 @@ std::string ImagePeers::warning_for(const std::string& reference) const {
   return it == worker_warnings_.end() ? "" : it->second;
 }
 
-// An image config that cannot be parsed or names no architecture counts as compatible.
-static bool is_compatible_with_host(const std::string& config) {
-  const auto json = parse_json(config);
-  if (!json || !json->is_object()) return true;
-  const auto text = [&](const char* name) {
-    const Json* value = json->get_object().if_contains(name);
-    return value ? str(*value) : "";
-  };
-  const ImagePlatform platform{text("os"), text("architecture"), text("variant")};
-  return platform.architecture.empty() || is_platform_compatible(platform, best_host_platform());
+Task<Result<ImagePeers::Location>> ImagePeers::ask_peer(std::string address, std::string reference) {
+  const std::string request = encode_request({reference, best_host_platform().text()});
+  auto response = co_await transport_.call(address, kFindVariantMethod, request, kFindTimeout);
+  if (!response && response.error().code == Code::kUnsupported)
+    response = co_await transport_.call(address, kFindMethod, reference, kFindTimeout);
+  if (!response) co_return std::unexpected(response.error());
+  CO_TRY(Location location, decode_location(*response, layers_));
+  location.address = std::move(address);
+  co_return location;
 }
 
 // A digest identifies the same image on every node, so the first compatible response wins. A tag that no
 // registry has refers to the image that a user tagged on this node, or else to the one that was tagged last
 // on another node. Copies rank last.
 Task<Result<ImagePeers::Location>> ImagePeers::find(std::string reference, PeerScope scope) {
+  const auto ref = parse_tagged_reference(reference);
+  const bool by_content = !ref || !ref->digest.empty();
   std::optional<Location> best;
-  if (const auto found = images_.find_content(reference); found && scope != PeerScope::kWorkers) {
-    const Image& local = **found;
-    best = Location{local.manifest,
-                    local.config_json,
-                    local.index,
-                    local.pushed_manifest,
-                    "",
-                    !local.repo_digests.empty()};
-    if (!is_copy_of_tag(reference, local)) co_return std::move(*best);
+  if (const auto local = images_.catalog().resolve_content(reference);
+      local && scope != PeerScope::kWorkers) {
+    best = locate(*local, reference, layers_);
+    const bool may_find_better = by_content ? lacks_own_variant(*best) : is_copy_of_tag(reference, *local);
+    if (!may_find_better) co_return std::move(*best);
   }
-  auto ref = parse_tagged_reference(reference);
-  int64_t best_tagged = 0;
+  const auto rank = [](const Location& location) {
+    return std::pair(location.is_compatible, location.tagged_at);
+  };
   for (const auto& address : peer_addresses(scope)) {
-    auto response = co_await transport_.call(address, "/panal.Images/Find", reference, 3s);
-    if (!response) continue;
-    auto remote = decode_json<FindImageResponse>(*response);
+    const auto remote = co_await ask_peer(address, reference);
     if (!remote) continue;
-    const bool is_compatible = is_compatible_with_host(remote->config);
-    if (!best || std::pair(is_compatible, remote->tagged) > std::pair(best->is_compatible, best_tagged)) {
-      best = {remote->manifest, remote->config,        remote->index, remote->pushed,
-              address,          remote->from_registry, is_compatible};
-      best_tagged = remote->tagged;
-    }
-    if (is_compatible && (remote->from_registry || !ref || !ref->digest.empty())) break;
+    if (!best || rank(*remote) > rank(*best)) best = *remote;
+    if (remote->is_compatible && (remote->from_registry || by_content)) break;
   }
   if (best && scope == PeerScope::kWorkers) record_worker_warning(reference, *best);
   if (best) co_return std::move(*best);
@@ -241,18 +254,14 @@ Task<Result<>> ImagePeers::fetch_blob_from_any(std::vector<std::string> addresse
   co_return result;
 }
 
-// The reference's digest must be that of the manifest, of an index that lists the manifest, or of the pushed
-// manifest. Images::add_incoming() verifies that a pushed manifest describes the same image.
+// The reference's digest must be that of the manifest, of the pushed manifest, or of an index that lists one
+// of them. Images::add_incoming() verifies that a pushed manifest describes the same image.
 Result<> ImagePeers::verify_digest(const ImageRef& ref, const Location& found) const {
-  const std::string manifest_digest = layers_.sha256(found.manifest);
-  if (ref.digest.empty() || manifest_digest == ref.digest) return {};
-  if (!found.index.empty() && layers_.sha256(found.index) == ref.digest) {
-    TRY(const auto entries, parse_index(found.index));
-    if (entries &&
-        std::ranges::any_of(*entries, [&](const IndexEntry& e) { return e.digest == manifest_digest; }))
-      return {};
-  }
+  if (ref.digest.empty() || layers_.sha256(found.manifest) == ref.digest) return {};
   if (!found.pushed.empty() && layers_.sha256(found.pushed) == ref.digest) return {};
+  if (layers_.sha256(found.index) == ref.digest &&
+      MultiPlatformStore(images_, layers_).lists({.index = found.index}, found.manifest, found.pushed))
+    return {};
   return fail(Code::kInvalid, "image " + ref.familiar() + ": the manifest from " + found.address +
                                   " does not match its digest");
 }
@@ -282,10 +291,41 @@ Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector
 // since.
 static bool has_newer_build(const Images& images, const ImageRef& tag, const ImagePeers::Location& found,
                             LayerStore& layers) {
-  const auto local = images.find(tag.familiar());
-  if (!local || (*local)->from_peer || !(*local)->repo_digests.empty()) return false;
+  const auto local = images.resolve(tag.familiar());
+  if (!local || local->is_from_peer() || !local->repo_digests().empty()) return false;
   const auto incoming = image_from_config(found.config, layers.sha256(found.config), layers);
-  return incoming && tag_time(**local) > parse_rfc3339(incoming->created).value_or(WallTime{});
+  const WallTime tagged_at = std::max(local->tagged_at(), local->image->created_at);
+  return incoming && tagged_at > parse_rfc3339(incoming->created).value_or(WallTime{});
+}
+
+// Adds the image, whose blobs have been downloaded, and returns its ID.
+Task<Result<std::string>> ImagePeers::add_fetched(ImageRef ref, Location found) {
+  MultiPlatformStore::Source source{.index = found.index, .from_peer = true, .for_tasks = true};
+  // Without a repository digest, the copy would count as an image that was built on this node.
+  if (found.from_registry) {
+    const std::string digest = ref.digest.empty() ? layers_.sha256(found.top_manifest()) : ref.digest;
+    source.repo_digests.push_back(ref.familiar_name() + "@" + digest);
+  }
+  const bool by_digest = !std::exchange(ref.digest, {}).empty();
+  if (!ref.tag.empty() && !(by_digest && has_newer_build(images_, ref, found, layers_)))
+    source.tags.push_back(ref.familiar());
+  MultiPlatformStore store(images_, layers_);
+  const bool is_variant = store.lists(source, found.manifest, found.pushed);
+
+  Images::IncomingImage incoming{found.manifest, found.config, found.index, {}, {}, found.pushed};
+  incoming.from_peer = true;
+  incoming.for_tasks = true;
+  if (!is_variant) {
+    incoming.tags = source.tags;
+    incoming.repo_digests = source.repo_digests;
+  } else if (!found.from_registry) {
+    incoming.index.clear();  // The multi-platform image has it, and the variant may belong to several.
+  }
+  CO_TRY(const std::string id, co_await images_.add_incoming(std::move(incoming)));
+  // An index that no registry has is known only by its record, so it gets one even with a single variant.
+  if (is_variant)
+    CO_TRYV(found.from_registry ? store.assign_names(source, id) : store.add_variant(source, id));
+  co_return id;
 }
 
 // Downloads the image from the peer in `found`, adds it to the store and returns its ID.
@@ -299,20 +339,7 @@ Task<Result<std::string>> ImagePeers::fetch(ImageRef ref, Location found,
   {
     const Images::Pin pin(images_, digests);
     fetched = co_await fetch_blobs(ref, found, manifest_info.layer_digests, cancel);
-    if (fetched) {
-      Images::IncomingImage incoming{found.manifest, found.config, found.index, {}, {}, found.pushed};
-      incoming.from_peer = true;
-      incoming.for_tasks = true;
-      // Without a repository digest, the copy would count as an image that was built on this node.
-      if (found.from_registry) {
-        const std::string digest = ref.digest.empty() ? layers_.sha256(found.top_manifest()) : ref.digest;
-        incoming.repo_digests.push_back(ref.familiar_name() + "@" + digest);
-      }
-      const bool by_digest = !std::exchange(ref.digest, {}).empty();
-      if (!ref.tag.empty() && !(by_digest && has_newer_build(images_, ref, found, layers_)))
-        incoming.tags.push_back(ref.familiar());
-      co_return co_await images_.add_incoming(std::move(incoming));
-    }
+    if (fetched) co_return co_await add_fetched(std::move(ref), std::move(found));
   }
   co_await images_.discard({}, digests);
   co_return std::unexpected(fetched.error());
@@ -326,8 +353,8 @@ Task<Result<std::string>> ImagePeers::find_and_fetch(ImageRef ref, std::string r
 
 // A tag from a registry may have moved since the pull. A built or loaded image has no upstream, and a digest
 // never moves.
-static bool may_be_outdated(const std::string& reference, const Image& local) {
-  return is_tag_of(reference, local) && !local.repo_digests.empty();
+static bool may_be_outdated(const std::string& reference, const NamedImage& local) {
+  return is_tag_of(reference, local) && !local.repo_digests().empty();
 }
 
 Task<Result<std::string>> ImagePeers::ensure(std::string reference, std::string registry_auth,
@@ -351,20 +378,22 @@ Task<Result<std::string>> ImagePeers::ensure(std::string reference, RegistryFetc
 // Implements the lookup order that ensure() describes.
 Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetch from_registry,
                                              std::shared_ptr<CancelToken> cancel) {
-  const auto local = images_.find_content(reference);
+  auto local = images_.catalog().resolve_content(reference);
+  if (local && lacks_own_variant(locate(*local, reference, layers_)))
+    local = fail(Code::kNotFound, "this node has the image only for other platforms");
   // A local copy is replaced if the tag now refers to another image on a manager.
-  if (local && is_copy_of_tag(reference, **local)) {
-    const std::string copy = (*local)->id;
+  if (local && is_copy_of_tag(reference, *local)) {
+    const std::string copy = local->image->id;
     auto original = co_await find(reference, PeerScope::kManagers);
     if (!original || layers_.sha256(original->config) == copy) co_return copy;
     CO_TRY(ImageRef tag, parse_tagged_reference(reference));
     co_return co_await fetch(std::move(tag), std::move(*original), std::move(cancel));
   }
-  if (local && !(from_registry && may_be_outdated(reference, **local))) co_return (*local)->id;
+  if (local && !(from_registry && may_be_outdated(reference, *local))) co_return local->image->id;
   CO_TRY(const ImageRef ref, parse_tagged_reference(reference));
   // The local image came from a registry, where its tag may have moved.
   if (local) {
-    const std::string local_id = (*local)->id;
+    const std::string local_id = local->image->id;
     auto newest = co_await from_registry();
     if (newest || cancel->is_cancelled()) co_return newest;
     log::warn("failed to reach the registry; using the local image",
@@ -373,7 +402,8 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetc
   }
   const bool by_tag = ref.digest.empty();
   auto found = co_await find(reference, by_tag ? PeerScope::kManagers : PeerScope::kAll);
-  if (found && found->from_registry && !found->is_compatible)  // the registry may have this platform
+  // The registry or a worker may have this platform.
+  if (found && !found->is_compatible && (found->from_registry || lacks_own_variant(*found)))
     found = fail(Code::kNotFound, "No such image: " + ref.familiar() + " for " + host_platform().text());
   // For a tag, the registry goes before a peer whose image may be outdated or is for another platform.
   // `pulled` keeps the result, so that the registry is tried only once.

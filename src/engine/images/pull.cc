@@ -7,6 +7,8 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "engine/images/for_each_layer.h"
+#include "engine/images/multi_platform_store.h"
+#include "engine/images/pull_attestations.h"
 #include "engine/images/registry/request.h"
 #include "image/config.h"
 #include "image/reference.h"
@@ -20,7 +22,8 @@ struct ImagePuller::Job {
   ProgressCallback report;
   FetchedManifest top;  // the index or manifest that the reference resolves to
   bool from_index = false;
-  std::string manifest;  // of the selected image
+  std::string manifest;         // of the selected image
+  std::string pushed_manifest;  // the registry's form of `manifest`, if it differs
   ManifestInfo manifest_info;
   std::string config;
   Image image;
@@ -79,6 +82,8 @@ static Error to_pull_error(const ImageRef& ref, Error error, const RegistryAuth&
 std::string ImagePuller::find_local_manifest(const std::string& digest) const {
   if (const Image* image = images_.catalog().find_by_manifest_digest(digest))
     return image->manifest_digest == digest ? image->manifest : image->pushed_manifest;
+  for (const auto& [id, multi] : images_.catalog().multi_platform())
+    if (multi.has_digest(digest)) return id == digest ? multi.index : multi.pushed_index;
   for (const auto& [id, image] : images_.all())
     if (!image.index.empty() && layers_.sha256(image.index) == digest) return image.index;
   return "";
@@ -131,7 +136,10 @@ Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job)
     }
   }
   // An image that was pushed from here may be stored with a different compression.
-  if (const Image* local = images_.catalog().find_by_manifest_digest(digest)) job.manifest = local->manifest;
+  const Image* local = images_.catalog().find_by_manifest_digest(digest);
+  job.pushed_manifest.clear();
+  if (local && local->manifest != job.manifest)
+    job.pushed_manifest = std::exchange(job.manifest, local->manifest);
   CO_TRY(job.manifest_info, parse_manifest(job.manifest));
   const std::string& type = job.manifest_info.config_media_type;
   if (!is_image_config_type(type))
@@ -169,28 +177,43 @@ Task<Result<>> ImagePuller::fetch(RegistrySession& session, Job& job) {
     const Images::Pin blob_pin(images_, blobs), layer_pin(images_, image.chain_ids);
     result = co_await fetch_layers(session, job);
     if (result && job.options.cancel->is_cancelled()) result = fail(Code::kCancelled, "context canceled");
-    if (result) {
-      const std::string tag = job.ref.tag.empty() || !job.ref.digest.empty() ? "" : job.ref.familiar();
-      if (auto previous = images_.find(tag.empty() ? job.ref.familiar() : tag);
-          previous && (*previous)->id == image.id)
-        job.newer = false;
-      Images::IncomingImage incoming{job.manifest,
-                                     job.config,
-                                     job.from_index ? job.top.text : "",
-                                     {},
-                                     {job.ref.familiar_name() + "@" + job.top.digest}};
-      if (!tag.empty() && !job.options.for_builds) incoming.tags.push_back(tag);
-      incoming.for_builds = job.options.for_builds;
-      incoming.for_tasks = job.options.for_tasks;
-      auto id = co_await images_.add_incoming(std::move(incoming));
-      if (id)
-        job.id = *id;
-      else
-        result = std::unexpected(id.error());
-    }
+    if (result) result = co_await add_to_store(session, job);
   }
   if (!result) co_await images_.discard(image.chain_ids, blobs);
   co_return result;
+}
+
+// Stores the downloaded image. If its name already has another variant of the index, the name keeps both.
+Task<Result<>> ImagePuller::add_to_store(RegistrySession& session, Job& job) {
+  const std::string tag = job.ref.tag.empty() || !job.ref.digest.empty() ? "" : job.ref.familiar();
+  if (const auto previous = images_.resolve(job.ref.familiar()))
+    job.newer = previous->multi ? !previous->multi->has_image(job.image.id) : previous->id() != job.image.id;
+
+  const std::string repo_digest = job.ref.familiar_name() + "@" + job.top.digest;
+  MultiPlatformStore::Source source{.index = job.from_index ? job.top.text : "",
+                                    .for_tasks = job.options.for_tasks,
+                                    .selects_variant = true};
+  // An image for the build cache takes no name from the user's images.
+  if (!job.options.for_builds || !images_.resolve(repo_digest)) source.repo_digests = {repo_digest};
+  if (!job.options.for_builds && !tag.empty()) source.tags = {tag};
+  MultiPlatformStore store(images_, layers_);
+  const bool can_be_variant =
+      !job.options.for_builds && store.lists(source, job.manifest, job.pushed_manifest);
+
+  Images::IncomingImage incoming{job.manifest, job.config, source.index};
+  incoming.pushed = job.pushed_manifest;
+  incoming.for_builds = job.options.for_builds;
+  incoming.for_tasks = job.options.for_tasks;
+  // The names are set afterwards, because a concurrent pull may add another variant meanwhile.
+  if (!can_be_variant) {
+    incoming.tags = source.tags;
+    incoming.repo_digests = source.repo_digests;
+  }
+  CO_TRY(job.id, co_await images_.add_incoming(std::move(incoming)));
+  if (!can_be_variant) co_return Result<>{};
+  CO_TRY(const std::string id, store.assign_names(source, job.id));
+  co_await pull_attestations(client_, session, images_, layers_, id);
+  co_return Result<>{};
 }
 
 Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
@@ -413,9 +436,12 @@ Task<Result<std::string>> ImagePuller::pull_for_task(std::string reference, std:
   CO_TRY(options.auth, parse_registry_auth(auth));
   CO_TRY(const std::string id, co_await pull_with_timeout(ref, std::move(options)));
   if (!ref.tag.empty() && !ref.digest.empty()) {  // a pinned image also gets its tag
+    const auto pinned = images_.resolve(ref.familiar());
+    const std::string pinned_id = pinned ? pinned->id() : id;
     ref.digest.clear();
-    const auto tagged = images_.find(ref.familiar());
-    if (!tagged || (*tagged)->id != id) CO_TRYV(images_.tag(id, ref.familiar(), Images::TaggedBy::kSwarm));
+    const auto tagged = images_.resolve(ref.familiar());
+    if (!tagged || tagged->id() != pinned_id)
+      CO_TRYV(images_.tag(pinned_id, ref.familiar(), Images::TaggedBy::kSwarm));
   }
   co_return id;
 }

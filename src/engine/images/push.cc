@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/text.h"
+#include "engine/images/multi_platform_store.h"
 #include "engine/images/registry/request.h"
+#include "image/index_entries.h"
 #include "image/reference.h"
 
 namespace panal {
@@ -24,17 +27,35 @@ struct ImagePusher::Job {
   }
 };
 
+// Where a document is pushed to, and for whom.
+struct ImagePusher::Target {
+  ImageRef ref;
+  RegistryAuth auth;
+  std::shared_ptr<CancelToken> cancel;
+  ProgressCallback report;
+
+  // The same repository, for a document that is pushed by digest.
+  Target untagged() const {
+    Target copy = *this;
+    copy.ref.tag.clear();
+    return copy;
+  }
+};
+
 // Maps blob digests to other repositories of the same registry that are known to have them.
 std::map<std::string, std::string> ImagePusher::mount_sources(const ImageRef& ref) const {
   std::map<std::string, std::string> out;
-  for (const auto& [id, image] : images_.all())
-    for (const auto& repo_digest : image.repo_digests) {
+  for (const NamedImage& named : images_.catalog().list())
+    for (const auto& repo_digest : named.repo_digests()) {
       const auto other = parse_reference(repo_digest);
       if (!other || other->domain != ref.domain || other->path == ref.path) continue;
-      for (const auto& digest : image.layer_digests) out.emplace(digest, other->path);
-      if (image.pushed_manifest.empty()) continue;
-      if (const auto manifest_info = parse_manifest(image.pushed_manifest))
-        for (const auto& digest : manifest_info->layer_digests) out.emplace(digest, other->path);
+      for (const NamedImage& variant : images_.catalog().variants_of(named)) {
+        const Image image = stored_content(variant, layers_);
+        for (const auto& digest : image.layer_digests) out.emplace(digest, other->path);
+        if (image.pushed_manifest.empty()) continue;
+        if (const auto manifest_info = parse_manifest(image.pushed_manifest))
+          for (const auto& digest : manifest_info->layer_digests) out.emplace(digest, other->path);
+      }
     }
   return out;
 }
@@ -160,18 +181,22 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
   co_return std::move(job.manifest);
 }
 
-// Records that `repository`, such as "localhost:5000/app", has the image with this manifest.
-static Result<> record_push(ImageCatalog& catalog, const std::string& id, const std::string& repository,
+// Returns whether the sorted list lacked the name.
+static bool insert_name(std::vector<std::string>& names, const std::string& name) {
+  const auto position = std::ranges::lower_bound(names, name);
+  if (position != names.end() && *position == name) return false;
+  names.insert(position, name);
+  return true;
+}
+
+// Records the form in which a registry has the image. `repo_digest` is empty if it is there only as a
+// variant.
+static Result<> record_push(ImageCatalog& catalog, const std::string& id, const std::string& repo_digest,
                             const std::string& manifest, const std::string& digest) {
   if (!catalog.get(id)) return {};  // removed during the push
   return catalog.update(id, [&](Image& image) {
-    const std::string repo_digest = repository + "@" + digest;
-    const bool is_new_name = std::ranges::find(image.repo_digests, repo_digest) == image.repo_digests.end();
+    const bool is_new_name = !repo_digest.empty() && insert_name(image.repo_digests, repo_digest);
     const bool is_new_manifest = digest != image.manifest_digest && digest != image.pushed_digest;
-    if (is_new_name) {
-      image.repo_digests.push_back(repo_digest);
-      std::ranges::sort(image.repo_digests);
-    }
     if (is_new_manifest) {
       image.pushed_manifest = manifest;
       image.pushed_digest = digest;
@@ -180,19 +205,37 @@ static Result<> record_push(ImageCatalog& catalog, const std::string& id, const 
   });
 }
 
-// A manifest from a registry is pushed unchanged, because users refer to the image by its digest.
-static bool has_registry_manifest(const Image& image) {
-  return !image.index.empty() || std::ranges::any_of(image.repo_digests, [&](const std::string& repo_digest) {
-    return repo_digest.ends_with("@" + image.manifest_digest);
+// `manifests` are the pushed manifests of the variants, by the digests under which the record lists them.
+static Result<> record_index_push(ImageCatalog& catalog, const std::string& id, const std::string& repository,
+                                  const std::string& index, const std::string& digest,
+                                  const std::map<std::string, std::string>& manifests) {
+  const auto found = catalog.multi_platform().find(id);
+  if (found == catalog.multi_platform().end()) return {};  // removed during the push
+  MultiPlatformImage record = found->second;
+  insert_name(record.repo_digests, repository + "@" + digest);
+  if (digest != id) {
+    record.pushed_index = index;
+    record.pushed_digest = digest;
+  }
+  for (ImageVariant& variant : record.variants)
+    if (const auto pushed = manifests.find(variant.digest);
+        pushed != manifests.end() && pushed->second != variant.manifest)
+      variant.pushed_manifest = pushed->second;
+  return catalog.put(std::move(record));
+}
+
+// A manifest or an index from a registry is pushed unchanged, because users refer to the image by its digest.
+// So is an index with attestations, which refer to the digests of its manifests.
+static bool keeps_compression(const NamedImage& named) {
+  if (named.multi ? !named.multi->attestations.empty() : !named.image->index.empty()) return true;
+  return std::ranges::any_of(named.repo_digests(), [&](const std::string& repo_digest) {
+    return repo_digest.ends_with("@" + named.local_digest());
   });
 }
 
-Task<Result<std::string>> ImagePusher::push_image(std::string id, ImageRef ref, RegistryAuth auth,
-                                                  std::shared_ptr<CancelToken> cancel,
-                                                  ProgressCallback report) {
-  CO_TRY(const Image* found, images_.find(id));
-  const Image image = *found;
-  PushContent content{.as_stored = has_registry_manifest(image)};
+// Pushes the layers, config and manifest of one platform, and returns the manifest.
+Task<Result<std::string>> ImagePusher::push_variant(Image image, bool as_stored, Target target) {
+  PushContent content{.as_stored = as_stored};
   for (size_t i = 0; i < image.layer_digests.size(); ++i)
     content.layers.push_back({image.layer_digests[i], image.diff_ids[i]});
   content.documents = [&image](const std::vector<LayerBlob>& sent) -> Result<PushContent::Documents> {
@@ -200,9 +243,74 @@ Task<Result<std::string>> ImagePusher::push_image(std::string id, ImageRef ref, 
     TRY(manifest, manifest_with_annotations(manifest, image.annotations));
     return PushContent::Documents{{image.config_json}, std::move(manifest)};
   };
-  CO_TRY(const std::string manifest, co_await push_content(ref, std::move(content), std::move(auth),
-                                                           std::move(cancel), std::move(report)));
-  CO_TRYV(record_push(images_.catalog(), image.id, ref.familiar_name(), manifest, layers_.sha256(manifest)));
+  co_return co_await push_content(target.ref, std::move(content), target.auth, target.cancel, target.report);
+}
+
+Task<Result<>> ImagePusher::push_attestation(ImageAttestation attestation, Target target) {
+  PushContent content{.as_stored = true};
+  for (const auto& digest : attestation.blobs) content.layers.push_back({digest, digest});
+  content.documents = [&attestation](const std::vector<LayerBlob>&) -> Result<PushContent::Documents> {
+    return PushContent::Documents{{}, attestation.manifest};
+  };
+  CO_TRYV(co_await push_content(target.ref, std::move(content), target.auth, target.cancel, target.report));
+  co_return Result<>{};
+}
+
+// Pushes an index whose manifests the registry already has.
+Task<Result<std::string>> ImagePusher::push_document(std::string text, Target target) {
+  PushContent content;
+  content.documents = [&text](const std::vector<LayerBlob>&) -> Result<PushContent::Documents> {
+    return PushContent::Documents{{}, text};
+  };
+  co_return co_await push_content(target.ref, std::move(content), target.auth, target.cancel, target.report);
+}
+
+// A registry rejects an index whose manifests it lacks, so the platforms that are missing here are left out.
+Task<Result<std::string>> ImagePusher::push_multi_platform(std::string id, Target target) {
+  CO_TRY(const NamedImage named, images_.resolve(id));
+  const MultiPlatformImage record = *named.multi;
+  const bool as_stored = keeps_compression(named);
+  std::vector<Image> contents;
+  for (const NamedImage& variant : images_.catalog().variants_of(named))
+    contents.push_back(stored_content(variant, layers_));
+  const Images::Pin pin(images_, record.blobs());
+
+  std::map<std::string, std::string> manifests;
+  std::map<std::string, IndexEntry> pushed;
+  for (size_t i = 0; i < contents.size(); ++i) {
+    CO_TRY(const std::string manifest, co_await push_variant(contents[i], as_stored, target.untagged()));
+    const std::string digest = layers_.sha256(manifest);
+    CO_TRYV(record_push(images_.catalog(), contents[i].id, "", manifest, digest));
+    manifests[record.variants[i].digest] = manifest;
+    pushed[record.variants[i].digest] = make_index_entry(manifest, digest, {});
+  }
+  for (const ImageAttestation& attestation : record.attestations) {
+    CO_TRYV(co_await push_attestation(attestation, target.untagged()));
+    pushed[attestation.digest] = make_index_entry(attestation.manifest, attestation.digest, {});
+  }
+
+  std::vector<std::string> missing;
+  for (const IndexEntry& entry : list_images(record.index))
+    if (!pushed.contains(entry.digest)) missing.push_back(entry.platform.text());
+  if (!missing.empty() && target.report)
+    target.report({.status = "Not pushing platforms that are not stored here: " + join(missing, ", ")});
+  CO_TRY(const std::string index, rewrite_index(record.index, pushed));
+  CO_TRYV(co_await push_document(index, target));
+  CO_TRYV(record_index_push(images_.catalog(), id, target.ref.familiar_name(), index, layers_.sha256(index),
+                            manifests));
+  co_return index;
+}
+
+Task<Result<std::string>> ImagePusher::push_image(std::string id, ImageRef ref, RegistryAuth auth,
+                                                  std::shared_ptr<CancelToken> cancel,
+                                                  ProgressCallback report) {
+  Target target{ref, std::move(auth), std::move(cancel), std::move(report)};
+  CO_TRY(const NamedImage named, images_.resolve(id));
+  id = named.id();
+  if (named.multi) co_return co_await push_multi_platform(id, std::move(target));
+  CO_TRY(const std::string manifest, co_await push_variant(*named.image, keeps_compression(named), target));
+  const std::string digest = layers_.sha256(manifest);
+  CO_TRYV(record_push(images_.catalog(), id, ref.familiar_name() + "@" + digest, manifest, digest));
   co_return manifest;
 }
 
@@ -210,30 +318,36 @@ Task<Result<std::string>> ImagePusher::push_index(std::vector<PlatformImage> ima
                                                   RegistryAuth auth, std::shared_ptr<CancelToken> cancel,
                                                   ProgressCallback report,
                                                   std::map<std::string, std::string> annotations) {
-  ImageRef by_digest = ref;
-  by_digest.tag.clear();
+  const Target target{std::move(ref), auth, cancel, report};
+  const ImageRef by_digest = target.untagged().ref;
   std::vector<IndexEntry> entries;
   for (const auto& image : images) {
     CO_TRY(const std::string manifest, co_await push_image(image.id, by_digest, auth, cancel, report));
     entries.push_back(make_index_entry(manifest, layers_.sha256(manifest), image.platform));
   }
-  PushContent index;
-  index.documents = [&](const std::vector<LayerBlob>&) -> Result<PushContent::Documents> {
-    TRY(std::string text, manifest_with_annotations(make_index(entries), annotations));
-    return PushContent::Documents{{}, std::move(text)};
-  };
-  co_return co_await push_content(ref, std::move(index), std::move(auth), std::move(cancel),
-                                  std::move(report));
+  CO_TRY(std::string index, manifest_with_annotations(make_index(entries), annotations));
+  co_return co_await push_document(std::move(index), target);
 }
 
-Task<Result<>> ImagePusher::push(ImageRef ref, std::optional<ImagePlatform>, RegistryAuth auth,
+// Pushes the image that has the target's tag, and returns the document that the tag then refers to.
+Task<Result<std::string>> ImagePusher::push_tag(std::optional<ImagePlatform> platform, Target target) {
+  const std::string name = target.ref.familiar();
+  CO_TRY(const NamedImage named, images_.resolve(name));
+  const auto selected = platform ? images_.catalog().select_platform(named, *platform) : named;
+  if (!selected) co_return missing_platform_error(name, named, *platform);
+  if (!named.multi || !platform)
+    co_return co_await push_image(named.id(), target.ref, target.auth, target.cancel, target.report);
+  co_return co_await push_variant(stored_content(*selected, layers_), keeps_compression(named), target);
+}
+
+Task<Result<>> ImagePusher::push(ImageRef ref, std::optional<ImagePlatform> platform, RegistryAuth auth,
                                  std::shared_ptr<CancelToken> cancel, ProgressCallback report) {
   if (!ref.digest.empty()) co_return fail(Code::kInvalid, "cannot push a digest reference");
   report({.status = "The push refers to repository [" + ref.domain + "/" + ref.path + "]"});
   std::vector<ImageRef> refs;
   bool has_repository = false;
-  for (const auto& [id, image] : images_.all())
-    for (const auto& tag : image.tags)
+  for (const NamedImage& image : images_.catalog().list())
+    for (const auto& tag : image.tags())
       if (auto local_ref = parse_reference(tag);
           local_ref && local_ref->domain == ref.domain && local_ref->path == ref.path) {
         has_repository = true;
@@ -245,8 +359,8 @@ Task<Result<>> ImagePusher::push(ImageRef ref, std::optional<ImagePlatform>, Reg
                                   : "An image does not exist locally with the tag: " + ref.familiar_name());
   std::ranges::sort(refs, {}, &ImageRef::tag);
   for (const auto& local_ref : refs) {
-    CO_TRY(const Image* image, images_.find(local_ref.familiar()));
-    CO_TRY(const std::string manifest, co_await push_image(image->id, local_ref, auth, cancel, report));
+    Target target{local_ref, auth, cancel, report};
+    CO_TRY(const std::string manifest, co_await push_tag(platform, std::move(target)));
     const std::string digest = layers_.sha256(manifest);
     const auto size = static_cast<int64_t>(manifest.size());
     report({.status = local_ref.tag + ": digest: " + digest + " size: " + std::to_string(size)});

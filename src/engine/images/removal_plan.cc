@@ -42,9 +42,10 @@ static Result<ImageRemovalPlan> plan_removal_by_tag(const Image& image, const Im
   return plan;
 }
 
-static Result<ImageRemovalPlan> plan_removal_by_id(const Image& image, bool force, const ImageUser& user) {
-  const std::string action = "delete " + short_digest(image.id);
-  if (image.tags.size() > 1 && !force)
+// `action` would remove content from all `tag_count` tags of an image.
+static Result<> check_deletion(const std::string& action, size_t tag_count, bool force,
+                               const ImageUser& user) {
+  if (tag_count > 1 && !force)
     return removal_conflict(action + " (must be forced) - image is referenced in multiple repositories");
   if (!user.container.empty() && user.running)
     return removal_conflict(action + " (cannot be forced) - image is being used by running container " +
@@ -52,7 +53,15 @@ static Result<ImageRemovalPlan> plan_removal_by_id(const Image& image, bool forc
   if (!user.container.empty() && !force)
     return removal_conflict(action + " (must be forced) - image is being used by stopped container " +
                             user.container);
+  return {};
+}
 
+Result<> check_platform_removal(const std::string& id, size_t tag_count, bool force, const ImageUser& user) {
+  return check_deletion("delete a platform of " + short_digest(id), tag_count, force, user);
+}
+
+static Result<ImageRemovalPlan> plan_removal_by_id(const Image& image, bool force, const ImageUser& user) {
+  TRYV(check_deletion("delete " + short_digest(image.id), image.tags.size(), force, user));
   ImageRemovalPlan plan{.untag = image.tags, .deletes_image = true};
   plan.untag.insert(plan.untag.end(), image.repo_digests.begin(), image.repo_digests.end());
   return plan;

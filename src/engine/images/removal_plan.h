@@ -22,5 +22,7 @@ struct ImageRemovalPlan {
 // `name` is the tag, repository digest or ID by which the client named `image`.
 Result<ImageRemovalPlan> plan_image_removal(const Image& image, const std::string& name, bool force,
                                             const ImageUser& user);
+// Checks whether a multi-platform image may lose some of its variants. `user` is a container of those.
+Result<> check_platform_removal(const std::string& id, size_t tag_count, bool force, const ImageUser& user);
 
 }  // namespace panal

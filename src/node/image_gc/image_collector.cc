@@ -99,7 +99,9 @@ Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
 // and adds those that do not respond.
 Task<bool> ImageCollector::is_in_registry(std::string id, const CensusResponse& census,
                                           std::set<std::string>& unreachable) {
-  const std::vector<std::string> names = deps_.images.all().at(id).repo_digests;
+  std::vector<std::string> names = deps_.images.all().at(id).repo_digests;
+  for (const NamedImage& owner : deps_.images.catalog().containing(id))
+    std::ranges::copy(owner.repo_digests(), std::back_inserter(names));
   for (const std::string& name : names) {
     const auto ref = parse_reference(name);
     if (!ref || unreachable.contains(ref->domain)) continue;
@@ -124,12 +126,17 @@ Task<Result<>> ImageCollector::remove_if_unused(std::string id) {
   CO_TRY(const CensusResponse census, co_await census_.query(std::move(request)));
   if (census.unused != std::vector{id} || !is_candidate(id)) co_return Result<>{};
 
-  const std::string tags = join(deps_.images.all().at(id).tags, ",");
+  const std::string tags = join(describe(id).names.tags, ",");
   const Images::InUse in_use = [this](const std::string& image, bool& running) {
     return deps_.containers.records().container_using_image(image, running);
   };
-  // The removal is forced because the image may have several tags.
-  CO_TRYV(co_await deps_.images.remove(id, /*force=*/true, Images::Parents::kKeep, in_use));
+  if (deps_.images.catalog().containing(id).empty()) {
+    // The removal is forced because the image may have several tags.
+    CO_TRYV(co_await deps_.images.remove(id, /*force=*/true, Images::Parents::kKeep, in_use));
+  } else {
+    // The census has covered the multi-platform images that lose this variant. They go with their last one.
+    CO_TRYV(co_await deps_.images.erase(id));
+  }
   log::info("removed an unused image to free disk space", {{"image", id}, {"tags", tags}});
   co_return Result<>{};
 }

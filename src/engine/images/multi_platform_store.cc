@@ -1,0 +1,294 @@
+#include "engine/images/multi_platform_store.h"
+
+#include <algorithm>
+
+#include "engine/images/removal_plan.h"
+#include "image/index_entries.h"
+
+namespace panal {
+
+Image stored_content(const NamedImage& named, const LayerStore& layers) {
+  Image image = *named.image;
+  if (!named.multi) return image;
+  image.index = named.multi->index;
+  image.manifest = named.variant->manifest;
+  image.manifest_digest = layers.sha256(image.manifest);
+  image.layer_digests = named.variant->layer_digests;
+  image.pushed_manifest = named.variant->pushed_manifest;
+  image.pushed_digest = image.pushed_manifest.empty() ? "" : layers.sha256(image.pushed_manifest);
+  image.annotations.clear();  // The variant's manifest contains them.
+  return image;
+}
+
+static void add_names(std::vector<std::string>& names, const std::vector<std::string>& more) {
+  names.insert(names.end(), more.begin(), more.end());
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+}
+
+// Returns a variant for each entry that lists the image.
+static std::vector<ImageVariant> listed_variants(const std::vector<IndexEntry>& entries, const Image& image) {
+  std::vector<ImageVariant> out;
+  for (const IndexEntry& entry : entries)
+    if (entry.digest == image.manifest_digest || entry.digest == image.pushed_digest)
+      out.push_back({entry.any_platform ? platform_of(image) : entry.platform, entry.digest, image.id,
+                     image.manifest, image.layer_digests, image.pushed_manifest});
+  return out;
+}
+
+// Adds the image to the record unless it has it. Returns the digest under which the index lists it, or "".
+static std::string insert_variant(MultiPlatformImage& record, const std::vector<IndexEntry>& entries,
+                                  const Image& image) {
+  const auto known = std::ranges::find(record.variants, image.id, &ImageVariant::image_id);
+  const std::vector<ImageVariant> variants = listed_variants(entries, image);
+  if (variants.empty()) return known == record.variants.end() ? "" : known->digest;
+
+  const std::string& digest = variants.front().digest;
+  if (std::ranges::find(record.variants, digest, &ImageVariant::digest) != record.variants.end())
+    return digest;
+  record.variants.insert(record.variants.end(), variants.begin(), variants.end());
+  std::ranges::stable_sort(record.variants, {}, [&entries](const ImageVariant& variant) {
+    return std::ranges::find(entries, variant.digest, &IndexEntry::digest);
+  });
+  return digest;
+}
+
+// A single-platform image hands over the names under which it was pulled from the record's index.
+static void take_names(MultiPlatformImage& record, const Image& image) {
+  for (const std::string& name : image.repo_digests) {
+    if (!name.ends_with("@" + record.id)) continue;
+    add_names(record.repo_digests, {name});
+    for (const std::string& tag : image.tags)
+      if (tag.substr(0, tag.rfind(':')) + "@" + record.id == name) add_names(record.tags, {tag});
+  }
+}
+
+// ---- Adding
+
+bool MultiPlatformStore::lists(const Source& source, const std::string& manifest,
+                               const std::string& pushed_manifest) const {
+  const std::string digest = layers_.sha256(manifest);
+  const std::string pushed_digest = pushed_manifest.empty() ? "" : layers_.sha256(pushed_manifest);
+  return std::ranges::any_of(list_images(source.index), [&](const IndexEntry& entry) {
+    return entry.digest == digest || entry.digest == pushed_digest;
+  });
+}
+
+// An index that was pushed from here belongs to the record that it was made from.
+const MultiPlatformImage* MultiPlatformStore::find_record(const Source& source,
+                                                          const std::string& image_id) const {
+  const std::string digest = layers_.sha256(source.index);
+  const auto& records = images_.catalog().multi_platform();
+  if (const auto found = records.find(digest); found != records.end()) return &found->second;
+  for (const auto& [id, record] : records)
+    if (record.has_digest(digest) && record.has_image(image_id)) return &record;
+  return nullptr;
+}
+
+// Returns every variant of the images that have one of the source's names now.
+std::vector<NamedImage> MultiPlatformStore::images_named_by(const Source& source) const {
+  std::vector<NamedImage> out;
+  for (const auto* names : {&source.tags, &source.repo_digests})
+    for (const std::string& name : *names)
+      if (const auto named = images_.resolve(name))
+        std::ranges::copy(images_.catalog().variants_of(*named), std::back_inserter(out));
+  return out;
+}
+
+// Whether the store has a record of the index, or has a variant other than `image_id` under its names.
+bool MultiPlatformStore::has_other_variant(const Source& source, const std::string& image_id) const {
+  if (find_record(source, image_id)) return true;
+  const std::vector<IndexEntry> entries = list_images(source.index);
+  return std::ranges::any_of(images_named_by(source), [&](const NamedImage& named) {
+    return named.image->id != image_id && !listed_variants(entries, stored_content(named, layers_)).empty();
+  });
+}
+
+// The variants leave the build cache. Unless the swarm has fetched the image, they also become the user's.
+Result<> MultiPlatformStore::store(MultiPlatformImage record, bool for_tasks) {
+  ImageCatalog& catalog = images_.catalog();
+  for (const ImageVariant& variant : record.variants) {
+    TRYV(catalog.update(variant.image_id,
+                        [](Image& image) { return std::exchange(image.build_step, false); }));
+    if (!for_tasks) TRYV(images_.claim_for_user(variant.image_id));
+  }
+  const std::string id = record.id;
+  std::vector<std::string> names = record.tags;
+  add_names(names, record.repo_digests);
+  TRYV(catalog.put(std::move(record)));
+  return catalog.reserve_names(id, names);
+}
+
+Result<std::string> MultiPlatformStore::add_variant(const Source& source, const std::string& image_id) {
+  TRY(const Image* image, images_.find(image_id));
+  const MultiPlatformImage* existing = find_record(source, image_id);
+  MultiPlatformImage record =
+      existing
+          ? *existing
+          : MultiPlatformImage{.id = layers_.sha256(source.index), .index = source.index, .from_peer = true};
+  const std::vector<IndexEntry> entries = list_images(record.index);
+  const std::string digest = insert_variant(record, entries, *image);
+  if (digest.empty())
+    return fail(Code::kInvalid, "the image index " + record.id + " does not list the image " + image_id);
+
+  for (const NamedImage& named : images_named_by(source)) {
+    const bool is_listed = !insert_variant(record, entries, stored_content(named, layers_)).empty();
+    if (is_listed && !named.multi) take_names(record, *named.image);
+  }
+  add_names(record.tags, source.tags);
+  add_names(record.repo_digests, source.repo_digests);
+  record.from_peer = record.from_peer && source.from_peer;
+  if (!source.for_tasks) record.last_pulled = source.selects_variant ? digest : "";
+  std::string id = record.id;
+  TRYV(store(std::move(record), source.for_tasks));
+  return id;
+}
+
+Result<std::string> MultiPlatformStore::assign_names(const Source& source, const std::string& image_id) {
+  if (has_other_variant(source, image_id)) return add_variant(source, image_id);
+  TRYV(images_.catalog().reserve_names(image_id, source.tags));
+  TRYV(images_.catalog().reserve_names(image_id, source.repo_digests));
+  TRYV(images_.catalog().update(image_id, [&source](Image& image) {
+    add_names(image.tags, source.tags);
+    add_names(image.repo_digests, source.repo_digests);
+    return true;
+  }));
+  return image_id;
+}
+
+Result<> MultiPlatformStore::add_attestation(const std::string& id, ImageAttestation attestation) {
+  const auto found = images_.catalog().multi_platform().find(id);
+  if (found == images_.catalog().multi_platform().end()) return fail(Code::kNotFound, "No such image: " + id);
+  MultiPlatformImage record = found->second;
+  std::erase_if(record.attestations,
+                [&](const ImageAttestation& other) { return other.digest == attestation.digest; });
+  record.attestations.push_back(std::move(attestation));
+  return images_.catalog().put(std::move(record));
+}
+
+Result<std::string> MultiPlatformStore::create(const std::vector<BuiltImage>& images,
+                                               const std::map<std::string, std::string>& index_annotations) {
+  std::vector<ImageVariant> variants;
+  std::vector<IndexEntry> entries;
+  for (const BuiltImage& built : images) {
+    TRY(const Image* image, images_.find(built.id));
+    TRY(const std::string manifest, manifest_with_annotations(image->manifest, image->annotations));
+    entries.push_back(make_index_entry(manifest, layers_.sha256(manifest), built.platform));
+    variants.push_back(
+        {built.platform, entries.back().digest, image->id, manifest, image->layer_digests, ""});
+  }
+  TRY(const std::string index, manifest_with_annotations(make_index(entries), index_annotations));
+  std::string id = layers_.sha256(index);
+
+  // An unchanged build keeps the names and the pushed documents of the previous one.
+  const MultiPlatformImage* existing = find_record({.index = index}, "");
+  MultiPlatformImage record = existing ? *existing : MultiPlatformImage{.id = id, .index = index};
+  if (record.variants.size() != variants.size()) record.variants = std::move(variants);
+  record.from_peer = false;
+  record.last_pulled.clear();
+  TRYV(store(std::move(record), /*for_tasks=*/false));
+  return id;
+}
+
+// ---- Removing
+
+// Whether the image has no name of its own, and no multi-platform image except `owner_id` needs it.
+bool MultiPlatformStore::is_exclusive(const std::string& image_id, const std::string& owner_id) const {
+  const Image* image = images_.catalog().get(image_id);
+  return image && image->tags.empty() && image->repo_digests.empty() &&
+         std::ranges::all_of(images_.catalog().containing(image_id),
+                             [&](const NamedImage& named) { return named.id() == owner_id; });
+}
+
+// Replaces a record with one that has fewer variants, and deletes the content that nothing needs any more.
+Task<Result<ImageRemoval>> MultiPlatformStore::shrink(MultiPlatformImage remaining, RemoveOptions options) {
+  const MultiPlatformImage before = images_.catalog().multi_platform().at(remaining.id);
+  ImageRemoval removal;
+  if (remaining.variants.empty()) {
+    images_.publish_event("delete", before.id, before.id);
+    removal.deleted.push_back(before.id);
+  }
+  CO_TRYV(images_.catalog().put(std::move(remaining)));
+
+  for (const ImageVariant& variant : before.variants) {
+    bool running = false;
+    options.in_use(variant.image_id, running);
+    if (running || !is_exclusive(variant.image_id, "") || images_.is_pinned(variant.image_id)) continue;
+    CO_TRY(const auto deleted,
+           co_await images_.erase_with_parents(variant.image_id, options.parents, options.in_use));
+    removal.deleted.insert(removal.deleted.end(), deleted.begin(), deleted.end());
+  }
+  co_await images_.discard({}, before.blobs());
+  co_return removal;
+}
+
+// Of several containers, a running one is reported.
+static void add_user(ImageUser& user, const Images::InUse& in_use, const std::string& id) {
+  ImageUser found;
+  found.container = in_use(id, found.running);
+  if (!user.running && !found.container.empty()) user = std::move(found);
+}
+
+Task<Result<ImageRemoval>> MultiPlatformStore::remove(std::string id, std::string name,
+                                                      RemoveOptions options) {
+  MultiPlatformImage record = images_.catalog().multi_platform().at(id);
+  ImageUser user;
+  add_user(user, options.in_use, id);
+  for (const ImageVariant& variant : record.variants)
+    if (is_exclusive(variant.image_id, id)) add_user(user, options.in_use, variant.image_id);
+
+  Image names;
+  names.id = id;
+  names.tags = record.tags;
+  names.repo_digests = record.repo_digests;
+  CO_TRY(const ImageRemovalPlan plan, plan_image_removal(names, name, options.force, user));
+  for (const auto& reference : plan.untag) {
+    std::erase(record.tags, reference);
+    std::erase(record.repo_digests, reference);
+    images_.publish_event("untag", id, id);
+  }
+  if (!plan.deletes_image) {
+    CO_TRYV(images_.catalog().put(std::move(record)));
+    co_return ImageRemoval{.untagged = plan.untag};
+  }
+  record.variants.clear();
+  CO_TRY(ImageRemoval removal, co_await shrink(std::move(record), std::move(options)));
+  removal.untagged = plan.untag;
+  co_return removal;
+}
+
+Task<Result<ImageRemoval>> MultiPlatformStore::remove_platforms(std::string name,
+                                                                std::vector<ImagePlatform> platforms,
+                                                                RemoveOptions options) {
+  CO_TRY(const NamedImage named, images_.resolve(name));
+  if (!named.multi) {
+    for (const ImagePlatform& platform : platforms) CO_TRYV(check_platform(name, *named.image, platform));
+    co_return co_await images_.remove(name, options.force, options.parents, options.in_use);
+  }
+
+  MultiPlatformImage remaining = *named.multi;
+  ImageUser user;
+  for (const ImagePlatform& platform : platforms) {
+    // A compatible variant is not good enough, because linux/arm64 must never remove linux/arm/v7.
+    const auto is_requested = [&platform](const ImageVariant& variant) {
+      return normalize_platform(variant.platform).text() == platform.text();
+    };
+    const auto variant = std::ranges::find_if(named.multi->variants, is_requested);
+    if (variant == named.multi->variants.end()) co_return missing_platform_error(name, named, platform);
+    if (is_exclusive(variant->image_id, remaining.id)) add_user(user, options.in_use, variant->image_id);
+    std::erase_if(remaining.variants, is_requested);
+  }
+  if (remaining.variants.empty()) co_return co_await remove(remaining.id, remaining.id, std::move(options));
+  CO_TRYV(check_platform_removal(remaining.id, remaining.tags.size(), options.force, user));
+  co_return co_await shrink(std::move(remaining), std::move(options));
+}
+
+std::unexpected<Error> missing_platform_error(const std::string& name, const NamedImage& named,
+                                              const ImagePlatform& platform) {
+  if (!named.multi) return fail(check_platform(name, *named.image, platform).error());
+  return fail(Code::kNotFound, "image with reference " + name +
+                                   " was found but does not provide the specified platform (" +
+                                   platform.text() + ")");
+}
+
+}  // namespace panal

@@ -1,0 +1,120 @@
+#include "engine/images/peer_location.h"
+
+#include <algorithm>
+
+#include "base/json.h"
+#include "engine/images/multi_platform_store.h"
+#include "image/index_entries.h"
+
+namespace panal {
+
+using Location = ImagePeers::Location;
+
+struct FindImageResponse {
+  std::string manifest, config, index;
+  bool from_registry = false;
+  std::string pushed;
+  // For a lookup by tag: when a user gave the image that tag, in Unix seconds, or 0 if the node only holds a
+  // copy. Release 0.5.0 does not send it.
+  int64_t tagged = 0;
+  std::vector<std::string> platforms;  // Releases before 0.7.0 do not send it.
+};
+template <class A>
+void fields(A& a, FindImageResponse& f) {
+  a("Manifest", f.manifest);
+  a("Config", f.config);
+  a.opt("Index", f.index);
+  a.opt("FromRegistry", f.from_registry);
+  a.opt("Pushed", f.pushed);
+  a.opt("Tagged", f.tagged);
+  a.opt("Platforms", f.platforms);
+}
+template <class A>
+void fields(A& a, FindVariantRequest& r) {
+  a("Reference", r.reference);
+  a("Platform", r.platform);
+}
+
+std::string encode_request(const FindVariantRequest& request) { return encode_json(request); }
+
+Result<FindVariantRequest> decode_find_variant_request(const std::string& text) {
+  return decode_json<FindVariantRequest>(text);
+}
+
+// The architecture is empty if the config cannot be parsed or names none.
+static ImagePlatform config_platform(const std::string& config) {
+  const auto json = parse_json(config);
+  if (!json || !json->is_object()) return {};
+  const auto text = [&](const char* name) {
+    const Json* value = json->get_object().if_contains(name);
+    return value ? str(*value) : "";
+  };
+  return {text("os").empty() ? "linux" : text("os"), text("architecture"), text("variant")};
+}
+
+static bool runs_here(const ImagePlatform& platform) {
+  return platform.architecture.empty() || is_platform_compatible(platform, best_host_platform());
+}
+
+// Sets `is_compatible` and `platforms`. The index takes precedence over the config, which names the builder's
+// platform if the last stage was based on $BUILDPLATFORM.
+static void read_platforms(Location& location, const LayerStore& layers) {
+  const ImagePlatform own = config_platform(location.config);
+  location.is_compatible = runs_here(own);
+  const std::string digest = layers.sha256(location.manifest);
+  for (const IndexEntry& entry : list_images(location.index)) {
+    location.is_compatible |= entry.digest == digest && !entry.any_platform && runs_here(entry.platform);
+    location.platforms.push_back(entry.any_platform ? own : entry.platform);
+  }
+  if (location.platforms.empty()) location.platforms = {own};
+}
+
+Location locate(const NamedImage& named, const std::string& reference, const LayerStore& layers) {
+  const Image image = stored_content(named, layers);
+  Location location{image.manifest, image.config_json, image.index, image.pushed_manifest};
+  location.from_registry = !named.repo_digests().empty();
+  if (named.multi && !named.multi->pushed_index.empty() &&
+      reference.ends_with("@" + named.multi->pushed_digest))
+    location.index = named.multi->pushed_index;
+  read_platforms(location, layers);
+  if (named.is_from_peer()) return location;
+
+  // The time is at least a second after the epoch, which marks a copy.
+  location.tagged_at = std::max({named.tagged_at(), image.created_at, WallTime(1s)});
+  // The swarm has no other source for the platforms that were never loaded or have been removed.
+  if (named.multi && !location.from_registry) location.platforms = named.multi->platforms();
+  return location;
+}
+
+std::string encode_location(const Location& location) {
+  FindImageResponse response{location.manifest,
+                             location.config,
+                             location.index,
+                             location.from_registry,
+                             location.pushed,
+                             location.tagged_at.time_since_epoch() / 1s,
+                             {}};
+  for (const ImagePlatform& platform : location.platforms) response.platforms.push_back(platform.text());
+  return encode_json(response);
+}
+
+Result<Location> decode_location(const std::string& response, const LayerStore& layers) {
+  TRY(const auto decoded, decode_json<FindImageResponse>(response));
+  Location location{decoded.manifest,     decoded.config, decoded.index, decoded.pushed, "",
+                    decoded.from_registry};
+  constexpr int64_t kMaxSeconds = WallTime::max().time_since_epoch() / 1s;
+  location.tagged_at = WallTime(std::chrono::seconds(std::clamp<int64_t>(decoded.tagged, 0, kMaxSeconds)));
+  read_platforms(location, layers);
+
+  std::vector<ImagePlatform> reported;
+  for (const std::string& text : decoded.platforms)
+    if (auto platform = parse_platform(text)) reported.push_back(std::move(*platform));
+  if (!reported.empty()) location.platforms = std::move(reported);
+  return location;
+}
+
+bool lacks_own_variant(const Location& location) {
+  return !location.is_compatible && choose_platform(list_images(location.index), best_host_platform());
+}
+
+}  // namespace panal

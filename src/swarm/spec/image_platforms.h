@@ -1,0 +1,27 @@
+// Decides on which nodes a task's image runs. Architectures are compared in the form of normalize_platform(),
+// so "aarch64" equals "arm64", and "armhf" and "armv7l" equal "arm".
+#pragma once
+#include "image/index.h"
+#include "model/cluster.h"
+
+namespace panal {
+
+std::string canonical_architecture(const std::string& name);
+// The platform for which to build an image that the node runs.
+ImagePlatform node_platform(const NodeDescription& node);
+// Whether an image for one of `platforms`, such as "linux/arm/v7", runs on the node. An empty list passes.
+bool runs_on(const std::vector<std::string>& platforms, const NodeDescription& node);
+// Checks both the platforms that the client has listed and those that the daemon has found.
+bool supports_platform(const Placement& placement, const NodeDescription& node);
+
+// Returns the value of Placement::image_platforms. It is empty if any image may run anywhere.
+std::vector<std::string> platform_names(const std::vector<ImagePlatform>& platforms);
+// Moves a task to another digest of its image without a client. A client's list of platforms that described
+// the previous image follows, but one with which a user has excluded platforms stays.
+void change_image(TaskSpec& task, std::string image, std::vector<std::string> platforms);
+
+// Says which build adds the platforms of these nodes to the task's image. Returns "" if it lacks none of
+// them, or if its platforms are unknown.
+std::string build_advice(const TaskSpec& task, const std::vector<const NodeDescription*>& nodes);
+
+}  // namespace panal
