@@ -8,6 +8,7 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "daemon/cgroup_view.h"
+#include "image/index.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "sys/process/find_program.h"
 #include "sys/process/spawn.h"
@@ -80,6 +81,18 @@ void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options) {
   info.runtimes = options.runtime_programs;
 }
 
+std::string kernel_architecture() {
+  utsname kernel{};
+  ::uname(&kernel);
+  return normalize_platform({"linux", kernel.machine, ""}).architecture;
+}
+
+std::string cpu_variant(const SystemInfo& info) {
+  const ImagePlatform platform = best_host_platform();
+  if (platform.architecture != info.architecture) return "";  // a 32-bit daemon on a 64-bit kernel
+  return platform.architecture == "amd64" && platform.variant.empty() ? "v1" : platform.variant;
+}
+
 SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
   SystemInfo info;
   if (auto resources = parse_generic_resources(options.node_generic_resources))
@@ -88,11 +101,7 @@ SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
   ::uname(&kernel);
   info.node_name = options.node_name.empty() ? kernel.nodename : options.node_name;
   info.kernel_version = kernel.release;
-  const std::string machine = kernel.machine;
-  info.architecture = machine == "x86_64"          ? "amd64"
-                      : machine == "aarch64"       ? "arm64"
-                      : machine.starts_with("arm") ? "arm"
-                                                   : machine;
+  info.architecture = std::getenv("PANAL_PLATFORM") ? host_platform().architecture : kernel_architecture();
   struct sysinfo memory{};
   ::sysinfo(&memory);
   info.memory_bytes = static_cast<int64_t>(memory.totalram) * memory.mem_unit;

@@ -21,5 +21,9 @@ void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options);
 ResolvConf host_resolver();
 // Returns a function that queries the versions of crun, conmon and tini on first use and caches them.
 std::function<Task<std::vector<Component>>()> make_component_lookup(AsioLoop& loop);
+// Such as "amd64". Unlike SystemInfo::architecture, it ignores PANAL_PLATFORM.
+std::string kernel_architecture();
+// Returns the value of NodeDescription::variant.
+std::string cpu_variant(const SystemInfo& info);
 
 }  // namespace panal

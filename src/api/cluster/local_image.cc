@@ -1,10 +1,14 @@
 #include "api/cluster/local_image.h"
 
+#include <algorithm>
+
+#include "api/cluster/image_platforms.h"
 #include "image/config.h"
 #include "image/reference.h"
 #include "image/registry.h"
 #include "node/swarm_node.h"
 #include "swarm/orchestrator/service_update.h"
+#include "swarm/spec/image_platforms.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -28,14 +32,12 @@ static WallTime tag_time(ApiDeps& deps, const Found& found) {
   const std::string id = deps.layers.sha256(found.config);
   const auto image = image_from_config(found.config, id, deps.layers);
   const WallTime built = image ? parse_rfc3339(image->created).value_or(WallTime{}) : WallTime{};
-  const auto local = deps.images.find(id);
-  return local && found.address.empty() ? std::max(built, (*local)->tagged_at) : built;
+  return found.address.empty() ? std::max(built, found.tagged_at) : built;
 }
 
 // If the pinned image was built on another node, this node's tag may be left over from an earlier build.
 static bool is_outdated(ApiDeps& deps, const Found& tagged, const Found& pinned) {
-  const auto local = deps.images.find(deps.layers.sha256(pinned.config));
-  if (local && !(*local)->from_peer) return false;
+  if (pinned.address.empty() && pinned.tagged_at != WallTime{}) return false;
   return tag_time(deps, tagged) < tag_time(deps, pinned);
 }
 
@@ -47,7 +49,7 @@ static Task<bool> is_in_registry(ApiDeps& deps, ImageRef ref, std::string auth_h
 }
 
 // The tag is never looked up in a registry, where the same name may belong to a stranger.
-Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpec next) {
+static Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpec next) {
   const std::string requested = next.task.container.image;
   const auto ref = parse_tagged_reference(requested);
   if (!ref || ref->tag.empty() || ref->digest.empty()) co_return requested;
@@ -65,14 +67,42 @@ Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpe
   if (!tagged) co_return requested;
 
   if (pinned) {
-    if (pinned->config == tagged->config || is_outdated(deps, *tagged, *pinned)) co_return requested;
+    // A build for more platforms has a new index, although this node's variant may be the same.
+    const bool is_same = pinned->config == tagged->config && pinned->index == tagged->index;
+    if (is_same || is_outdated(deps, *tagged, *pinned)) co_return requested;
   } else {
     // Either the earlier build was pruned, or the image is in a registry and no node has pulled it yet.
     if (tagged->from_registry) co_return requested;
     if (co_await is_in_registry(deps, *ref, service.registry_auth)) co_return requested;
   }
   moved.digest = deps.layers.sha256(tagged->top_manifest());
+  peers.resolved_platforms().put(moved.digest, tagged->platforms);
   co_return moved.familiar();
+}
+
+Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec next,
+                                  std::string registry_auth) {
+  const TaskSpec& before = service.spec.task;
+  const std::vector<std::string>& known = before.placement.image_platforms;
+  TaskSpec task = next.task;
+  const bool is_same_reference = task.container.image == before.container.image;
+  if (is_same_reference) task.placement.image_platforms = known;
+  const bool is_pinned = task.container.image.contains('@');
+  const bool keeps_tasks = is_same_reference && !replaces_all_tasks(service, next);
+  if (keeps_tasks && (is_pinned || known.empty())) co_return task;
+
+  std::string image = co_await current_local_image(deps, service, next);
+  std::vector<std::string> platforms = co_await find_image_platforms(deps, image, std::move(registry_auth));
+  if (image != task.container.image) {
+    change_image(task, std::move(image), std::move(platforms));
+    co_return task;
+  }
+  // A digest keeps its platforms. An update that replaces no task must not lose a platform, which would stop
+  // some.
+  if (is_same_reference && is_pinned && platforms.empty()) co_return task;
+  if (!keeps_tasks || std::ranges::includes(platforms, known))
+    task.placement.image_platforms = std::move(platforms);
+  co_return task;
 }
 
 }  // namespace panal

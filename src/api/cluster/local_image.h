@@ -7,8 +7,9 @@
 
 namespace panal {
 
-// Returns the image reference for `next`. It differs from the requested one if the update keeps the
-// service's image, starts new tasks, and the tag has moved since it was pinned.
-Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpec next);
+// Returns the task spec of `next`, with the platforms of its image. The image differs from the requested one
+// if the update keeps the service's image, starts new tasks, and the tag has moved since it was pinned.
+Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec next,
+                                  std::string registry_auth);
 
 }  // namespace panal

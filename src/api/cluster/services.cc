@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/cluster/image_platforms.h"
 #include "api/cluster/job_status.h"
 #include "api/cluster/local_image.h"
 #include "api/cluster/routes.h"
@@ -116,6 +117,7 @@ static Result<ServiceSpec> parse_service_spec(const control::Context& context, c
   const Json* mode = request.is_object() ? find_field(request.get_object(), "Mode") : nullptr;
   if (mode && mode->is_object() && has_field(*mode, "Replicated") && has_field(*mode, "Global"))
     return fail(Code::kInvalid, "must specify only one service mode");
+  spec.task.placement.image_platforms.clear();  // Only the daemon sets them.
   control::normalize_service_spec(context, spec);
   spec.sent_sections = sections_in(request, spec);
   return spec;
@@ -176,6 +178,8 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
   if (daemon_resolves_digest(call.request()))
     warnings.push_back(co_await pin_image(deps, image, service.registry_auth));
   warnings.push_back(deps.swarm->images().warning_for(image));
+  service.spec.task.placement.image_platforms =
+      co_await find_image_platforms(deps, image, service.registry_auth);
 
   const auto build = [&](const control::Context& context) {
     return control::create_service(context, service);
@@ -223,10 +227,10 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
     CO_TRY(update.spec, parse_updated_spec(control_context(deps, *manager), json, before));
     warnings = spec_warnings(deps, manager->store(), *update.spec);
     std::string& image = update.spec->task.container.image;
-    image = co_await current_local_image(deps, before, *update.spec);
     const std::string& auth = update.registry_auth.empty() ? before.registry_auth : update.registry_auth;
     if (daemon_resolves_digest(call.request()) && image != before.spec.task.container.image)
       warnings.push_back(co_await pin_image(deps, image, auth));
+    update.spec->task = co_await with_current_image(deps, before, *update.spec, auth);
   }
 
   std::string written_image;

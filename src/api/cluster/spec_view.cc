@@ -108,6 +108,7 @@ std::vector<std::string> sections_in(const Json& request, const ServiceSpec& spe
 Json spec_view(ServiceSpec spec, Defaults defaults) {
   if (defaults == Defaults::kInsert) insert_defaults(spec);
   const auto sent = std::exchange(spec.sent_sections, std::nullopt);
+  spec.task.placement.image_platforms.clear();
   spec.task.devices = {};  // Clients see them as labels.
   Json out = to_json(spec);
   JsonObject& object = out.get_object();

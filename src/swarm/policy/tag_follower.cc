@@ -2,6 +2,7 @@
 
 #include "image/reference.h"
 #include "swarm/orchestrator/service_update.h"
+#include "swarm/spec/image_platforms.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -98,7 +99,7 @@ void TagFollower::update_services(Draft& draft) const {
       ServiceSpec next = service.spec;
       ImageRef ref = image->ref;
       ref.digest = digest;
-      next.task.container.image = ref.familiar();
+      change_image(next.task, ref.familiar(), found->second.image.platforms);
       change_spec(service, std::move(next), SpecChange::kUpdate, draft.now);
     }
     draft.put(std::move(service));

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "network/subnet.h"
+#include "swarm/spec/image_platforms.h"
 
 namespace panal {
 
@@ -35,20 +36,13 @@ Result<std::vector<Constraint>> parse_constraints(const std::vector<std::string>
   return out;
 }
 
-static std::string normalize_architecture(std::string name) {
-  name = lower(name);
-  if (name == "x86_64") return "amd64";
-  if (name == "aarch64") return "arm64";
-  return name;
-}
-
 std::string node_attribute(const std::string& attribute, const Node& node) {
   const std::string key = lower(attribute);
   if (key == "node.id") return node.meta.id;
   if (key == "node.hostname") return node.description.hostname;
   if (key == "node.role") return std::string(name_of(node.spec.role));
   if (key == "node.platform.os") return node.description.os;
-  if (key == "node.platform.arch") return normalize_architecture(node.description.architecture);
+  if (key == "node.platform.arch") return canonical_architecture(node.description.architecture);
   if (key == "node.ip") return node.address;
   const auto label = [&](const Labels& labels, size_t prefix_length) {
     auto it = labels.find(attribute.substr(prefix_length));
@@ -73,7 +67,7 @@ bool matches(const Constraint& constraint, const Node& node) {
   if (lower(constraint.key) == "node.ip")
     return matches_address(node.address, constraint.value) == constraint.equal;
   std::string value = node_attribute(constraint.key, node), expected = constraint.value;
-  if (lower(constraint.key) == "node.platform.arch") expected = normalize_architecture(expected);
+  if (lower(constraint.key) == "node.platform.arch") expected = canonical_architecture(expected);
   const bool is_match = glob_match(lower(expected), lower(value));
   return is_match == constraint.equal;
 }

@@ -35,7 +35,7 @@ void FilterReport::add(SchedulingFilter filter, const std::string& detail) {
   ++details_[detail];
 }
 
-std::string FilterReport::message() const {
+std::string FilterReport::message(const std::string& advice) const {
   if (details_.empty()) return "no suitable node";
   std::vector<std::pair<std::string, int>> details(details_.begin(), details_.end());
   std::ranges::stable_sort(details, std::greater(), &std::pair<std::string, int>::second);
@@ -57,7 +57,8 @@ std::string FilterReport::message() const {
                                   ? nodes + " " + docker_message
                                   : docker_message + " on " + nodes);
   }
-  return "no suitable node: " + join(explanations, ", ") + " (" + join(docker_messages, "; ") + ")";
+  return "no suitable node: " + join(explanations, ", ") + (advice.empty() ? "" : "; " + advice) + " (" +
+         join(docker_messages, "; ") + ")";
 }
 
 std::string explain_availability(const Node& node) {

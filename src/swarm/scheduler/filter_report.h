@@ -32,8 +32,8 @@ class FilterReport {
   // Records one rejected node. `detail` is a predicate in the plural, such as "lack label zone=a" or "are
   // drained".
   void add(SchedulingFilter filter, const std::string& detail);
-  // Lists the most frequent reasons first.
-  std::string message() const;
+  // Lists the most frequent reasons first. `advice` says what would help, and may be empty.
+  std::string message(const std::string& advice = "") const;
 
  private:
   std::array<int, kFilterCount> counts_{};

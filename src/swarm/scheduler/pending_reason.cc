@@ -12,6 +12,7 @@
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/image_platforms.h"
 
 namespace panal {
 
@@ -75,7 +76,7 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
   if (auto unavailable = availability_obstacle(node)) out.push_back(std::move(*unavailable));
   if (!supports_task(node, task)) out.push_back({ObstacleCode::kRelease, node.description.engine_version});
   if (!satisfies_placement(requirements.platforms, node))
-    out.push_back({ObstacleCode::kPlatform, node.description.os + "/" + node.description.architecture});
+    out.push_back({ObstacleCode::kPlatform, node_platform(node.description).text()});
   for (const Constraint& constraint : requirements.constraints)
     if (!matches(constraint, node)) out.push_back({ObstacleCode::kConstraint, format_constraint(constraint)});
   if (reserves_resources(task)) add_resource_obstacles(out, task, node);
@@ -166,6 +167,7 @@ PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
   Requirements requirements{
       task, parse_constraints(task.spec.placement.constraints).value_or(std::vector<Constraint>{}), {}};
   requirements.platforms.placement.platforms = task.spec.placement.platforms;
+  requirements.platforms.placement.image_platforms = task.spec.placement.image_platforms;
   std::vector<Candidate> candidates;
   size_t single_obstacle_count = 0;
   for (const auto& [id, node] : store_.nodes) {

@@ -9,6 +9,7 @@
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/image_platforms.h"
 #include "swarm/spec/restart_policy.h"
 
 namespace panal {
@@ -28,23 +29,8 @@ bool may_be_running(const ClusterTask& task, const Node& node, WallTime now) {
   return is_placed(task) && (node.state != NodeState::kDown || is_in_restart_grace(node, now));
 }
 
-static std::string_view canonical_architecture(std::string_view architecture) {
-  return architecture == "x86_64"                                      ? "amd64"
-         : architecture == "aarch64"                                   ? "arm64"
-         : architecture.starts_with("armv") || architecture == "armhf" ? "arm"
-                                                                       : architecture;
-}
-static bool supports_platform(const std::vector<Platform>& platforms, const Node& node) {
-  return platforms.empty() || std::ranges::any_of(platforms, [&](const Platform& platform) {
-           return (platform.os.empty() || platform.os == node.description.os) &&
-                  (platform.architecture.empty() ||
-                   canonical_architecture(platform.architecture) ==
-                       canonical_architecture(node.description.architecture));
-         });
-}
-
 bool satisfies_placement(const TaskSpec& spec, const Node& node) {
-  return supports_platform(spec.placement.platforms, node) && satisfies_constraints(spec, node) &&
+  return supports_platform(spec.placement, node.description) && satisfies_constraints(spec, node) &&
          offers_devices(node.description.device_offer, spec.devices);
 }
 
@@ -264,7 +250,7 @@ class Scheduler {
   std::optional<SchedulingFilter> failed_filter(const ClusterTask& task, const Node& node) {
     if (!is_schedulable(node)) return SchedulingFilter::kAvailability;
     if (!supports_task(node, task)) return SchedulingFilter::kRelease;
-    if (!supports_platform(task.spec.placement.platforms, node)) return SchedulingFilter::kPlatform;
+    if (!supports_platform(task.spec.placement, node.description)) return SchedulingFilter::kPlatform;
     if (!matches_all(requirements_->constraints, node)) return SchedulingFilter::kConstraints;
     if (!offers_devices(node.description.device_offer, task.spec.devices))
       return SchedulingFilter::kDeviceOffer;
@@ -374,8 +360,7 @@ class Scheduler {
       case SchedulingFilter::kRelease:
         return "run Panal " + node.description.engine_version + ", which is too old for this service";
       case SchedulingFilter::kPlatform:
-        return "are " + node.description.os + "/" + node.description.architecture +
-               ", which the image does not support";
+        return "are " + node_platform(node.description).text() + ", which the image does not support";
       case SchedulingFilter::kConstraints:
         return explain_constraints(requirements_->constraints.value_or(std::vector<Constraint>{}), node);
       case SchedulingFilter::kDeviceOffer:
@@ -399,15 +384,18 @@ class Scheduler {
   std::string explain_no_node(const ClusterTask& task) {
     if (is_known_unschedulable(task)) return requirements_->no_node_message;
     FilterReport failures;
+    std::vector<const NodeDescription*> without_variant;  // the nodes that a build would make eligible
     const auto check_node = [&](const Node& node) {
-      if (const auto reason = failed_filter(task, node))
-        failures.add(*reason, describe_failure(*reason, task, node));
+      const auto reason = failed_filter(task, node);
+      if (reason) failures.add(*reason, describe_failure(*reason, task, node));
+      if (reason == SchedulingFilter::kPlatform && matches_all(requirements_->constraints, node))
+        without_variant.push_back(&node.description);
     };
     if (task.node_id.empty())
       for (const auto& [id, node] : draft_.base.nodes) check_node(node);
     else if (const Node* node = draft_.node(task.node_id))
       check_node(*node);
-    const std::string reason = failures.message();
+    const std::string reason = failures.message(build_advice(task.spec, without_variant));
     if (task.node_id.empty()) requirements_->no_node_message = reason;
     return reason;
   }
