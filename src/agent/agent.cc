@@ -39,10 +39,7 @@ Agent::Agent(Deps deps)
               }) {}
 
 void Agent::start() {
-  if (auto saved = std::exchange(deps_.saved_assignments, std::nullopt)) {
-    saved->index = 0;  // Never acknowledge saved tables: their index may be from another leader.
-    tables_.submit(std::move(*saved));
-  }
+  if (auto saved = std::exchange(deps_.saved_assignments, std::nullopt)) apply_saved(std::move(*saved));
   worker_.start();
   scope_.spawn(run());
   scope_.spawn(tables_.run());
@@ -61,6 +58,11 @@ void Agent::shutdown(bool containers_keep_running) {
 Task<void> Agent::join() {
   co_await scope_.join();
   co_await worker_.join();
+}
+
+void Agent::apply_saved(Assignments saved) {
+  saved.index = 0;  // Never acknowledge saved tables: their index may be from another leader.
+  tables_.submit(std::move(saved));
 }
 
 void Agent::restart_session() {
@@ -125,7 +127,10 @@ Task<void> Agent::try_managers() {
 
     log::debug("session with a manager ended", {{"address", address}, {"error", result.error().message}});
     // Only the next attempt shows whether losing an established session is an error.
-    if (!was_connected && !was_restarted) last_error_ = result.error().message;
+    if (!was_connected && !was_restarted) {
+      last_error_ = result.error().message;
+      deps_.on_session_failed(result.error(), start_time);
+    }
     if (const auto leader = parse_leader_redirect(result.error())) {
       leader_hint_ = *leader;
       any_responded = true;

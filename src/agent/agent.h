@@ -33,6 +33,8 @@ class Agent {
     std::string data_address = {};
     // Overrides Executor::describe().
     std::function<NodeDescription()> describe = nullptr;
+    // Called with the error and the start time of each attempt that has not led to a session.
+    std::function<void(const Error&, MonoTime)> on_session_failed = [](const Error&, MonoTime) {};
   };
   explicit Agent(Deps deps);
 
@@ -40,6 +42,9 @@ class Agent {
   // If `containers_keep_running` is set, the agent reports to the leader that only the daemon is stopping.
   void shutdown(bool containers_keep_running = false);
   Task<void> join();
+
+  // Applies saved tables until a manager responds.
+  void apply_saved(Assignments saved);
 
   // Starts a new session in order to send a new node description.
   void restart_session();

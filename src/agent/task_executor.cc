@@ -6,10 +6,13 @@
 #include "agent/task_readiness.h"
 #include "base/host_port.h"
 #include "base/log.h"
+#include "network/tunnel_address.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
-static constexpr size_t kMaxReportedRoutes = 64;  // The node description is replicated.
+static constexpr uint32_t kUnallocatedIndex = 65535;  // Above the mesh index of any node.
+static constexpr size_t kMaxReportedRoutes = 64;      // The node description is replicated.
 static constexpr Duration kMinListenPoll = 2ms;
 static constexpr Duration kMaxListenPoll = 200ms;
 
@@ -49,7 +52,8 @@ NodeDescription TaskExecutor::describe() {
 
 void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t port) {
   tables_.node_id = std::move(node_id);
-  tables_.data_address = std::move(address);
+  outer_data_address_ = std::move(address);
+  if (!tables_.assignments.transport.uses_tunnel()) tables_.data_address = outer_data_address_;
   tables_.data_port = port;
   interrupted_ = false;
   cluster_networks_.set_interrupted(false);
@@ -80,6 +84,19 @@ Task<void> TaskExecutor::leave() {
 }
 
 Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
+  if (!assignments.transport.uses_tunnel())
+    co_return co_await apply_routed_tables(assignments, outer_data_address_);
+
+  Assignments routed = assignments;
+  use_tunnel_addresses(routed);
+  // A node that has been removed must not fall back to its outer address.
+  const Node* self = find_mesh_node(routed, tables_.node_id);
+  co_return co_await apply_routed_tables(routed, self ? self->address : tunnel_address(kUnallocatedIndex));
+}
+
+// The addresses in `assignments`, and `data_address`, are those of the transport that is in use.
+Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments, std::string data_address) {
+  tables_.data_address = std::move(data_address);
   std::vector<std::string> peers;
   for (const auto& node : assignments.mesh_nodes)
     if (node.meta.id != tables_.node_id && !node.address.empty())

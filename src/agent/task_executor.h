@@ -24,7 +24,7 @@ class TaskExecutor final : public Executor {
 
   NodeDescription describe() override;
   void set_node(std::string node_id, std::string address, uint16_t port) override;
-  void set_data_address(std::string address) override { tables_.data_address = std::move(address); }
+  void set_data_address(std::string address) override { outer_data_address_ = std::move(address); }
   void interrupt() override;
   Task<void> withdraw() override { return reachability_.withdraw(); }
   Task<void> leave() override;
@@ -52,12 +52,14 @@ class TaskExecutor final : public Executor {
 
  private:
   Task<void> create_egress_bridge();
+  Task<Result<>> apply_routed_tables(const Assignments& assignments, std::string data_address);
   Task<Result<std::string>> create_container(const ClusterTask& task);
   Task<Result<std::map<std::string, Endpoint>>> make_endpoints(const ClusterTask& task, HostConfig& host);
   Task<void> run_stop(LivePtr live, std::shared_ptr<std::optional<Result<>>> result);
 
   Deps deps_;
-  NodeTables tables_;
+  std::string outer_data_address_;
+  NodeTables tables_;  // Has tunnel addresses instead of outer ones while the swarm uses the tunnel.
   ClusterNetworks cluster_networks_;
   ReachabilityMonitor reachability_;
   ContainerAttachments attachments_;

@@ -8,6 +8,7 @@
 #include "io/request_head.h"
 #include "io/rpc/rpc_byte_stream.h"
 #include "node/swarm_node.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -39,7 +40,7 @@ Result<TaskLocation> location_on(const Store& store, const std::string& node_id,
                       std::move(id),
                       node->meta.id,
                       node->description.hostname,
-                      node->address,
+                      rpc_host(store.cluster.transport, *node),
                       node->description.engine_version,
                       node->state == NodeState::kReady};
 }
@@ -132,9 +133,9 @@ namespace {
 
 // Copies bytes in both directions between the client's connection and the RPC to the node, until both have
 // ended.
-class Tunnel {
+class ProxyPipe {
  public:
-  Tunnel(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
+  ProxyPipe(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
 
   // Calls `on_failure` if the node sends no response at all.
   Task<Result<>> run(std::string head) {
@@ -206,7 +207,7 @@ static Task<Result<>> forward_request(Api& api, Call& call, TaskLocation locatio
   auto opened =
       co_await api.deps().swarm->transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
   if (!opened) co_return fail(node_error(location, opened.error()));
-  Tunnel tunnel(*call.http.take_connection(), **opened);
+  ProxyPipe tunnel(*call.http.take_connection(), **opened);
   tunnel.on_failure = [&](const Error& cause) -> Task<void> {
     const Error error = node_error(location, cause);
     co_await call.http.reply(http_status(error.code), error_json(error.message));

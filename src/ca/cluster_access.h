@@ -11,6 +11,8 @@ class ClusterAccess {
   virtual ~ClusterAccess() = default;
   // Returns the addresses to try, the likely leader first.
   virtual std::vector<std::string> manager_addresses() const = 0;
+  // Returns the addresses for a node whose certificate has expired. It may be unable to enter the tunnel.
+  virtual std::vector<std::string> recovery_addresses() const = 0;
   // Returns null unless this node runs a manager. The pointer is valid until the next suspension.
   virtual const Store* local_store() const = 0;
   virtual bool is_raft_member() const = 0;

@@ -153,7 +153,7 @@ Task<Result<CertificateRenewer::Issued>> CertificateRenewer::renew_expired() {
   Error last_error{Code::kUnavailable, "no manager responded"};
   for (const auto& root : split_certificates(current.ca_bundle)) {
     CO_TRY(const std::string pin, deps_.crypto.fingerprint(root));
-    for (const auto& address : deps_.cluster.manager_addresses()) {
+    for (const auto& address : deps_.cluster.recovery_addresses()) {
       const auto body =
           co_await deps_.transport.call_pinned(address, kJoinMethod, request, pin, kRenewalTimeout);
       const auto response = body ? decode_json<JoinResponse>(*body) : fail(body.error());

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "build/buildkit/server.h"
+#include "daemon/battery.h"
 #include "daemon/cgroup_view.h"
 #include "daemon/config/setting_table.h"
 #include "daemon/daemon.h"
@@ -248,6 +249,7 @@ NodeDescription describe_node(const SystemInfo& info) {
   out.engine_version = kVersion;
   out.nano_cpus = info.cpus * 1'000'000'000LL;
   out.memory_bytes = info.memory_bytes;
+  out.has_battery = has_battery();
   out.generic_resources = info.generic_resources;
   for (const auto& label : info.labels)
     out.engine_labels[label.substr(0, label.find('='))] = label.substr(label.find('=') + 1);
@@ -360,7 +362,8 @@ Result<> run(DaemonOptions options) {
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,
        [&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
-       options.data_root + "/swarm", open_vault(options.data_root + "/swarm")});
+       options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel()});
+  from_name(options.swarm_transport, swarm.default_transport);  // The name has been validated.
   Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, info, http,
            registry, image_pull, image_push, build_services.builder, build_services.buildkit, &swarm,
            make_component_lookup(loop), make_http_handler(loop)});

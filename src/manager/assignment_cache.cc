@@ -167,6 +167,8 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
   Rows rows;
   Source next;
   if (kind == Kind::kCluster) rows[{kGlobalScope, "authorities"}] = encode_json(ca_bundle(store.cluster));
+  if (kind == Kind::kCluster && store.cluster.transport != TransportSettings{})
+    rows[{kGlobalScope, "transport"}] = encode_json(store.cluster.transport);
   if (const auto* n = kind == Kind::kNode ? store.node(id) : nullptr) add_rows(*n, rows);
   if (const auto* s = kind == Kind::kService ? store.service(id) : nullptr) add_rows(store, *s, rows);
   if (const auto* n = kind == Kind::kNetwork ? store.network(id) : nullptr) add_rows(*n, rows);

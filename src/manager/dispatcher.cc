@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "manager/leader_errors.h"
+#include "network/tunnel_address.h"
 #include "wire.pb.h"
 
 namespace panal {
@@ -74,7 +75,16 @@ void Dispatcher::on_node_left(const std::string& node_id) {
 
 // ---- Sessions
 
+// A node that is ready must be reachable, so its session must use the tunnel if its tasks do. The manager's
+// own agent is exempt, so that a user can switch back to plain when the tunnel is broken.
+static bool is_outside_tunnel(const RaftNode& raft, const Peer& peer) {
+  if (!raft.store().cluster.transport.uses_tunnel() || is_tunnel_address(peer.address)) return false;
+  const Node* node = raft.store().node(peer.node_id);
+  return !node || node->raft_id != raft.id();
+}
+
 Task<Result<>> Dispatcher::on_session(Peer peer, RpcStream& stream) {
+  if (is_outside_tunnel(deps_.raft, peer)) co_return tunnel_required();
   if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
   if (!store().node(peer.node_id))
     co_return fail(Code::kForbidden, "node " + peer.node_id + " is not part of this swarm");

@@ -1,10 +1,9 @@
 #include "manager/image_prefetcher.h"
 
-#include "base/host_port.h"
 #include "base/log.h"
 #include "manager/prefetch_messages.h"
-#include "model/swarm_ports.h"
 #include "swarm/plan/draft.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -22,8 +21,8 @@ bool ImagePrefetcher::poll(const ClusterTask& task) {
     prefetch = {task.next_node, image, loop_.now()};
     std::erase_if(prefetches_, [this](const auto& entry) { return !store_.task(entry.first); });
     const PrefetchRequest request{image, service->registry_auth};
-    scope_.spawn(
-        run(task.meta.id, prefetch.started, HostPort{node->address, kPeerPort}.text(), encode_json(request)));
+    scope_.spawn(run(task.meta.id, prefetch.started, peer_address(store_.cluster.transport, *node),
+                     encode_json(request)));
   }
   return prefetch.finished || loop_.now() - prefetch.started >= kPrefetchTimeout;
 }

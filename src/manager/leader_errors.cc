@@ -6,6 +6,8 @@ namespace panal {
 
 static constexpr std::string_view kNotLeaderText = "not the leader";
 static constexpr std::string_view kRedirectPrefix = "not the leader: ";
+static constexpr std::string_view kTunnelRequiredText =
+    "this swarm uses the WireGuard transport: upgrade this node if it runs a release before 0.7.0";
 
 std::unexpected<Error> not_leader() {
   return fail(Code::kUnavailable, kNotLeader, std::string(kNotLeaderText));
@@ -27,5 +29,11 @@ std::optional<std::string> parse_leader_redirect(const Error& error) {
   if (!error.message.starts_with(kRedirectPrefix)) return std::nullopt;
   return error.message.substr(kRedirectPrefix.size());
 }
+
+std::unexpected<Error> tunnel_required() {
+  return fail(Code::kUnavailable, std::string(kTunnelRequiredText));
+}
+
+bool is_tunnel_required_error(const Error& error) { return error.message == kTunnelRequiredText; }
 
 }  // namespace panal

@@ -22,4 +22,9 @@ Error decode_leader_error(Error error);
 // Returns the address in a redirect, which may be empty, or nullopt for any other error.
 std::optional<std::string> parse_leader_redirect(const Error& error);
 
+// A manager refuses a session outside the tunnel with this error, from which a node that has missed the
+// switch to WireGuard learns of it.
+std::unexpected<Error> tunnel_required();
+bool is_tunnel_required_error(const Error& error);
+
 }  // namespace panal

@@ -54,6 +54,7 @@ void LeaderLoop::begin_term() {
 void LeaderLoop::end_term() {
   planner_.reset();
   prefetcher_.clear();
+  transport_controller_ = {};
   deps_.policies = {};
   deps_.nodes.end_term();
   deps_.dispatcher.end_term();
@@ -118,6 +119,7 @@ Command LeaderLoop::next_command(WallTime now) {
   deps_.statuses.drain_into(observations, store(), now);
   deps_.nodes.add_changes(observations, deps_.loop.now(), now,
                           [this](raft::Id id) { return raft_status(id); });
+  if (observations.empty()) transport_controller_.add_changes(observations, store(), deps_.loop.now());
   if (!observations.empty()) return observations;
 
   deps_.drains.update(store(), deps_.loop.now());

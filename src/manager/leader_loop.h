@@ -2,8 +2,9 @@
 // from the first of these sources that has one:
 //
 // 1. Observations: the task statuses and node states that the dispatcher has collected.
-// 2. The planner, which reconciles services, allocates addresses and schedules tasks.
-// 3. The policies that service labels enable, such as autoscaling.
+// 2. The transport: the next phase of a switch, or another relay.
+// 3. The planner, which reconciles services, allocates addresses and schedules tasks.
+// 4. The policies that service labels enable, such as autoscaling.
 //
 // The pure code in swarm/ makes every decision. A command holds only at the index that it was planned from,
 // so a concurrent write makes the loop plan again. An idle swarm writes nothing.
@@ -14,6 +15,7 @@
 #include "manager/image_prefetcher.h"
 #include "manager/proposer.h"
 #include "manager/raft_membership.h"
+#include "manager/transport_controller.h"
 #include "swarm/planner.h"
 #include "swarm/policy/policy_runner.h"
 
@@ -66,6 +68,7 @@ class LeaderLoop {
 
   Deps deps_;
   ImagePrefetcher prefetcher_;
+  TransportController transport_controller_;
   std::unique_ptr<Planner> planner_;  // Null unless the loop is running.
   MonoTime term_start_;
   MonoTime last_node_check_;

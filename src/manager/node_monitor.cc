@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "swarm/assignments.h"
 #include "swarm/orchestrator/service_update.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -164,7 +165,7 @@ void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_no
 
   if (node.state != NodeState::kDown && grace_is_over && now - since >= heartbeat_timeout()) {
     node.state = NodeState::kDown;
-    node.message = "heartbeat failure";
+    node.message = heartbeat_failure_message(store_);
   }
   if (node.state != NodeState::kDown && departed_.contains(id)) {
     node.state = NodeState::kDown;

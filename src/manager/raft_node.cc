@@ -79,7 +79,7 @@ Task<void> RaftNode::join() {
 void RaftNode::send(raft::Message message) {
   if (std::string address = preferred_address(message.to); !address.empty())
     message.address = std::move(address);
-  message.sender_address = deps_.address;
+  message.sender_address = preferred_address(deps_.id);
   const raft::Index match_index = replica_.match_index(message.to).value_or(0);
   peers_.send(std::move(message), match_index);
 }

@@ -29,6 +29,15 @@ static Node as_worker(Node node) {
   return node;
 }
 
+// The restored leader gives the lowest free indices to the nodes that have none, so this skips those.
+static uint32_t unused_mesh_index(const Store& store) {
+  std::multiset<uint32_t> used;
+  for (const auto& [id, node] : store.nodes) used.insert(node.mesh_index);
+  size_t reserved = used.count(0);
+  for (uint32_t index = 1;; ++index)
+    if (!used.contains(index) && reserved-- == 0) return index;
+}
+
 Task<Result<>> SwarmBootstrap::create(InitOptions options) {
   CO_TRYV(co_await begin_membership(options, ""));
   const Membership& membership = deps_.identity.membership();
@@ -45,16 +54,22 @@ Task<Result<>> SwarmBootstrap::create(InitOptions options) {
   CO_TRYV(deps_.identity.use_credentials({certificate, csr.key, root.certificate}));
   CO_TRYV(deps_.identity.save());
 
+  if (options.transport == TransportKind::kWireGuard)
+    options.spec.transport = {
+        .phase = TransportPhase::kWireGuard, .generation = 1, .relay = membership.node_id};
+  CO_TRY(Node self,
+         co_await prepare_own_node(options.availability, options.spec.transport, /*free_index=*/1));
+
   CO_TRYV(deps_.host.start(RaftStartMode::kBootstrap));
   CO_TRYV(deps_.listener.listen());
   if (!co_await wait_for_leadership())
     co_return fail(Code::kTimeout, "the new swarm failed to start: check the daemon log");
-  CO_TRY(Command command, co_await make_initial_objects(std::move(options)));
+  CO_TRY(Command command, co_await make_initial_objects(std::move(options), std::move(self)));
   co_return co_await deps_.host.manager()->propose(std::move(command));
 }
 
 // Returns the command that creates the cluster settings, this node and the ingress network.
-Task<Result<Command>> SwarmBootstrap::make_initial_objects(InitOptions options) {
+Task<Result<Command>> SwarmBootstrap::make_initial_objects(InitOptions options, Node self) {
   Command command;
   command.time = deps_.loop.wall_now();
 
@@ -66,7 +81,6 @@ Task<Result<Command>> SwarmBootstrap::make_initial_objects(InitOptions options) 
   if (!options.default_pool.empty()) settings.default_pool = options.default_pool;
   settings.subnet_size = options.subnet_size;
 
-  const Node self = make_own_node(options.availability);
   CO_TRY(const ClusterNetwork ingress,
          make_ingress(settings, self, deps_.entropy.swarm_id(), deps_.loop.wall_now()));
   command.put(Kind::kCluster, settings);
@@ -99,6 +113,9 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
   CO_TRYV(deps_.identity.use_credentials({certificate, csr.key, ca_bundle(backup.cluster)}));
   CO_TRYV(deps_.identity.save());
 
+  CO_TRY(Node self, co_await prepare_own_node(options.availability, backup.cluster.transport,
+                                              unused_mesh_index(backup)));
+
   CO_TRYV(deps_.host.write_snapshot(backup.index, std::move(snapshot)));
   CO_TRYV(deps_.host.start(RaftStartMode::kForceNew));
   CO_TRYV(deps_.listener.listen());
@@ -115,7 +132,7 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
     former_manager.message = "restored from a backup";
     command.put(Kind::kNode, std::move(former_manager));
   }
-  command.put(Kind::kNode, make_own_node(options.availability));
+  command.put(Kind::kNode, std::move(self));
   co_return co_await manager->propose(std::move(command));
 }
 
@@ -142,7 +159,10 @@ Task<bool> SwarmBootstrap::wait_for_leadership() {
   co_return manager->is_leader();
 }
 
-Node SwarmBootstrap::make_own_node(Availability availability) const {
+// Returns this node's object. If the swarm has a tunnel, this opens it, for which the node needs its index
+// before the leader could allocate one.
+Task<Result<Node>> SwarmBootstrap::prepare_own_node(Availability availability, TransportSettings transport,
+                                                    uint32_t free_index) {
   const Membership& membership = deps_.identity.membership();
   Node node;
   node.meta.id = membership.node_id;
@@ -152,7 +172,11 @@ Node SwarmBootstrap::make_own_node(Availability availability) const {
   node.address = membership.address;
   node.raft_id = membership.raft_id;
   node.manager_address = membership.manager_address();
-  return node;
+  if (!transport.has_tunnel()) co_return node;
+
+  node.mesh_index = free_index;
+  CO_TRY(node.transport, co_await deps_.transport.create(std::move(transport), free_index));
+  co_return node;
 }
 
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include "ca/server.h"
 #include "node/options.h"
 #include "node/peer_listener.h"
+#include "node/transport/transport_manager.h"
 
 namespace panal {
 
@@ -20,6 +21,7 @@ class SwarmBootstrap {
     PeerListener& listener;
     HostNetwork& network;
     std::function<NodeDescription()> describe_node;
+    TransportManager& transport;
   };
   explicit SwarmBootstrap(Deps deps) : deps_(std::move(deps)) {}
 
@@ -33,8 +35,9 @@ class SwarmBootstrap {
  private:
   Task<Result<>> begin_membership(const InitOptions& options, std::string cluster_id);
   Task<bool> wait_for_leadership();
-  Node make_own_node(Availability availability) const;
-  Task<Result<Command>> make_initial_objects(InitOptions options);
+  Task<Result<Node>> prepare_own_node(Availability availability, TransportSettings transport,
+                                      uint32_t free_index);
+  Task<Result<Command>> make_initial_objects(InitOptions options, Node self);
 
   Deps deps_;
 };

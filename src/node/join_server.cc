@@ -53,8 +53,9 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   const Store& store = manager->store();
   CO_TRY(const NodeRole role, CaServer::authenticate_secret(store.cluster, request.secret));
   // Releases up to 0.4.0 do not send their version.
-  if (role == NodeRole::kManager)
-    CO_TRYV(check_manager_release(store, "this node", request.version.empty() ? "0.4.0" : request.version));
+  const std::string version = request.version.empty() ? "0.4.0" : request.version;
+  CO_TRYV(check_node_release(store, "this node", version));
+  if (role == NodeRole::kManager) CO_TRYV(check_manager_release(store, "this node", version));
 
   Node node;
   node.meta.id = deps_.entropy.swarm_id();
@@ -71,6 +72,7 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
 
   JoinResponse response = make_join_response(store, node.meta.id, role, certificate);
   response.address = peer.address;
+  response.has_tunnel = store.cluster.transport.has_tunnel();
   response.data_port = deps_.identity.membership().data_port;
   co_return encode_json(response);
 }

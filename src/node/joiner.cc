@@ -17,6 +17,7 @@ struct Joiner::Attempt {
   JoinToken token;
   NetworkFacts network;
   std::string key;        // The private key of the last CSR.
+  std::string remote;     // The last manager that was called.
   bool detached = false;  // The user's request has timed out.
   std::optional<Result<>> result;
   Event finished;
@@ -101,6 +102,7 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
 
   Result<std::string> body = fail(Code::kUnavailable, "no manager address was given");
   for (const auto& remote : attempt->options.remotes) {
+    attempt->remote = remote;
     body = co_await deps_.transport.call_pinned(remote, kJoinMethod, request, attempt->token.fingerprint,
                                                 kJoinCallTimeout);
     if (body || attempt_ != attempt) break;
@@ -140,8 +142,9 @@ Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
   if (!chosen)
     co_return fail(chosen.error().code, chosen.error().message + " - specify one with --advertise-addr");
 
-  const NodeCredentials credentials{response.certificate, attempt->key, response.ca};
-  co_return co_await deps_.on_admitted(membership, credentials);
+  Admission admission{std::move(membership), {response.certificate, attempt->key, response.ca}};
+  if (response.has_tunnel) admission.tunnel_remote = attempt->remote;
+  co_return co_await deps_.on_admitted(std::move(admission));
 }
 
 }  // namespace panal

@@ -11,6 +11,14 @@ namespace panal {
 
 struct JoinResponse;
 
+// What a node has once a manager has admitted it.
+struct Admission {
+  Membership membership;  // It has no Raft ID yet.
+  NodeCredentials credentials;
+  // The address of that manager, if the node must now enter the swarm's tunnel through it.
+  std::optional<std::string> tunnel_remote;
+};
+
 class Joiner {
  public:
   struct Deps {
@@ -19,8 +27,8 @@ class Joiner {
     Transport& transport;
     Scope& background;
     HostNetwork& network;
-    // Makes the node a member once it has been admitted. The membership has no Raft ID yet.
-    std::function<Task<Result<>>(Membership, NodeCredentials)> on_admitted;
+    // Makes the node a member once it has been admitted.
+    std::function<Task<Result<>>(Admission)> on_admitted;
   };
   explicit Joiner(Deps deps) : deps_(std::move(deps)) {}
 

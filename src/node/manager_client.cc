@@ -21,6 +21,14 @@ std::vector<std::string> ManagerClient::manager_addresses() const {
   };
 
   const ManagerPtr& manager = host_.manager();
+  if (directory_.settings().uses_tunnel()) {
+    // A call to the node's own outer address does not use the network.
+    if (manager)
+      add(manager->is_leader() ? identity_.membership().manager_address() : manager->leader_address());
+    std::ranges::for_each(directory_.manager_addresses(), add);
+    return addresses;
+  }
+
   if (manager) {
     add(manager->leader_address());
     add(identity_.membership().manager_address());
@@ -28,6 +36,13 @@ std::vector<std::string> ManagerClient::manager_addresses() const {
   for (const auto& [id, address] : identity_.membership().managers) add(address);
   if (manager) std::ranges::for_each(manager->other_addresses(), add);
   std::ranges::for_each(fallbacks_, add);
+  return addresses;
+}
+
+std::vector<std::string> ManagerClient::recovery_addresses() const {
+  if (!directory_.settings().uses_tunnel()) return manager_addresses();
+  std::vector<std::string> addresses = outer_addresses_();
+  std::ranges::copy(manager_addresses(), std::back_inserter(addresses));
   return addresses;
 }
 

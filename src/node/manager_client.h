@@ -1,5 +1,6 @@
 // Sends this node's requests to the swarm's managers. It knows their addresses from the membership and from
-// the local manager, if there is one, and follows redirects to the leader.
+// the local manager, if there is one, and follows redirects to the leader. With WireGuard, it uses their
+// tunnel addresses.
 #pragma once
 #include "ca/cluster_access.h"
 #include "node/manager_host.h"
@@ -8,8 +9,15 @@ namespace panal {
 
 class ManagerClient final : public ClusterAccess {
  public:
-  ManagerClient(Loop& loop, Transport& transport, const NodeIdentity& identity, const ManagerHost& host)
-      : loop_(loop), transport_(transport), identity_(identity), host_(host) {}
+  // `outer_addresses` returns where the managers may respond outside the tunnel.
+  ManagerClient(Loop& loop, Transport& transport, const NodeIdentity& identity, const ManagerHost& host,
+                const PeerDirectory& directory, std::function<std::vector<std::string>()> outer_addresses)
+      : loop_(loop),
+        transport_(transport),
+        identity_(identity),
+        host_(host),
+        directory_(directory),
+        outer_addresses_(std::move(outer_addresses)) {}
 
   // What to do when a manager has handled the request and rejected it.
   enum class OnRejection { kRetry, kFail };
@@ -28,6 +36,7 @@ class ManagerClient final : public ClusterAccess {
 
   // ClusterAccess
   std::vector<std::string> manager_addresses() const override;
+  std::vector<std::string> recovery_addresses() const override;
   const Store* local_store() const override { return host_.manager() ? &host_.manager()->store() : nullptr; }
   bool is_raft_member() const override;
   bool is_leader() const override { return host_.manager() && host_.manager()->is_leader(); }
@@ -38,6 +47,8 @@ class ManagerClient final : public ClusterAccess {
   Transport& transport_;
   const NodeIdentity& identity_;
   const ManagerHost& host_;
+  const PeerDirectory& directory_;
+  const std::function<std::vector<std::string>()> outer_addresses_;
   std::vector<std::string> fallbacks_;
   bool aborting_ = false;
 };

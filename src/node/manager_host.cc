@@ -2,6 +2,7 @@
 
 #include "base/host_port.h"
 #include "base/log.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -46,7 +47,8 @@ Result<> ManagerHost::start(RaftStartMode mode) {
                       .id = settings.id,
                       .address = settings.address,
                       .retention = deps_.retention,
-                      .address_of = [this](const Peer& peer) { return address_of(peer); }};
+                      .address_of = [this](const Peer& peer) { return address_of(peer); },
+                      .tunnel_address_of = [this](raft::Id id) { return tunnel_address_of(id); }};
 
   // Set manager_ first, because the start already applies commands and runs the callbacks.
   manager_ = std::make_shared<Manager>(Manager::Deps{.entropy = deps_.entropy,
@@ -66,6 +68,18 @@ std::string ManagerHost::address_of(const Peer& peer) const {
   for (const auto& [id, address] : deps_.identity.membership().managers)
     if (id == peer.node_id) return address;
   return HostPort{peer.address, kManagementPort}.text();
+}
+
+// The store is the first to know a new member, but it is empty or outdated until there is a leader.
+std::string ManagerHost::tunnel_address_of(raft::Id id) const {
+  const PeerDirectory& directory = deps_.directory;
+  if (!directory.settings().uses_tunnel()) return "";
+  uint32_t index =
+      id == deps_.identity.membership().raft_id ? directory.own_index() : directory.index_of_raft_member(id);
+  if (index == 0 && manager_)
+    for (const std::string& node_id : manager_->store().indexes.nodes_by_raft_id(std::to_string(id)))
+      index = manager_->store().node(node_id)->mesh_index;
+  return index == 0 ? "" : manager_tunnel_address(index);
 }
 
 void ManagerHost::restart_with_retry() {

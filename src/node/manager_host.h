@@ -3,6 +3,7 @@
 #pragma once
 #include "ca/identity.h"
 #include "manager/manager.h"
+#include "node/transport/peer_directory.h"
 
 namespace panal {
 
@@ -16,6 +17,7 @@ class ManagerHost {
     Entropy& entropy;
     Transport& transport;
     NodeIdentity& identity;
+    const PeerDirectory& directory;
     Scope& background;
     std::function<std::shared_ptr<raft::Disk>()> open_disk;
     std::function<std::unique_ptr<raft::Core>(const raft::Settings&)> make_core;
@@ -50,6 +52,7 @@ class ManagerHost {
 
  private:
   std::string address_of(const Peer& peer) const;
+  std::string tunnel_address_of(raft::Id id) const;
   Task<void> retry_start();
 
   Deps deps_;

@@ -15,6 +15,7 @@ struct InitOptions {
   std::vector<std::string> default_pool;
   int subnet_size = 24;
   bool force_new_cluster = false;
+  TransportKind transport = TransportKind::kPlain;
   ClusterSettings spec;
   CaConfig ca_config;
   Availability availability = Availability::kActive;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/host_port.h"
+#include "network/tunnel_address.h"
 
 namespace panal {
 
@@ -31,6 +32,12 @@ static bool has_known_leader(const Manager& manager, raft::Id leader) {
 // applies the promotion, and its vote may be needed to commit it.
 static bool is_raft_peer(Manager& manager, const Peer& peer) {
   return std::ranges::any_of(manager.replica().newest_configuration(), [&](const raft::Server& server) {
+    // The configuration has outer addresses, so a caller in the tunnel may be any member that the store
+    // lacks.
+    if (is_tunnel_address(peer.address)) {
+      const auto& nodes = manager.store().indexes.nodes_by_raft_id(std::to_string(server.id));
+      return nodes.empty() || nodes.contains(peer.node_id);
+    }
     const std::string* reported = manager.reported_address(server.id);
     const auto endpoint = parse_host_port(reported ? *reported : server.address, 0);
     return endpoint && endpoint->host == peer.address;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -41,24 +42,30 @@ static std::unexpected<Error> manager_leave_needs_force(const Manager& manager) 
 
 SwarmNode::SwarmNode(Deps deps)
     : deps_(std::move(deps)),
-      identity_(
-          {.crypto = deps_.crypto,
-           .transport = deps_.transport,
-           .files = *deps_.files,
-           .vault = *deps_.vault,
-           .dir = deps_.dir,
-           .on_certificate_changed = [this](const Crypto::Subject& subject) { renewer_.schedule(subject); },
-           .on_membership_changed =
-               [this] {
-                 locator_.reconcile_socket();
-                 announcer_.reconcile();
-                 on_membership_changed();
-               }}),
+      identity_({.crypto = deps_.crypto,
+                 .transport = deps_.transport,
+                 .files = *deps_.files,
+                 .vault = *deps_.vault,
+                 .dir = deps_.dir,
+                 .on_certificate_changed =
+                     [this](const Crypto::Subject& subject) {
+                       renewer_.schedule(subject);
+                       transport_.on_certificate_changed(subject);
+                     },
+                 .on_membership_changed =
+                     [this] {
+                       locator_.reconcile_socket();
+                       announcer_.reconcile();
+                       lan_search_.reconcile();
+                       transport_.on_identity_saved();
+                       on_membership_changed();
+                     }}),
       ca_(deps_.loop, deps_.entropy, deps_.crypto, deps_.http, identity_.credentials()),
       host_({.loop = deps_.loop,
              .entropy = deps_.entropy,
              .transport = deps_.transport,
              .identity = identity_,
+             .directory = directory_,
              .background = background_,
              .open_disk = [this] { return deps_.open_disk(deps_.dir + "/raft", *deps_.vault); },
              .make_core = deps_.make_core,
@@ -74,7 +81,26 @@ SwarmNode::SwarmNode(Deps deps)
                    autolock_.reconcile();
                    if (on_applied) on_applied(store);
                  }}),
-      client_(deps_.loop, deps_.transport, identity_, host_),
+      client_(deps_.loop, deps_.transport, identity_, host_, directory_,
+              [this] { return transport_.outer_manager_addresses(); }),
+      transport_({.loop = deps_.loop,
+                  .entropy = deps_.entropy,
+                  .transport = deps_.transport,
+                  .network = deps_.network,
+                  .tunnel = deps_.tunnel,
+                  .files = deps_.files,
+                  .vault = *deps_.vault,
+                  .dir = deps_.dir,
+                  .identity = identity_,
+                  .directory = directory_,
+                  .require_manager = [this] { return host_.require_manager(); },
+                  .manager_addresses = [this] { return client_.manager_addresses(); },
+                  .has_session = [this] { return is_connected(); },
+                  .on_changed = [this] { on_transport_changed(); },
+                  .on_resynced =
+                      [this] {
+                        if (agent_) agent_->retry_now();
+                      }}),
       listener_(deps_.loop, deps_.transport, identity_, host_),
       renewer_({deps_.loop, deps_.entropy, deps_.crypto, deps_.transport, identity_, ca_, client_,
                 background_, [this] { roles_.reconcile(); }}),
@@ -86,7 +112,7 @@ SwarmNode::SwarmNode(Deps deps)
               background_, deps_.dir + "/raft"}),
       autolock_({deps_.loop, *deps_.vault, identity_, renewer_, host_, background_}),
       bootstrap_({deps_.loop, deps_.entropy, deps_.crypto, identity_, ca_, host_, listener_, deps_.network,
-                  [this] { return describe(); }}),
+                  [this] { return describe(); }, transport_}),
       joiner_({deps_.loop, deps_.crypto, deps_.transport, background_, deps_.network,
                std::bind_front(&SwarmNode::complete_join, this)}),
       join_server_({deps_.loop, deps_.entropy, identity_, host_, ca_}),
@@ -101,7 +127,7 @@ SwarmNode::SwarmNode(Deps deps)
                   .listener = listener_,
                   .background = background_,
                   .on_changed = [this] { on_addresses_changed(); },
-                  .on_host_changed = [] {}}),
+                  .on_host_changed = [this] { transport_.on_host_addresses(addresses_.host_addresses()); }}),
       locator_({.loop = deps_.loop,
                 .entropy = deps_.entropy,
                 .crypto = deps_.crypto,
@@ -118,7 +144,9 @@ SwarmNode::SwarmNode(Deps deps)
                       if (agent_) agent_->retry_now();
                     }}),
       announcer_({deps_.loop, deps_.transport, identity_, host_, locator_, background_,
-                  [this] { return saved_tables_.load().value_or(Assignments{}).mesh_nodes; }}) {
+                  [this] { return saved_tables_.load().value_or(Assignments{}).mesh_nodes; }}),
+      lan_search_(
+          {deps_.loop, deps_.entropy, deps_.crypto, deps_.network, identity_, transport_, background_}) {
   // No request arrives until the node has joined a swarm and listens.
   join_server_.serve(deps_.transport);
   if (deps_.images) {
@@ -205,6 +233,7 @@ void SwarmNode::shutdown() {
   autolock_.stop();
   listener_.stop();
   stop_following_addresses();
+  transport_.shutdown();
   if (agent_) agent_->shutdown(/*containers_keep_running=*/true);
 }
 
@@ -215,6 +244,7 @@ Task<void> SwarmNode::wait_stopped() {
     co_await agent_->join();
   }
   co_await host_.stop();
+  co_await transport_.stop();
 }
 
 // ---- Entering a swarm
@@ -273,19 +303,20 @@ Task<Result<>> SwarmNode::join(JoinOptions options) {
   co_return co_await joiner_.join(std::move(options));
 }
 
-Task<Result<>> SwarmNode::complete_join(Membership membership, NodeCredentials credentials) {
+Task<Result<>> SwarmNode::complete_join(Admission admission) {
   identity_.lock().changing_membership = true;
   (void)identity_.remove_files();  // Usually there are none, but a crash may have left some.
-  identity_.membership() = std::move(membership);
-  auto started = co_await start_as_new_member(std::move(credentials));
+  auto started = co_await start_as_new_member(std::move(admission));
   co_return co_await finish_entering(std::move(started));
 }
 
-Task<Result<>> SwarmNode::start_as_new_member(NodeCredentials credentials) {
+Task<Result<>> SwarmNode::start_as_new_member(Admission admission) {
+  identity_.membership() = std::move(admission.membership);
   const bool is_manager = role() == NodeRole::kManager;
   if (is_manager) host_.assign_raft_id();
-  CO_TRYV(identity_.use_credentials(std::move(credentials)));
+  CO_TRYV(identity_.use_credentials(std::move(admission.credentials)));
   CO_TRYV(identity_.save());
+  if (admission.tunnel_remote) CO_TRYV(co_await transport_.join(*admission.tunnel_remote));
   if (!is_manager) co_return listener_.listen();
 
   CO_TRYV(host_.start(RaftStartMode::kJoin));
@@ -302,12 +333,14 @@ Task<Result<>> SwarmNode::start_as_new_member(NodeCredentials credentials) {
 
 // Ends an init, join or restore and releases the identity lock. After a failure, the node is in no swarm.
 Task<Result<>> SwarmNode::finish_entering(Result<> result) {
-  if (result) start_agent();
-  identity_.lock().changing_membership = false;
-  if (!result) {
+  if (result) {
+    start_agent();
+  } else {
     co_await stop_agent_and_manager();
+    co_await transport_.leave();
     (void)erase_membership();  // The next attempt removes whatever is left.
   }
+  identity_.lock().changing_membership = false;
   co_return result;
 }
 
@@ -324,14 +357,35 @@ void SwarmNode::on_addresses_changed() {
   const Membership& membership = identity_.membership();
   deps_.executor.set_data_address(membership.data_address.empty() ? membership.address
                                                                   : membership.data_address);
-  agent_->set_addresses(membership.address, membership.data_address, addresses_.error());
-  announcer_.start();
+  // In the tunnel, the advertised address is only a hint, so a node that has lost it still works.
+  agent_->set_addresses(membership.address, membership.data_address,
+                        agent_uses_tunnel_ ? "" : addresses_.error());
+  if (agent_uses_tunnel_ || stopping_)
+    announcer_.stop();
+  else
+    announcer_.start();
+}
+
+void SwarmNode::on_transport_changed() {
+  locator_.set_enabled(!transport_.holds_port());
+  lan_search_.reconcile();
+  deps_.executor.set_tunnel(transport_.paths() ? deps_.tunnel : nullptr, transport_.paths());
+  const bool uses_tunnel = directory_.settings().uses_tunnel();
+  if (std::exchange(agent_uses_tunnel_, uses_tunnel) == uses_tunnel || !agent_) return;
+
+  // A node that has missed the switch stops sending plain traffic at once, even if it cannot open the tunnel.
+  if (auto saved = uses_tunnel && !is_connected() ? saved_tables_.load() : std::nullopt) {
+    saved->transport = directory_.settings();
+    agent_->apply_saved(std::move(*saved));
+  }
+  on_addresses_changed();
 }
 
 void SwarmNode::stop_following_addresses() {
   addresses_.stop();
   locator_.stop();
   announcer_.stop();
+  lan_search_.stop();
 }
 
 // ---- Leaving a swarm
@@ -365,6 +419,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
   co_await client_.notify_leave();
   deps_.executor.call_leader = nullptr;
   co_await deps_.executor.leave();
+  co_await transport_.leave();
   auto erased = erase_membership();
   identity_.lock().changing_membership = false;
   co_return erased;
@@ -415,34 +470,46 @@ void SwarmNode::start_agent() {
   root_rotation_.schedule();
 
   std::optional<Assignments> saved = saved_tables_.load();
-  if (saved) update_peers(*saved);
+  transport_.resume(saved);
+  if (saved) {
+    saved->transport = directory_.settings();
+    update_peers(*saved);
+  }
   const auto manager_identity = [this]() -> std::pair<std::string, uint64_t> {
     if (!manager()) return {"", 0};
     return {identity_.membership().manager_address(), raft_id()};
   };
-  agent_ = std::make_unique<Agent>(Agent::Deps{
-      .loop = deps_.loop,
-      .transport = deps_.transport,
-      .executor = deps_.executor,
-      .node_id = membership.node_id,
-      .address = membership.address,
-      .managers =
-          [this] {
-            locator_.on_session_lost();  // The agent asks only while it has no session.
-            return client_.manager_addresses();
-          },
-      .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
-      .manager_identity = manager_identity,
-      .on_tables_applied = [this](const Assignments& assignments) { saved_tables_.save(assignments); },
-      .saved_assignments = std::move(saved),
-      .data_address = membership.data_address,
-      .describe = [this] { return describe(); }});
-  agent_->set_addresses(membership.address, membership.data_address, addresses_.error());
+  agent_ = std::make_unique<Agent>(
+      Agent::Deps{.loop = deps_.loop,
+                  .transport = deps_.transport,
+                  .executor = deps_.executor,
+                  .node_id = membership.node_id,
+                  .address = membership.address,
+                  .managers =
+                      [this] {
+                        locator_.on_session_lost();  // The agent asks only while it has no session.
+                        lan_search_.on_session_lost();
+                        return client_.manager_addresses();
+                      },
+                  .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
+                  .manager_identity = manager_identity,
+                  .on_tables_applied =
+                      [this](const Assignments& assignments) {
+                        saved_tables_.save(assignments);
+                        transport_.on_tables_applied(assignments);
+                        lan_search_.reconcile();
+                      },
+                  .saved_assignments = std::move(saved),
+                  .data_address = membership.data_address,
+                  .describe = [this] { return describe(); },
+                  .on_session_failed = std::bind_front(&TransportManager::on_session_failed, &transport_)});
   if (!stopping_) {
     addresses_.start();
     locator_.start();
-    announcer_.start();
+    lan_search_.start();
+    transport_.on_host_addresses(addresses_.host_addresses());
   }
+  on_addresses_changed();
   agent_->start();
 }
 
@@ -455,6 +522,7 @@ NodeDescription SwarmNode::describe() const {
 // Applies the parts of the assignments that concern the node itself.
 void SwarmNode::on_assignments(const Assignments& assignments) {
   update_peers(assignments);
+  transport_.on_assignments(assignments);
   root_rotation_.set_desired_bundle(assignments.ca_bundle);
   Membership& membership = identity_.membership();
   if (!assignments.managers.empty() && assignments.managers != membership.managers) {
@@ -467,13 +535,10 @@ void SwarmNode::on_assignments(const Assignments& assignments) {
 // Updates the managers from which this node fetches images, and the nodes that may connect to it.
 void SwarmNode::update_peers(const Assignments& assignments) {
   if (deps_.images) {
-    const auto& nodes = assignments.mesh_nodes;  // Sorted by ID.
     std::vector<std::string> managers;
-    for (const auto& [id, address] : assignments.managers) {
-      const auto node = std::ranges::lower_bound(nodes, id, {}, [](const Node& n) { return n.meta.id; });
-      if (node != nodes.end() && node->meta.id == id)
-        managers.push_back(HostPort{node->address, kPeerPort}.text());
-    }
+    for (const auto& [id, address] : assignments.managers)
+      if (const Node* node = find_mesh_node(assignments, id))
+        managers.push_back(peer_address(assignments.transport, *node));
     deps_.images->set_managers(std::move(managers));
   }
   listener_.update_roster(assignments);

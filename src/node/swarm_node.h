@@ -2,8 +2,8 @@
 // components of this directory and of ca/, and is the API's only entry point to them. It runs on the event
 // loop thread.
 //
-// Its directory, swarm/ in the data root, holds the files of NodeIdentity, tables.json (SavedTables), raft/
-// and the vault's keys.
+// Its directory, swarm/ in the data root, holds the files of NodeIdentity, tables.json (SavedTables), raft/,
+// the files of TransportManager and the vault's keys.
 #pragma once
 #include <functional>
 
@@ -19,6 +19,7 @@
 #include "node/prefetch_server.h"
 #include "node/role_manager.h"
 #include "node/saved_tables.h"
+#include "node/tunnel_lan_search.h"
 
 namespace panal {
 
@@ -38,6 +39,7 @@ class SwarmNode {
     std::function<std::unique_ptr<raft::Core>(const raft::Settings&)> make_core;
     std::string dir;
     std::unique_ptr<Vault> vault;  // Encrypts the files in `dir`.
+    Tunnel* tunnel = nullptr;      // Null if this node cannot use WireGuard.
     raft::Retention retention{};
     size_t heartbeat_scale_nodes = 60;  // The heartbeat interval grows by one step for each this many nodes.
   };
@@ -100,6 +102,10 @@ class SwarmNode {
   ImagePeers& images() { return *deps_.images; }
   Executor& executor() { return deps_.executor; }
   Transport& transport() { return deps_.transport; }
+  const TransportManager& transport_manager() const { return transport_; }
+  const ManagerClient& manager_client() const { return client_; }
+
+  TransportKind default_transport = TransportKind::kPlain;  // For a new swarm, if the request names none.
 
   // The API is constructed after the node and sets these before resume(). See Manager::Deps.
   DigestResolver resolve_digest;
@@ -111,13 +117,14 @@ class SwarmNode {
   // Starts this node from its saved credentials, after a daemon restart or an unlock.
   Result<> resume_membership();
   Task<Result<std::string>> recover_quorum(AddressOptions addresses);
-  Task<Result<>> complete_join(Membership membership, NodeCredentials credentials);
-  Task<Result<>> start_as_new_member(NodeCredentials credentials);
+  Task<Result<>> complete_join(Admission admission);
+  Task<Result<>> start_as_new_member(Admission admission);
   Task<Result<>> finish_entering(Result<> result);
   Task<void> remove_task_containers();
 
   void start_agent();
   void on_addresses_changed();
+  void on_transport_changed();
   void stop_following_addresses();
   NodeDescription describe() const;
   void on_assignments(const Assignments& assignments);
@@ -132,8 +139,10 @@ class SwarmNode {
   // Each component refers only to those above it, and reaches the others through callbacks.
   NodeIdentity identity_;
   CaServer ca_;
+  PeerDirectory directory_;
   ManagerHost host_;
   ManagerClient client_;
+  TransportManager transport_;
   PeerListener listener_;
   CertificateRenewer renewer_;
   RootRotation root_rotation_;
@@ -148,6 +157,8 @@ class SwarmNode {
   AddressTracker addresses_;
   ManagerLocator locator_;
   ManagerAnnouncer announcer_;
+  TunnelLanSearch lan_search_;
+  bool agent_uses_tunnel_ = false;
   std::unique_ptr<Agent> agent_;  // Null outside a swarm.
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/host_port.h"
+#include "network/public_address.h"
 #include "network/tunnel_address.h"
 
 namespace panal {
@@ -25,6 +26,7 @@ std::string manager_tunnel_address(uint32_t node_index) {
 
 void use_tunnel_addresses(Assignments& assignments) {
   if (!assignments.transport.uses_tunnel()) return;
+  std::erase_if(assignments.mesh_nodes, [](const Node& node) { return node.mesh_index == 0; });
   for (Node& node : assignments.mesh_nodes) {
     node.address = tunnel_address_of(&node);
     node.data_address.clear();
@@ -32,6 +34,17 @@ void use_tunnel_addresses(Assignments& assignments) {
   for (NetworkTable& table : assignments.networks)
     for (EndpointRow& row : table.rows)
       row.node_address = tunnel_address_of(find_mesh_node(assignments, row.node_id));
+}
+
+std::string heartbeat_failure_message(const Store& store) {
+  std::string message = "heartbeat failure";
+  if (!store.cluster.transport.uses_tunnel()) return message;
+  for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())
+    for (const std::string& id : node_ids)
+      if (const Node* manager = store.node(id); manager->reachable && is_public_address(manager->address))
+        return message;
+  return message + ": the node is off, or on a network from which it reaches no manager. " +
+         kManagersBehindNatRemedy;
 }
 
 const Node* find_mesh_node(const Assignments& assignments, const std::string& node_id) {

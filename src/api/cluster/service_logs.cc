@@ -12,6 +12,7 @@
 #include "model/cluster_json.h"
 #include "model/swarm_ports.h"
 #include "swarm/control/lookup.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -329,7 +330,7 @@ static void add_source(const Manager& manager, const ClusterTask& task, Sources&
   const Node* node = manager.store().node(task.node_id);
   if (!node || task.status.state < TaskState::kStarting) return;
   if (node->state == NodeState::kReady)
-    out.tasks.push_back({task, node->address});
+    out.tasks.push_back({task, rpc_host(manager.store().cluster.transport, *node)});
   else
     out.missing.insert("node " + task.node_id + " is not available");
 }

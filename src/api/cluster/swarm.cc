@@ -4,6 +4,7 @@
 #include "api/cluster/common.h"
 #include "api/cluster/routes.h"
 #include "api/cluster/swarm_spec.h"
+#include "api/cluster/transport.h"
 #include "base/text.h"
 #include "model/cluster_json.h"
 #include "node/swarm_info.h"
@@ -59,6 +60,7 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
     co_return fail(Code::kInvalid, "subnet size must be between 8 and 29");
   if (!body.availability.empty() && !from_name(lower(body.availability), options.availability))
     co_return fail(Code::kInvalid, "invalid Availability: \"" + body.availability + "\"");
+  CO_TRY(options.transport, initial_transport(api.deps(), body.spec, body.force));
   bool autolock = false;
   CO_TRYV(read_swarm_spec(body.spec, options.spec, options.ca_config, autolock));
   if (autolock || body.autolock) options.spec.unlock_key = make_unlock_key(api.deps().entropy);
@@ -130,6 +132,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   CO_TRY(const uint64_t version, parse_version_param(request, "swarm"));
   CO_TRY(const Json json, co_await read_json_body(call));
+  CO_TRY(const auto transport, read_transport(json));
 
   // Validating the CA configuration may contact an external CA, so it happens only once.
   CaConfig requested_ca;
@@ -140,6 +143,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(control::SwarmUpdate update, merge_swarm_spec(context.store, json, requested_ca));
     update.version = version;
+    update.transport = transport;
     update.spare_unlock_key = make_unlock_key(context.entropy);
     update.rotate_unlock_key = request.flag("rotateManagerUnlockKey");
     update.rotate_worker_token = request.flag("rotateWorkerToken");
@@ -151,6 +155,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
     return control::update_swarm(context, std::move(update));
   };
   CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
+  if (transport) CO_TRYV(co_await wait_for_transport(api.deps(), manager, *transport));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }

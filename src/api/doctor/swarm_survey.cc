@@ -2,6 +2,7 @@
 
 #include "model/swarm_ports.h"
 #include "node/swarm_node.h"
+#include "swarm/transport.h"
 
 namespace panal {
 namespace {
@@ -25,11 +26,15 @@ struct Member {
 class Survey {
  public:
   Survey(ApiDeps& deps, NodeInspector& inspector, const Store& store)
-      : loop_(deps.loop), inspector_(inspector), run_id_(deps.entropy.swarm_id()) {
+      : loop_(deps.loop),
+        inspector_(inspector),
+        run_id_(deps.entropy.swarm_id()),
+        uses_tunnel_(store.cluster.transport.uses_tunnel()) {
     for (const auto& [id, node] : store.nodes)
       if (!node.address.empty() || id == deps.swarm->node_id())
-        members_.push_back({id, node.address, data_address(node), node.raft_id ? node.manager_address : "",
-                            id == deps.swarm->node_id(), node.state == NodeState::kDown});
+        members_.push_back({id, rpc_host(store.cluster.transport, node), data_address(node),
+                            node.raft_id ? node.manager_address : "", id == deps.swarm->node_id(),
+                            node.state == NodeState::kDown});
   }
 
   Task<std::map<std::string, NodeSurvey>> run() {
@@ -79,7 +84,7 @@ class Survey {
     const auto response = co_await request(member, {.step = "listen"});
     if (!response) co_return;
     member.result.status = Status::kChecked;
-    member.is_listening = response->is_listening;
+    member.is_listening = response->is_listening && !uses_tunnel_;
     // The node read its clock at some time during the request, so a slow response does not count as skew.
     const WallTime time{Duration(std::max<int64_t>(response->time_ns, 0))};
     member.result.clock_offset = time - std::clamp(time, sent, std::max(sent, loop_.wall_now()));
@@ -95,7 +100,8 @@ class Survey {
 
   Task<void> probe(Member& member) {
     if (member.result.status != Status::kChecked) co_return;
-    const std::vector<Member*> peers = peers_of(member);
+    // The tunnel needs none of the probed ports, and nodes monitor their paths in it all the time.
+    const std::vector<Member*> peers = uses_tunnel_ ? std::vector<Member*>() : peers_of(member);
     DiagnoseRequest step{.step = "probe"};
     std::map<std::string, Member*> owners;  // of the TCP targets
     for (Member* peer : peers) {
@@ -103,7 +109,7 @@ class Survey {
       if (peer->is_listening) step.udp_targets.push_back(peer->data_address);
     }
     for (Member* manager : managers_)
-      if (manager != &member) owners[manager->manager_address] = manager;
+      if (manager != &member && !uses_tunnel_) owners[manager->manager_address] = manager;
     for (const auto& [target, owner] : owners) step.tcp_targets.push_back(target);
 
     auto response = co_await request(member, std::move(step));
@@ -130,6 +136,7 @@ class Survey {
   Loop& loop_;
   NodeInspector& inspector_;
   const std::string run_id_;
+  const bool uses_tunnel_;
   std::vector<Member> members_;
   std::vector<Member*> targets_;  // without nodes that are known to be gone
   std::vector<Member*> managers_;

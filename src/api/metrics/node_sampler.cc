@@ -1,11 +1,11 @@
 #include "api/metrics/node_sampler.h"
 
 #include "agent/task_container.h"
-#include "base/host_port.h"
 #include "base/json.h"
 #include "doctor/certificate_file.h"
 #include "engine/disk/disk_space.h"
 #include "node/swarm_node.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -109,7 +109,7 @@ Task<NodeSamples> NodeSampler::collect() {
   if (const ManagerPtr manager = deps_.swarm->manager())
     for (const auto& [id, node] : manager->store().nodes)
       if (node.state != NodeState::kDown && !node.address.empty())
-        addresses[id] = HostPort{node.address, kPeerPort}.text();
+        addresses[id] = peer_address(manager->store().cluster.transport, node);
   addresses[deps_.swarm->node_id()] = std::nullopt;
   std::erase_if(targets_, [&](const auto& entry) { return !addresses.contains(entry.first); });
 

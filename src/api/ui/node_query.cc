@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "base/host_port.h"
 #include "base/json.h"
 #include "model/swarm_ports.h"
 #include "node/swarm_node.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -127,7 +127,7 @@ class QueryRound {
     const ManagerPtr manager = deps_.swarm->manager();
     const Node* node = manager ? manager->store().node(node_id) : nullptr;
     if (!node) co_return fail(Code::kNotFound, "no such node");
-    const std::string address = HostPort{node->address, kPeerPort}.text();
+    const std::string address = peer_address(manager->store().cluster.transport, *node);
     CO_TRY(const std::string response,
            co_await deps_.swarm->transport().call(address, kQueryMethod, encode_json(query), kQueryTimeout));
     co_return decode_json<NodeQueryResponse>(response);

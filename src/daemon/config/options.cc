@@ -83,6 +83,7 @@ void fields(A& a, DaemonOptions& options) {
   a("live-restore", options.live_restore);
   a("shutdown-timeout", options.shutdown_timeout_seconds);
   a("disk-watermark", options.disk_watermark_percent);
+  a("swarm-transport", options.swarm_transport);
   a("log-driver", options.log_driver);
   a("log-opts", options.log_opts);
   a("dns", options.dns);

@@ -34,6 +34,7 @@ struct DaemonOptions {
   bool debug = false, live_restore = true, experimental = false;
   int shutdown_timeout_seconds = 15;
   int disk_watermark_percent = 85;
+  std::string swarm_transport = "plain";
   std::string metrics_addr;  // "IP:PORT"; empty: off
   std::string log_level = "info", log_format = "text";
   // What the node offers to services. The device lists hold paths and CDI names, which may have wildcards.

@@ -63,6 +63,9 @@ constexpr SettingDescription kSettings[] = {
     {"disk-watermark", "disk-watermark", 0, SettingKind::kNumber, "int",
      "Disk usage in percent at which unused images that the swarm fetched are removed; 100 turns this off "
      "(default 85)"},
+    {"swarm-transport", "swarm-transport", 0, SettingKind::kString, "string",
+     "Transport of a swarm that this node creates, unless the request names one: plain or wireguard (default "
+     "\"plain\")"},
     {"registry-mirrors", "registry-mirror", 0, SettingKind::kList, "list",
      "URL of a mirror to try before Docker Hub"},
     {"insecure-registries", "insecure-registry", 0, SettingKind::kList, "list",

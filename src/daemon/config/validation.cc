@@ -225,6 +225,9 @@ Result<> normalize_options(DaemonOptions& options) {
   if (options.disk_watermark_percent < 1 || options.disk_watermark_percent > 100)
     return fail(Code::kInvalid, "invalid disk-watermark " + std::to_string(options.disk_watermark_percent) +
                                     ": it must be a percentage from 1 to 100");
+  if (!is_one_of(options.swarm_transport, {"plain", "wireguard"}))
+    return fail(Code::kInvalid,
+                "invalid swarm-transport \"" + options.swarm_transport + "\": it must be plain or wireguard");
   TRYV(check_registry_options(
       {.registry_mirrors = options.registry_mirrors, .insecure_registries = options.insecure_registries}));
   for (auto& mirror : options.registry_mirrors)

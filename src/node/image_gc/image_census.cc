@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "base/host_port.h"
 #include "base/json.h"
 #include "image/reference.h"
 #include "node/image_references.h"
 #include "node/swarm_node.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
@@ -59,7 +59,7 @@ Task<Result<CensusResponse>> ImageCensus::query(CensusRequest request) {
   if (swarm_.manager()) {
     response = co_await on_census(swarm_.node_id(), text);
   } else {
-    for (const auto& [id, address] : swarm_.remote_managers()) {
+    for (const std::string& address : swarm_.manager_client().manager_addresses()) {
       response = co_await swarm_.transport().call(address, kCensusMethod, text, kCensusTimeout);
       if (response) break;
     }
@@ -125,8 +125,8 @@ Task<void> ImageCensus::find_copies(std::string caller, Node holder, std::string
   if (holder.meta.id == swarm_.node_id())
     response = co_await on_copies(std::move(request));
   else
-    response = co_await swarm_.transport().call(HostPort{holder.address, kPeerPort}.text(), kCopiesMethod,
-                                                std::move(request), kCopiesTimeout);
+    response = co_await swarm_.transport().call(peer_address(swarm_.transport_manager().settings(), holder),
+                                                kCopiesMethod, std::move(request), kCopiesTimeout);
   if (!response) co_return;
   const auto copies = decode_json<ImageCopies>(*response);
   if (!copies) co_return;

@@ -5,6 +5,7 @@
 #include "container/logs/log_options.h"
 #include "swarm/policy/manager_count.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/transport_switch.h"
 
 namespace panal::control {
 
@@ -57,6 +58,10 @@ Result<Command> update_swarm(const Context& context, SwarmUpdate update) {
   if (update.apply_ca_config) TRYV(update.apply_ca_config(settings));
   // A client that omits the rotation counter must not reset it.
   settings.force_rotate = std::max(settings.force_rotate, context.store.cluster.force_rotate);
+
+  if (update.transport) {
+    TRY(settings.transport, request_transport(context.store, *update.transport));
+  }
 
   if (update.rotate_worker_token) settings.worker_secret = context.entropy.swarm_id();
   if (update.rotate_manager_token) settings.manager_secret = context.entropy.swarm_id();

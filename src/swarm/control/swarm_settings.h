@@ -15,6 +15,7 @@ struct SwarmUpdate {
   bool rotate_unlock_key = false;
   bool rotate_worker_token = false;
   bool rotate_manager_token = false;
+  std::optional<TransportKind> transport = std::nullopt;  // starts a switch if it differs
   // Applies the requested CA configuration, which may start a root rotation. It may be unset.
   std::function<Result<>(ClusterSettings&)> apply_ca_config = nullptr;
 };

@@ -1,0 +1,41 @@
+#include "node/transport/path_checker.h"
+
+#include "base/host_port.h"
+#include "network/tunnel_address.h"
+#include "node/transport/messages.h"
+
+namespace panal {
+
+static constexpr Duration kPingTimeout = 2s;
+
+PathChecker::PathChecker(Transport& transport, const PeerDirectory& directory)
+    : transport_(transport), directory_(directory) {
+  transport_.serve(kPingMethod, {"worker", "manager"},
+                   [this](Peer peer, std::string) { return on_ping(std::move(peer)); });
+}
+
+Task<std::vector<std::string>> PathChecker::find_unreachable(TransportKind kind,
+                                                             std::set<std::string> own_addresses) {
+  Round round{kind, std::move(own_addresses)};
+  Scope checks;
+  for (TunnelMember& node : directory_.nodes_to_check()) checks.spawn(check(std::move(node), round));
+  co_await checks.join();
+  co_return std::vector<std::string>(round.unreachable.begin(), round.unreachable.end());
+}
+
+Task<void> PathChecker::check(TunnelMember node, Round& round) {
+  const bool is_in_tunnel = round.kind == TransportKind::kWireGuard;
+  const HostPort address{is_in_tunnel ? tunnel_address(node.index) : node.advertised_address, kPeerPort};
+  const auto body = co_await transport_.call(address.text(), kPingMethod, "", kPingTimeout);
+  const auto response = body ? decode_json<PingResponse>(*body) : fail(body.error());
+  // Nodes at different sites can have the same private address.
+  const bool is_reached = response && response->node_id == node.id &&
+                          (is_in_tunnel || round.own_addresses.contains(response->source));
+  if (!is_reached) round.unreachable.insert(node.id);
+}
+
+Task<Result<std::string>> PathChecker::on_ping(Peer peer) {
+  co_return encode_json(PingResponse{.node_id = directory_.own_id(), .source = std::move(peer.address)});
+}
+
+}  // namespace panal

@@ -1,0 +1,100 @@
+#include "node/transport/sync_client.h"
+
+#include "base/log.h"
+#include "node/transport/messages.h"
+
+namespace panal {
+
+static constexpr Duration kSyncTimeout = 5s;
+static constexpr Duration kReportRetryDelay = 1s;
+static constexpr Duration kMinResyncInterval = 2s;
+
+void TransportSyncClient::start() {
+  is_running_ = true;
+  recorded_ = NodeTransport{};
+  scope_.spawn(report_loop());
+}
+
+void TransportSyncClient::stop() {
+  is_running_ = false;
+  wake_.notify(deps_.loop);
+  stopping_.notify(deps_.loop);
+}
+
+Task<void> TransportSyncClient::join() {
+  co_await scope_.join();
+  report_ = {};
+  refusal_.clear();
+}
+
+void TransportSyncClient::set_report(NodeTransport report) {
+  if (report == report_) return;
+  report_ = std::move(report);
+  wake_.notify(deps_.loop);
+}
+
+void TransportSyncClient::invalidate() {
+  recorded_.reset();
+  wake_.notify(deps_.loop);
+}
+
+void TransportSyncClient::on_session() {
+  refusal_.clear();
+  if (recorded_ != report_) wake_.notify(deps_.loop);
+}
+
+Task<Result<SyncResponse>> TransportSyncClient::exchange(std::string address) {
+  CO_TRY(const std::string body,
+         co_await deps_.transport.call(address, kTransportSyncMethod, encode_json(report_), kSyncTimeout));
+  co_return decode_json<SyncResponse>(body);
+}
+
+Task<void> TransportSyncClient::report_loop() {
+  while (is_running_) {
+    if (recorded_ == report_ || !deps_.has_session()) {
+      (void)co_await wake_.wait(deps_.loop);
+      continue;
+    }
+
+    bool is_recorded = false;
+    recorded_.reset();  // A call that fails may still take effect.
+    for (const std::string& address : deps_.manager_addresses()) {
+      const NodeTransport sent = report_;
+      const auto response = co_await exchange(address);
+      is_recorded = response && response->is_recorded;
+      if (is_recorded) recorded_ = sent;
+      if (is_recorded || !is_running_) break;
+    }
+    if (!is_recorded && is_running_) (void)co_await stopping_.wait(deps_.loop, kReportRetryDelay);
+  }
+}
+
+void TransportSyncClient::request_resync() {
+  if (is_running_ && !std::exchange(is_resyncing_, true)) scope_.spawn(resync());
+}
+
+Task<void> TransportSyncClient::resync() {
+  Scope calls;
+  for (std::string& address : deps_.outer_manager_addresses()) calls.spawn(resync_with(std::move(address)));
+  co_await calls.join();
+  if (is_running_) (void)co_await stopping_.wait(deps_.loop, kMinResyncInterval);
+  is_resyncing_ = false;
+}
+
+Task<void> TransportSyncClient::resync_with(std::string address) {
+  const NodeTransport sent = report_;
+  auto response = co_await exchange(address);
+  if (sent != report_ || recorded_ != report_) invalidate();  // This call may have overtaken a later report.
+  if (!is_running_ || deps_.has_session()) co_return;
+
+  if (response) {
+    refusal_.clear();
+    co_return co_await deps_.on_response(std::move(address), std::move(*response));
+  }
+  const Error& error = response.error();
+  if (error.code == Code::kForbidden || error.code == Code::kConflict) refusal_ = error.message;
+  log::debug("failed to reach a manager outside the tunnel",
+             {{"address", address}, {"error", error.message}});
+}
+
+}  // namespace panal

@@ -1,0 +1,57 @@
+// A node's side of the key exchange. While the node has a session, it keeps the store's copy of its
+// NodeTransport current. While it has none, it asks the managers outside the tunnel for what it has missed:
+// new keys, new managers or a switch of the transport. A node of a plain swarm sends nothing.
+#pragma once
+#include "io/loop.h"
+#include "io/rpc/transport.h"
+#include "node/transport/peer_directory.h"
+
+namespace panal {
+
+class TransportSyncClient {
+ public:
+  struct Deps {
+    Loop& loop;
+    Transport& transport;
+    std::function<std::vector<std::string>()> manager_addresses;  // On the transport that is in use.
+    std::function<std::vector<std::string>()> outer_manager_addresses;
+    std::function<bool()> has_session;
+    // Receives each response from outside the tunnel, with the address that gave it.
+    std::function<Task<void>(std::string, SyncResponse)> on_response;
+  };
+  explicit TransportSyncClient(Deps deps) : deps_(std::move(deps)) {}
+
+  // It runs from start() until stop(). The pair may be repeated after join().
+  void start();
+  void stop();
+  Task<void> join();
+
+  void set_report(NodeTransport report);
+  // Sends the report again, because the store has another one.
+  void invalidate();
+  // Sends a report that was waiting for a session.
+  void on_session();
+  // Starts a round of requests outside the tunnel, unless there has just been one.
+  void request_resync();
+  // Sends the report to one manager.
+  Task<Result<SyncResponse>> exchange(std::string address);
+
+  // Returns why a manager has refused this node since its last session, or an empty string.
+  const std::string& refusal() const { return refusal_; }
+
+ private:
+  Task<void> report_loop();
+  Task<void> resync();
+  Task<void> resync_with(std::string address);
+
+  Deps deps_;
+  NodeTransport report_;
+  std::optional<NodeTransport> recorded_;  // What the store has, if that is known.
+  std::string refusal_;
+  bool is_running_ = false;
+  bool is_resyncing_ = false;
+  Event wake_, stopping_;
+  Scope scope_;
+};
+
+}  // namespace panal

@@ -1,0 +1,146 @@
+#include "node/transport/sync_server.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "network/tunnel_address.h"
+#include "node/transport/messages.h"
+#include "store/rules.h"
+
+namespace panal {
+
+static constexpr size_t kMaxTransportReportBytes = 16 << 10;
+static constexpr size_t kWireGuardKeyBytes = 32;
+static constexpr int kMaxRecordAttempts = 5;
+
+// A second spelling of a key would escape the check for duplicates.
+static bool is_key_or_empty(const std::string& text) {
+  const auto bytes = base64_decode(text);
+  return text.empty() || (bytes && bytes->size() == kWireGuardKeyBytes && base64_encode(*bytes) == text);
+}
+
+Result<> validate_transport_report(const NodeTransport& report) {
+  if (encode_json(report).size() > kMaxTransportReportBytes)
+    return fail(Code::kTooLarge, "the transport report exceeds the size limit");
+  const bool are_distinct = report.next_public_key.empty() || report.next_public_key != report.public_key;
+  if (!is_key_or_empty(report.public_key) || !is_key_or_empty(report.next_public_key) || !are_distinct)
+    return fail(Code::kInvalid, "invalid WireGuard public key");
+  return {};
+}
+
+static std::unexpected<Error> key_conflict() {
+  return fail(Code::kConflict, "this WireGuard key belongs to another node");
+}
+
+static TunnelMember with_keys(TunnelMember member, const NodeTransport& report) {
+  member.public_key = report.public_key;
+  member.next_public_key = report.next_public_key;
+  return member;
+}
+
+TransportSyncServer::TransportSyncServer(Deps deps) : deps_(std::move(deps)) {
+  deps_.transport.serve(kTransportSyncMethod, {"worker", "manager"},
+                        std::bind_front(&TransportSyncServer::on_sync, this));
+  deps_.transport.serve(kAbandonJoinMethod, {"worker", "manager"},
+                        [this](Peer peer, std::string) { return on_abandon(std::move(peer)); });
+}
+
+Task<Result<std::string>> TransportSyncServer::on_sync(Peer peer, std::string bytes) {
+  CO_TRY(const ManagerPtr manager, deps_.require_manager());
+  if (bytes.size() > kMaxTransportReportBytes)
+    co_return fail(Code::kTooLarge, "the transport report exceeds the size limit");
+  CO_TRY(const auto report, decode_json<NodeTransport>(bytes));
+  CO_TRYV(validate_transport_report(report));
+
+  const auto recorded = co_await record(manager, peer.node_id, report);
+  if (!recorded) log::debug("failed to record a transport report", {{"error", recorded.error().message}});
+  if (!recorded && recorded.error().code == Code::kConflict) co_return fail(recorded.error());
+  if (!is_tunnel_address(peer.address)) CO_TRYV(admit_to_tunnel(manager->store(), peer.node_id, report));
+
+  SyncResponse response = make_response(*manager, peer.node_id);
+  response.is_recorded = recorded.has_value();
+  co_return encode_json(response);
+}
+
+// WireGuard identifies a peer by its key, so a node with another's key would receive that node's traffic.
+static Result<> check_keys_are_unique(const Store& store, const Node& node, const NodeTransport& report) {
+  const TunnelMember current = tunnel_member(node);
+  const TunnelMember reported = with_keys(current, report);
+  if (reported == current) return {};
+  for (const auto& [id, other] : store.nodes)
+    if (id != node.meta.id && have_common_key(reported, with_keys({}, other.transport)))
+      return key_conflict();
+  return {};
+}
+
+Task<Result<>> TransportSyncServer::record(ManagerPtr manager, std::string node_id, NodeTransport report) {
+  const Store& store = manager->store();
+  for (int attempt = 1;; ++attempt) {
+    // The response must not wait for an election.
+    if (manager->leader_address().empty()) co_return fail(Code::kUnavailable, "the swarm has no leader");
+    if (!manager->is_leader() || attempt > 1) CO_TRYV(co_await manager->catch_up());
+    const Node* stored = store.node(node_id);
+    if (!stored) co_return fail(Code::kForbidden, "node " + node_id + " is not part of this swarm");
+    if (stored->transport == report) co_return Result<>{};
+    CO_TRYV(check_keys_are_unique(store, *stored, report));
+
+    Node node = *stored;
+    node.transport = report;
+    Command command;
+    command.time = deps_.loop.wall_now();
+    command.put(Kind::kNode, std::move(node), stored->meta.version);
+    const auto proposed = co_await manager->propose(std::move(command));
+    if (proposed || !proposed.error().is(kOutOfSequence) || attempt == kMaxRecordAttempts) co_return proposed;
+  }
+}
+
+// Makes a node without a session a peer of this manager at once, ahead of the leader's assignments.
+Result<> TransportSyncServer::admit_to_tunnel(const Store& store, const std::string& node_id,
+                                              const NodeTransport& report) {
+  PeerDirectory& directory = deps_.directory;
+  const TunnelMember* known = directory.find(node_id);
+  const Node* stored = store.node(node_id);
+  const bool has_plain_session =
+      !directory.settings().uses_tunnel() && stored && stored->state == NodeState::kReady;
+  if (!directory.settings().has_tunnel() || has_plain_session || report.public_key.empty() ||
+      (!known && !stored))
+    return {};
+
+  const TunnelMember member = with_keys(known ? *known : tunnel_member(*stored), report);
+  if (known && *known == member) return {};
+  if (directory.has_key_conflict(member)) return key_conflict();
+  directory.put(member);
+  deps_.on_directory_changed();
+  return {};
+}
+
+SyncResponse TransportSyncServer::make_response(const Manager& manager, const std::string& node_id) const {
+  const PeerDirectory& directory = deps_.directory;
+  SyncResponse response{.manager_id = directory.own_id(),
+                        .summary = directory.summary(),
+                        .has_session = deps_.has_session(),
+                        .is_leader = manager.is_leader()};
+  const TunnelMember* caller = directory.find(node_id);
+  response.summary.own_index = caller ? caller->index : 0;
+
+  std::vector<TunnelMember>& managers = response.summary.managers;
+  std::erase_if(managers, [&](const TunnelMember& member) { return member.id == directory.own_id(); });
+  if (directory.own_index() != 0) managers.push_back(deps_.describe_self());
+  return response;
+}
+
+// The leader records a node's address with its first session.
+Task<Result<std::string>> TransportSyncServer::on_abandon(Peer peer) {
+  CO_TRY(const ManagerPtr manager, deps_.require_manager());
+  const Node* node = manager->store().node(peer.node_id);
+  if (!node || !node->address.empty() || node->raft_id != 0)
+    co_return fail(Code::kConflict, "node " + peer.node_id + " is not joining the swarm");
+
+  Command command;
+  command.time = deps_.loop.wall_now();
+  command.remove(Kind::kNode, peer.node_id);
+  CO_TRYV(co_await manager->propose(std::move(command)));
+  co_return std::string("{}");
+}
+
+}  // namespace panal

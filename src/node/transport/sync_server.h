@@ -1,0 +1,36 @@
+// The managers' side of the key exchange. It records what a node reports about its transport, and responds
+// with the keys of the managers. Both work outside the tunnel and without a quorum, because managers that
+// have outdated keys of each other could never elect a leader otherwise.
+#pragma once
+#include "manager/manager.h"
+#include "node/transport/peer_directory.h"
+
+namespace panal {
+
+// Rejects a report that is too large or has a malformed key.
+Result<> validate_transport_report(const NodeTransport& report);
+
+class TransportSyncServer {
+ public:
+  struct Deps {
+    Loop& loop;
+    Transport& transport;
+    PeerDirectory& directory;
+    std::function<Result<ManagerPtr>()> require_manager;
+    std::function<TunnelMember()> describe_self;
+    std::function<bool()> has_session;
+    std::function<void()> on_directory_changed;
+  };
+  explicit TransportSyncServer(Deps deps);
+
+ private:
+  Task<Result<std::string>> on_sync(Peer peer, std::string bytes);
+  Task<Result<std::string>> on_abandon(Peer peer);
+  Task<Result<>> record(ManagerPtr manager, std::string node_id, NodeTransport report);
+  Result<> admit_to_tunnel(const Store& store, const std::string& node_id, const NodeTransport& report);
+  SyncResponse make_response(const Manager& manager, const std::string& node_id) const;
+
+  Deps deps_;
+};
+
+}  // namespace panal

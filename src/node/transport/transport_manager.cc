@@ -1,0 +1,460 @@
+#include "node/transport/transport_manager.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/host_port.h"
+#include "base/log.h"
+#include "manager/leader_errors.h"
+#include "network/tunnel_address.h"
+#include "node/transport/messages.h"
+#include "swarm/transport.h"
+
+namespace panal {
+
+static constexpr size_t kMaxSummaryBytes = 1 << 20;
+static constexpr size_t kMaxDeviceErrorBytes = 1024;
+static constexpr Duration kDeviceRetryDelay = 2s;
+static constexpr Duration kPathCheckInterval = 500ms;
+// The leader allocates an index right after it has admitted a node.
+static constexpr Duration kIndexTimeout = 10s, kIndexPollInterval = 50ms;
+// WireGuard tries each endpoint for six seconds.
+static constexpr Duration kJoinHandshakeTimeout = 13s;
+static constexpr Duration kAbandonJoinTimeout = 5s;
+// The time for which a node announces its next key before it uses it.
+static constexpr Duration kNextKeyDelay = 3s;
+// Most sessions are restored within this time, without asking for keys.
+static constexpr Duration kResyncDelay = 2s;
+// The leader takes up to 2 ms per node to tell all nodes about a change of one. Nodes also wait this much
+// longer before they leave the tunnel to ask for keys, so that an election does not make them all ask.
+static constexpr Duration kDelayPerNode = 4ms;
+
+TransportManager::TransportManager(Deps deps)
+    : deps_(std::move(deps)),
+      device_({.loop = deps_.loop,
+               .entropy = deps_.entropy,
+               .tunnel = deps_.tunnel,
+               .files = deps_.files,
+               .vault = deps_.vault,
+               .dir = deps_.dir,
+               .on_started_or_stopping = deps_.on_changed,
+               .on_paths_changed = [this] { update_report(); }}),
+      checker_(deps_.transport, deps_.directory),
+      client_({.loop = deps_.loop,
+               .transport = deps_.transport,
+               .manager_addresses = deps_.manager_addresses,
+               .outer_manager_addresses = [this] { return outer_manager_addresses(); },
+               .has_session = deps_.has_session,
+               .on_response = std::bind_front(&TransportManager::on_resync_response, this)}),
+      server_({.loop = deps_.loop,
+               .transport = deps_.transport,
+               .directory = deps_.directory,
+               .require_manager = deps_.require_manager,
+               .describe_self =
+                   [this] {
+                     const Membership& membership = deps_.identity.membership();
+                     return TunnelMember{.id = membership.node_id,
+                                         .index = deps_.directory.own_index(),
+                                         .public_key = device_.keyring().current().public_key,
+                                         .next_public_key = device_.keyring().next().public_key,
+                                         .advertised_address = membership.address,
+                                         .data_address = membership.data_address,
+                                         .raft_id = membership.raft_id};
+                   },
+               .has_session = deps_.has_session,
+               .on_directory_changed = [this] { on_directory_changed(); }}) {}
+
+// ---- Entering and leaving a swarm
+
+Task<Result<NodeTransport>> TransportManager::create(TransportSettings settings, uint32_t index) {
+  deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
+  deps_.directory.merge({.settings = std::move(settings), .own_index = index}, "",
+                        PeerDirectory::Freshness::kLeader);
+  on_directory_changed();
+  CO_TRYV(co_await reconcile_device());
+  start();
+  co_return NodeTransport{.public_key = device_.keyring().current().public_key};
+}
+
+Task<Result<>> TransportManager::join(std::string remote) {
+  deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
+  const auto entered = co_await enter_tunnel(remote);
+  if (entered) {
+    start();
+  } else if (const auto removed =
+                 co_await deps_.transport.call(remote, kAbandonJoinMethod, "", kAbandonJoinTimeout);
+             !removed) {
+    log::warn("failed to withdraw from the swarm; remove this node with docker node rm",
+              {{"node", deps_.directory.own_id()}, {"error", removed.error().message}});
+  }
+  co_return entered;
+}
+
+static PeerDirectory::Freshness freshness_of(const SyncResponse& response) {
+  using enum PeerDirectory::Freshness;
+  if (!response.has_session) return kMaybeStale;
+  return response.is_leader ? kLeader : kFollower;
+}
+
+Task<Result<>> TransportManager::enter_tunnel(std::string remote) {
+  PeerDirectory& directory = deps_.directory;
+  CO_TRYV(device_.reconcile_keys(certificate_issued_));
+  holds_port_ = true;  // Until the key is removed again.
+  client_.set_report({.public_key = device_.keyring().current().public_key});
+
+  const MonoTime deadline = deps_.loop.now() + kIndexTimeout;
+  Result<SyncResponse> response = co_await client_.exchange(remote);
+  const auto is_complete = [&] {
+    return response && response->is_recorded &&
+           (response->summary.own_index != 0 || !response->summary.settings.has_tunnel());
+  };
+  while (!is_complete() && deps_.loop.now() < deadline && !is_shut_down_) {
+    co_await deps_.loop.sleep(kIndexPollInterval);
+    response = co_await client_.exchange(remote);
+  }
+  if (!response) co_return fail(wrap("failed to exchange WireGuard keys", response.error()));
+  if (!is_complete())
+    co_return fail(Code::kUnavailable,
+                   "the managers did not assign a tunnel address in time: check them with docker node ls");
+
+  directory.merge(response->summary, response->manager_id, freshness_of(*response));
+  on_directory_changed();
+  CO_TRYV(co_await reconcile_device());
+  co_await add_hint(response->manager_id, remote);
+  if (!paths()) co_return Result<>{};  // The swarm has just given up its tunnel.
+
+  if (co_await paths()->wait_for_peer(response->manager_id, kJoinHandshakeTimeout)) co_return Result<>{};
+  const std::string host = parse_host_port(remote, 0).value_or(HostPort{}).host;
+  co_return fail(
+      Code::kUnavailable,
+      fmt::format("no response from {} on {}/udp: this swarm uses the WireGuard transport, so that "
+                  "port must be open on the manager and on the way to it",
+                  host, kTunnelPort));
+}
+
+// A manager that responds over TCP at an address probably does so over UDP too, even if it advertises
+// another.
+Task<void> TransportManager::add_hint(std::string manager_id, std::string address) {
+  const std::string host = parse_host_port(address, 0).value_or(HostPort{}).host;
+  if (is_ip(host)) co_return device_.add_hint(manager_id, host);
+
+  const auto ips = (co_await deps_.network.resolve(host)).value_or(std::vector<std::string>{});
+  const auto has_route = [this](const std::string& ip) { return !deps_.network.source_address(ip).empty(); };
+  if (const auto ip = std::ranges::find_if(ips, has_route); ip != ips.end())
+    device_.add_hint(manager_id, *ip);
+}
+
+void TransportManager::resume(const std::optional<Assignments>& tables) {
+  if (is_running_) return;
+  deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
+  if (tables) deps_.directory.update(*tables);
+  // The summary is at least as new as the tables, which are saved later. It is missing in a plain swarm.
+  const auto text = deps_.files->read(deps_.dir + "/transport.json", kMaxSummaryBytes);
+  if (const auto summary = text ? decode_json<DirectorySummary>(*text) : fail(text.error())) {
+    saved_ = *summary;
+    deps_.directory.merge(saved_, "", PeerDirectory::Freshness::kFollower);
+  }
+  holds_port_ = device_.may_exist();
+  on_directory_changed();
+  deps_.on_changed();
+  if (!deps_.identity.is_sealed()) start();
+}
+
+void TransportManager::start() {
+  if (is_shut_down_) return;
+  is_running_ = true;
+  scope_.spawn(run());
+  client_.start();
+}
+
+void TransportManager::shutdown() {
+  is_shut_down_ = true;
+  is_running_ = false;
+  client_.stop();
+  wake();
+}
+
+Task<void> TransportManager::stop() {
+  is_running_ = false;
+  client_.stop();
+  wake();
+  co_await scope_.join();
+  co_await client_.join();
+  co_await device_.stop();
+}
+
+Task<void> TransportManager::leave() {
+  co_await stop();
+  deps_.directory = PeerDirectory();
+  if (holds_port_ || device_.may_exist())
+    if (const auto closed = co_await device_.close(); !closed)
+      log::warn("failed to remove the WireGuard tunnel", {{"error", closed.error().message}});
+
+  saved_ = {};
+  announced_settings_ = {};
+  holds_port_ = false;
+  device_error_.clear();
+  relay_feedback_ = {};
+  next_key_known_since_.reset();
+  session_failing_since_.reset();
+  applied_generation_ = 0;
+  checking_generation_ = 0;
+  completed_generation_ = 0;
+  unreachable_nodes_.clear();
+  deps_.on_changed();
+}
+
+// ---- Events
+
+void TransportManager::on_certificate_changed(const Crypto::Subject& subject) {
+  certificate_issued_ = subject.issued;
+  if (holds_port_) wake();
+}
+
+void TransportManager::on_host_addresses(const std::vector<InterfaceAddress>& addresses) {
+  host_addresses_.clear();
+  std::vector<std::string> subnets;
+  for (const InterfaceAddress& entry : addresses) {
+    host_addresses_.insert(entry.address);
+    subnets.push_back(fmt::format("{}/{}", entry.address, entry.prefix_length));
+  }
+  device_.set_local_addresses(std::move(subnets));
+}
+
+void TransportManager::on_assignments(const Assignments& assignments) {
+  session_failing_since_.reset();
+  client_.on_session();
+  const Node* self = find_mesh_node(assignments, deps_.directory.own_id());
+  const TunnelKeyring& keyring = device_.keyring();
+  if (self && (self->transport.public_key != keyring.current().public_key ||
+               self->transport.next_public_key != keyring.next().public_key))
+    client_.invalidate();
+
+  if (!assignments.transport.has_tunnel() && assignments.transport == deps_.directory.settings()) return;
+  deps_.directory.update(assignments);
+  on_directory_changed();
+}
+
+void TransportManager::on_tables_applied(const Assignments& assignments) {
+  // Saved tables have the index 0, and are applied only in part.
+  if (assignments.index == 0 || !assignments.transport.is_switching()) return;
+  applied_generation_ = assignments.transport.generation;
+  wake();
+}
+
+void TransportManager::on_session_failed(const Error& error, MonoTime attempt_start) {
+  const MonoTime now = deps_.loop.now();
+  if (!session_failing_since_) session_failing_since_ = attempt_start;
+  const bool has_waited =
+      now - *session_failing_since_ >= kResyncDelay + kDelayPerNode * deps_.directory.node_count();
+  if (is_tunnel_required_error(error) || (deps_.directory.settings().has_tunnel() && has_waited))
+    client_.request_resync();
+}
+
+Task<void> TransportManager::on_resync_response(std::string address, SyncResponse response) {
+  const DirectorySummary before = deps_.directory.summary();
+  deps_.directory.merge(response.summary, response.manager_id, freshness_of(response));
+  if (deps_.directory.summary() != before) {
+    on_directory_changed();
+    deps_.on_resynced();
+  }
+  if (deps_.directory.settings().has_tunnel()) co_await add_hint(response.manager_id, std::move(address));
+}
+
+// Saves the summary before anything acts on it, so that a restart cannot take the node out of the tunnel.
+void TransportManager::on_directory_changed() {
+  const DirectorySummary summary = deps_.directory.summary();
+  if (summary != saved_) {
+    auto written = replace_file(*deps_.files, deps_.dir + "/transport.json", encode_json(summary));
+    if (written) written = deps_.files->sync_dir(deps_.dir);
+    if (written)
+      saved_ = summary;
+    else
+      log::warn("failed to save the transport settings", {{"error", written.error().message}});
+  }
+
+  holds_port_ |= summary.settings.has_tunnel();
+  if (std::exchange(announced_settings_, summary.settings) != summary.settings) deps_.on_changed();
+  wake();
+}
+
+// ---- Reconciling
+
+void TransportManager::wake() {
+  needs_reconcile_ = true;
+  wake_.notify(deps_.loop);
+}
+
+void TransportManager::wake_after(Duration delay) {
+  const MonoTime due = deps_.loop.now() + delay;
+  if (next_reconcile_ && *next_reconcile_ <= due) return;
+  next_reconcile_ = due;
+  wake_.notify(deps_.loop);
+}
+
+Task<void> TransportManager::run() {
+  needs_reconcile_ = true;
+  while (is_running_) {
+    const MonoTime now = deps_.loop.now();
+    if (!needs_reconcile_ && (!next_reconcile_ || now < *next_reconcile_)) {
+      (void)co_await wake_.wait(deps_.loop,
+                                next_reconcile_ ? std::optional(*next_reconcile_ - now) : std::nullopt);
+      continue;
+    }
+    needs_reconcile_ = false;
+    next_reconcile_.reset();
+
+    const TransportSettings settings = deps_.directory.settings();
+    const auto reconciled = co_await reconcile_device();
+    const std::string error = reconciled ? "" : reconciled.error().message.substr(0, kMaxDeviceErrorBytes);
+    if (std::exchange(device_error_, error) != error && !reconciled)
+      log::error("failed to configure the WireGuard tunnel; retrying", {{"error", error}});
+    if (!reconciled) wake_after(kDeviceRetryDelay);
+    if (is_running_) reconcile_phase(settings);
+    update_report();
+  }
+}
+
+Task<Result<>> TransportManager::reconcile_device() {
+  if (deps_.directory.settings().has_tunnel()) {
+    CO_TRYV(device_.reconcile_keys(certificate_issued_));
+    // A key that cannot be renewed stays in use.
+    if (const auto renewed = renew_key(); !renewed) {
+      log::warn("failed to renew the WireGuard key; retrying", {{"error", renewed.error().message}});
+      wake_after(kDeviceRetryDelay);
+    }
+    if (deps_.directory.own_index() == 0) co_return Result<>{};
+    co_return co_await device_.open(deps_.directory);
+  }
+
+  if (!holds_port_) co_return Result<>{};
+  CO_TRYV(co_await device_.close());
+  relay_feedback_ = {};
+  holds_port_ = deps_.directory.settings().has_tunnel();  // Another switch may have begun meanwhile.
+  deps_.on_changed();
+  co_return Result<>{};
+}
+
+// Starts to use the next key once the other nodes have had the time to learn it.
+Result<> TransportManager::renew_key() {
+  TunnelKeyring& keyring = device_.keyring();
+  const TunnelMember* self = deps_.directory.find(deps_.directory.own_id());
+  if (keyring.next().public_key.empty() || !self || self->next_public_key != keyring.next().public_key ||
+      !deps_.has_session()) {
+    next_key_known_since_.reset();
+    return {};
+  }
+
+  if (!next_key_known_since_) next_key_known_since_ = deps_.loop.now();
+  const MonoTime due = *next_key_known_since_ + kNextKeyDelay + kDelayPerNode * deps_.directory.node_count();
+  if (deps_.loop.now() < due) {
+    wake_after(due - deps_.loop.now());
+    return {};
+  }
+  TRYV(keyring.finish_renewal());
+  next_key_known_since_.reset();
+  log::info("WireGuard key renewed");
+  wake();  // The certificate may have changed again.
+  return {};
+}
+
+// `settings` are those for which the device has just been reconciled.
+void TransportManager::reconcile_phase(const TransportSettings& settings) {
+  using enum TransportPhase;
+  if (!settings.is_switching() || completed_generation_ == settings.generation) return;
+
+  const bool cannot_check = settings.phase == kCheckingTunnel && !paths();
+  if ((settings.phase == kCheckingTunnel || settings.phase == kCheckingPlain) && !cannot_check) {
+    if (std::exchange(checking_generation_, settings.generation) != settings.generation)
+      scope_.spawn(check_paths(settings));
+    return;
+  }
+
+  // The leader abandons the switch when it sees the error.
+  const bool has_failed = !device_error_.empty() && (settings.phase == kOpeningTunnel || cannot_check);
+  const bool is_done = settings.phase == kOpeningTunnel
+                           ? paths() != nullptr
+                           : !cannot_check && applied_generation_ == settings.generation;
+  if (!is_done && !has_failed) return;
+  completed_generation_ = settings.generation;
+  unreachable_nodes_.clear();
+}
+
+// Reports each round, because the leader decides whether a node that does not respond matters.
+Task<void> TransportManager::check_paths(TransportSettings settings) {
+  const auto is_current = [&] {
+    return is_running_ && deps_.directory.settings().generation == settings.generation;
+  };
+  while (is_current()) {
+    std::set<std::string> own_addresses = host_addresses_;
+    own_addresses.insert(deps_.identity.membership().address);
+    auto unreachable = co_await checker_.find_unreachable(settings.target(), std::move(own_addresses));
+    if (!is_current()) break;
+
+    completed_generation_ = settings.generation;
+    unreachable_nodes_ = std::move(unreachable);
+    update_report();
+    if (unreachable_nodes_.empty()) break;
+    co_await deps_.loop.sleep(kPathCheckInterval);
+  }
+}
+
+void TransportManager::update_report() {
+  const PeerDirectory& directory = deps_.directory;
+  if (!directory.settings().has_tunnel()) return client_.set_report({});
+
+  if (paths()) {
+    std::set<std::string> indirect = directory.manager_ids();
+    indirect.erase(directory.own_id());
+    for (const std::string& id : paths()->direct_managers()) indirect.erase(id);
+    if (const auto delay =
+            relay_feedback_.update(std::move(indirect), directory.settings().relay, deps_.loop.now()))
+      wake_after(*delay);
+  }
+  client_.set_report({.public_key = device_.keyring().current().public_key,
+                      .next_public_key = device_.keyring().next().public_key,
+                      .generation = completed_generation_,
+                      .error = to_utf8(device_error_),
+                      .unreachable_nodes = unreachable_nodes_,
+                      .indirect_managers = relay_feedback_.indirect_managers()});
+}
+
+// ---- Queries
+
+// A manager behind NAT advertises an address that only its own site reaches, so this adds the hosts at which
+// its tunnel has responded, and those through which this node joined.
+std::vector<std::string> TransportManager::outer_manager_addresses() const {
+  const Membership& membership = deps_.identity.membership();
+  std::set<std::string> addresses(membership.join_hosts.begin(), membership.join_hosts.end());
+  std::map<std::string, uint16_t> ports;  // By node ID.
+  for (const auto& [id, address] : membership.managers) {
+    ports[id] = parse_host_port(address, kManagementPort).value_or(HostPort{}).port;
+    if (id != membership.node_id) addresses.insert(address);
+  }
+
+  const TunnelPaths::Endpoints endpoints = paths() ? paths()->endpoints() : TunnelPaths::Endpoints{};
+  for (const std::string& id : deps_.directory.manager_ids()) {
+    if (id == membership.node_id) continue;
+    const uint16_t port = ports.contains(id) ? ports[id] : kManagementPort;
+    const std::string& advertised = deps_.directory.find(id)->advertised_address;
+    if (!ports.contains(id) && !advertised.empty()) addresses.insert(HostPort{advertised, port}.text());
+    if (const auto endpoint = endpoints.find(id); endpoint != endpoints.end())
+      if (const auto at = parse_host_port(endpoint->second, 0))
+        addresses.insert(HostPort{at->host, port}.text());
+  }
+  return {addresses.begin(), addresses.end()};
+}
+
+std::string TransportManager::error() const {
+  if (!deps_.directory.settings().uses_tunnel()) return "";
+  if (!device_error_.empty()) return "this swarm uses the WireGuard transport: " + device_error_;
+  if (deps_.has_session()) return "";
+  if (!client_.refusal().empty()) return client_.refusal();
+  if (!paths() || !paths()->is_isolated()) return "";
+  return fmt::format(
+      "no response from any manager on {}/udp: check that they are running and that the port is open. {}",
+      kTunnelPort, kManagersBehindNatRemedy);
+}
+
+}  // namespace panal

@@ -1,0 +1,121 @@
+// Keeps this node on the swarm's transport. It opens and closes the WireGuard tunnel, renews the node's key,
+// carries out the phases of a switch and reports them. It maintains the PeerDirectory, whose summary it saves
+// in transport.json so that the tunnel comes up without a manager. It never falls back to plain traffic: only
+// a manager's settings end the use of the tunnel.
+#pragma once
+#include "ca/identity.h"
+#include "io/host_network.h"
+#include "node/transport/path_checker.h"
+#include "node/transport/relay_feedback.h"
+#include "node/transport/sync_client.h"
+#include "node/transport/sync_server.h"
+#include "node/transport/tunnel_device.h"
+
+namespace panal {
+
+class TransportManager {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    Transport& transport;
+    HostNetwork& network;
+    Tunnel* tunnel;  // Null if this node cannot use WireGuard.
+    std::shared_ptr<DurableFiles> files;
+    Vault& vault;
+    std::string dir;
+    NodeIdentity& identity;
+    PeerDirectory& directory;
+    std::function<Result<ManagerPtr>()> require_manager;
+    std::function<std::vector<std::string>()> manager_addresses;  // On the transport that is in use.
+    std::function<bool()> has_session;
+    // Called when holds_port(), paths() or the directory's settings have changed.
+    std::function<void()> on_changed;
+    // Called when the node has learned something outside the tunnel that may restore its session.
+    std::function<void()> on_resynced;
+  };
+  explicit TransportManager(Deps deps);
+
+  // ---- Entering and leaving a swarm. The node's identity must be saved.
+
+  // Opens the tunnel of a new or restored swarm, in which this node has `index`. Returns its keys.
+  Task<Result<NodeTransport>> create(TransportSettings settings, uint32_t index);
+  // Exchanges keys with the manager that has admitted this node, and waits for its response in the tunnel.
+  // After a failure, it asks the manager to remove the node, and the caller must call leave().
+  Task<Result<>> join(std::string remote);
+  // Loads the saved state and starts, unless it is running. While the node is locked, it leaves the device
+  // alone. `tables` are the saved tables, if there are any.
+  void resume(const std::optional<Assignments>& tables);
+  // Removes the tunnel and forgets the swarm.
+  Task<void> leave();
+  // Both leave the device in place. After shutdown(), nothing starts again.
+  void shutdown();
+  Task<void> stop();
+
+  // ---- Events
+
+  void on_certificate_changed(const Crypto::Subject& subject);
+  void on_identity_saved() { device_.keyring().reseal(); }
+  void on_host_addresses(const std::vector<InterfaceAddress>& addresses);
+  void on_assignments(const Assignments& assignments);
+  void on_tables_applied(const Assignments& assignments);
+  void on_session_failed(const Error& error, MonoTime attempt_start);
+
+  const TransportSettings& settings() const { return deps_.directory.settings(); }
+  // Returns 0 while the swarm has no tunnel.
+  size_t node_count() const { return deps_.directory.node_count(); }
+  // Returns true while WireGuard needs its UDP port.
+  bool holds_port() const { return holds_port_; }
+  // Returns null unless the tunnel is open.
+  TunnelPaths* paths() const { return device_.paths(); }
+  // Returns the addresses and ports at which the other managers may respond outside the tunnel.
+  std::vector<std::string> outer_manager_addresses() const;
+  // Returns what keeps this node out of the tunnel and what the user can do, or an empty string.
+  std::string error() const;
+
+ private:
+  Task<Result<>> enter_tunnel(std::string remote);
+  Task<void> add_hint(std::string manager_id, std::string address);
+  Task<void> on_resync_response(std::string address, SyncResponse response);
+  void on_directory_changed();
+  void start();
+  void wake();
+
+  Task<void> run();
+  Task<Result<>> reconcile_device();
+  Result<> renew_key();
+  void reconcile_phase(const TransportSettings& settings);
+  Task<void> check_paths(TransportSettings settings);
+  void update_report();
+  void wake_after(Duration delay);
+
+  Deps deps_;
+  TunnelDevice device_;
+  PathChecker checker_;
+  TransportSyncClient client_;
+  TransportSyncServer server_;
+  RelayFeedback relay_feedback_;
+
+  WallTime certificate_issued_;
+  std::set<std::string> host_addresses_;
+  DirectorySummary saved_;
+  TransportSettings announced_settings_;  // As of the last call of on_changed.
+  bool holds_port_ = false;
+  std::string device_error_;
+  std::optional<MonoTime> next_key_known_since_;  // When the leader's assignments first had the next key.
+  std::optional<MonoTime> session_failing_since_;
+
+  // The progress of a switch.
+  uint64_t applied_generation_ = 0;  // Of the tables in the kernel.
+  uint64_t checking_generation_ = 0;
+  uint64_t completed_generation_ = 0;
+  std::vector<std::string> unreachable_nodes_;
+
+  bool is_running_ = false, is_shut_down_ = false;
+  bool needs_reconcile_ = false;
+  std::optional<MonoTime> next_reconcile_;
+  Event wake_;
+  Scope scope_;
+};
+
+}  // namespace panal

@@ -1,0 +1,74 @@
+#include "node/tunnel_lan_search.h"
+
+#include "base/log.h"
+
+namespace panal {
+
+static constexpr Duration kLanSearchInterval = 2s;
+// The random part of the interval, which keeps the nodes of a large swarm from all asking at once.
+static constexpr Duration kLanSearchSpreadPerNode = 50ms;
+
+TunnelLanSearch::TunnelLanSearch(Deps deps)
+    : deps_(deps),
+      lan_({.loop = deps_.loop,
+            .entropy = deps_.entropy,
+            .crypto = deps_.crypto,
+            .network = deps_.network,
+            .identity = deps_.identity,
+            .background = deps_.background,
+            .port = kDataPort,
+            .make_response = [this]() -> std::optional<std::string> {
+              if (deps_.identity.membership().role != NodeRole::kManager) return std::nullopt;
+              return "";
+            },
+            .on_response =
+                [this](const LanDiscovery::Response& response) {
+                  if (TunnelPaths* paths = deps_.transport.paths())
+                    paths->add_address_hint(response.node_id, response.source_ip);
+                }}) {}
+
+void TunnelLanSearch::start() {
+  is_running_ = true;
+  reconcile();
+}
+
+void TunnelLanSearch::stop() {
+  is_running_ = false;
+  reconcile();
+}
+
+// VXLAN needs the port in all other phases, or is about to.
+bool TunnelLanSearch::is_wanted() const {
+  return is_running_ && deps_.transport.paths() &&
+         deps_.transport.settings().phase == TransportPhase::kWireGuard;
+}
+
+void TunnelLanSearch::reconcile() {
+  if (!is_wanted()) {
+    lan_.close();
+    return stopping_.notify(deps_.loop);
+  }
+  // Another program, or the VXLAN devices of a node that has missed the switch, may have the port.
+  if (const auto opened = lan_.open(); !opened)
+    log::debug("failed to open the port for finding managers on the LAN",
+               {{"error", opened.error().message}});
+  if (deps_.identity.membership().role == NodeRole::kManager) lan_.serve_queries();
+}
+
+void TunnelLanSearch::on_session_lost() {
+  if (is_wanted() && !std::exchange(is_searching_, true)) deps_.background.spawn(search());
+}
+
+Task<void> TunnelLanSearch::search() {
+  do {
+    const Duration spread =
+        kLanSearchSpreadPerNode * (deps_.entropy.number() % (deps_.transport.node_count() + 1));
+    (void)co_await stopping_.wait(deps_.loop, kLanSearchInterval + spread);
+    if (!is_wanted() || !deps_.transport.paths()->is_isolated()) break;
+    reconcile();
+    lan_.query();
+  } while (is_wanted());
+  is_searching_ = false;
+}
+
+}  // namespace panal

@@ -1,0 +1,159 @@
+#include "swarm/transport_switch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "network/tunnel_address.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal {
+
+// A path check may fail for this long, which lets WireGuard try two endpoints and fall back to a relay.
+static constexpr Duration kPathCheckTimeout = 15s;
+// In addition to the time after which a silent node is marked down and no longer counts.
+static constexpr Duration kPhaseTimeoutMargin = 25s;
+// Every node receives the keys of all others, and commits one report in each phase.
+static constexpr Duration kPhaseTimeoutPerNode = 20ms;
+
+static TransportSettings enter_phase(TransportSettings settings, TransportPhase phase) {
+  settings.phase = phase;
+  ++settings.generation;
+  return settings;
+}
+
+Result<TransportSettings> request_transport(const Store& store, TransportKind target) {
+  using enum TransportPhase;
+  TransportSettings settings = store.cluster.transport;
+  if (settings.target() == target) return settings;
+
+  settings.failure.clear();
+  if (target == TransportKind::kPlain)
+    return enter_phase(settings, settings.uses_tunnel() ? kCheckingPlain : kPlain);
+  TRYV(check_nodes_support(store, kWireGuardFeature, kRelease7));
+  return enter_phase(settings, settings.uses_tunnel() ? kEnteringTunnel : kOpeningTunnel);
+}
+
+// ---- Phases
+
+// A manager that Raft reaches counts even if it is down, because a switch must not cut it off.
+static bool takes_part(const Node& node) {
+  return node.state == NodeState::kReady ||
+         (node.raft_id != 0 && node.reachable && node.spec.role == NodeRole::kManager);
+}
+
+static bool has_reported(const Store& store, const Node& node) {
+  return node.transport.generation == store.cluster.transport.generation;
+}
+
+// Returns a node that `node` should reach but does not, or null.
+static const Node* find_unreachable_peer(const Store& store, const Node& node) {
+  for (const std::string& id : node.transport.unreachable_nodes)
+    if (const Node* peer = store.node(id); peer && takes_part(*peer)) return peer;
+  return nullptr;
+}
+
+static bool has_completed_phase(const Store& store, const Node& node) {
+  const bool has_error =
+      store.cluster.transport.target() == TransportKind::kWireGuard && !node.transport.error.empty();
+  return has_reported(store, node) && !has_error && !find_unreachable_peer(store, node);
+}
+
+const Node* find_pending_node(const Store& store) {
+  for (const auto& [id, node] : store.nodes)
+    if (takes_part(node) && !has_completed_phase(store, node)) return &node;
+  return nullptr;
+}
+
+Duration transport_phase_timeout(const Store& store) {
+  return 3 * Duration(store.cluster.heartbeat_ns) + kPhaseTimeoutMargin +
+         kPhaseTimeoutPerNode * static_cast<int64_t>(store.nodes.size());
+}
+
+static std::string display_name(const Node& node) {
+  return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
+}
+
+static std::string missing_path_message(const Store& store, const Node& from, const Node& to) {
+  if (store.cluster.transport.target() == TransportKind::kWireGuard)
+    return fmt::format("{} has no path to {} on {}/udp: open that port on both nodes and on a manager",
+                       display_name(from), display_name(to), kTunnelPort);
+  return fmt::format(
+      "{} has no path to {} at {} on {}/tcp: without the tunnel, all nodes must reach each other without NAT",
+      display_name(from), display_name(to), to.address, kPeerPort);
+}
+
+// Returns why the switch cannot go on, or an empty string while it may still succeed.
+static std::string find_failure(const Store& store, const Node& pending, Duration phase_age) {
+  const bool is_overdue = phase_age >= transport_phase_timeout(store);
+  for (const auto& [id, node] : store.nodes) {
+    if (!takes_part(node) || !has_reported(store, node)) continue;
+    if (store.cluster.transport.target() == TransportKind::kWireGuard && !node.transport.error.empty())
+      return display_name(node) + " cannot open the tunnel: " + node.transport.error;
+
+    // A peer that has not reported may have just been turned off, and then stops counting soon.
+    const Node* peer = find_unreachable_peer(store, node);
+    if (peer && (is_overdue || (phase_age >= kPathCheckTimeout && has_reported(store, *peer))))
+      return missing_path_message(store, node, *peer);
+  }
+  return is_overdue ? display_name(pending) + " did not respond in time: check the log of its daemon" : "";
+}
+
+static TransportSettings reconcile_phase(const Store& store, Duration phase_age) {
+  using enum TransportPhase;
+  TransportSettings settings = store.cluster.transport;
+  if (!settings.is_switching()) return settings;
+  const Node* pending = find_pending_node(store);
+
+  if (settings.phase == kLeavingTunnel) {
+    const bool is_done = !pending || phase_age >= transport_phase_timeout(store);
+    return is_done ? enter_phase(settings, kPlain) : settings;
+  }
+  if (!pending)
+    return enter_phase(settings, static_cast<TransportPhase>(std::to_underlying(settings.phase) + 1));
+  // This phase has no timeout, because its end promises that no ready node sends plain traffic.
+  if (settings.phase == kEnteringTunnel) return settings;
+
+  settings.failure = find_failure(store, *pending, phase_age);
+  if (settings.failure.empty()) return settings;
+  return enter_phase(settings, settings.uses_tunnel() ? kEnteringTunnel : kPlain);
+}
+
+// ---- The relay
+
+// Workers never relay, because a relay sees the packets of overlay networks.
+static bool can_relay(const Node& node) {
+  return node.spec.role == NodeRole::kManager && node.reachable && node.state != NodeState::kDown &&
+         !node.transport.public_key.empty() && node.transport.error.empty();
+}
+
+// Chooses the manager that the fewest nodes fail to reach directly. The current relay wins a tie, and stays
+// if no manager can replace it.
+static std::string choose_relay(const Store& store) {
+  std::map<std::string, size_t> indirect_nodes;  // by candidate
+  for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())
+    for (const std::string& id : node_ids)
+      if (can_relay(*store.node(id))) indirect_nodes[id] = 0;
+  const std::string& current = store.cluster.transport.relay;
+  if (indirect_nodes.empty()) return current;
+  if (indirect_nodes.size() == 1) return indirect_nodes.begin()->first;
+
+  for (const auto& [id, node] : store.nodes) {
+    if (node.state != NodeState::kReady) continue;
+    for (const std::string& manager : node.transport.indirect_managers)
+      if (const auto candidate = indirect_nodes.find(manager); candidate != indirect_nodes.end())
+        ++candidate->second;
+  }
+  const auto rank = [&](const auto& candidate) {
+    return std::pair(candidate.second, candidate.first != current);
+  };
+  return std::ranges::min_element(indirect_nodes, {}, rank)->first;
+}
+
+TransportSettings reconcile_transport(const Store& store, Duration phase_age) {
+  TransportSettings settings = reconcile_phase(store, phase_age);
+  settings.relay = settings.has_tunnel() ? choose_relay(store) : "";
+  return settings;
+}
+
+}  // namespace panal
