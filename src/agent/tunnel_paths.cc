@@ -192,7 +192,7 @@ void TunnelPaths::set_local_addresses(std::vector<std::string> addresses) {
 }
 
 void TunnelPaths::add_address_hint(const std::string& node_id, const std::string& address) {
-  pending_hints_[node_id] = address;
+  pending_hints_.emplace(node_id, address);
   if (!selector_) return;
   apply_hints();
   request_step();

@@ -39,7 +39,7 @@ class TunnelPaths {
   // peers learn the new address at once. It may be called before start().
   void set_local_addresses(std::vector<std::string> addresses);
   // Adds an IP address at which a node may be found, such as the resolved join host or the source of its LAN
-  // announcement. It is tried first whenever the direct path is down.
+  // announcement. The last few are tried whenever the direct path is down.
   void add_address_hint(const std::string& node_id, const std::string& address);
   // Reports that this node sends traffic to these tunnel addresses. In a large swarm, only such peers get a
   // direct path. In any swarm, their failure is detected sooner. Repeat it every few seconds.
@@ -77,7 +77,8 @@ class TunnelPaths {
   uint64_t random_seed_;
   wireguard::Topology topology_;
   std::vector<std::string> local_addresses_;
-  std::map<std::string, std::string> pending_hints_;  // For nodes that are not in the topology yet.
+  // Node IDs and addresses, for nodes that are not in the topology yet.
+  std::set<std::pair<std::string, std::string>> pending_hints_;
 
   std::unique_ptr<wireguard::PathSelector> selector_;  // Null unless started.
   std::unique_ptr<DatagramSocket> socket_;

@@ -8,6 +8,8 @@ namespace panal::wireguard {
 
 // An attempt in round N lasts N times as long, so slow links get their turn in a later round.
 static constexpr Duration kFirstAttemptDuration = 1s;
+// A host name can have several addresses, and LAN discovery adds another.
+static constexpr size_t kMaxHints = 4;
 
 // Returns true for an address in 2000::/3, which needs no NAT.
 static bool is_global_ipv6(const IpAddress& address) { return address.ipv6 && address.value >> 125 == 1; }
@@ -27,8 +29,11 @@ std::vector<IpSubnet> usable_addresses(const std::vector<std::string>& addresses
   return result;
 }
 
-void EndpointSearch::set_hint(const Endpoint& endpoint) {
-  if (std::exchange(hint_, endpoint) != endpoint) speed_up();
+void EndpointSearch::add_hint(const Endpoint& endpoint) {
+  if (std::ranges::count(hints_, endpoint) > 0) return;
+  hints_.insert(hints_.begin(), endpoint);
+  if (hints_.size() > kMaxHints) hints_.pop_back();
+  speed_up();
 }
 
 void EndpointSearch::set_advertised(std::optional<Endpoint> endpoint) {
@@ -58,8 +63,8 @@ std::vector<Endpoint> EndpointSearch::candidates(const std::vector<IpSubnet>& lo
     result.push_back(*endpoint);
   };
 
-  add(hint_);
   add(last_working_);
+  for (const Endpoint& hint : hints_) add(hint);
   for (const IpAddress& address : peer_addresses_)
     if (std::ranges::any_of(local, [&](const IpSubnet& subnet) { return subnet.contains(address); }))
       add(Endpoint{address, kTunnelPort});

@@ -15,8 +15,8 @@ std::vector<IpSubnet> usable_addresses(const std::vector<std::string>& addresses
 
 class EndpointSearch {
  public:
-  // The setters ignore a value that has not changed.
-  void set_hint(const Endpoint& endpoint);
+  // These ignore a value that is already known.
+  void add_hint(const Endpoint& endpoint);
   void set_advertised(std::optional<Endpoint> endpoint);
   void set_peer_addresses(const std::vector<IpAddress>& addresses);
   void set_observed(NodeIndex manager, const Endpoint& endpoint);
@@ -38,7 +38,7 @@ class EndpointSearch {
  private:
   void speed_up();
 
-  std::optional<Endpoint> hint_;
+  std::vector<Endpoint> hints_;  // The newest first.
   std::optional<Endpoint> last_working_;
   std::optional<Endpoint> advertised_;
   std::vector<IpAddress> peer_addresses_;

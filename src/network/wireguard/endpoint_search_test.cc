@@ -15,8 +15,8 @@ TEST_CASE("endpoint search: the order of the candidates") {
   search.set_observed(1, *parse_endpoint("192.0.2.4:20000"));
   search.set_advertised(parse_endpoint("192.0.2.3"));
   search.set_peer_addresses({*parse_ip("2001:db8:2::1"), *parse_ip("10.9.9.9"), *parse_ip("192.168.1.7")});
-  search.set_last_working(*parse_endpoint("192.0.2.2:7946"));
-  search.set_hint(*parse_endpoint("192.0.2.1"));
+  search.add_hint(*parse_endpoint("192.0.2.2"));
+  search.set_last_working(*parse_endpoint("192.0.2.1:7946"));
   const std::string ipv4 = "192.0.2.1:7946 192.0.2.2:7946 192.168.1.7:7946 192.0.2.3:7946 192.0.2.4:20000 ";
   CHECK(candidates_of(search, {"192.168.1.2/24", "fe80::1/64"}) == ipv4);
   CHECK(candidates_of(search, {"192.168.1.2/24", "2001:db8:1::1/64"}) == ipv4 + "[2001:db8:2::1]:7946 ");

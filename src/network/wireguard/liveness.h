@@ -18,6 +18,8 @@ class Liveness {
   bool is_up() const { return state_ == State::kUp || state_ == State::kAssumedUp; }
   bool is_confirmed() const { return state_ == State::kUp; }
   bool is_down() const { return state_ == State::kDown; }
+  // True if the address is up but has not responded for about a second.
+  bool is_failing() const { return is_up() && unanswered_count_ >= kFailingUnanswered; }
   std::optional<Duration> rtt() const { return is_confirmed() ? std::optional(rtt_) : std::nullopt; }
 
   // Treats the address as up until probes show otherwise.
@@ -55,6 +57,7 @@ class Liveness {
  private:
   enum class State { kUnknown, kAssumedUp, kUp, kDown };
   static constexpr Duration kRetryInterval = 250ms;
+  static constexpr int kFailingUnanswered = 5;
   static constexpr int kMinUnanswered = 6;
 
   State state_ = State::kUnknown;

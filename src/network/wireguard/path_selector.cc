@@ -108,7 +108,11 @@ void PathSelector::set_topology(const Topology& topology, MonoTime now) {
     if (membership_.upkeep(*member) != Upkeep::kOnRequest) schedule(index, now);
   }
   reconcile_peers(now);
-  if (has_new_key) wake_all(now);
+  if (has_new_key) {
+    // The new handshakes go to the last endpoints that worked, which must be current.
+    needs_device_read_ = true;
+    wake_all(now);
+  }
   actions_.has_status_changed = true;
 }
 
@@ -246,7 +250,7 @@ void PathSelector::add_address_hint(NodeIndex peer, const std::string& address, 
   const auto endpoint = parse_endpoint(address);
   if (!endpoint || !peers_.contains(peer)) return;
   PeerSession& session = peers_.at(peer).session;
-  session.search().set_hint(*endpoint);
+  session.search().add_hint(*endpoint);
   session.wake(now);
   schedule(peer, now);
 }
@@ -265,7 +269,8 @@ void PathSelector::on_probe_response(Destination destination, MonoTime sent_at, 
   const auto it = peers_.find(destination.node);
   if (it == peers_.end()) return;
   PeerSession& session = it->second.session;
-  if (destination.channel == Channel::kLink && !session.link().is_confirmed()) needs_device_read_ = true;
+  const bool is_new_link = !session.link().is_confirmed() || session.is_searching();
+  if (destination.channel == Channel::kLink && is_new_link) needs_device_read_ = true;
   session.on_probe_response(destination.channel, sent_at, rtt);
   schedule(destination.node, kImmediately);
 }
@@ -287,6 +292,7 @@ void PathSelector::on_datagram(Destination source, std::string_view payload, Mon
   }
   PeerSession& session = peers_.at(sender->index).session;
   if (is_forwarded && message->observed) session.search().set_observed(source.node, *message->observed);
+  if (!is_forwarded && source.channel == Channel::kLink) needs_device_read_ = true;
   session.on_message(*message, is_forwarded ? Channel::kPath : source.channel, now);
   schedule(sender->index, now);
 }
@@ -366,6 +372,8 @@ void PathSelector::step_peer(NodeIndex index, MonoTime now) {
   // A link fails when the peer switches to its next key, and only the device knows whether it has.
   if (!member.next_public_key.empty() && output.probe_link && !session.link().is_up())
     needs_device_read_ = true;
+  // The search will begin with the endpoint to which the device has last followed the peer.
+  if (output.probe_link && session.link().is_failing()) needs_device_read_ = true;
   if (output.probe_link) actions_.probes.push_back({index, Channel::kLink});
   if (output.probe_path) actions_.probes.push_back({index, Channel::kPath});
   schedule(index, output.next_step);

@@ -52,6 +52,8 @@ void PeerSession::wake(MonoTime now) {
 void PeerSession::on_local_address_change() {
   search_.restart();
   link_failure_count_ = 0;
+  // The message makes the peer read this node's new endpoint from its device.
+  negotiation_.renew();
 }
 
 void PeerSession::on_key_change() {
@@ -110,6 +112,7 @@ PeerSession::Output PeerSession::step(const Context& context) {
   if (const NodeIndex agreed = negotiation_.agreed_carrier(); agreed != kNoNode)
     set_carrier(agreed, context.now);
   fall_back(context);
+  if (is_link_shared()) has_used_link_ = true;
 
   output.message = negotiation_.poll(context.now, context.max_backoff);
   output.has_ended = has_ended(context);
@@ -119,7 +122,9 @@ PeerSession::Output PeerSession::step(const Context& context) {
 
 Duration PeerSession::probe_interval(const Liveness& liveness, const Context& context) const {
   if (liveness.is_down()) return kDownProbeInterval;
-  const bool is_busy = context.upkeep == Upkeep::kFrequent || context.now < busy_until_;
+  // Until the peer has the link too, its next attempt may discard the new WireGuard session.
+  const bool is_link_one_sided = link_.is_up() && negotiation_.is_acknowledged() && !is_link_shared();
+  const bool is_busy = context.upkeep == Upkeep::kFrequent || context.now < busy_until_ || is_link_one_sided;
   return is_busy ? kBusyProbeInterval : kIdleProbeInterval;
 }
 
@@ -131,7 +136,9 @@ void PeerSession::probe(const Context& context, Output& output) {
   const bool was_link_up = link_.is_up();
   output.probe_link = link_.poll(now, probe_interval(link_, context));
   if (was_link_up && !link_.is_up()) {
-    link_failure_count_ = now - link_up_since_ < kStableLinkDuration ? link_failure_count_ + 1 : 1;
+    if (now - link_up_since_ >= kStableLinkDuration) link_failure_count_ = 0;
+    if (has_used_link_) ++link_failure_count_;
+    has_used_link_ = false;
     search_.restart();
   }
 

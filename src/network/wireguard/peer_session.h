@@ -61,6 +61,7 @@ class PeerSession {
   PathState state() const;
   const Liveness& link() const { return link_; }
   const Liveness& path() const { return path_; }
+  bool is_searching() const { return !link_.is_up() || needs_handshake_; }
   // True if the direct path works, so that the peer could relay for this node.
   bool is_direct() const { return carrier_ == peer_ && link_.is_up() && path_.is_up(); }
   // True if both nodes have the link, so that messages need no other route.
@@ -71,7 +72,6 @@ class PeerSession {
   const EndpointSearch& search() const { return search_; }
 
  private:
-  bool is_searching() const { return !link_.is_up() || needs_handshake_; }
   Duration probe_interval(const Liveness& liveness, const Context& context) const;
   void probe(const Context& context, Output& output);
   void update_offer(const Context& context);
@@ -100,6 +100,7 @@ class PeerSession {
   MonoTime link_up_since_{};
   Duration link_hold_{};
   int link_failure_count_ = 0;
+  bool has_used_link_ = false;  // Since it last came up.
 
   std::vector<NodeIndex> fallback_options_;
   size_t fallback_count_ = 0;
