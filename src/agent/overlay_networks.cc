@@ -26,11 +26,13 @@ Task<Result<>> OverlayNetworks::ensure(ClusterNetwork network) {
   local.pools = all_pools(network);
   CO_TRYV(co_await networks_.adopt_cluster_network(local));
   CO_TRYV(co_await ensure_encryption(id));  // Before any packet can be sent.
-  if (overlays_.contains(id)) co_return Result<>{};
+  const OverlayPlan plan = make_plan(network);
+  if (overlays_.contains(id) && underlay_addresses_[id] == plan.underlay_address) co_return Result<>{};
 
-  CO_TRY(const bool preexisted, co_await networks_.kernel().ensure_overlay(make_plan(network)));
+  CO_TRY(const bool preexisted, co_await networks_.kernel().ensure_overlay(plan));
   if (preexisted) preexisting_.insert(id);
   overlays_.insert(id);
+  underlay_addresses_[id] = plan.underlay_address;
   co_return Result<>{};
 }
 
@@ -152,6 +154,7 @@ Task<void> OverlayNetworks::remove_overlay(std::string id) {
   if (const auto encryption = encryption_.extract(id))
     (void)co_await networks_.kernel().remove_encryption(encryption.mapped().port);
   overlays_.erase(id);
+  underlay_addresses_.erase(id);
   co_await networks_.forget_cluster_network(id);
 }
 

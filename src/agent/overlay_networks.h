@@ -40,9 +40,10 @@ class OverlayNetworks {
   Networks& networks_;
   const NodeTables& tables_;
   std::set<std::string> overlays_;
-  std::set<std::string> preexisting_;                    // The overlays that an earlier daemon created.
-  std::map<std::string, OverlayEncryption> encryption_;  // The IPsec state in the kernel, by network.
-  std::map<std::string, std::string> pins_;              // The network by attachment.
+  std::set<std::string> preexisting_;                      // The overlays that an earlier daemon created.
+  std::map<std::string, OverlayEncryption> encryption_;    // The IPsec state in the kernel, by network.
+  std::map<std::string, std::string> underlay_addresses_;  // The local address of each overlay's device.
+  std::map<std::string, std::string> pins_;                // The network by attachment.
 };
 
 }  // namespace panal

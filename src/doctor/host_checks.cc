@@ -256,12 +256,8 @@ Problem changed_address(const MembershipFacts& swarm) {
                   fmt::format("This node advertises the address {}, which none of its interfaces has, "
                               "so overlay networks do not reach it.",
                               swarm.address)};
-  problem.fix = fmt::format(
-      "Give the host its old address back. Otherwise, {}leave the swarm, remove the node on a manager, and "
-      "join "
-      "again.",
-      swarm.is_manager ? "demote it while another manager runs, " : "");
-  problem.commands = {"ip address add " + shell_quote(swarm.address) + " dev INTERFACE"};
+  problem.fix = "Give the host its old address back, or advertise the interface that has the new one.";
+  problem.commands = {"panal swarm update --advertise-addr INTERFACE"};
   return problem;
 }
 

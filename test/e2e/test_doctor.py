@@ -262,7 +262,9 @@ class FailedNodeDoctorTest(DoctorAssertions, OwnClusterCase):
         self.assertHealthy(self.manager)
 
     def test_an_address_has_changed(self):
-        self.break_host(self.cluster.host(3), "ip address del 10.77.0.3/24 dev eth0; ip address add 10.77.0.33/24 dev eth0")
+        self.cluster.host(3).api("POST", "/swarm/addresses", {"AdvertiseAddr": "10.77.0.3"}).expect()  # A detected address would follow.
+        self.break_host(self.cluster.host(3), "ip address del 10.77.0.3/24 dev eth0; ip address add 10.77.0.33/24 dev eth0",
+                        undo="ip address del 10.77.0.33/24 dev eth0; ip address add 10.77.0.3/24 dev eth0")
         found = {problem["Check"]: problem["Message"] for problem in self.problems(self.cluster.host(3))}
         self.assertIn("10.77.0.3,", found["address"])
 
