@@ -1,8 +1,10 @@
 #include "node/swarm_info.h"
 
 #include "base/text.h"
+#include "model/battery_warning.h"
 #include "model/cluster_json.h"
 #include "node/swarm_node.h"
+#include "node/transport_info.h"
 
 namespace panal {
 
@@ -53,6 +55,7 @@ Json tls_info(const SwarmNode& swarm) {
 // error.
 static std::string swarm_error(const SwarmNode& swarm) {
   if (const auto locked = swarm.lock_error()) return locked->message;
+  if (std::string error = swarm.transport_manager().error(); !error.empty()) return error;
   const std::string reason = swarm.agent_error();
   const ManagerPtr& m = swarm.manager();
   return !reason.empty() && m && m->leader_address().empty() ? m->no_quorum_reason() : reason;
@@ -64,11 +67,19 @@ static size_t count_managers(const Store& store) {
   return managers;
 }
 
+static void add_battery_warnings(const Store& store, std::vector<std::string>& warnings) {
+  for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())
+    for (const std::string& id : node_ids)
+      if (const NodeDescription& description = store.node(id)->description; description.has_battery)
+        warnings.push_back(battery_warning(description.hostname));
+}
+
 std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
-  std::vector<std::string> warnings;
-  if (swarm && !swarm->address_error().empty())
+  if (!swarm) return {};
+  std::vector<std::string> warnings = transport_warnings(*swarm);
+  if (!swarm->address_error().empty() && !swarm->transport_manager().settings().uses_tunnel())
     warnings.push_back("WARNING: Other nodes cannot reach this node: " + swarm->address_error() + ".");
-  if (!swarm || !swarm->manager()) return warnings;
+  if (!swarm->manager()) return warnings;
   const Manager& manager = *swarm->manager();
   if (count_managers(manager.store()) == 2)
     warnings.push_back(
@@ -80,6 +91,7 @@ std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
       warnings.push_back("WARNING: Manager " + n.description.hostname +
                          " cannot vote, because it cannot write its Raft log (" + error +
                          "). Free disk space on that node.");
+  if (count_managers(manager.store()) > 1) add_battery_warnings(manager.store(), warnings);
   return warnings;
 }
 
@@ -129,6 +141,7 @@ Json swarm_info(const SwarmNode* swarm) {
         {"SubnetSize", s.cluster.subnet_size},
         {"DataPathPort", swarm->data_port()}};
   }
+  add_transport_info(*swarm, out);
   return out;
 }
 

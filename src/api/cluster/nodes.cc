@@ -56,6 +56,7 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
         to_json(description.generic_resources);
   if (description.device_offer != DeviceOffer{})
     object["Description"].get_object()["DeviceOffer"] = to_json(description.device_offer);
+  if (description.has_battery) object["Description"].get_object()["HasBattery"] = true;
   object["Status"] = JsonObject{{"State", name_of(node.state)}, {"Addr", node.address}};
   if (!node.message.empty()) object["Status"].get_object()["Message"] = node.message;
   if (node.raft_id != 0) {

@@ -12,6 +12,7 @@
 #include "engine/disk/disk_usage.h"
 #include "model/task_options_json.h"
 #include "node/swarm_info.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 
@@ -277,6 +278,9 @@ static Task<Result<>> info(Api& api, Call& call) {
     out["DefaultAddressPools"] = pools;
   }
   out["Swarm"] = swarm_info(deps.swarm);
+  // Docker's client shows only the fields that it knows, and this is the one for free text.
+  if (deps.swarm && deps.swarm->transport_manager().settings().uses_tunnel())
+    out["SystemStatus"] = JsonArray{Json(JsonArray{"Swarm Transport", name_of(TransportKind::kWireGuard)})};
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }

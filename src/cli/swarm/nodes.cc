@@ -11,6 +11,7 @@
 #include "cli/service/spec.h"
 #include "cli/service/tasks.h"
 #include "cli/swarm/paths.h"
+#include "model/battery_warning.h"
 
 namespace panal::cli {
 
@@ -129,6 +130,11 @@ Result<> apply_node_flags(const Args& args, JsonObject& spec) {
   return {};
 }
 
+void warn_about_battery(const Session& session, const client::NodeInfo& node) {
+  const auto json = session.client.nodes().inspect_raw(node.id);
+  if (json && bool_at(*json, {"Description", "HasBattery"})) print_error(battery_warning(node.hostname));
+}
+
 Result<int> update_node(Session& session) {
   const std::string& name = session.args.positional[0];
   TRY(const client::NodeInfo node, find_node(session, name));
@@ -136,6 +142,8 @@ Result<int> update_node(Session& session) {
   TRYV(apply_node_flags(session.args, spec));
   TRYV(session.client.nodes().update(node, spec));
   std::puts(name.c_str());
+  if (node.role != "manager" && lower(session.args.get("role")) == "manager")
+    warn_about_battery(session, node);
   return 0;
 }
 
@@ -153,6 +161,7 @@ Result<int> set_role(Session& session, const std::string& role) {
       std::printf("Node %s promoted to a manager in the swarm.\n", name.c_str());
     else
       std::printf("Manager %s demoted in the swarm.\n", name.c_str());
+    if (role == "manager") warn_about_battery(session, node);
   }
   return 0;
 }

@@ -11,6 +11,7 @@
 #include "cli/service/spec.h"
 #include "cli/terminal/terminal.h"
 #include "client/swarm.h"
+#include "client/system.h"
 
 namespace panal::cli {
 
@@ -28,6 +29,9 @@ constexpr Flag kSpecFlags[] = {
     {"snapshot-interval", 0, FlagType::kUint, "Minimum number of Raft log entries between snapshots",
      "10000"},
     {"task-history-limit", 0, FlagType::kInt, "Number of tasks to keep in the history of each replica", "5"},
+    {"transport", 0, FlagType::kString,
+     "How traffic travels between nodes: plain, or wireguard, which encrypts all of it and crosses NAT on "
+     "7946/udp"},
 };
 constexpr Flag kNodeFlags[] = {
     {"advertise-addr", 0, FlagType::kString,
@@ -118,6 +122,7 @@ Result<> apply_spec_flags(const Args& args, JsonObject& spec) {
   set("cert-expiry", "CAConfig", "NodeCertExpiry", flag_nanoseconds(args.get("cert-expiry")));
   if (args.has("autolock"))
     ensure_object(spec, "EncryptionConfig")["AutoLockManagers"] = args.get_bool("autolock");
+  if (args.has("transport")) spec["Transport"] = args.get("transport");
   for (const auto& text : args.get_list("external-ca")) {
     TRY(Json ca, parse_external_ca(text));
     ensure_array(ensure_object(spec, "CAConfig"), "ExternalCAs").push_back(std::move(ca));
@@ -156,6 +161,13 @@ Result<std::string> fetch_unlock_key(const Session& session) {
   return key;
 }
 
+// The swarm has already changed, so a failure to read the warnings does not fail the command.
+void print_transport_warnings(const Session& session) {
+  const auto info = session.client.system().info();
+  if (!info) return;
+  for (const Json& warning : array_at(*info, {"Swarm", "TransportWarnings"})) print_error(str(warning));
+}
+
 Result<int> init_swarm(Session& session) {
   const Args& args = session.args;
   JsonObject request{{"ListenAddr", args.get("listen-addr")},
@@ -184,6 +196,7 @@ Result<int> init_swarm(Session& session) {
   std::printf(
       "To add a manager to this swarm, run '%s swarm join-token manager' and follow the instructions.\n\n",
       session.program.c_str());
+  print_transport_warnings(session);
   if (args.get_bool("autolock")) {
     TRY(const std::string key, fetch_unlock_key(session));
     print_unlock_key(session, key);
@@ -210,16 +223,24 @@ Result<int> leave_swarm(Session& session) {
   return 0;
 }
 
+// A request that names the transport waits for a switch that is in progress, or repeats one that has just
+// failed.
+JsonObject spec_without_transport(const client::SwarmInfo& swarm) {
+  JsonObject spec = swarm.spec;
+  spec.erase("Transport");
+  return spec;
+}
+
 // Reads the swarm's spec, edits it and writes it back.
 Result<> update_swarm_spec(const Session& session, const std::function<Result<>(JsonObject&)>& edit) {
   TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
-  JsonObject spec = swarm.spec;
+  JsonObject spec = spec_without_transport(swarm);
   TRYV(edit(spec));
   return session.client.swarm().update(swarm, spec);
 }
 Result<> rotate_secret(const Session& session, client::SwarmRotation rotation) {
   TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
-  return session.client.swarm().update(swarm, swarm.spec, rotation);
+  return session.client.swarm().update(swarm, spec_without_transport(swarm), rotation);
 }
 
 Result<int> show_join_token(Session& session) {
@@ -250,6 +271,7 @@ Result<int> update_swarm(Session& session) {
                                     session.command_path + " --help'");
   TRYV(update_swarm_spec(session, [&](JsonObject& spec) { return apply_spec_flags(session.args, spec); }));
   std::puts("Swarm updated.");
+  if (session.args.has("transport")) print_transport_warnings(session);
   if (session.args.get_bool("autolock")) {
     TRY(const std::string key, fetch_unlock_key(session));
     print_unlock_key(session, key);

@@ -86,6 +86,8 @@ void print_swarm(const Json& info) {
   const bool is_manager = string_at(swarm, {"ControlAvailable"}) == "true";
   print_line("  Is Manager: " + std::string(is_manager ? "true" : "false"));
   if (is_manager && string_at(swarm, {"Error"}).empty()) print_cluster(swarm);
+  if (const std::string transport = string_at(swarm, {"Transport"}); !transport.empty())
+    print_line("  Transport: " + transport);
   print_line("  Node Address: " + string_at(swarm, {"NodeAddr"}));
   std::vector<std::string> managers;
   for (const auto& manager : array_at(swarm, {"RemoteManagers"}))

@@ -1,0 +1,60 @@
+#include "node/transport_info.h"
+
+#include <fmt/format.h>
+
+#include "base/terminal_text.h"
+#include "node/swarm_node.h"
+
+namespace panal {
+
+static constexpr size_t kMaxNodeWarnings = 5;
+
+void add_transport_info(const SwarmNode& swarm, JsonObject& info) {
+  const ManagerPtr& manager = swarm.manager();
+  const TransportSettings& settings =
+      manager ? manager->store().cluster.transport : swarm.transport_manager().settings();
+  if (settings == TransportSettings{}) return;
+
+  JsonObject status{{"Phase", name_of(settings.phase)}};
+  if (!settings.relay.empty()) status["Relay"] = settings.relay;
+  if (!settings.failure.empty()) status["Failure"] = settings.failure;
+  info["Transport"] = name_of(settings.uses_tunnel() ? TransportKind::kWireGuard : TransportKind::kPlain);
+  info["TransportStatus"] = status;
+  if (const auto warnings = transport_warnings(swarm); !warnings.empty())
+    info["TransportWarnings"] = to_json(warnings);
+
+  if (!manager) return;
+  JsonObject& cluster = info["Cluster"].get_object();
+  cluster["Spec"].get_object()["Transport"] = name_of(settings.target());
+  cluster["TransportStatus"] = std::move(status);
+}
+
+// Returns an empty string for a node that is in the tunnel or has not finished joining.
+static std::string node_warning(const Node& node) {
+  const std::string& name = node.description.hostname;
+  if (name.empty()) return "";
+  if (!node.transport.error.empty())
+    return fmt::format("WARNING: Node {} cannot open the WireGuard tunnel: {}", name, node.transport.error);
+  if (!node.transport.public_key.empty()) return "";
+  return fmt::format(
+      "WARNING: Node {} was down during the switch to WireGuard. It switches when it reaches a manager on "
+      "2377/tcp.",
+      name);
+}
+
+std::vector<std::string> transport_warnings(const SwarmNode& swarm) {
+  std::vector<std::string> warnings;
+  const ManagerPtr& manager = swarm.manager();
+  const TransportSettings& settings =
+      manager ? manager->store().cluster.transport : swarm.transport_manager().settings();
+  if (!settings.uses_tunnel()) return warnings;
+
+  if (manager)
+    for (const auto& [id, node] : manager->store().nodes)
+      if (std::string warning = node_warning(node); !warning.empty() && warnings.size() < kMaxNodeWarnings)
+        warnings.push_back(escape_control_characters(warning));
+  // VPN
+  return warnings;
+}
+
+}  // namespace panal
