@@ -16,8 +16,8 @@ static std::string attested_index() {
     {"mediaType": "m", "size": 2, "platform": {"os": "linux", "architecture": "arm64"}, "digest": ")" +
          repeated_digest('2') + R"("},
     {"mediaType": "m", "size": 3, "platform": {"os": "unknown", "architecture": "unknown"}, "digest": ")" +
-         repeated_digest('3') + R"(", "annotations": {"vnd.docker.reference.digest": ")" + repeated_digest('1') +
-         R"("}}]})";
+         repeated_digest('3') + R"(", "annotations": {"vnd.docker.reference.digest": ")" +
+         repeated_digest('1') + R"("}}]})";
 }
 
 TEST_CASE("index: attestations are listed with their subjects") {
@@ -27,7 +27,8 @@ TEST_CASE("index: attestations are listed with their subjects") {
   CHECK(attestations[0].subject == repeated_digest('1'));
   CHECK(attestations[0].size_bytes == 3);
   CHECK(list_images(attested_index()).size() == 2);
-  for (const char* invalid : {"", "[]", R"({"manifests": 1})", R"({"manifests": [1, {"annotations": []}]})"}) {
+  for (const char* invalid :
+       {"", "[]", R"({"manifests": 1})", R"({"manifests": [1, {"annotations": []}]})"}) {
     CHECK(list_attestations(invalid).empty());
     CHECK(list_images(invalid).empty());
   }

@@ -151,6 +151,7 @@ SwarmNode::SwarmNode(Deps deps)
   join_server_.serve(deps_.transport);
   if (deps_.images) {
     deps_.images->authorize_worker = std::bind_front(&ImageAuthorizer::authorize, &image_authorizer_);
+    deps_.images->platform_of_node = std::bind_front(&ImageAuthorizer::platform_of, &image_authorizer_);
     deps_.images->serve();
   }
 }

@@ -68,6 +68,7 @@ class Host:
         self.client, self.client_plugins = DOCKER, os.path.join(CLIENTS, PLUGINS)
         self.images, self.engine, self.engine_flags, self.name = images, engine, list(engine_flags), name
         self.wired, self.name_server = wired, name_server
+        self.engine_environment = {}
         self.streams, self.cgroups, self.engine_pid = [], [], 0
         self.process = None
 
@@ -192,7 +193,7 @@ class Host:
     # --- the engine
     def start(self):
         """Starts the engine and waits until it answers."""
-        environment = {"HOME": "/root", "PATH": os.environ["PATH"]}
+        environment = {"HOME": "/root", "PATH": os.environ["PATH"], **self.engine_environment}
         flags = ["--data-root", self.data_root, "--exec-root", self.exec_root, "-H", "unix://" + self.socket]
         if os.path.basename(self.engine) == "dockerd":
             oracle = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(self.engine))))

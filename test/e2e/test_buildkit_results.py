@@ -72,7 +72,7 @@ class ResultTest(BuildKitCase):
         self.build(*both, "-o", f"type=oci,dest={out}.oci,name=cross:1", app).check()
         self.docker("load", "--platform", "linux/arm64", "-i", out + ".oci").check()
         self.assertEqual(self.docker("image", "inspect", "-f", "{{.Architecture}}", "cross:1").check().line, "arm64")
-        self.assertFails(self.build(*both, "-t", "cross:2", app), "cannot hold a multi-platform image")
+        self.assertFails(self.build(*both, "-o", f"type=local,dest={out},platform-split=false", app), "platform-split=false is not supported")
 
     def test_one_name_for_several_platforms(self):
         name = f"{self.registry.name}/cross:1"

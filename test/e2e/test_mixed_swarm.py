@@ -177,9 +177,11 @@ class MixedSwarmLongTest(MixedCase):
 
     def test_a_followed_tag_gains_a_platform(self):
         self.build("linux/amd64")
-        self.create("web", *self.TWO_NODES, "--label", "panal.follow-tag=every=1s", image="app")
+        self.create("web", *self.TWO_NODES, image="app")
         self.wait_pending("web")
-        self.wait_running("web", self.build())
+        digest = self.build()
+        self.docker("service", "update", "-d", "--label-add", "panal.follow-tag=yes", "web").check()  # The first lookup is immediate.
+        self.wait_running("web", digest)
 
     def test_an_image_for_arm_v7_stays_off_an_arm_v6_node(self):
         self.build("linux/amd64,linux/arm/v7")

@@ -1,8 +1,9 @@
 // Fuzzes registry responses: challenges, tokens, errors, tags, indexes and redirects. An accepted URL must
 // use HTTP or HTTPS, and must not leak credentials to another origin.
 #include "image/registry.h"
+#include "base/json.h"
 #include "fuzz.h"
-#include "image/index.h"
+#include "image/index_entries.h"
 #include "image/reference.h"
 #include "image/url.h"
 #include "sys/http/proxy_settings.h"
@@ -32,6 +33,14 @@ static void check_proxy_settings(const std::string& text) {
   (void)bypasses_proxy("host.test,192.0.2.0/24", {text, 443});
 }
 
+static void check_index_rewrite(const std::string& text) {
+  for (const auto& attestation : list_attestations(text))
+    MUST(is_valid_digest(attestation.digest) && is_valid_digest(attestation.subject));
+  std::map<std::string, IndexEntry> kept;
+  for (const IndexEntry& entry : list_images(text)) kept[entry.digest] = entry;
+  if (const auto rewritten = rewrite_index(text, kept)) MUST(parse_json(*rewritten).has_value());
+}
+
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(as_text(data, size));
   for (const auto& c : parse_challenges(text)) {
@@ -45,6 +54,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     if (const auto* best = choose_platform(**index, host_platform()))
       MUST(is_platform_compatible(best->platform, host_platform()));
   }
+  check_index_rewrite(text);
   (void)manifest_media_type(text);
   MUST(!registry_error(500, text, "Get").message.empty());
   if (const auto tags = parse_tags(text))

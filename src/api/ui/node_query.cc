@@ -68,11 +68,12 @@ static std::vector<TaskStats> collect_task_stats(ApiDeps& deps, const NodeQuery&
   return out;
 }
 
-static NodeImage describe_image(const Image& image) {
-  NodeImage out{image.id, image.tags, {image.manifest_digest}, image.size_bytes};
-  out.created = image.created_at.time_since_epoch() / 1s;
-  if (!image.pushed_digest.empty()) out.digests.push_back(image.pushed_digest);
-  for (const auto& name : image.repo_digests) out.digests.push_back(name.substr(name.find('@') + 1));
+static NodeImage describe_image(const Images& images, const NamedImage& image) {
+  NodeImage out{image.id(), image.tags(), {image.local_digest()}, images.size(image)};
+  out.created = image.image->created_at.time_since_epoch() / 1s;
+  const std::string& pushed = image.multi ? image.multi->pushed_digest : image.image->pushed_digest;
+  if (!pushed.empty()) out.digests.push_back(pushed);
+  for (const auto& name : image.repo_digests()) out.digests.push_back(name.substr(name.find('@') + 1));
   return out;
 }
 
@@ -80,8 +81,8 @@ static NodeQueryResponse query_local_node(ApiDeps& deps, const NodeQuery& query)
   NodeQueryResponse out{.at_ns = deps.loop.now().time_since_epoch().count(),
                         .usage = collect_task_stats(deps, query)};
   if (query.images)
-    for (const auto& [id, image] : deps.images.all())
-      if (!image.is_hidden()) out.images.push_back(describe_image(image));
+    for (const NamedImage& image : deps.images.catalog().list())
+      if (!image.is_hidden()) out.images.push_back(describe_image(deps.images, image));
   if (query.volumes)
     for (const auto& [name, volume] : deps.volumes.all())
       if (!volume.anonymous) out.volumes.push_back({name, volume.driver});

@@ -40,7 +40,8 @@ TEST_CASE("platforms: constraints and a client's platforms agree on the names of
     CHECK(!supports_platform({.platforms = {{name, "linux"}}}, machine("aarch64")));
   }
   // The docker CLI sends no architecture for 32-bit ARM.
-  CHECK(!supports_platform({.platforms = {{"", "linux"}}, .image_platforms = {"linux/arm/v7"}}, machine("amd64")));
+  CHECK(!supports_platform({.platforms = {{"", "linux"}}, .image_platforms = {"linux/arm/v7"}},
+                           machine("amd64")));
 }
 
 TEST_CASE("platforms: names are normalized, and one that is unknown or invalid lifts the restriction") {
@@ -80,7 +81,8 @@ TEST_CASE("platforms: the advice keeps the image's platforms and adds those of t
   task.placement.image_platforms = {"linux/arm64", "windows/amd64"};
   CHECK(build_advice(task, {}).empty());
   CHECK(build_advice(task, {&laptop, &board})
-            .contains("`docker build --platform linux/amd64,linux/arm/v6,linux/arm64 --push -t registry.test/app:1 .`"));
+            .contains("`docker build --platform linux/amd64,linux/arm/v6,linux/arm64 --push -t "
+                      "registry.test/app:1 .`"));
   task.container.image = "sha256:" + std::string(64, 'a');
   CHECK(build_advice(task, {&laptop}).contains(" -t NAME ."));
 }
@@ -93,9 +95,11 @@ TEST_CASE("platforms: a task waits for a variant, and runs once the image has it
   const std::string id = c.add_service(spec);
   c.settle();
   REQUIRE(c.store.tasks.size() == 1);
-  CHECK(c.store.tasks.begin()->second.status.error ==
-        "no suitable node: 1 node is linux/amd64, which the image does not support; run `docker build --platform "
-        "linux/amd64,linux/arm64 -t image:1 .` and deploy the service again (unsupported platform on 1 node)");
+  CHECK(
+      c.store.tasks.begin()->second.status.error ==
+      "no suitable node: 1 node is linux/amd64, which the image does not support; run `docker build "
+      "--platform "
+      "linux/amd64,linux/arm64 -t image:1 .` and deploy the service again (unsupported platform on 1 node)");
   spec.task.placement.image_platforms = {"linux/amd64", "linux/arm64"};
   c.update(id, spec);
   c.settle();
