@@ -101,6 +101,7 @@ std::optional<Endpoint> EndpointSearch::poll(MonoTime now, const std::vector<IpS
     return std::nullopt;
   }
 
+  std::erase_if(tried_, [&](const Endpoint& e) { return std::ranges::count(all, e) == 0; });
   auto next =
       std::ranges::find_if(all, [&](const Endpoint& e) { return std::ranges::count(tried_, e) == 0; });
   if (next == all.end()) {

@@ -2,30 +2,26 @@
 
 #include <algorithm>
 
-#include "network/tunnel_address.h"
+#include "network/wireguard/inherited_paths.h"
 
 namespace panal::wireguard {
 
 // The kernel's keepalives hold NAT mappings open while the daemon is stopped.
 static constexpr Duration kKeepaliveInterval = 5s;
-static constexpr Duration kSessionLifetime = 3min;  // WireGuard rejects older sessions.
-// A manager of a large swarm contacts its workers at this pace.
 static constexpr Duration kWakeSpacing = 1ms;
 // In a large swarm, all workers retransmit to a failed manager, so they must do it rarely.
 static constexpr Duration kSmallSwarmMaxBackoff = 5s;
 static constexpr Duration kLargeSwarmMaxBackoff = 30s;
 
-// The device can only be read as a whole, so the time between two reads grows with the number of peers.
-static constexpr Duration kMinReadInterval = 100ms;
-static constexpr Duration kReadIntervalPerPeer = 200us;
-static constexpr int kRoutineReadFactor = 200;  // Reads without a reason are this many times as rare.
+// The messages that a manager keeps until it has read their senders' current endpoints.
 static constexpr size_t kMaxForwardedMessages = 1024;
+// How long the device is watched closely after a peer has announced its next key.
 static constexpr Duration kKeyWatchDuration = 30s;
 
 PathSelector::PathSelector(const Topology& topology, const std::vector<TunnelPeerStatus>& device,
                            const std::map<std::string, std::string>& saved_endpoints, uint64_t random_seed,
                            MonoTime now)
-    : membership_(topology), jitter_(random_seed), device_read_at_(now), routine_read_at_(now) {
+    : membership_(topology), jitter_(random_seed), reads_(now) {
   adopt(device, now);
   reconcile_peers(now);
   for (auto& [index, peer] : peers_) {
@@ -39,41 +35,24 @@ PathSelector::PathSelector(const Topology& topology, const std::vector<TunnelPee
 
 // Creates the sessions for the device's peers with the carriers that they have, so that no path changes.
 void PathSelector::adopt(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
-  std::map<std::string_view, const TunnelPeerStatus*> by_key;
-  for (const TunnelPeerStatus& status : device) by_key[status.public_key] = &status;
-
-  std::map<NodeIndex, const TunnelPeerStatus*> adopted;
-  std::map<std::string, NodeIndex> owners;  // By allowed prefix.
-  for (const auto& [index, member] : membership_.peers()) {
-    auto found = by_key.find(member.next_public_key);
-    if (found == by_key.end() || found->second->allowed.empty()) found = by_key.find(member.public_key);
-    if (found == by_key.end()) continue;
-    adopted[index] = found->second;
-    for (const std::string& prefix : found->second->allowed) owners[prefix] = index;
+  const InheritedPaths inherited = find_inherited_paths(membership_, device);
+  if (membership_.is_other_manager(inherited.default_relay))
+    device_.set_default_relay(inherited.default_relay);
+  for (const InheritedPath& path : inherited.paths) {
+    const Member& member = *membership_.find(path.peer);
+    Peer& peer = add_peer(member, path.carrier);
+    peer.public_key = path.public_key;
+    if (membership_.upkeep(member) == Upkeep::kWhileUsed) peer.session.note_traffic(now);
+    if (path.has_live_session) peer.session.adopt();
+    wake_paced(path.peer, now);
   }
-
-  const NodeIndex default_relay = owners[kTunnelSubnet];
-  if (membership_.is_other_manager(default_relay)) device_.set_default_relay(default_relay);
-  for (const auto& [index, status] : adopted) {
-    const NodeIndex owner = owners[tunnel_address(index) + "/32"];
-    const NodeIndex carrier = owner == kNoNode ? default_relay : owner;
-    const Member& member = *membership_.find(index);
-    PeerSession& session = add_peer(member, carrier).session;
-    peers_.at(index).public_key = status->public_key;
-    if (membership_.upkeep(member) == Upkeep::kWhileUsed) session.note_traffic(now);
-    if (carrier != kNoNode &&
-        adopted.at(carrier)->handshake_age.value_or(kSessionLifetime) < kSessionLifetime)
-      session.adopt();
-  }
-  wake_all(now);
 }
 
 PathSelector::Peer& PathSelector::add_peer(const Member& member, NodeIndex carrier) {
   const uint64_t seed = uint64_t{jitter_.next()} << 32 | member.index;
-  Peer& peer = peers_
-                   .emplace(member.index,
-                            Peer{{membership_.self().index, member.index, carrier, seed}, member.public_key})
-                   .first->second;
+  Peer created{.session = {membership_.self().index, member.index, carrier, seed},
+               .public_key = member.public_key};
+  Peer& peer = peers_.emplace(member.index, std::move(created)).first->second;
   peer.session.search().set_advertised(parse_endpoint(member.address));
   configure_peer(member);
   return peer;
@@ -110,8 +89,8 @@ void PathSelector::set_topology(const Topology& topology, MonoTime now) {
   reconcile_peers(now);
   if (has_new_key) {
     // The new handshakes go to the last endpoints that worked, which must be current.
-    needs_device_read_ = true;
-    wake_all(now);
+    reads_.request();
+    for (const auto& [index, peer] : peers_) wake_paced(index, now);
   }
   actions_.has_status_changed = true;
 }
@@ -123,10 +102,9 @@ void PathSelector::update_member(const Member& before, const Member& member, Mon
     peer.session.on_key_change();
   }
   if (!member.next_public_key.empty() && member.next_public_key != before.next_public_key)
-    watch_keys_until_ = now + kKeyWatchDuration;
+    reads_.request_until(now + kKeyWatchDuration);
   peer.session.search().set_advertised(parse_endpoint(member.address));
-  peer.session.wake(now);
-  schedule(member.index, now);
+  wake(member.index, now);
 }
 
 void PathSelector::accept_next_keys(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
@@ -141,23 +119,19 @@ void PathSelector::accept_next_keys(const std::vector<TunnelPeerStatus>& device,
     peer.public_key = member.next_public_key;
     configure_peer(member);
     peer.session.search().extend_attempt(now);
-    peer.session.wake(now);
-    schedule(index, now);
+    wake(index, now);
   }
 }
 
 // Adds the sessions that the topology calls for, and moves all traffic away from nodes that are not managers.
 void PathSelector::reconcile_peers(MonoTime now) {
-  MonoTime due = now;
   for (const auto& [index, member] : membership_.peers()) {
-    const Upkeep upkeep = membership_.upkeep(member);
-    if (upkeep == Upkeep::kWhileUsed && !peers_.contains(index)) continue;
-    if (!peers_.contains(index)) {
-      const MonoTime start = upkeep == Upkeep::kOnRequest ? due += kWakeSpacing : now;
-      add_peer(member, kNoNode).session.wake(start);
-      schedule(index, start);
+    if (peers_.contains(index)) {
+      configure_peer(member);
+    } else if (membership_.upkeep(member) != Upkeep::kWhileUsed) {
+      add_peer(member, kNoNode);
+      wake_paced(index, now);
     }
-    configure_peer(member);
   }
 
   update_relays();
@@ -211,14 +185,15 @@ void PathSelector::schedule(NodeIndex index, MonoTime due) {
   peer.due = due;
 }
 
-void PathSelector::wake_all(MonoTime now) {
-  MonoTime due = now;
-  for (auto& [index, peer] : peers_) {
-    const bool is_paced = membership_.upkeep(*membership_.find(index)) == Upkeep::kOnRequest;
-    const MonoTime start = is_paced ? due += kWakeSpacing : now;
-    peer.session.wake(start);
-    schedule(index, start);
-  }
+void PathSelector::wake(NodeIndex index, MonoTime start) {
+  peers_.at(index).session.wake(start);
+  schedule(index, start);
+}
+
+// A manager of a large swarm contacts its workers one after the other, in the order of their indexes.
+void PathSelector::wake_paced(NodeIndex index, MonoTime now) {
+  const bool is_paced = membership_.upkeep(*membership_.find(index)) == Upkeep::kOnRequest;
+  wake(index, is_paced ? now + kWakeSpacing * index : now);
 }
 
 // A worker cannot report a failure if this manager's NAT has dropped its mapping and there is no other
@@ -226,14 +201,11 @@ void PathSelector::wake_all(MonoTime now) {
 void PathSelector::wake_silent_workers(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
   std::map<std::string_view, uint64_t> received;  // By key.
   for (const TunnelPeerStatus& status : device) received[status.public_key] = status.received_bytes;
-  MonoTime due = now;
   for (auto& [index, peer] : peers_) {
     const uint64_t bytes = received[peer.public_key];
-    if (std::exchange(peer.received_bytes, bytes) != bytes) continue;
-    if (membership_.upkeep(*membership_.find(index)) != Upkeep::kOnRequest) continue;
-    due += kWakeSpacing;
-    peer.session.wake(due);
-    schedule(index, due);
+    const bool is_silent = std::exchange(peer.received_bytes, bytes) == bytes;
+    if (is_silent && membership_.upkeep(*membership_.find(index)) == Upkeep::kOnRequest)
+      wake_paced(index, now);
   }
 }
 
@@ -242,17 +214,15 @@ void PathSelector::set_local_addresses(const std::vector<std::string>& addresses
   for (auto& [index, peer] : peers_) {
     peer.session.on_local_address_change();
     if (peer.session.link().is_up()) actions_.keepalive_keys.push_back(peer.public_key);
+    wake_paced(index, now);
   }
-  wake_all(now);
 }
 
 void PathSelector::add_address_hint(NodeIndex peer, const std::string& address, MonoTime now) {
   const auto endpoint = parse_endpoint(address);
   if (!endpoint || !peers_.contains(peer)) return;
-  PeerSession& session = peers_.at(peer).session;
-  session.search().add_hint(*endpoint);
-  session.wake(now);
-  schedule(peer, now);
+  peers_.at(peer).session.search().add_hint(*endpoint);
+  wake(peer, now);
 }
 
 void PathSelector::note_traffic(NodeIndex peer, MonoTime now) {
@@ -270,7 +240,7 @@ void PathSelector::on_probe_response(Destination destination, MonoTime sent_at, 
   if (it == peers_.end()) return;
   PeerSession& session = it->second.session;
   const bool is_new_link = !session.link().is_confirmed() || session.is_searching();
-  if (destination.channel == Channel::kLink && is_new_link) needs_device_read_ = true;
+  if (destination.channel == Channel::kLink && is_new_link) reads_.request();
   session.on_probe_response(destination.channel, sent_at, rtt);
   schedule(destination.node, kImmediately);
 }
@@ -292,7 +262,7 @@ void PathSelector::on_datagram(Destination source, std::string_view payload, Mon
   }
   PeerSession& session = peers_.at(sender->index).session;
   if (is_forwarded && message->observed) session.search().set_observed(source.node, *message->observed);
-  if (!is_forwarded && source.channel == Channel::kLink) needs_device_read_ = true;
+  if (!is_forwarded && source.channel == Channel::kLink) reads_.request();
   session.on_message(*message, is_forwarded ? Channel::kPath : source.channel, now);
   schedule(sender->index, now);
 }
@@ -303,18 +273,13 @@ void PathSelector::forward(PathMessage message) {
   message.observed = peers_.at(message.from).session.search().last_working();
   actions_.messages.push_back({{message.to, Channel::kLink}, encode_message(message)});
   if (forwarded_.size() < kMaxForwardedMessages) forwarded_.push_back(std::move(message));
-  needs_device_read_ = true;
+  reads_.request();
 }
 
 void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
-  device_read_at_ = now;
-  needs_device_read_ = false;
+  if (reads_.record_read(now, peers_.size())) wake_silent_workers(device, now);
   accept_next_keys(device, now);
   device_.compare(device);
-  if (now >= routine_read_at_ + read_interval() * kRoutineReadFactor) {
-    routine_read_at_ = now;
-    wake_silent_workers(device, now);
-  }
 
   std::map<std::string_view, std::string_view> endpoints;  // By key.
   for (const TunnelPeerStatus& status : device) endpoints[status.public_key] = status.endpoint;
@@ -370,10 +335,9 @@ void PathSelector::step_peer(NodeIndex index, MonoTime now) {
   device_.set_carrier(index, session.carrier());
   if (output.attempt) device_.reconnect(index, output.attempt->text());
   // A link fails when the peer switches to its next key, and only the device knows whether it has.
-  if (!member.next_public_key.empty() && output.probe_link && !session.link().is_up())
-    needs_device_read_ = true;
+  if (!member.next_public_key.empty() && output.probe_link && !session.link().is_up()) reads_.request();
   // The search will begin with the endpoint to which the device has last followed the peer.
-  if (output.probe_link && session.link().is_failing()) needs_device_read_ = true;
+  if (output.probe_link && session.link().is_failing()) reads_.request();
   if (output.probe_link) actions_.probes.push_back({index, Channel::kLink});
   if (output.probe_path) actions_.probes.push_back({index, Channel::kPath});
   schedule(index, output.next_step);
@@ -399,14 +363,7 @@ void PathSelector::send(const PathMessage& message, const PeerSession& session) 
 
 MonoTime PathSelector::next_step() const { return schedule_.empty() ? kNever : schedule_.begin()->first; }
 
-Duration PathSelector::read_interval() const {
-  return kMinReadInterval + kReadIntervalPerPeer * static_cast<int>(peers_.size());
-}
-
-MonoTime PathSelector::next_device_read() const {
-  if (needs_device_read_ || device_read_at_ < watch_keys_until_) return device_read_at_ + read_interval();
-  return routine_read_at_ + read_interval() * kRoutineReadFactor;
-}
+MonoTime PathSelector::next_device_read() const { return reads_.next_read(peers_.size()); }
 
 PeerPath PathSelector::path_to(const Member& member) const {
   const auto it = peers_.find(member.index);

@@ -5,6 +5,7 @@
 #pragma once
 #include "network/wireguard/device_table.h"
 #include "network/wireguard/membership.h"
+#include "network/wireguard/read_schedule.h"
 
 namespace panal::wireguard {
 
@@ -80,8 +81,8 @@ class PathSelector {
   void update_relays();
   void schedule(NodeIndex index, MonoTime due);
   void wake_silent_workers(const std::vector<TunnelPeerStatus>& device, MonoTime now);
-  Duration read_interval() const;
-  void wake_all(MonoTime now);
+  void wake(NodeIndex index, MonoTime start);
+  void wake_paced(NodeIndex index, MonoTime now);
   void step_peer(NodeIndex index, MonoTime now);
   void send(const PathMessage& message, const PeerSession& session);
   void forward(PathMessage message);
@@ -93,12 +94,9 @@ class PathSelector {
   std::set<std::pair<MonoTime, NodeIndex>> schedule_;
   std::vector<NodeIndex> direct_managers_;
   DeviceTable device_;
-  MonoTime device_read_at_;
-  MonoTime routine_read_at_;
-  bool needs_device_read_ = false;
-  MonoTime watch_keys_until_ = kImmediately;  // A peer is expected to switch to its next key.
-  std::vector<PathMessage> forwarded_;        // Since the last read of the device.
-  Actions actions_;                           // Collected for the next step().
+  ReadSchedule reads_;
+  std::vector<PathMessage> forwarded_;  // Since the last read of the device.
+  Actions actions_;                     // Collected for the next step().
 };
 
 }  // namespace panal::wireguard

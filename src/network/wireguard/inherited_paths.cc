@@ -1,0 +1,39 @@
+#include "network/wireguard/inherited_paths.h"
+
+#include "network/tunnel_address.h"
+
+namespace panal::wireguard {
+
+static constexpr Duration kSessionLifetime = 3min;  // WireGuard rejects older sessions.
+
+InheritedPaths find_inherited_paths(const Membership& membership,
+                                    const std::vector<TunnelPeerStatus>& device) {
+  // A peer without allowed addresses holds a next key that is not in use yet.
+  std::map<std::string_view, const TunnelPeerStatus*> by_key;
+  for (const TunnelPeerStatus& status : device)
+    if (!status.allowed.empty()) by_key[status.public_key] = &status;
+
+  std::map<NodeIndex, const TunnelPeerStatus*> statuses;
+  std::map<std::string, NodeIndex> owners;  // By allowed prefix.
+  for (const auto& [index, member] : membership.peers()) {
+    auto found = by_key.find(member.next_public_key);
+    if (found == by_key.end()) found = by_key.find(member.public_key);
+    if (found == by_key.end()) continue;
+    statuses[index] = found->second;
+    for (const std::string& prefix : found->second->allowed) owners[prefix] = index;
+  }
+
+  InheritedPaths inherited{.default_relay = owners[kTunnelSubnet]};
+  for (const auto& [index, status] : statuses) {
+    const NodeIndex owner = owners[tunnel_address(index) + "/32"];
+    const NodeIndex carrier = owner == kNoNode ? inherited.default_relay : owner;
+    const auto handshake_age = carrier == kNoNode ? std::nullopt : statuses.at(carrier)->handshake_age;
+    inherited.paths.push_back({.peer = index,
+                               .public_key = status->public_key,
+                               .carrier = carrier,
+                               .has_live_session = handshake_age && *handshake_age < kSessionLifetime});
+  }
+  return inherited;
+}
+
+}  // namespace panal::wireguard

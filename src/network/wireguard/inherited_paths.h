@@ -1,0 +1,25 @@
+// Recovers the paths that an earlier daemon process has left in the WireGuard device. It is the inverse of
+// DeviceTable. Pure.
+#pragma once
+#include "io/tunnel.h"
+#include "network/wireguard/membership.h"
+
+namespace panal::wireguard {
+
+struct InheritedPath {
+  NodeIndex peer = kNoNode;
+  std::string public_key;  // The member's key or its next key.
+  NodeIndex carrier = kNoNode;
+  bool has_live_session = false;  // The device has a WireGuard session with the carrier.
+};
+
+struct InheritedPaths {
+  NodeIndex default_relay = kNoNode;
+  std::vector<InheritedPath> paths;
+};
+
+// Ignores the device's peers that are not members.
+InheritedPaths find_inherited_paths(const Membership& membership,
+                                    const std::vector<TunnelPeerStatus>& device);
+
+}  // namespace panal::wireguard
