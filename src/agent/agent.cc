@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/path_report_sender.h"
 #include "base/log.h"
 #include "manager/leader_errors.h"
 
@@ -19,6 +20,7 @@ struct Agent::Session {
   MonoTime last_received;
   bool ended = false;  // The receive loop has returned.
   std::optional<Error> error;
+  PathReportSender path_reports = {};
 
   // The agent looks for another leader if it has received nothing by then.
   MonoTime deadline() const { return last_received + kLeaderTimeout * view.heartbeat_factor(); }
@@ -210,7 +212,9 @@ void Agent::handle_assignments(const Assignments& assignments) {
 Task<void> Agent::send_loop(Session& session) {
   Loop& loop = deps_.loop;
   while (!session.ended && !stopping_ && loop.now() < session.deadline()) {
-    const AgentMessage message = next_message();  // An empty message is a heartbeat.
+    AgentMessage message = next_message();  // An empty message is a heartbeat.
+    message.paths =
+        session.path_reports.take(deps_.executor.path_report(), session.view.heartbeat_factor(), loop.now());
     if (!co_await session.stream.write(encode(message))) {
       pending_statuses_.insert(message.statuses.begin(), message.statuses.end());  // Newer ones win.
       co_return;

@@ -10,13 +10,15 @@ namespace panal {
 static constexpr Duration kTaskDependencyTimeout = 15s;
 static constexpr Duration kEndpointTableTimeout = 5s;
 
-ClusterNetworks::ClusterNetworks(Loop& loop, Networks& networks, NodeTables& tables)
+ClusterNetworks::ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& interfaces,
+                                 NodeTables& tables)
     : loop_(loop),
       networks_(networks),
       tables_(tables),
       overlays_(networks, tables),
       mesh_(networks, tables),
-      vips_(loop, networks, tables, overlays_) {}
+      vips_(loop, networks, tables, overlays_),
+      mtus_(loop, networks, interfaces, tables) {}
 
 void ClusterNetworks::set_interrupted(bool interrupted) {
   interrupted_ = interrupted;
@@ -47,6 +49,7 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
   replace_assignments(assignments);
   tables_.changed.notify(loop_);
   CO_TRYV(co_await networks_.kernel().set_vxlan_peers(vxlan_peers(assignments, tables_.data_port)));
+  if (before_routing) co_await before_routing();
 
   Result<> result;
   const auto keep_first_error = [&result](Result<> step) {
@@ -61,7 +64,8 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
 
   keep_first_error(co_await mesh_.apply(assignments));
   // With saved tables, running containers keep their virtual IPs, and starting ones get them on start.
-  if (!tables_.is_saved_copy()) keep_first_error(co_await vips_.apply_all());
+  if (!tables_.keeps_kernel_routes()) keep_first_error(co_await vips_.apply_all());
+  co_await mtus_.apply_all();
   co_await overlays_.remove_idle(assignments);
   std::erase_if(local_endpoints_,
                 [this](const auto& entry) { return !overlays_.ids().contains(entry.first); });
@@ -83,12 +87,19 @@ void ClusterNetworks::replace_assignments(Assignments next) {
 
 Task<void> ClusterNetworks::reroute() {
   const auto lock = co_await mutex_.lock(loop_);
-  if (tables_.is_saved_copy()) co_return;
+  if (tables_.keeps_kernel_routes()) co_return;
   const auto mesh = co_await mesh_.apply(tables_.assignments);
   const auto vips = co_await vips_.apply_all();
   if (!mesh || !vips)
     log::warn("failed to route connections away from unresponsive nodes",
               {{"error", (mesh ? vips : mesh).error().message}});
+}
+
+Task<void> ClusterNetworks::apply_mtus() {
+  const auto lock = co_await mutex_.lock(loop_);
+  if (const auto applied = co_await mesh_.apply(tables_.assignments); !applied)
+    log::warn("failed to set the MTU of the routing mesh", {{"error", applied.error().message}});
+  co_await mtus_.apply_all();
 }
 
 Task<void> ClusterNetworks::retry_mesh_ports() {
@@ -164,6 +175,7 @@ Task<Result<>> ClusterNetworks::prepare_attachment(std::string attachment_id, Cl
 // A process may connect to a service as soon as it starts. The leader sends the tables with the assignment,
 // so they normally arrive while the container is being created.
 Task<Result<>> ClusterNetworks::prepare_connectivity(const Container& container) {
+  co_await mtus_.apply(container.id);
   if (!vips_.overlay_containers().contains(container.id)) co_return Result<>{};
   const MonoTime deadline = loop_.now() + kEndpointTableTimeout;
   while (!is_in_tables(container) && !interrupted_ && loop_.now() < deadline)

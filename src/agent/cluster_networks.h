@@ -1,6 +1,7 @@
 // Keeps this node's overlay networks, routing mesh and virtual IPs in line with the latest assignments. All
 // changes to the kernel's swarm networking go through this class, which serializes them with one mutex.
 #pragma once
+#include "agent/container_mtus.h"
 #include "agent/ingress_mesh.h"
 #include "agent/service_vips.h"
 
@@ -8,7 +9,10 @@ namespace panal {
 
 class ClusterNetworks {
  public:
-  ClusterNetworks(Loop& loop, Networks& networks, NodeTables& tables);
+  ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& interfaces, NodeTables& tables);
+
+  // apply_tables() calls this when the new tables are readable, before it routes connections by them.
+  std::function<Task<void>()> before_routing;
 
   // While this is set, no call waits for tables that have not arrived.
   void set_interrupted(bool interrupted);
@@ -17,6 +21,8 @@ class ClusterNetworks {
   Task<Result<>> apply_tables(const Assignments& assignments);
   // Sends connections only to the nodes that are now reachable.
   Task<void> reroute();
+  // Fits the mesh and the containers to the current MTUs of the device and of the paths.
+  Task<void> apply_mtus();
   // Publishes the ports that were in use on the host and have become free.
   Task<void> retry_mesh_ports();
   Task<void> remove_all();
@@ -40,6 +46,7 @@ class ClusterNetworks {
   OverlayNetworks overlays_;
   IngressMesh mesh_;
   ServiceVips vips_;
+  ContainerMtus mtus_;
   // The local tasks in the table that was last applied, by network.
   std::map<std::string, std::set<std::string>> local_endpoints_;
   bool interrupted_ = false;

@@ -26,7 +26,7 @@ Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
     placement_ = placement;
   }
   // The mesh that an earlier daemon left in the kernel may be newer than the saved tables.
-  if (tables_.is_saved_copy() && preexisted_) co_return Result<>{};
+  if (tables_.keeps_kernel_routes() && preexisted_) co_return Result<>{};
   co_return co_await networks_.kernel().set_mesh(table);
 }
 
@@ -52,12 +52,17 @@ MeshTable IngressMesh::make_table(const Assignments& assignments) const {
   MeshTable table;
   table.subnet = assignments.mesh_subnet;
   table.port = tables_.data_port;
+  const auto mtu_for = [&](int path_mtu) {
+    return mesh_mtu(assignments.mesh_mtu, tables_.vxlan_source(), path_mtu);
+  };
+  table.mtu = mtu_for(tables_.device_mtu).link;
   for (const auto& node : assignments.mesh_nodes) {
     if (node.mesh_index == 0 || node.mesh_address.empty()) continue;
     if (node.meta.id == tables_.node_id)
       table.self = {node.mesh_index, node.mesh_address, tables_.data_address};
     else if (!node.address.empty())
-      table.nodes.push_back({node.mesh_index, node.mesh_address, data_address(node)});
+      table.nodes.push_back({node.mesh_index, node.mesh_address, data_address(node),
+                             mtu_for(tables_.path_mtu(node.meta.id)).route});
   }
 
   for (const MeshRow& row : assignments.mesh_rows)

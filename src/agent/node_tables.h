@@ -1,9 +1,10 @@
-// What this node knows about the swarm's networks: its own addresses, the latest assignments, and the nodes
-// that are currently unreachable. The components that configure the kernel all read it. ClusterNetworks
-// writes the assignments, and ReachabilityMonitor the unreachable nodes.
+// What this node knows about the swarm's networks: its own addresses, the latest assignments, and the state
+// of its paths to other nodes. The components that configure the kernel all read it. ClusterNetworks writes
+// the assignments, and ReachabilityMonitor the state of the paths.
 #pragma once
 #include "io/event.h"
 #include "model/swarm_ports.h"
+#include "network/overlay_mtu.h"
 #include "swarm/assignments.h"
 
 namespace panal {
@@ -16,11 +17,25 @@ struct NodeTables {
   Assignments assignments;
   uint64_t version = 0;  // Incremented whenever `assignments` is replaced.
   Event changed;         // Notified when `assignments` is replaced, and again when its networks are applied.
-  std::set<std::string> unreachable_nodes;
+
+  std::set<std::string> unreachable_nodes;  // Including those that have not responded yet.
+  bool has_skipped_nodes = false;           // A serving node has been unreachable since the agent started.
+  int device_mtu = 1500;                    // Of the interface that has the data address.
+  std::map<std::string, int> path_mtus;     // By node ID, for the paths that carry less than the device.
+  bool has_path_mtus = false;               // The first measurements have finished.
+
+  VxlanSource vxlan_source() const { return {data_address, device_mtu}; }
+  int path_mtu(const std::string& node) const {
+    const auto it = path_mtus.find(node);
+    return it == path_mtus.end() ? device_mtu : it->second;
+  }
 
   // Returns true until a manager has responded. Saved tables may be older than the kernel's state, so they
   // are applied only to what the kernel does not have, for example after a reboot.
   bool is_saved_copy() const { return assignments.index == 0; }
+  // Saved tables do replace the kernel's load balancing once a node fails, because it may be the only
+  // manager.
+  bool keeps_kernel_routes() const { return is_saved_copy() && !has_skipped_nodes; }
 
   // Returns null if the network is not assigned to this node.
   const NetworkTable* find(const std::string& network_id) const {

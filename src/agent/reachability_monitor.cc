@@ -2,94 +2,237 @@
 
 #include <algorithm>
 
+#include "agent/tunnel_paths.h"
 #include "base/log.h"
+#include "network/tunnel_address.h"
+#include "swarm/transport.h"
 
 namespace panal {
 
-static constexpr Duration kTrafficPollInterval = 1s;
-static constexpr Duration kIdlePollInterval = 10s;  // While no node has a serving endpoint.
+using Trust = NeighborMonitor::Trust;
+
+static constexpr Duration kPollInterval = 1s;
+static constexpr Duration kIdlePollInterval = 10s;  // While no node has an endpoint.
+static constexpr Duration kFirstResponsePollInterval = 5ms;
+static constexpr Duration kFirstVerdictsTimeout = 1s;
+// The mesh is briefly missing while it is created or replaced. After this time, the node stops waiting for
+// verdicts that it cannot get.
+static constexpr Duration kProberGracePeriod = 2s;
+static constexpr Duration kFirstMtusTimeout = 10s;
 static constexpr Duration kWithdrawDelay = 1s;  // The time that other nodes need to route around this one.
 
+ReachabilityMonitor::ReachabilityMonitor(Loop& loop, KernelNetwork& kernel, PathProber& prober,
+                                         NodeTables& tables, ClusterNetworks& networks)
+    : loop_(loop),
+      prober_(prober),
+      tables_(tables),
+      networks_(networks),
+      rounds_(prober),
+      reporter_(kernel, tables, rounds_) {
+  networks_.before_routing = [this] { return before_routing(); };
+}
+
 void ReachabilityMonitor::start() {
+  awaits_first_verdicts_ = true;
+  tables_.has_skipped_nodes = false;
   if (scope_.size() == 0) scope_.spawn(run());
 }
 
+void ReachabilityMonitor::set_tunnel(Tunnel* tunnel, TunnelPaths* paths) {
+  if (std::exchange(tunnel_, tunnel) != tunnel) tunnel_mtus_.clear();
+  tunnel_paths_ = paths;
+}
+
+// The tunnel is also open while a swarm switches its transport.
+TunnelPaths* ReachabilityMonitor::active_tunnel() const {
+  return is_tunnel_address(tables_.data_address) ? tunnel_paths_ : nullptr;
+}
+
+bool ReachabilityMonitor::has_serving_node(const std::set<std::string>& nodes) const {
+  return std::ranges::any_of(nodes,
+                             [this](const auto& id) { return rounds_.targets().nodes.at(id).is_serving; });
+}
+
+// ---- Probing
+
 Task<void> ReachabilityMonitor::run() {
-  std::set<std::string> active;
-  std::set<std::string> responded;
-  MonoTime last_poll{};
+  // Until there are tables, the state of an earlier daemon must keep responding to probes.
+  while (targets_version_ == 0) (void)co_await tables_.changed.wait(loop_);
   for (;;) {
-    if (loop_.now() - last_poll >= kTrafficPollInterval) {
-      last_poll = loop_.now();
-      co_await networks_.retry_mesh_ports();
-      update_topology();
-      active = co_await find_active_neighbors();
+    rounds_.receive(loop_.now());
+    const uint64_t version = targets_version_;
+    const auto configured = co_await prober_.configure(rounds_.targets().plan);
+    if (!configured && !failing_since_)
+      log::debug("cannot probe other nodes", {{"error", configured.error().message}});
+    failing_since_ = configured ? std::nullopt : std::optional(failing_since_.value_or(loop_.now()));
+    if (configured_version_ != version || loop_.now() >= next_poll_at_) {
+      configured_version_ = version;
+      co_await poll();
     }
 
-    const std::vector<std::string> targets = detector_.next_round(active, responded, loop_.now());
-    responded.clear();
-    co_await update_unreachable_nodes();
-    if (targets.empty()) {
-      const bool is_idle = serving_nodes_.empty() && detector_.silent().empty();
-      (void)co_await tables_.changed.wait(loop_, is_idle ? kIdlePollInterval : kTrafficPollInterval);
-      continue;
-    }
+    const bool has_sent = configured && rounds_.send_round(loop_.now());
+    log_changes();
+    if (!awaits_first_verdicts_ && update_unreachable_nodes()) co_await networks_.reroute();
+    co_await update_mtus();
+    co_await update_tunnel_routes();
+    if (!tables_.assignments.mesh_nodes.empty())
+      report_ = reporter_.make_report(prober_.device(), active_tunnel(), loop_.now());
 
-    if (auto responses = co_await kernel_.probe_neighbors(targets, NeighborMonitor::kProbeInterval))
-      responded = std::move(*responses);
+    if (has_sent)
+      co_await wait_for_responses();
     else
-      co_await loop_.sleep(kTrafficPollInterval);  // The mesh is missing or being recreated.
+      co_await wait_for_next_round();
   }
 }
 
-// The tables can be large, so they are scanned only after a change.
-void ReachabilityMonitor::update_topology() {
-  if (std::exchange(topology_version_, tables_.version) == tables_.version) return;
+// Reads the state that changes without a notification: the device's MTU, the traffic and the tunnel's paths.
+Task<void> ReachabilityMonitor::poll() {
+  rounds_.set_device_mtu(prober_.device().mtu);
+  std::set<std::string> destinations;
+  const bool is_due = loop_.now() >= next_poll_at_;
+  if (is_due) {
+    // Aligned like the idle probes, so that one wakeup serves both.
+    next_poll_at_ = loop_.now() + kPollInterval - loop_.now().time_since_epoch() % kPollInterval;
+    co_await networks_.retry_mesh_ports();
+  }
+  if (targets_version_ != tables_.version && is_due) update_targets(Trust::kUntilMissed);
+  if (rounds_.targets().plan.has_peers() && !failing_since_)
+    if (auto recent = co_await prober_.recent_destinations()) destinations = std::move(*recent);
+
+  if (TunnelPaths* tunnel = active_tunnel()) {
+    tunnel->note_traffic(destinations);
+    for (const auto& id : reporter_.find_moved_paths(*tunnel)) rounds_.on_path_changed(id);
+  }
+  rounds_.set_traffic(destinations, loop_.now());
+}
+
+// A node's first response takes effect at once, because it gets no connections until then.
+Task<void> ReachabilityMonitor::wait_for_responses() {
+  const MonoTime deadline = loop_.now() + NeighborMonitor::kProbeInterval;
+  while (!rounds_.neighbors().unconfirmed().empty() && loop_.now() + kFirstResponsePollInterval < deadline) {
+    co_await loop_.sleep(kFirstResponsePollInterval);
+    rounds_.receive(loop_.now());
+    if (!awaits_first_verdicts_ && update_unreachable_nodes()) co_await networks_.reroute();
+  }
+  if (loop_.now() < deadline) co_await loop_.sleep(deadline - loop_.now());
+}
+
+Task<void> ReachabilityMonitor::wait_for_next_round() {
+  if (configured_version_ != targets_version_) co_return;
   const Assignments& assignments = tables_.assignments;
+  const bool has_endpoints = !assignments.mesh_services.empty() || !assignments.networks.empty();
+  const bool needs_poll = has_endpoints || targets_version_ != tables_.version || failing_since_;
+  MonoTime wake_at = needs_poll ? next_poll_at_ : loop_.now() + kIdlePollInterval;
+  if (!failing_since_)
+    wake_at = std::min(wake_at, rounds_.neighbors().next_round_at().value_or(wake_at));
+  else if (loop_.now() - *failing_since_ < kProberGracePeriod)
+    wake_at = std::min(wake_at, loop_.now() + NeighborMonitor::kProbeInterval / 5);
+  if (wake_at > loop_.now()) (void)co_await tables_.changed.wait(loop_, wake_at - loop_.now());
+}
 
-  neighbors_.clear();
-  std::set<std::string> addresses;
-  for (const auto& node : assignments.mesh_nodes) {
-    if (node.meta.id == tables_.node_id || node.mesh_address.empty()) continue;
-    neighbors_[node.mesh_address] = {node.meta.id, data_address(node)};
-    addresses.insert(node.mesh_address);
+// ---- Acting on the results
+
+void ReachabilityMonitor::update_targets(Trust idle_trust) {
+  targets_version_ = tables_.version;
+  rounds_.set_targets(choose_probe_targets(tables_, idle_trust));
+}
+
+// Runs before new tables are routed, so that they send nothing to a node that has not responded yet. The
+// tables of a large swarm are scanned only once a second, and its new nodes are trusted until they miss
+// probes. The first tables wait for the verdicts, because they replace the routes of an earlier daemon.
+Task<void> ReachabilityMonitor::before_routing() {
+  const bool is_small = tables_.assignments.mesh_nodes.size() <= kMaxIdleTargets + 1;
+  if (!is_small && !awaits_first_verdicts_) co_return;
+  update_targets(Trust::kAfterResponse);
+  tables_.changed.notify(loop_);
+
+  if (awaits_first_verdicts_) {
+    first_tables_at_ = loop_.now();
+    const auto is_waiting = [this] {
+      if (configured_version_ != targets_version_) return true;
+      return !failing_since_ && has_serving_node(rounds_.neighbors().unconfirmed());
+    };
+    while (is_waiting() && loop_.now() - first_tables_at_ < kFirstVerdictsTimeout)
+      co_await loop_.sleep(kFirstResponsePollInterval);
+    awaits_first_verdicts_ = false;
+    tables_.device_mtu = prober_.device().mtu;
   }
-  detector_.set_nodes(addresses);
-
-  serving_nodes_.clear();
-  for (const MeshRow& row : assignments.mesh_rows)
-    if (row.serving) serving_nodes_.insert(row.node_id);
-  for (const NetworkTable& table : assignments.networks)
-    for (const EndpointRow& row : table.rows)
-      if (row.serving) serving_nodes_.insert(row.node_id);
+  update_unreachable_nodes();
 }
 
-// Returns the mesh addresses of the serving nodes to which this node has recently sent packets.
-Task<std::set<std::string>> ReachabilityMonitor::find_active_neighbors() {
-  std::set<std::string> active;
-  if (neighbors_.empty() || serving_nodes_.empty()) co_return active;
-  const auto destinations = co_await kernel_.recent_destinations();
-  if (!destinations || destinations->empty()) co_return active;
-  for (const auto& [address, neighbor] : neighbors_)
-    if (serving_nodes_.contains(neighbor.node_id) && destinations->contains(neighbor.data_address))
-      active.insert(address);
-  co_return active;
-}
+// Returns true if connections must be routed differently.
+bool ReachabilityMonitor::update_unreachable_nodes() {
+  const NeighborMonitor& neighbors = rounds_.neighbors();
+  std::set<std::string> unreachable = neighbors.silent();
+  if (!failing_since_ || loop_.now() - *failing_since_ < kProberGracePeriod)
+    unreachable.insert(neighbors.unconfirmed().begin(), neighbors.unconfirmed().end());
+  if (has_serving_node(unreachable)) tables_.has_skipped_nodes = true;
+  if (unreachable == tables_.unreachable_nodes) return false;
 
-Task<void> ReachabilityMonitor::update_unreachable_nodes() {
-  std::set<std::string> unreachable;
-  for (const auto& address : detector_.silent()) unreachable.insert(neighbors_.at(address).node_id);
-  if (unreachable == tables_.unreachable_nodes) co_return;
-
-  for (const auto& id : unreachable)
-    if (!tables_.unreachable_nodes.contains(id))
-      log::warn("node is not responding; no longer sending it new connections", {{"node", id}});
-  for (const auto& id : tables_.unreachable_nodes)
-    if (!unreachable.contains(id))
-      log::info("node is responding again or no longer has tasks", {{"node", id}});
+  std::set<std::string> changed;
+  std::ranges::set_symmetric_difference(unreachable, tables_.unreachable_nodes,
+                                        std::inserter(changed, changed.end()));
   tables_.unreachable_nodes = std::move(unreachable);
-  co_await networks_.reroute();
+  // The tables may have endpoints that the targets do not reflect yet.
+  if (targets_version_ != tables_.version) return true;
+  std::erase_if(changed, [this](const auto& id) { return !rounds_.targets().nodes.contains(id); });
+  return has_serving_node(changed);
 }
+
+void ReachabilityMonitor::log_changes() {
+  const std::set<std::string>& silent = rounds_.neighbors().silent();
+  if (silent == logged_silent_) return;
+  const auto hostname = [this](const std::string& id) {
+    const Node* node = find_mesh_node(tables_.assignments, id);
+    return node ? node->description.hostname : "";
+  };
+  for (const auto& id : silent)
+    if (!logged_silent_.contains(id))
+      log::warn("node is not responding; no longer sending it new connections",
+                {{"node", id}, {"hostname", hostname(id)}});
+  for (const auto& id : logged_silent_)
+    if (!silent.contains(id) && rounds_.targets().nodes.contains(id))
+      log::info("node is responding again or no longer has tasks",
+                {{"node", id}, {"hostname", hostname(id)}});
+  logged_silent_ = silent;
+}
+
+// The first results are applied together, because an unmeasured path would lift an earlier daemon's limit.
+Task<void> ReachabilityMonitor::update_mtus() {
+  if (awaits_first_verdicts_) co_return;
+  const PathMtuMonitor& mtus = rounds_.mtus();
+  const bool is_measuring = !mtus.searching().empty() && loop_.now() - first_tables_at_ < kFirstMtusTimeout;
+  if (!tables_.has_path_mtus && is_measuring) co_return;
+
+  const int device_mtu = prober_.device().mtu;
+  if (!tables_.has_path_mtus || device_mtu != tables_.device_mtu || mtus.limits() != tables_.path_mtus) {
+    for (const auto& [id, mtu] : mtus.limits())
+      if (mtu != tables_.path_mtu(id))
+        log::info("found the MTU of the path to a node", {{"node", id}, {"mtu", mtu}});
+    tables_.has_path_mtus = true;
+    tables_.device_mtu = device_mtu;
+    tables_.path_mtus = mtus.limits();
+    co_await networks_.apply_mtus();
+  }
+}
+
+// Each measured path is set once, even to the full size, because an earlier daemon may have limited it.
+Task<void> ReachabilityMonitor::update_tunnel_routes() {
+  if (!active_tunnel()) co_return tunnel_mtus_.clear();
+  std::map<std::string, int> changed;
+  const ProbeTargets& targets = rounds_.targets();
+  for (const auto* nodes : {&targets.idle_targets, &rounds_.traffic()}) {
+    for (const auto& id : *nodes) {
+      const std::string& address = targets.nodes.at(id).data_address;
+      const int mtu = rounds_.mtus().mtu(id);
+      if (mtu != 0 && std::exchange(tunnel_mtus_[address], mtu) != mtu) changed[address] = mtu;
+    }
+  }
+  for (const auto& [address, mtu] : changed)
+    if (!tunnel_ || !co_await tunnel_->set_path_mtu(address, mtu)) tunnel_mtus_.erase(address);  // To retry.
+}
+
+// ---- Leaving
 
 Task<void> ReachabilityMonitor::withdraw() {
   const Assignments& assignments = tables_.assignments;
@@ -100,7 +243,14 @@ Task<void> ReachabilityMonitor::withdraw() {
   const bool has_endpoints = std::ranges::any_of(assignments.mesh_rows, is_local) ||
                              std::ranges::any_of(assignments.networks, has_local);
   if (!has_endpoints || assignments.mesh_nodes.size() < 2) co_return;
-  if (co_await kernel_.stop_answering_probes()) co_await loop_.sleep(kWithdrawDelay);
+  if (co_await prober_.stop_answering()) co_await loop_.sleep(kWithdrawDelay);
+}
+
+Task<void> ReachabilityMonitor::leave() {
+  update_targets(Trust::kUntilMissed);
+  report_.reset();
+  if (const auto removed = co_await prober_.configure({}); !removed)
+    log::warn("failed to remove the rules for probes", {{"error", removed.error().message}});
 }
 
 }  // namespace panal

@@ -7,6 +7,7 @@
 #include "base/host_port.h"
 #include "base/log.h"
 #include "network/tunnel_address.h"
+#include "swarm/path_summary.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -22,8 +23,8 @@ static std::unexpected<Error> agent_is_stopping() {
 
 TaskExecutor::TaskExecutor(Deps deps)
     : deps_(std::move(deps)),
-      cluster_networks_(deps_.loop, deps_.networks, tables_),
-      reachability_(deps_.loop, deps_.networks.kernel(), tables_, cluster_networks_),
+      cluster_networks_(deps_.loop, deps_.networks, deps_.interface_mtus, tables_),
+      reachability_(deps_.loop, deps_.networks.kernel(), deps_.prober, tables_, cluster_networks_),
       attachments_({deps_.containers, cluster_networks_, tables_, call_leader,
                     [this] {
                       if (on_attachments_changed) on_attachments_changed();
@@ -75,12 +76,21 @@ void TaskExecutor::interrupt() {
   for (const auto& [id, live] : deps_.containers.all()) live->changed.notify(deps_.loop);
 }
 
+SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
+  std::vector<const Node*> nodes;
+  for (const Node& node : tables_.assignments.mesh_nodes) nodes.push_back(&node);
+  PathReports reports;
+  if (const PathReport* report = path_report()) reports[tables_.node_id] = *report;
+  return summarize_paths(nodes, tables_.assignments.transport, reports, query);
+}
+
 Task<void> TaskExecutor::leave() {
   co_await stops_.join();
   // This comes first, because a starting container holds its own lock while it waits for that of the
   // networks.
   co_await attachments_.disconnect_all();
   co_await cluster_networks_.remove_all();
+  co_await reachability_.leave();
 }
 
 Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {

@@ -15,6 +15,8 @@ class TaskExecutor final : public Executor {
     Loop& loop;
     Containers& containers;
     Networks& networks;
+    PathProber& prober;
+    InterfaceMtus& interface_mtus;
     ImagePeers& images;
     NodeDescription description;
     std::string secrets_dir;  // On a memory-backed file system.
@@ -49,6 +51,9 @@ class TaskExecutor final : public Executor {
 
   Task<Result<>> apply_tables(const Assignments& assignments) override;
   AttachmentState attachment_state(const std::string& id) override { return attachments_.state(id); }
+  void set_tunnel(Tunnel* tunnel, TunnelPaths* paths) override { reachability_.set_tunnel(tunnel, paths); }
+  const PathReport* path_report() const override { return reachability_.report(); }
+  SwarmPaths summarize_own_paths(const PathQuery& query) const override;
 
  private:
   Task<void> create_egress_bridge();

@@ -356,7 +356,8 @@ Result<> run(DaemonOptions options) {
                                {loop, entropy, containers, images, image_pull, peers, layers, files, http,
                                 repositories, options.data_root + "/builds"},
                                image_push, networks);
-  TaskExecutor executor({loop, containers, networks, peers, description, secrets_dir, ids});
+  TaskExecutor executor({loop, containers, networks, kernel.path_prober(), kernel.interface_mtus(), peers,
+                         description, secrets_dir, ids});
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "network/endpoint_options.h"
+#include "network/overlay_options.h"
 #include "store/rules.h"
 #include "swarm/assignments_json.h"
 #include "swarm/orchestrator/service_update.h"
@@ -160,6 +161,9 @@ static void add_rows(const ClusterNetwork& n, Rows& rows) {
   rows[{"network/" + n.meta.id, "network"}] = encode_json(n);
   if (n.network.ingress && !n.network.pools.empty())
     rows[{kGlobalScope, "mesh"}] = encode_json(n.network.pools[0].subnet);
+  if (const auto options = parse_overlay_options(n.network.options);
+      n.network.ingress && options && options->has_mtu)
+    rows[{kGlobalScope, "mesh-mtu"}] = encode_json(options->mtu);
 }
 
 // Derives the rows and subscriptions of one object again, and deletes those that it no longer has.

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "base/json.h"
 #include "base/log.h"
 #include "manager/leader_errors.h"
+#include "manager/path_collector.h"
 #include "network/tunnel_address.h"
 #include "wire.pb.h"
 
@@ -29,6 +31,7 @@ struct Dispatcher::Session {
   uint64_t acked_index = 0;
   MonoTime last_sent;
   uint32_t heartbeat_scale = 1;  // The value last sent to the node.
+  std::string observed_address;  // Set until it is sent, if the node has advertised a different one.
   bool supports_scaling = false;
   bool needs_update = true;  // A write after checked_index may affect the node.
   bool owes_heartbeat = false;
@@ -97,7 +100,9 @@ Task<Result<>> Dispatcher::on_session(Peer peer, RpcStream& stream) {
   // Leadership may have been lost during the read.
   if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
 
+  const bool has_other_address = peer.address != hello.address;
   const SessionPtr session = open_session(peer.node_id, stream, std::move(hello));
+  if (has_other_address) session->observed_address = peer.address;
   Scope writer;
   writer.spawn(run_writer(session));
   for (;;) {
@@ -150,6 +155,7 @@ void Dispatcher::close_session(const SessionPtr& session) {
   log::debug("agent session closed", {{"node", node_id}});
   sessions_.erase(it);
   track_disconnected(node_id);
+  deps_.paths.forget(node_id);
   deps_.nodes.on_disconnected(node_id);
   deps_.wake_leader.notify(deps_.loop);
 }
@@ -173,6 +179,7 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
     if (const ClusterTask* task = store().task(task_id);
         task && task->reports_usage && task->node_id == node_id)
       deps_.autoscaler.record_usage(task_id, usage, now);
+  if (message.paths) deps_.paths.record(node_id, std::move(*message.paths));
   if (message.ack) {
     session.acked_index = std::max(session.acked_index, message.ack);
     record_ack(session);
@@ -264,6 +271,18 @@ Task<void> Dispatcher::run_broadcast() {
 
 // ---- Sending
 
+// The node needs its observed address to notice that it is behind NAT. Older releases ignore the row.
+static void append_observed_address(const std::string& node_id, const std::string& address,
+                                    std::string& update) {
+  if (address.empty()) return;
+  AssignmentUpdate message;
+  AssignmentRow& row = *message.add_rows();
+  row.set_scope("node/" + node_id);
+  row.set_key("observed-address");
+  row.set_json(encode_json(address));
+  update += message.SerializeAsString();  // Concatenated protobuf messages are merged.
+}
+
 Task<void> Dispatcher::run_writer(SessionPtr session) {
   while (!session->ended) {
     if (!deps_.raft.is_leader()) co_return session->stream->cancel();
@@ -301,6 +320,7 @@ Task<Result<>> Dispatcher::send_assignments(Session& session) {
 
   session.sent_index = session.checked_index;
   append_heartbeat_scale(session, *update);
+  append_observed_address(session.node_id, std::exchange(session.observed_address, {}), *update);
   log::debug("sending assignments",
              {{"node", session.node_id}, {"index", session.sent_index}, {"bytes", update->size()}});
   if (is_large) co_return co_await send_large_update(session, std::move(*update));

@@ -9,105 +9,143 @@ static constexpr int kRecoveryRounds = 3;            // With a response, before 
 static constexpr int kMaxRecoveryDoublings = 6;      // Of kRecoveryRounds.
 static constexpr int kRetryProbes = 3;               // Per round, after a missed probe.
 static constexpr Duration kFailureResetTime = 5min;  // Without a change of state.
-static constexpr std::chrono::seconds kIdleProbeInterval = 1s;
-static constexpr int kMaxIdleDoublings = 6;  // Of kIdleProbeInterval.
-static constexpr Duration kMaxLatency = 1s;
-static constexpr Duration kIdleProbeSpacing = 100ms;
+// Silent nodes are probed this often, unless there are so many that the spacing limits the total rate.
+static constexpr Duration kSilentProbeInterval = 1s;
+static constexpr Duration kSilentProbeSpacing = 100ms;
+static constexpr MonoTime kNextRound{};  // A due time that has always passed.
 
-// Ends a node's silence once it has responded in enough consecutive rounds. The rounds that pass before its
-// first response are taken as the latency of the link.
-void NeighborMonitor::record_response(const std::string& name, Node& node, MonoTime now) {
-  if (!node.has_measured_latency) node.latency_rounds = node.missed_rounds;
-  node.has_responded = node.has_measured_latency = true;
-  node.missed_rounds = 0;
-  ++node.responsive_rounds;
-  if (!silent_.contains(name) ||
-      node.responsive_rounds < kRecoveryRounds << std::min(node.failure_count - 1, kMaxRecoveryDoublings))
-    return;
-  silent_.erase(name);
-  node.changed_at = now;
+// Returns how many rounds pass before a response arrives on a slow link.
+static int latency_rounds(const NeighborMonitor::Status& status) {
+  return static_cast<int>(status.rtt / NeighborMonitor::kProbeInterval);
 }
 
-// Marks a node as silent after too many missed rounds, unless it has never responded.
-void NeighborMonitor::record_miss(const std::string& name, Node& node, MonoTime now) {
-  ++node.missed_rounds;
-  node.responsive_rounds = 0;
-  if (!node.has_responded || silent_.contains(name) ||
-      node.missed_rounds < kMissedRounds + node.latency_rounds)
-    return;
-  silent_.insert(name);
-  if (now - node.changed_at > kFailureResetTime) node.failure_count = 0;
-  ++node.failure_count;
-  node.changed_at = now;
-}
+// ---- Events
 
-void NeighborMonitor::set_nodes(const std::set<std::string>& nodes) {
+void NeighborMonitor::set_nodes(const std::map<std::string, Policy>& nodes) {
   const auto is_removed = [&](const std::string& name) { return !nodes.contains(name); };
   std::erase_if(nodes_, [&](const auto& entry) { return is_removed(entry.first); });
   std::erase_if(silent_, is_removed);
-  std::erase_if(pending_, is_removed);
-  std::erase_if(unconfirmed_, [&](const auto& entry) { return is_removed(entry.second); });
-  for (const auto& name : nodes)
-    if (nodes_.try_emplace(name).second) unconfirmed_.emplace(MonoTime{}, name);
-}
+  std::erase_if(schedule_, [&](const auto& entry) { return is_removed(entry.second); });
 
-// A node that has never responded may not support probes. The interval grows with the number of such nodes,
-// so that the total probe rate is bounded.
-Duration NeighborMonitor::idle_probe_interval(const Node& node) const {
-  if (node.has_responded) return kIdleProbeInterval;
-  if (node.idle_probes == 0) return {};
-  return std::max<Duration>(kIdleProbeInterval * (1 << std::min(node.idle_probes, kMaxIdleDoublings)),
-                            kIdleProbeSpacing * unconfirmed_.size());
-}
-
-std::vector<std::string> NeighborMonitor::next_round(const std::set<std::string>& active,
-                                                     const std::set<std::string>& responded, MonoTime now) {
-  std::set<std::string> candidates = pending_;
-  for (const auto& [due_at, name] : unconfirmed_) {
-    if (due_at > now) break;
-    candidates.insert(name);
-  }
-  for (const auto* names : {&active, &responded})
-    for (const auto& name : *names)
-      if (nodes_.contains(name)) candidates.insert(name);
-  std::vector<std::string> out;
-  for (const auto& name : candidates) {
+  unconfirmed_.clear();
+  for (const auto& [name, policy] : nodes) {
     Node& node = nodes_[name];
-    if (responded.contains(name))
+    if (std::exchange(node.policy, policy) != policy && policy.idle_interval)
+      schedule(name, node, kNextRound);
+    if (policy.trust == Trust::kAfterResponse && !node.status.has_responded && !silent_.contains(name))
+      unconfirmed_.insert(name);
+  }
+}
+
+void NeighborMonitor::on_path_changed(const std::string& name) {
+  const auto it = nodes_.find(name);
+  if (it == nodes_.end()) return;
+  it->second.failure_count = 0;
+  if (it->second.due_at) schedule(name, it->second, kNextRound);
+}
+
+// The first response ends a silence at once, because a node that has just joined misses the first probes.
+void NeighborMonitor::on_response(const std::string& name, Duration rtt, MonoTime now) {
+  const auto it = nodes_.find(name);
+  if (it == nodes_.end()) return;
+  Node& node = it->second;
+  node.status.rtt = rtt;
+  node.has_new_response = true;
+  if (!std::exchange(node.status.has_responded, true)) {
+    unconfirmed_.erase(name);
+    silent_.erase(name);
+    node.failure_count = 0;
+    node.status.changed_at = now;
+  }
+  if (!node.was_probed && silent_.contains(name)) schedule(name, node, kNextRound);  // The response was slow.
+}
+
+void NeighborMonitor::on_probe_from(const std::string& name, MonoTime now) {
+  if (const auto it = nodes_.find(name); it != nodes_.end()) it->second.status.heard_at = now;
+}
+
+// ---- Rounds
+
+// Ends a node's silence once it has responded in enough consecutive rounds.
+void NeighborMonitor::record_response(const std::string& name, Node& node, MonoTime now) {
+  node.status.is_responding = true;
+  node.missed_rounds = 0;
+  ++node.responsive_rounds;
+  const int doublings = std::clamp(node.failure_count - 1, 0, kMaxRecoveryDoublings);
+  if (node.responsive_rounds >= kRecoveryRounds << doublings && silent_.erase(name) > 0)
+    node.status.changed_at = now;
+}
+
+void NeighborMonitor::record_miss(const std::string& name, Node& node, MonoTime now) {
+  node.status.is_responding = false;
+  const int overdue_rounds = ++node.missed_rounds - latency_rounds(node.status);
+  if (overdue_rounds > 0) node.responsive_rounds = 0;
+  const bool may_ignore_probes = node.policy.trust == Trust::kAlways && !node.status.has_responded;
+  if (overdue_rounds < kMissedRounds || may_ignore_probes || !silent_.insert(name).second) return;
+
+  unconfirmed_.erase(name);
+  if (now - node.status.changed_at > kFailureResetTime) node.failure_count = 0;
+  ++node.failure_count;
+  node.status.changed_at = now;
+}
+
+// Returns true while a verdict is open: the node has missed a probe, or it is silent and has responded.
+bool NeighborMonitor::needs_every_round(const std::string& name, const Node& node) const {
+  if (silent_.contains(name)) return node.responsive_rounds > 0;
+  return node.missed_rounds > 0 && node.missed_rounds < kMissedRounds + latency_rounds(node.status);
+}
+
+// Idle probes are due at multiples of their interval, so that one wakeup serves all nodes.
+std::optional<MonoTime> NeighborMonitor::next_idle_probe(const std::string& name, const Node& node,
+                                                         MonoTime now) const {
+  std::optional<Duration> interval = node.policy.idle_interval;
+  if (silent_.contains(name))
+    interval = std::max<Duration>(kSilentProbeInterval, kSilentProbeSpacing * silent_.size());
+  if (!interval) return std::nullopt;
+  return now + *interval - now.time_since_epoch() % *interval;
+}
+
+void NeighborMonitor::schedule(const std::string& name, Node& node, std::optional<MonoTime> due_at) {
+  if (node.due_at) schedule_.erase({*node.due_at, name});
+  node.due_at = due_at;
+  if (due_at) schedule_.emplace(*due_at, name);
+}
+
+std::vector<std::string> NeighborMonitor::next_round(const std::set<std::string>& active, MonoTime now) {
+  std::set<std::string> due;
+  for (auto it = schedule_.begin(); it != schedule_.end() && it->first <= now; ++it) due.insert(it->second);
+  for (const auto& name : active)
+    if (nodes_.contains(name)) due.insert(name);
+
+  std::vector<std::string> out;
+  for (const auto& name : due) {
+    Node& node = nodes_.at(name);
+    if (std::exchange(node.has_new_response, false))
       record_response(name, node, now);
-    else if (node.was_probed || !node.has_responded)
+    else if (node.was_probed)
       record_miss(name, node, now);
 
     const bool is_active = active.contains(name);
-    const bool is_unconfirmed_or_silent = !node.has_responded || silent_.contains(name);
-    const bool sends_idle_probe =
-        !is_active && is_unconfirmed_or_silent && now - node.idle_probed_at >= idle_probe_interval(node);
-    if (sends_idle_probe) {
-      node.idle_probed_at = now;
-      ++node.idle_probes;
+    if (!is_active && !node.policy.remembers_failure && silent_.erase(name) > 0) {
+      schedule(name, node, std::nullopt);
+      node = {.policy = node.policy};
+      continue;
     }
-    // Probing resumes after a pause, so measure the latency again.
-    if (sends_idle_probe || (is_active && !node.was_probed)) {
-      node.has_measured_latency = false;
-      node.missed_rounds = 0;
-    }
-    node.was_probed = is_active;
-    const bool is_suspect =
-        is_active && node.has_responded && node.missed_rounds > 0 && !silent_.contains(name);
-    if (is_active || sends_idle_probe) out.insert(out.end(), is_suspect ? kRetryProbes : 1, name);
-    const bool is_unconfirmed = !node.has_responded && !is_active;
-    if (is_active || (is_unconfirmed_or_silent && !is_unconfirmed))
-      pending_.insert(name);
-    else
-      pending_.erase(name);
-    unconfirmed_.erase({node.due_at, name});
-    if (!is_unconfirmed) continue;
-    // Count every round while a response could still arrive, because the count measures the latency.
-    const bool may_still_respond = now - node.idle_probed_at < kMaxLatency;
-    node.due_at = may_still_respond ? now : node.idle_probed_at + idle_probe_interval(node);
-    unconfirmed_.emplace(node.due_at, name);
+
+    // A node that is due without a probe in the last round is due for its idle probe.
+    const bool is_probed = is_active || !node.was_probed || needs_every_round(name, node);
+    node.was_probed = is_probed;
+    schedule(name, node, is_probed ? kNextRound : next_idle_probe(name, node, now));
+    if (!is_probed) continue;
+    const bool is_suspect = needs_every_round(name, node) && node.missed_rounds > latency_rounds(node.status);
+    out.insert(out.end(), is_suspect ? kRetryProbes : 1, name);
   }
   return out;
+}
+
+std::optional<MonoTime> NeighborMonitor::next_round_at() const {
+  if (schedule_.empty()) return std::nullopt;
+  return schedule_.begin()->first;
 }
 
 }  // namespace panal

@@ -1,11 +1,11 @@
-// Detects which of the nodes that this node sends traffic to have stopped responding. The caller probes them
-// in rounds, and their kernels respond. A node that misses several rounds is silent until it has responded
-// for a while. That time doubles with each failure, so that an unreliable link does not move connections back
-// and forth.
+// Decides which nodes to probe, and which of them have stopped responding. The caller probes in rounds, and
+// the nodes' kernels respond. A node that misses several rounds is silent until it has responded for a while.
+// That time doubles with each failure, so that an unreliable link does not move connections back and forth.
 //
 // The verdict is local: another node may still reach a node that is silent here. Pure.
 #pragma once
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,40 +20,68 @@ class NeighborMonitor {
   // Three missed rounds take about half a second.
   static constexpr Duration kProbeInterval = 150ms;
 
-  // Sets all nodes of the mesh. Call it before the first round and whenever a node joins or leaves.
-  void set_nodes(const std::set<std::string>& nodes);
+  // How a node is treated until its first response.
+  enum class Trust {
+    kAfterResponse,  // It is unconfirmed, and becomes silent if it misses its probes.
+    kUntilMissed,    // It becomes silent if it misses its probes.
+    kAlways,         // It may not support probes, so it never becomes silent.
+  };
+  struct Policy {
+    Trust trust = Trust::kUntilMissed;
+    // How often the node is probed while it receives no traffic. If unset, it is not.
+    std::optional<Duration> idle_interval;
+    // If false, a failure is forgotten once the node receives no more traffic.
+    bool remembers_failure = true;
+    bool operator==(const Policy&) const = default;
+  };
+  struct Status {
+    bool has_responded = false;
+    bool is_responding = false;  // It responded in the last round in which it was probed.
+    Duration rtt{};              // Of its last response.
+    MonoTime changed_at{};       // When it last became silent or recovered.
+    MonoTime heard_at{};         // When the last probe that it sent arrived here.
+  };
+
+  // Sets all nodes that may be probed.
+  void set_nodes(const std::map<std::string, Policy>& nodes);
+  // Probes the node in the next round and forgets its earlier failures, because its path has changed.
+  void on_path_changed(const std::string& name);
+  void on_response(const std::string& name, Duration rtt, MonoTime now);
+  void on_probe_from(const std::string& name, MonoTime now);
+
   // Advances by one round and returns the nodes to probe. `active` are the nodes that receive traffic from
-  // this one, and `responded` those that have responded since the last round. A node that just missed a probe
-  // is listed several times, because packets get lost. The cost is proportional to the number of active and
-  // silent nodes.
-  std::vector<std::string> next_round(const std::set<std::string>& active,
-                                      const std::set<std::string>& responded, MonoTime now);
+  // this one. A node that just missed a probe is listed several times, because packets get lost. The cost is
+  // proportional to the number of nodes that are probed.
+  std::vector<std::string> next_round(const std::set<std::string>& active, MonoTime now);
+  // Returns when the next round is needed if no node is active, or nullopt if none is.
+  std::optional<MonoTime> next_round_at() const;
+
   const std::set<std::string>& silent() const { return silent_; }
+  // The nodes with Trust::kAfterResponse that have neither responded nor become silent yet.
+  const std::set<std::string>& unconfirmed() const { return unconfirmed_; }
+  // The node must be one of set_nodes().
+  const Status& status(const std::string& name) const { return nodes_.at(name).status; }
 
  private:
   struct Node {
-    bool has_responded = false;         // A node that never responded may not support probes.
-    bool was_probed = false;            // In the last round.
-    bool has_measured_latency = false;  // Since probing resumed.
-    int missed_rounds = 0;              // Since its last response.
-    int latency_rounds = 0;             // Rounds that a response takes on a slow link.
-    int responsive_rounds = 0;          // Consecutive rounds with a response.
-    int failure_count = 0;              // How often it became silent recently.
-    int idle_probes = 0;                // Probes sent while it was not active.
-    MonoTime changed_at{};              // When it last became silent or recovered.
-    MonoTime idle_probed_at{};          // When it was last probed while not active.
-    MonoTime due_at{};                  // Its key in unconfirmed_.
+    Policy policy;
+    Status status;
+    bool was_probed = false;         // In the last round.
+    bool has_new_response = false;   // Since the last round that considered it.
+    int missed_rounds = 0;           // Since its last response.
+    int responsive_rounds = 0;       // Consecutive rounds with a response.
+    int failure_count = 0;           // How often it became silent recently.
+    std::optional<MonoTime> due_at;  // Its key in schedule_.
   };
-  Duration idle_probe_interval(const Node& node) const;
   void record_response(const std::string& name, Node& node, MonoTime now);
   void record_miss(const std::string& name, Node& node, MonoTime now);
+  bool needs_every_round(const std::string& name, const Node& node) const;
+  std::optional<MonoTime> next_idle_probe(const std::string& name, const Node& node, MonoTime now) const;
+  void schedule(const std::string& name, Node& node, std::optional<MonoTime> due_at);
 
   std::map<std::string, Node> nodes_;
-  std::set<std::string> silent_;
-  std::set<std::string> pending_;  // The silent nodes and those probed in the last round.
-  // Inactive nodes that have never responded, ordered by when to consider them again. They cost nothing until
-  // then.
-  std::set<std::pair<MonoTime, std::string>> unconfirmed_;
+  std::set<std::string> silent_, unconfirmed_;
+  std::set<std::pair<MonoTime, std::string>> schedule_;  // When each node is considered next.
 };
 
 }  // namespace panal

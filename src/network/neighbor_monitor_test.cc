@@ -2,31 +2,49 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 namespace panal {
 
 namespace {
 
+using Trust = NeighborMonitor::Trust;
+
 // Runs probe rounds against nodes that a test can make unreachable.
 struct ProbeFixture {
   NeighborMonitor monitor;
+  NeighborMonitor::Policy policy;
   std::set<std::string> nodes{"a", "b"}, active{"a", "b"}, unreachable;
   MonoTime now{1h};
   std::vector<std::string> probed;
+  size_t probe_count = 0;
   std::vector<std::set<std::string>> in_flight =
       std::vector<std::set<std::string>>(1);  // Its length is the latency in rounds.
 
-  void round() {
-    std::set<std::string> responded = in_flight.front();
+  void set_nodes() {
+    std::map<std::string, NeighborMonitor::Policy> policies;
+    for (const auto& name : nodes) policies[name] = policy;
+    monitor.set_nodes(policies);
+  }
+  // Like the daemon, it calls next_round() only when the monitor needs it.
+  void advance() {
+    const Duration rtt = NeighborMonitor::kProbeInterval * in_flight.size() - 1ms;
+    for (const auto& name : in_flight.front()) monitor.on_response(name, rtt, now);
     in_flight.erase(in_flight.begin());
-    monitor.set_nodes(nodes);
-    probed = monitor.next_round(active, responded, now);
-    std::set<std::string> responses(probed.begin(), probed.end());
-    for (const auto& name : unreachable) responses.erase(name);
+    const auto due_at = monitor.next_round_at();
+    probed.clear();
+    if (!active.empty() || (due_at && *due_at <= now)) probed = monitor.next_round(active, now);
+    probe_count += probed.size();
+    std::set<std::string> responses;
+    for (const auto& name : probed)
+      if (!unreachable.contains(name)) responses.insert(name);
     in_flight.push_back(responses);
     now += NeighborMonitor::kProbeInterval;
   }
+  void round() { rounds(1); }
   void rounds(int count) {
-    for (int i = 0; i < count; ++i) round();
+    set_nodes();
+    for (int i = 0; i < count; ++i) advance();
   }
   int rounds_until(bool silent) {
     int count = 0;
@@ -34,6 +52,8 @@ struct ProbeFixture {
     return count;
   }
 };
+
+constexpr int kRoundsInTenMinutes = 4000;
 
 }  // namespace
 
@@ -79,41 +99,79 @@ TEST_CASE("a flapping neighbor needs longer to recover each time") {
   CHECK(fixture.rounds_until(false) <= 5);
 }
 
-TEST_CASE("a neighbor that never responded is not marked silent, and is rarely probed while idle") {
+TEST_CASE("a neighbor that never responded becomes silent, and its first response ends that at once") {
   ProbeFixture fixture;
+  fixture.unreachable = {"a"};
+  CHECK(fixture.rounds_until(true) * NeighborMonitor::kProbeInterval <= 600ms);
+  fixture.unreachable = {};
+  CHECK(fixture.rounds_until(false) == 2);
+}
+
+TEST_CASE("a neighbor is unconfirmed until it responds or becomes silent, even without traffic") {
+  ProbeFixture fixture;
+  fixture.policy = {.trust = Trust::kAfterResponse, .idle_interval = 3s};
+  fixture.active = {};
+  fixture.unreachable = {"a"};
+  fixture.set_nodes();
+  CHECK(fixture.monitor.unconfirmed() == fixture.nodes);
+  for (int i = 0; i < 200; ++i) {
+    fixture.round();
+    REQUIRE(fixture.monitor.unconfirmed().contains("a") != fixture.monitor.silent().contains("a"));
+  }
+  CHECK(fixture.monitor.unconfirmed().empty());
+  CHECK(fixture.monitor.silent() == std::set<std::string>{"a"});
+}
+
+TEST_CASE("an idle neighbor gets one probe per interval, and its failure is detected") {
+  ProbeFixture fixture;
+  fixture.policy.idle_interval = 3s;
+  fixture.active = {};
+  fixture.rounds(kRoundsInTenMinutes);
+  CHECK(fixture.probe_count >= 2 * 200);
+  CHECK(fixture.probe_count <= 2 * 201);
+  fixture.unreachable = {"a"};
+  CHECK(fixture.rounds_until(true) * NeighborMonitor::kProbeInterval <= 3s + 600ms);
+}
+
+TEST_CASE("a neighbor that may not support probes is not marked silent until it has responded once") {
+  ProbeFixture fixture;
+  fixture.policy.trust = Trust::kAlways;
   fixture.unreachable = {"a", "b"};
   fixture.rounds(50);
   CHECK(fixture.monitor.silent().empty());
-  fixture.active = {};
-  int probed = 0;
-  for (int i = 0; i < 100; ++i) {
-    fixture.round();
-    probed += static_cast<int>(fixture.probed.size());
-  }
-  CHECK(probed <= 2 * 16);
-  probed = 0;
-  for (int i = 0; i < 4000; ++i) {  // ten minutes
-    fixture.round();
-    probed += static_cast<int>(fixture.probed.size());
-  }
-  CHECK(probed <= 2 * 16);
+  fixture.unreachable = {};
+  fixture.rounds(2);
+  fixture.unreachable = {"a"};
+  CHECK(fixture.rounds_until(true) <= 5);
 }
 
-TEST_CASE("thousands of unresponsive neighbors are probed once, and then at most ten per second") {
+TEST_CASE("thousands of idle neighbors are not probed, and silent ones at most ten per second") {
   ProbeFixture fixture;
   fixture.active = fixture.nodes = {};
-  fixture.now = MonoTime{5min};  // The host has just booted.
   for (int i = 0; i < 3000; ++i) fixture.nodes.insert(std::to_string(i));
   fixture.unreachable = fixture.nodes;
-  fixture.round();
-  CHECK(fixture.probed.size() == 3000);
-  size_t probed = 0;
-  for (int i = 0; i < 4000; ++i) {  // ten minutes
-    fixture.round();
-    probed += fixture.probed.size();
-  }
-  CHECK(probed >= 3000);
-  CHECK(probed <= 6000);
+  fixture.rounds(100);
+  CHECK(fixture.probe_count == 0);
+
+  fixture.active = fixture.nodes;
+  fixture.rounds(5);
+  CHECK(fixture.monitor.silent().size() == 3000);
+  fixture.active = {};
+  fixture.probe_count = 0;
+  fixture.rounds(kRoundsInTenMinutes);
+  CHECK(fixture.probe_count >= 3000);
+  CHECK(fixture.probe_count <= 6000);
+}
+
+TEST_CASE("the failure of a neighbor that is no longer needed is forgotten") {
+  ProbeFixture fixture;
+  fixture.policy.remembers_failure = false;
+  fixture.unreachable = {"a"};
+  fixture.rounds_until(true);
+  fixture.active = {};
+  fixture.rounds(2);
+  CHECK(fixture.monitor.silent().empty());
+  CHECK(!fixture.monitor.next_round_at());
 }
 
 TEST_CASE("a responsive neighbor that receives no traffic is not probed") {

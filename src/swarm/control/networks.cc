@@ -57,9 +57,8 @@ static Result<> check_ingress_network(const Store& store, const Network& network
         "an ingress network cannot be attachable or internal: it only carries traffic to published ports");
   if (network.pools.size() > 1)
     return fail(Code::kUnsupported, "an ingress network with more than one subnet is not supported yet");
-  if (network.options.contains("com.docker.network.driver.mtu"))
-    return fail(Code::kUnsupported,
-                "network option com.docker.network.driver.mtu is not supported yet for an ingress network");
+  TRY(const OverlayOptions options, parse_overlay_options(network.options));
+  if (options.has_mtu) return check_nodes_support(store, kIngressMtuFeature, kRelease7);
   return {};
 }
 

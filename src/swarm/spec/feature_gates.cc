@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "network/overlay_options.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -19,7 +20,7 @@ static Release parse_release(const std::string& version) {
 bool is_newer_release(const std::string& version) { return parse_release(version) > parse_release(kVersion); }
 
 // A development build carries the previous release's number, but supports everything that this daemon does.
-static bool is_older(const Node& node, const Release& since) {
+bool is_older(const Node& node, const Release& since) {
   const std::string& version = node.description.engine_version;
   return !version.empty() && version != kVersion && parse_release(version) < since;
 }
@@ -84,6 +85,10 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
 static std::string feature_in_use(const Store& store, const Release& release) {
   if (release == kRelease7) {
     if (store.cluster.transport.has_tunnel()) return kWireGuardFeature;
+    for (const auto& [id, network] : store.networks)
+      if (const auto options = parse_overlay_options(network.network.options);
+          network.network.ingress && options && options->has_mtu)
+        return kIngressMtuFeature;
     // An older manager would drop the devices, and then run the tasks without them.
     for (const auto& [id, service] : store.services)
       if (!service.spec.task.devices.empty() || (service.previous && !service.previous->task.devices.empty()))

@@ -10,10 +10,13 @@ namespace panal {
 
 using Release = std::array<int64_t, 3>;
 constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0}, kRelease7 = {0, 7, 0};
+constexpr const char* kIngressMtuFeature = "the MTU option of the ingress network";
 constexpr const char* kWireGuardFeature = "the WireGuard transport";
 
 // Whether `version` is later than this daemon's release.
 bool is_newer_release(const std::string& version);
+// Whether the node is known to run a release before `since`.
+bool is_older(const Node& node, const Release& since);
 // Whether the node's release supports everything in the task.
 bool supports_task(const Node& node, const ClusterTask& task);
 

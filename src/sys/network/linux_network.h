@@ -7,6 +7,8 @@
 #include "sys/network/docker0_alias.h"
 #include "sys/network/drift_monitor.h"
 #include "sys/network/host_ports.h"
+#include "sys/network/interface_mtus.h"
+#include "sys/network/path_prober.h"
 #include "sys/network/underlays.h"
 
 namespace panal {
@@ -94,14 +96,15 @@ class LinuxNetwork final : public KernelNetwork {
                              std::string address) override {
     return mesh_.attach(std::move(ns_path), std::move(host_name), std::move(name), std::move(address));
   }
-  Task<Result<std::set<std::string>>> recent_destinations() override {
-    return mesh_.prober().recent_destinations();
+  Task<Result<std::set<std::string>>> recent_destinations() override { return prober_.recent_destinations(); }
+  Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string>, Duration) override {
+    co_return std::set<std::string>{};
   }
-  Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string> nodes,
-                                                      Duration timeout) override {
-    return mesh_.prober().probe(mesh_.table().self.mesh_address, std::move(nodes), timeout);
-  }
-  Task<Result<>> stop_answering_probes() override { return mesh_.prober().stop_answering(); }
+  Task<Result<>> stop_answering_probes() override { return prober_.stop_answering(); }
+
+  // ---- Paths between nodes
+  PathProber& path_prober() { return prober_; }
+  InterfaceMtus& interface_mtus() { return interface_mtus_; }
 
   // ---- The WireGuard transport
   Tunnel& tunnel() { return tunnel_; }
@@ -129,6 +132,8 @@ class LinuxNetwork final : public KernelNetwork {
   LinuxTunnel tunnel_{loop_, scope_, firewall_, tunnel_sandbox_};
   Underlays underlays_{
       {loop_, namespaces_dir_, host_rules_, overlays_, mesh_, ipsec_, tunnel_sandbox_, tunnel_}};
+  LinuxPathProber prober_{loop_, host_rules_, namespaces_dir_};
+  LinuxInterfaceMtus interface_mtus_{loop_};
   ContainerRules container_rules_{loop_, scope_};
   DnsServers dns_servers_{loop_, scope_, container_rules_};
   DriftMonitor drift_monitor_{{loop_, tunnel_, overlays_, ipsec_, mesh_, container_rules_}};

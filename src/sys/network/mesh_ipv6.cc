@@ -2,6 +2,7 @@
 
 #include "base/fd.h"
 #include "base/text.h"
+#include "network/overlay_mtu.h"
 #include "sys/netlink/message.h"
 #include "sys/netlink/namespaces.h"
 #include "sys/netlink/neighbors.h"
@@ -67,11 +68,14 @@ bool has_neighbor(const NeighborTable& neighbors, const std::string& address, co
 
 Result<> program_routes(Rtnl& rtnl, const MeshTable& table, const NeighborTable& neighbors) {
   if (!is_available()) return {};
-  std::map<uint32_t, std::string> nodes;
+  std::map<uint32_t, Route> routes;  // To each node, without a destination.
   for (const auto& node : table.nodes) {
     const std::string mac = netlink::mesh_mac(node.mesh_address);
     const std::string address = ipv6_of(node.mesh_address);
-    nodes[node.index] = address;
+    routes[node.index] = {.via = address,
+                          .device = "mesh0",
+                          .onlink = true,
+                          .mtu = static_cast<uint32_t>(ipv6_route_mtu(node.mtu))};
     if (!has_neighbor(neighbors, address, mac)) TRYV(netlink::set_neighbor(rtnl, "mesh0", address, mac));
   }
   TRY(const auto old, rtnl.routes_through("mesh0", AF_INET6));
@@ -80,11 +84,12 @@ Result<> program_routes(Rtnl& rtnl, const MeshTable& table, const NeighborTable&
     if (destination.starts_with(nft::kMeshPrefix) && destination.ends_with("/128")) stale.insert(destination);
   stale.erase(ipv6_of(table.self.mesh_address) + "/128");
   for (const auto& task : table.tasks) {
-    const auto via = nodes.find(task.node_index);
-    if (task.local || via == nodes.end()) continue;
-    const std::string destination = ipv6_of(task.address) + "/128";
-    stale.erase(destination);
-    TRYV(rtnl.add_route({.destination = destination, .via = via->second, .device = "mesh0", .onlink = true}));
+    const auto to_node = routes.find(task.node_index);
+    if (task.local || to_node == routes.end()) continue;
+    Route route = to_node->second;
+    route.destination = ipv6_of(task.address) + "/128";
+    stale.erase(route.destination);
+    TRYV(rtnl.add_route(route));
   }
   for (const auto& destination : stale)
     TRYV(rtnl.remove_route({.destination = destination, .device = "mesh0"}));

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "network/probe_packet.h"
 #include "network/tunnel_address.h"
 #include "sys/netlink/link_kinds.h"
 #include "sys/netlink/message.h"
@@ -29,12 +30,23 @@ static constexpr const char* kGateway = "172.31.255.253";
 static constexpr const char* kSandboxSide = "172.31.255.254";
 // Replies are routed to this placeholder, and an egress rule replaces it with the ingress node's address.
 static constexpr const char* kDummyHopMac = "02:42:00:00:00:01";
-static constexpr uint32_t kMeshVni = 4095;
 static constexpr uint32_t kMarkBase = 0x10000;   // A reply's mark is this plus the index of its ingress node.
 static constexpr uint32_t kResponseTable = 999;  // A routing table in a task's namespace.
 
 std::string mesh_host_ruleset(const MeshTable& table) {
-  return nft::mesh_node_table({kSandboxSide, mesh6::kSandboxSide}, table.subnet, table.port);
+  return nft::mesh_node_table({kSandboxSide, mesh6::kSandboxSide}, table.subnet);
+}
+
+std::string mesh_host_elements(const MeshTable& table) {
+  std::string out;
+  for (const MeshPort& port : table.ports) {
+    if (port.protocol != "tcp" && port.protocol != "udp" && port.protocol != "sctp") continue;
+    const std::string element = " { " + port.protocol + " . " + std::to_string(port.published) + " }\n";
+    out += "add element inet mesh pub" + element;
+    if (port.ipv6) out += "add element inet mesh pub6" + element;
+    if (port.skips_loopback) out += "add element inet mesh host_loopback" + element;
+  }
+  return out;
 }
 
 std::string mesh_sandbox_ruleset(const MeshTable& table) {
@@ -52,6 +64,10 @@ VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table) {
           .mac = mesh_mac(table.self.mesh_address)};
 }
 
+static int mesh_device_mtu(const MeshTable& table) {
+  return is_tunnel_address(table.self.node_address) ? std::min(table.mtu, kTunnelOverlayMtu) : table.mtu;
+}
+
 // Configures the sandbox's two interfaces and their routes. Call it in the sandbox.
 static Result<> configure_sandbox(const MeshTable& table) {
   TRY(auto rtnl, Rtnl::open());
@@ -60,8 +76,7 @@ static Result<> configure_sandbox(const MeshTable& table) {
   TRYV(rtnl.add_address("gw0", std::string(kSandboxSide) + "/30"));
   TRYV(rtnl.set_up("gw0"));
   TRYV(rtnl.add_route({.via = kGateway, .device = "gw0"}));
-  const bool is_in_tunnel = is_tunnel_address(table.self.node_address);
-  TRYV(rtnl.set_mtu("mesh0", is_in_tunnel ? std::min(table.mtu, kTunnelOverlayMtu) : table.mtu));
+  TRYV(rtnl.set_mtu("mesh0", mesh_device_mtu(table)));
   TRYV(rtnl.add_address("mesh0", table.self.mesh_address + "/32"));
   TRYV(rtnl.set_up("mesh0"));
 
@@ -106,9 +121,11 @@ Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& tabl
   const bool node_rules = nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_host_ruleset(table));
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRYV(configure_sandbox(table));
-  const bool rules = node_rules && nft::table_exists(kMeshSteeringTable) &&
-                     nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_sandbox_ruleset(table));
-  return MeshStatus{rules, has_gateway && has_mesh};
+  const bool sandbox_rules =
+      nft::table_exists(kMeshSteeringTable) &&
+      nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_sandbox_ruleset(table));
+  return MeshStatus{
+      .rules = node_rules && sandbox_rules, .links = has_gateway && has_mesh, .sandbox_rules = sandbox_rules};
 }
 
 Result<> delete_mesh(const std::string& sandbox) {
@@ -187,9 +204,9 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
 static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   TRY(auto fdb, netlink::list_fdb(rtnl, "mesh0"));
   TRY(const mesh6::NeighborTable known, netlink::list_neighbors(rtnl, "mesh0"));
-  std::map<uint32_t, std::string> mesh_address;
+  std::map<uint32_t, const MeshNode*> nodes;
   for (const auto& node : table.nodes) {
-    mesh_address[node.index] = node.mesh_address;
+    nodes[node.index] = &node;
     const netlink::FdbEntry entry{mesh_mac(node.mesh_address), node.node_address};
     if (!fdb.erase(entry)) TRYV(netlink::set_fdb(rtnl, "mesh0", entry.mac, entry.destination));
     if (!mesh6::has_neighbor(known, node.mesh_address, entry.mac))
@@ -200,11 +217,14 @@ static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   std::set<std::string> stale(old.begin(), old.end());
   for (const auto& task : table.tasks) {
     if (task.local) continue;
-    auto via = mesh_address.find(task.node_index);
-    if (via == mesh_address.end()) continue;
+    const auto via = nodes.find(task.node_index);
+    if (via == nodes.end()) continue;
     stale.erase(task.address + "/32");
-    TRYV(rtnl.add_route(
-        {.destination = task.address + "/32", .via = via->second, .device = "mesh0", .onlink = true}));
+    TRYV(rtnl.add_route({.destination = task.address + "/32",
+                         .via = via->second->mesh_address,
+                         .device = "mesh0",
+                         .onlink = true,
+                         .mtu = static_cast<uint32_t>(via->second->mtu)}));
   }
   for (const auto& destination : stale)
     TRYV(rtnl.remove_route({.destination = destination, .device = "mesh0"}));
@@ -269,6 +289,7 @@ Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const 
 
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRY(auto rtnl, Rtnl::open());
+  TRYV(rtnl.set_mtu("mesh0", mesh_device_mtu(table)));
   TRYV(program_mesh_routes(rtnl, table));
   Transaction transaction;
   add_mesh_elements(transaction, table);
@@ -308,16 +329,16 @@ static Result<> route_responses_through_mesh(Rtnl& rtnl, const std::string& devi
 
 Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
                               const std::string& host_name, const std::string& name,
-                              const std::string& address) {
+                              const std::string& address, int mtu) {
   Fd container(::open(ns_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!container) return fail(sys_error(errno, "open", ns_path));
-  // A task's gateway is the address .1 of its /24. The MTU below leaves 50 bytes for VXLAN.
+  // A task's gateway is the address .1 of its /24.
   const std::string gateway = address.substr(0, address.rfind('.')) + ".1";
   {
     TRY(auto ns, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove(host_name));
-    TRYV(netlink::add_veth(rtnl, host_name, name, container.get(), mesh_mac(address), 1450, ""));
+    TRYV(netlink::add_veth(rtnl, host_name, name, container.get(), mesh_mac(address), mtu, ""));
     TRYV(sysctl("net/ipv4/conf/" + host_name + "/rp_filter", "0"));
     TRYV(rtnl.set_mac(host_name, mesh_mac(gateway)));
     TRYV(rtnl.add_address(host_name, gateway + "/32"));

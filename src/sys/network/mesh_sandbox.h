@@ -17,6 +17,7 @@ inline const nft::TableName kMeshSteeringTable{nft::Family::kNetdev, "steer"};
 
 // These return input for nft.
 std::string mesh_host_ruleset(const MeshTable& table);
+std::string mesh_host_elements(const MeshTable& table);
 std::string mesh_sandbox_ruleset(const MeshTable& table);
 
 VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table);
@@ -24,6 +25,7 @@ VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table);
 // Which parts of the mesh were already in place.
 struct MeshStatus {
   bool rules = false, links = false;
+  bool sandbox_rules = false;  // `rules` also covers those on the host.
 };
 // Creates the sandbox and its two interfaces unless they exist. The caller loads missing rules.
 Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table);
@@ -46,6 +48,6 @@ Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& tabl
 // Creates a point-to-point veth pair between the sandbox and a task.
 Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
                               const std::string& host_name, const std::string& name,
-                              const std::string& address);
+                              const std::string& address, int mtu);
 
 }  // namespace panal

@@ -30,7 +30,10 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
     return status;
   };
   CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
-  if (!status.rules) CO_TRYV(co_await load_rules(table));
+  // If an upgrade changes only the host's rules, they are replaced together with their ports, without a gap.
+  if (!status.sandbox_rules) CO_TRYV(co_await load_rules(table));
+  if (status.sandbox_rules && !status.rules)
+    CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table) + mesh_host_elements(table)));
 
   const auto repair = [this] { return repair_rules(); };
   if (!watch_) {
@@ -48,6 +51,7 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
   } else if (table_.subnet.empty()) {
     table_.subnet = table.subnet;
     table_.port = table.port;
+    table_.mtu = table.mtu;
     table_.self = table.self;
   }
   co_return is_complete;
@@ -94,7 +98,6 @@ Task<Result<bool>> RoutingMesh::replace_stale_device(MeshTable table) {
 Task<Result<>> RoutingMesh::release_device() {
   is_programmed_ = false;
   is_replacing_device_ = true;
-  prober_.reset();
   co_return co_await load_in_sandbox("table netdev steer { }\ndelete table netdev steer\n");
 }
 
@@ -106,8 +109,8 @@ Task<Result<>> RoutingMesh::stop_repairing(Underlay underlay) {
 
 Task<Result<>> RoutingMesh::attach(std::string ns_path, std::string host_name, std::string name,
                                    std::string address) {
-  auto work = [=, sandbox = sandbox_] {
-    return connect_task_to_mesh(sandbox, ns_path, host_name, name, address);
+  auto work = [=, sandbox = sandbox_, mtu = table_.mtu] {
+    return connect_task_to_mesh(sandbox, ns_path, host_name, name, address, mtu);
   };
   co_return co_await blocking(loop_, work);
 }
@@ -117,7 +120,6 @@ Task<Result<>> RoutingMesh::remove() {
   auto lock = co_await host_rules_.mutex().lock(loop_);
   table_ = {};
   is_programmed_ = false;
-  prober_.reset();
   firewall_.remove_interface(kMeshGatewayInterface);
   host_rules_.unwatch_table(kMeshTable);
   stop();

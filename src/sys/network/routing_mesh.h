@@ -3,7 +3,6 @@
 // HostRules.
 #pragma once
 #include "sys/network/host_rules.h"
-#include "sys/network/neighbor_prober.h"
 #include "sys/network/vxlan_device.h"
 
 namespace panal {
@@ -16,8 +15,7 @@ class RoutingMesh {
         scope_(scope),
         host_rules_(host_rules),
         firewall_(firewall),
-        sandbox_(std::move(sandbox)),
-        prober_(loop, sandbox_) {}
+        sandbox_(std::move(sandbox)) {}
 
   // Creates the sandbox and loads its rules. Returns true if both already existed, in which case they still
   // serve the table of an earlier daemon process.
@@ -33,7 +31,6 @@ class RoutingMesh {
 
   const MeshTable& table() const { return table_; }
   bool is_programmed() const { return is_programmed_; }
-  NeighborProber& prober() { return prober_; }
   // Restores interfaces, routes and neighbors that another program has removed. Returns true if it did.
   // It also reloads missing rules, which the result does not count.
   Task<Result<bool>> repair_links();
@@ -50,7 +47,6 @@ class RoutingMesh {
   HostRules& host_rules_;
   firewall::HostFirewall& firewall_;
   const std::string sandbox_;
-  NeighborProber prober_;
   std::shared_ptr<RulesetWatch> watch_;  // Of the sandbox; null while there is none.
   MeshTable table_;
   bool is_programmed_ = false;        // Whether the kernel has table_.

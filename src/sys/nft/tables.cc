@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cctype>
+
 #include "model/swarm_ports.h"
 #include "network/tunnel_address.h"
 
@@ -123,42 +126,65 @@ std::string isolation_table() {
                                                 kIsolatedGroup));
 }
 
-// Neighbor probes and their responses do not count as traffic. An ARP frame in VXLAN has a UDP length of 58.
-// The `guard` chain of the engine's table also covers panal-gw, which has route_localnet.
-std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet, int data_port) {
-  return versioned("inet mesh", fmt::format(R"(  set pub {{ type inet_proto . inet_service; }}
-  set pub6 {{ type inet_proto . inet_service; }}
-  set host_loopback {{ type inet_proto . inet_service; }}
-  set sent4 {{ type ipv4_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
+// The kernel allows almost any character in an interface's name, so the rest of such a name is a wildcard.
+static std::string interface_pattern(const std::string& name) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+  };
+  const auto end = std::ranges::find_if_not(name, is_plain);
+  return std::string(name.begin(), end) + (end == name.end() ? "" : "*");
+}
+
+// Probes and their responses do not count as traffic. They are ARP frames, and the inner EtherType follows
+// 28 bytes of UDP, VXLAN and MAC addresses.
+std::string paths_table(uint16_t data_port, const std::string& vpn_device) {
+  std::string body =
+      fmt::format(R"(  set sent4 {{ type ipv4_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
   set sent6 {{ type ipv6_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
   chain sent {{
     type filter hook output priority 0; policy accept;
-    udp dport {1} udp length != 58 meta nfproto ipv4 update @sent4 {{ ip daddr }}
-    udp dport {1} udp length != 58 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
-    udp dport {2}-{3} udp length != 58 meta nfproto ipv4 update @sent4 {{ ip daddr }}
-    udp dport {2}-{3} udp length != 58 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
+    udp dport {0} @th,224,16 != 0x806 meta nfproto ipv4 update @sent4 {{ ip daddr }}
+    udp dport {0} @th,224,16 != 0x806 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
+    udp dport {1}-{2} @th,224,16 != 0x806 meta nfproto ipv4 update @sent4 {{ ip daddr }}
+    udp dport {1}-{2} @th,224,16 != 0x806 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
   }}
+)",
+                  data_port, kFirstEncryptedPort, kFirstEncryptedPort + kEncryptedPorts - 1);
+  if (!vpn_device.empty())
+    body += fmt::format(R"(  chain input {{
+    type filter hook input priority -10; policy accept;
+    udp dport {} iifname != "{}" iifname != "lo" drop
+  }}
+)",
+                        data_port, interface_pattern(vpn_device));
+  return versioned("inet paths", body);
+}
+
+// The `guard` chain of the engine's table also covers panal-gw, which has route_localnet.
+std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet) {
+  return versioned("inet mesh", fmt::format(R"(  set pub {{ type inet_proto . inet_service; }}
+  set pub6 {{ type inet_proto . inet_service; }}
+  set host_loopback {{ type inet_proto . inet_service; }}
   chain prerouting {{
     type nat hook prerouting priority -100; policy accept;
     fib daddr type local meta l4proto . th dport @pub meta nfproto ipv4 dnat ip to {0}
-    ip6 daddr != ::1 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {4}
+    ip6 daddr != ::1 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {1}
   }}
   chain output {{
     type nat hook output priority -100; policy accept;
     ip daddr 127.0.0.0/8 meta l4proto . th dport @host_loopback return
     fib daddr type local meta l4proto . th dport @pub meta nfproto ipv4 dnat ip to {0}
-    ip6 daddr != ::1 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {4}
+    ip6 daddr != ::1 fib daddr type local meta l4proto . th dport @pub6 dnat ip6 to {1}
   }}
   chain postrouting {{
     type nat hook postrouting priority 100; policy accept;
     oifname "panal-gw" ip saddr 127.0.0.0/8 masquerade
-    oifname "panal-gw" ip saddr {5} masquerade
+    oifname "panal-gw" ip saddr {2} masquerade
     iifname "panal-gw" oifname "panal-gw" masquerade
     iifname "panal-gw" oifname != "panal-gw" masquerade
   }}
 )",
-                                            sandbox.ipv4, data_port, kFirstEncryptedPort,
-                                            kFirstEncryptedPort + kEncryptedPorts - 1, sandbox.ipv6, subnet));
+                                            sandbox.ipv4, sandbox.ipv6, subnet));
 }
 
 // The chosen slot is stored in the packet mark and then in the connection mark, which identifies the endpoint

@@ -2,6 +2,7 @@
 // (sys/nft/elements.h), so the rules do not grow with the number of services. Loading replaces a whole table,
 // so it happens only if the table is missing, damaged or from another version.
 #pragma once
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -22,7 +23,9 @@ std::string engine_table();
 std::string isolation_table();
 // Returns the comment in a table's text, which identifies its version.
 std::string version_comment_of(const std::string& text);
-// The sets of the nodes that recently received VXLAN traffic from this node.
+// The table in the namespace of the VXLAN sockets. Its two sets hold the nodes that recently received traffic
+// from this node. With a `vpn_device`, it drops VXLAN packets that arrive elsewhere.
+std::string paths_table(uint16_t data_port, const std::string& vpn_device);
 constexpr const char *kSent4 = "sent4", *kSent6 = "sent6";
 // An IPv6 address in the mesh is this prefix followed by the IPv4 address.
 constexpr std::string_view kMeshPrefix = "fd70:616e:616c::";
@@ -30,10 +33,9 @@ constexpr std::string_view kMeshPrefix = "fd70:616e:616c::";
 struct SandboxAddress {
   std::string ipv4, ipv6;
 };
-// The host's side of the routing mesh, which forwards published ports into the sandbox. `data_port` is the
-// VXLAN port. Clients with an address in the ingress `subnet` are masqueraded, because the sandbox routes
-// that subnet to tasks.
-std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet, int data_port);
+// The host's side of the routing mesh, which forwards published ports into the sandbox. Clients with an
+// address in the ingress `subnet` are masqueraded, because the sandbox routes that subnet to tasks.
+std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& subnet);
 // The sandbox's tables, which forward to a task on any node and preserve the client's address. A client may
 // therefore reach one task through two nodes from the same source port, so each ingress node has its own
 // conntrack zone. Replies carry the mark of their ingress node, which selects the next hop. Packets for a

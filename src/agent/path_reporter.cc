@@ -1,0 +1,90 @@
+#include "agent/path_reporter.h"
+
+#include <algorithm>
+
+#include "agent/tunnel_paths.h"
+#include "io/kernel_network.h"
+#include "network/subnet.h"
+#include "network/tunnel_address.h"
+
+namespace panal {
+
+// The leader keeps all reports in memory, so they get shorter as the swarm grows.
+static constexpr size_t kMaxPathsInSwarm = 40'000, kMinReportedPaths = 4;
+// By this time after a failure, the other node's probes would have arrived if its direction worked.
+static constexpr Duration kDirectionKnownAfter = kIdleProbeInterval + 1s;
+
+std::vector<std::string> PathReporter::find_moved_paths(const TunnelPaths& tunnel) {
+  std::vector<std::string> moved;
+  std::map<std::string, std::string> hops;
+  for (const auto* nodes : {&rounds_.targets().idle_targets, &rounds_.traffic()})
+    for (const auto& id : *nodes)
+      if (const auto path = tunnel.path_to(id))
+        hops[id] = path->relay_id.empty() ? path->endpoint : path->relay_id;
+  for (const auto& [id, hop] : hops)
+    if (const auto old = tunnel_hops_.find(id); old != tunnel_hops_.end() && old->second != hop)
+      moved.push_back(id);
+  tunnel_hops_ = std::move(hops);
+  return moved;
+}
+
+// Returns the nodes to report, starting with those that matter most.
+std::vector<std::string> PathReporter::choose_nodes() const {
+  const size_t swarm_size = std::max<size_t>(tables_.assignments.mesh_nodes.size(), 1);
+  const size_t limit = std::clamp(kMaxPathsInSwarm / swarm_size, kMinReportedPaths, kMaxReportedPaths);
+  const NeighborMonitor& neighbors = rounds_.neighbors();
+  std::vector<std::string> chosen;
+  for (const auto* nodes : {&neighbors.silent(), &rounds_.targets().idle_targets, &rounds_.traffic()})
+    for (auto id = nodes->begin(); id != nodes->end() && chosen.size() < limit; ++id)
+      if (std::ranges::find(chosen, *id) == chosen.end()) chosen.push_back(*id);
+  return chosen;
+}
+
+NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* tunnel, MonoTime now) const {
+  const NeighborMonitor::Status& status = rounds_.neighbors().status(node_id);
+  NodePath path{.node_id = node_id, .address = rounds_.targets().nodes.at(node_id).data_address};
+  if (rounds_.neighbors().silent().contains(node_id) && !status.is_responding) {
+    path.is_heard = status.heard_at > status.changed_at && now - status.heard_at < kDirectionKnownAfter;
+    path.is_down = path.is_heard || now - status.changed_at >= kDirectionKnownAfter;
+  } else if (status.has_responded) {
+    path.is_up = true;
+    path.rtt_us = std::chrono::duration_cast<std::chrono::microseconds>(status.rtt).count();
+    path.mtu = rounds_.mtus().mtu(node_id);
+  } else if (rounds_.targets().policies.at(node_id).trust == NeighborMonitor::Trust::kAlways) {
+    path.detail = "before release 0.7.0, nodes respond to probes only in the ingress network";
+  }
+
+  if (const auto route = tunnel ? tunnel->path_to(node_id) : std::nullopt) {
+    path.address = route->endpoint;
+    path.relay_id = route->relay_id;
+    path.detail = route->reason;
+    if (!route->blocked_vnis.empty())
+      path.detail += std::string(path.detail.empty() ? "" : "; ") +
+                     "encrypted networks cannot use a relay that is not attached to them";
+  }
+  return path;
+}
+
+// A host with several addresses may reach the leader from any of them, which is not NAT.
+const std::string& PathReporter::nat_address() {
+  const std::string& observed = tables_.assignments.observed_address;
+  if (std::exchange(observed_address_, observed) == observed) return nat_address_;
+  nat_address_.clear();
+  const auto ip = parse_ip(observed);
+  const auto own = kernel_.host_addresses();
+  if (!ip || !own || is_tunnel_address(observed)) return nat_address_;
+  const bool is_loopback = observed.starts_with("127.") || observed == "::1";
+  const auto is_observed = [&](const auto& entry) { return parse_ip(entry.second) == ip; };
+  if (!is_loopback && std::ranges::none_of(*own, is_observed)) nat_address_ = observed;
+  return nat_address_;
+}
+
+PathReport PathReporter::make_report(const DataDevice& device, const TunnelPaths* tunnel, MonoTime now) {
+  PathReport report{.port = is_tunnel_address(tables_.data_address) ? kTunnelPort : tables_.data_port,
+                    .vpn_device = device.is_vpn ? device.name : "",
+                    .nat_address = nat_address()};
+  for (const auto& id : choose_nodes()) report.paths.push_back(make_path(id, tunnel, now));
+  return report;
+}
+
+}  // namespace panal
