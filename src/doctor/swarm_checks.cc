@@ -128,9 +128,10 @@ void check_ports(const Store& store, const SwarmFacts& facts, const Node& node, 
   if (!survey.lost_large_datagrams.empty())
     out.push_back(
         {"mtu",
-         fmt::format("Small packets from {} arrive, but packets of their interface's full size do not. "
-                     "Large transfers over overlay networks hang.",
-                     list_nodes(store, survey.lost_large_datagrams)),
+         fmt::format(
+             "Small packets from {} arrive, but packets of their interface's full size do not. "
+             "Panal fits overlay traffic to the path, but other large transfers between the nodes may hang.",
+             list_nodes(store, survey.lost_large_datagrams)),
          "On those nodes, lower the MTU of the INTERFACE that leads to this node to that of the path.",
          {"ip link set dev INTERFACE mtu 1400"}});
 }

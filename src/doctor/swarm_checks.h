@@ -16,6 +16,7 @@ struct NodeSurvey {
   std::vector<Problem> problems;  // of its host
   // By TCP port: the IDs of the nodes that could not connect to it.
   std::map<uint16_t, std::set<std::string>> closed_to;
+  std::vector<std::string> probed_by;  // the IDs of the nodes that sent probes to its data port
   // The IDs of the nodes of which no probe, or only the small one, arrived on the data port.
   std::set<std::string> lost_datagrams, lost_large_datagrams;
 };

@@ -1,7 +1,9 @@
 #include "api/doctor/doctor.h"
 
+#include "api/cluster/paths.h"
 #include "api/doctor/swarm_survey.h"
 #include "base/json.h"
+#include "doctor/path_checks.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -24,6 +26,11 @@ static Task<DoctorReport> diagnose_node(ApiDeps& deps, NodeInspector& inspector)
         "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
   }
   for (Problem& problem : report.problems) problem.node = deps.system_info.node_name;
+  // Without a manager, the node does not know which of its peers are merely down.
+  if (swarm.is_connected()) {
+    const SwarmPaths paths = co_await collect_paths(deps);
+    check_paths(paths, {}, report);
+  }
   co_return report;
 }
 
@@ -33,9 +40,11 @@ static Task<DoctorReport> diagnose_swarm(ApiDeps& deps, NodeInspector& inspector
   facts.has_leader = (co_await manager->catch_up()).has_value();
   const Store& store = manager->store();
   facts.nodes = co_await survey_nodes(deps, inspector, store);
+  const SwarmPaths paths = co_await collect_paths(deps);
   facts.now = deps.loop.wall_now();
   if (const auto ca = crypto.subject(store.cluster.ca_certificate)) facts.ca_expiry = ca->expires;
   DoctorReport report = check_swarm(store, facts);
+  check_paths(paths, facts.nodes, report);
   if (facts.nodes.contains(facts.self_id)) co_return report;
 
   // A manager that restarts without a quorum may have no nodes in its store yet.

@@ -129,6 +129,7 @@ class Survey {
     if (member.result.status != Status::kChecked || !member.is_listening) co_return;
     const auto response = co_await request(member, {.step = "collect", .senders = member.senders});
     if (!response) co_return;
+    member.result.probed_by = member.senders;
     member.result.lost_datagrams.insert(response->lost.begin(), response->lost.end());
     member.result.lost_large_datagrams.insert(response->lost_large.begin(), response->lost_large.end());
   }

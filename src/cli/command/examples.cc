@@ -33,6 +33,7 @@ constexpr Example kExamples[] = {
     {"swarm init", "Create a swarm that other nodes reach at this address", "--advertise-addr 192.168.1.10"},
     {"swarm join-token", "Print the command that adds a worker", "worker"},
     {"swarm join", "Join the swarm of the manager at this address", "--token TOKEN 192.168.1.10:2377"},
+    {"node paths", "Show how node2 reaches the other nodes, and how they reach it", "node2"},
     {"node update", "Move all tasks off a node before maintenance", "--availability drain node2"},
     {"service create", "Run three replicas on port 8080 of every node",
      "--name web --replicas 3 -p 8080:80 nginx"},

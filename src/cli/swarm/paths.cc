@@ -56,7 +56,7 @@ Result<int> list_node_paths(Session& session) {
   return status;
 }
 
-void print_transport_warnings(const Session& session) {
+void print_exposure_warnings(const Session& session) {
   std::fflush(stdout);
   if (const auto paths = client::PathApi(session.client).summary()) print_path_warnings(*paths);
 }

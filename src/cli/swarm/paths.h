@@ -1,4 +1,4 @@
-// Implements `node paths`, and prints the warnings about the swarm's transport.
+// Implements `node paths`, and prints the warnings about public addresses and NAT.
 #pragma once
 #include "cli/command/session.h"
 
@@ -6,6 +6,6 @@ namespace panal::cli {
 
 Result<int> list_node_paths(Session& session);
 // Prints nothing if the daemon does not report paths.
-void print_transport_warnings(const Session& session);
+void print_exposure_warnings(const Session& session);
 
 }  // namespace panal::cli

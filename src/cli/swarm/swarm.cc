@@ -9,6 +9,7 @@
 #include "cli/options/key_values.h"
 #include "cli/options/resources.h"
 #include "cli/service/spec.h"
+#include "cli/swarm/paths.h"
 #include "cli/terminal/terminal.h"
 #include "client/swarm.h"
 #include "client/system.h"
@@ -214,6 +215,7 @@ Result<int> join_swarm(Session& session) {
                                               {"Availability", lower(args.get("availability"))}}));
   TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
   std::printf("This node joined a swarm as a %s.\n", local.is_manager ? "manager" : "worker");
+  print_exposure_warnings(session);
   return 0;
 }
 

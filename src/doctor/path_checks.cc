@@ -1,0 +1,35 @@
+#include "doctor/path_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace panal {
+
+// A node that does not respond to the manager has a problem of its own in the report.
+static bool is_covered(const PathProblem& problem, const std::map<std::string, NodeSurvey>& surveys) {
+  for (const auto& id : {problem.receiver_id, problem.sender_id})
+    if (const auto it = surveys.find(id);
+        it != surveys.end() && it->second.status == NodeSurvey::Status::kUnreachable)
+      return true;
+  const auto receiver = surveys.find(problem.receiver_id);
+  return receiver != surveys.end() && std::ranges::count(receiver->second.probed_by, problem.sender_id) > 0;
+}
+
+void check_paths(const SwarmPaths& paths, const std::map<std::string, NodeSurvey>& surveys,
+                 DoctorReport& report) {
+  for (const PathProblem& problem : paths.problems) {
+    if (is_covered(problem, surveys)) continue;
+    report.problems.push_back(
+        {.check = "ports",
+         .message = problem.message + ", so they send each other no connections.",
+         .fix = fmt::format(
+             "Open {}/udp on that node and in any firewall between the nodes, and check the result.",
+             problem.port),
+         .commands = {"panal node paths"},
+         .node = problem.receiver});
+  }
+  report.notes.insert(report.notes.end(), paths.warnings.begin(), paths.warnings.end());
+}
+
+}  // namespace panal

@@ -1,0 +1,14 @@
+// The checks of `panal doctor` that use the nodes' own path reports. They cover what the survey does not
+// probe: the WireGuard transport, most pairs of a large swarm, and a worker's view. Pure.
+#pragma once
+#include "doctor/swarm_checks.h"
+#include "model/swarm_paths.h"
+
+namespace panal {
+
+// `surveys` is by node ID, and empty on a worker. A pair that the survey has probed is skipped, because the
+// survey's result is newer.
+void check_paths(const SwarmPaths& paths, const std::map<std::string, NodeSurvey>& surveys,
+                 DoctorReport& report);
+
+}  // namespace panal
