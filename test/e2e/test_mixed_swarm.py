@@ -99,7 +99,7 @@ class MixedCase(SwarmCase):
         self.cluster.wait_tasks(service, 2, where=lambda row: row["Image"].endswith(digest))
         for number, architecture in ((1, "amd64"), (2, "arm64")):
             def outputs():
-                return [self.cluster.host(number).logs(container) for node, container in self.cluster.containers(service) if node == number]
+                return [self.cluster.host(number).logs(container)[0] for node, container in self.cluster.containers(service) if node == number]
             until(lambda: outputs() == [f"running on {architecture}\n"], f"node{number} runs the {architecture} program")
 
     def wait_pending(self, service, text=ADVICE):
