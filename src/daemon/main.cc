@@ -83,7 +83,7 @@ Result<> mount_secrets_tmpfs(const std::string& dir) {
 
 Result<SeccompProfiles> prepare_seccomp(const DaemonOptions& options, SystemInfo& info) {
   TRY(SeccompProfiles seccomp,
-      read_seccomp_default(options.seccomp_profile, info.architecture, info.kernel_version));
+      read_seccomp_default(options.seccomp_profile, kernel_architecture(), info.kernel_version));
   info.security_options.push_back("name=seccomp,profile=" + options.seccomp_profile);
   return seccomp;
 }
@@ -246,6 +246,7 @@ NodeDescription describe_node(const SystemInfo& info) {
   NodeDescription out;
   out.hostname = info.node_name;
   out.architecture = info.architecture;
+  out.variant = cpu_variant(info);
   out.engine_version = kVersion;
   out.nano_cpus = info.cpus * 1'000'000'000LL;
   out.memory_bytes = info.memory_bytes;
