@@ -213,7 +213,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::shrink(MultiPlatformImage remaini
   for (const ImageVariant& variant : before.variants) {
     bool running = false;
     options.in_use(variant.image_id, running);
-    if (running || !is_exclusive(variant.image_id, "") || images_.is_pinned(variant.image_id)) continue;
+    if (running || !is_exclusive(variant.image_id, "")) continue;
     CO_TRY(const auto deleted,
            co_await images_.erase_with_parents(variant.image_id, options.parents, options.in_use));
     removal.deleted.insert(removal.deleted.end(), deleted.begin(), deleted.end());
