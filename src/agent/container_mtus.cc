@@ -45,7 +45,7 @@ Task<void> ContainerMtus::apply_all() {
   for (const NetworkTable& table : tables_.assignments.networks) {
     const std::string& id = table.network.meta.id;
     const auto plan = make_plan(table);
-    if (!plan) continue;
+    if (!plan || (plan->is_default && !tables_.may_lift_mtus)) continue;
     if (plan->is_default) default_networks.insert(id);
     if (plan->is_default && default_networks_.contains(id)) continue;
     for (const auto& [container_id, member] : networks_.members(id))

@@ -23,6 +23,7 @@ struct NodeTables {
   int device_mtu = 1500;                    // Of the interface that has the data address.
   std::map<std::string, int> path_mtus;     // By node ID, for the paths that carry less than the device.
   bool has_path_mtus = false;               // The first measurements have finished.
+  bool may_lift_mtus = false;               // The other nodes have had time to announce theirs.
 
   VxlanSource vxlan_source() const { return {data_address, device_mtu}; }
   int path_mtu(const std::string& node) const {

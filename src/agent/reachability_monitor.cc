@@ -18,8 +18,8 @@ static constexpr Duration kFirstVerdictsTimeout = 1s;
 // The mesh is briefly missing while it is created or replaced. After this time, the node stops waiting for
 // verdicts that it cannot get.
 static constexpr Duration kProberGracePeriod = 2s;
-static constexpr Duration kFirstMtusTimeout = 10s;
-static constexpr Duration kWithdrawDelay = 1s;  // The time that other nodes need to route around this one.
+static constexpr Duration kMtuSettleTime = 10s;  // Longer than a search and an idle probe interval.
+static constexpr Duration kWithdrawDelay = 1s;   // The time that other nodes need to route around this one.
 
 ReachabilityMonitor::ReachabilityMonitor(Loop& loop, KernelNetwork& kernel, PathProber& prober,
                                          NodeTables& tables, ClusterNetworks& networks)
@@ -197,19 +197,22 @@ void ReachabilityMonitor::log_changes() {
   logged_silent_ = silent;
 }
 
-// The first results are applied together, because an unmeasured path would lift an earlier daemon's limit.
+// The first results are applied together, because an unmeasured path would lift an earlier daemon's limit. So
+// would a path whose limit only the other node measures, until that node has announced it.
 Task<void> ReachabilityMonitor::update_mtus() {
   if (awaits_first_verdicts_) co_return;
   const PathMtuMonitor& mtus = rounds_.mtus();
-  const bool is_measuring = !mtus.searching().empty() && loop_.now() - first_tables_at_ < kFirstMtusTimeout;
-  if (!tables_.has_path_mtus && is_measuring) co_return;
+  const bool is_settled = tables_.may_lift_mtus || loop_.now() - first_tables_at_ >= kMtuSettleTime;
+  if (!tables_.has_path_mtus && !mtus.searching().empty() && !is_settled) co_return;
 
   const int device_mtu = prober_.device().mtu;
-  if (!tables_.has_path_mtus || device_mtu != tables_.device_mtu || mtus.limits() != tables_.path_mtus) {
+  if (!tables_.has_path_mtus || is_settled != tables_.may_lift_mtus || device_mtu != tables_.device_mtu ||
+      mtus.limits() != tables_.path_mtus) {
     for (const auto& [id, mtu] : mtus.limits())
       if (mtu != tables_.path_mtu(id))
         log::info("found the MTU of the path to a node", {{"node", id}, {"mtu", mtu}});
     tables_.has_path_mtus = true;
+    tables_.may_lift_mtus = is_settled;
     tables_.device_mtu = device_mtu;
     tables_.path_mtus = mtus.limits();
     co_await networks_.apply_mtus();

@@ -102,6 +102,7 @@ std::vector<PathMtuMonitor::Probe> PathMtuMonitor::next_round(const Responsivene
 
     if (search.is_done()) {
       path.measured = search.result();
+      path.was_searched = true;
       path.search.reset();
       searching_.erase(node);
       update_limit(node, path);
@@ -122,7 +123,8 @@ int PathMtuMonitor::mtu(const std::string& node) const {
 
 int PathMtuMonitor::announcement(const std::string& node) const {
   const auto it = paths_.find(node);
-  return it == paths_.end() || it->second.measured == 0 ? device_mtu_ : it->second.measured;
+  if (it == paths_.end() || !it->second.was_searched) return 0;
+  return it->second.measured == 0 ? device_mtu_ : it->second.measured;
 }
 
 void PathMtuMonitor::update_limit(const std::string& node, const Path& path) {

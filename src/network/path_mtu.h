@@ -76,6 +76,7 @@ class PathMtuMonitor {
   // Returns the smaller of both nodes' results, or 0 until this node has one.
   int mtu(const std::string& node) const;
   // Returns what to announce to the node. It never depends on the node's announcement, so a path can grow.
+  // It is 0 until the first search has finished, so that the node keeps what an earlier daemon announced.
   int announcement(const std::string& node) const;
   // The MTUs of the paths that carry less than the device.
   const std::map<std::string, int>& limits() const { return limits_; }
@@ -84,6 +85,7 @@ class PathMtuMonitor {
   struct Path {
     int measured = 0, announced = 0;  // 0 if unknown.
     std::optional<MtuSearch> search;
+    bool was_searched = false;
     int probed_size = 0;  // In the last round.
     MonoTime search_due_at{}, check_due_at{};
   };

@@ -102,6 +102,7 @@ TEST_CASE("path MTU: it stays unknown if no padded probe arrives") {
 
 TEST_CASE("path MTU: the other node's announcement limits it, but is not announced back") {
   MtuFixture fixture;
+  CHECK(fixture.monitor.announcement("a") == 0);
   fixture.run(Traffic::kIdle);
   fixture.monitor.on_announcement("a", 1300);
   fixture.monitor.on_announcement("a", 0);

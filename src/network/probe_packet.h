@@ -19,7 +19,7 @@ struct ProbePacket {
   uint32_t vni = kMeshVni;
   Ip4 source = 0, destination = 0;  // The nodes' addresses on the VXLAN device.
   uint16_t tag = 0;                 // The response repeats it.
-  uint16_t announced_mtu = 0;       // The path MTU as the sender sees it.
+  uint16_t announced_mtu = 0;       // The path MTU as the sender sees it, or 0.
 };
 // Returns a UDP payload, padded to at least `size_bytes`.
 std::string encode_probe(const ProbePacket& probe, size_t size_bytes);
@@ -30,7 +30,7 @@ struct ProbeFrame {
   Kind kind = Kind::kProbe;
   Ip4 source = 0;
   uint16_t tag = 0;            // In a response.
-  uint16_t announced_mtu = 0;  // In a probe; 0 if the sender's release announces none.
+  uint16_t announced_mtu = 0;  // In a probe; 0 if the sender announces none.
   bool operator==(const ProbeFrame&) const = default;
 };
 // The size of such a frame without its padding.

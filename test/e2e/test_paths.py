@@ -127,7 +127,7 @@ class MtuTest(PathHelpers, OwnClusterCase):
     def test_a_path_starts_to_drop_large_packets(self):
         self.start_containers()
         wait_mtu(self.cluster.host(1), "node1", "node2", 1500)
-        routes = [host.run_in("ip", "route", "show", "table", "all").out for host in self.cluster.hosts]
+        routes = [host.run_in("ip", "-4", "route", "show", "table", "all").out for host in self.cluster.hosts]
         for host in self.cluster.hosts:
             filter_input(host, DROP_LARGE)
         self.assertEqual(transfer(self.cluster.switch, self.cluster.address(1), 8080, "host"), (BYTES, BYTES), "a transfer that hangs resumes")
@@ -135,7 +135,7 @@ class MtuTest(PathHelpers, OwnClusterCase):
         wait_mtu(self.cluster.host(1), "node2", "node1", 1400)
         self.assert_large_packets_arrive()
         self.assertEqual(self.cluster.containers("files"), [(2, self.files)])
-        self.assertEqual([host.run_in("ip", "route", "show", "table", "all").out for host in self.cluster.hosts], routes)
+        self.assertEqual([host.run_in("ip", "-4", "route", "show", "table", "all").out for host in self.cluster.hosts], routes)
 
 
 class LongMtuTest(MtuTest):
@@ -284,6 +284,43 @@ class ExposureTest(OwnClusterCase):
         second.run_in("ip", "-batch", "-", input="route add 198.51.100.1 via 203.0.113.1 table 7\nrule add ipproto udp table 7\n").check()
         first.run_in("sh", "-c", "for f in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 > $f; done").check()
         until(lambda: problems(first) == ["node1 gets no packets on 4789/udp from node2"], "VXLAN outside the VPN is dropped")
+
+
+class WireGuardPathTest(PathHelpers, OwnClusterCase):
+    long = True
+
+    @classmethod
+    def make_cluster(cls):
+        places = {"dsl": sites.Site(mtu=1340), "cafe": sites.Site(random_ports=True)}
+        return sites.SiteCluster(1, 2, sites=places, places={2: "dsl", 3: "cafe"}, images=("alpine",), engine_flags=("--swarm-transport", "wireguard"))
+
+    def test_a_narrow_path_and_a_relay(self):
+        manager = self.cluster.host(1)
+        for pair in (("node1", "node2"), ("node2", "node1"), ("node3", "node2")):
+            wait_mtu(manager, *pair, 1280)  # WireGuard over IPv4 takes 60 bytes.
+        wait_mtu(manager, "node1", "node3", 1420)
+        table = panal(manager, "node", "paths").check()
+        self.assertRegex(table.out, rf"node1 +node2 +direct +{self.cluster.public_address(2)}:\d+ +[\d.]+ms +1280")
+        self.assertRegex(table.out, r"node3 +node2 +relay via node1 +[\d.]+ms +1280")
+        self.assertEqual(table.err, "")
+
+        self.docker("network", "create", "-d", "overlay", "hive").check()
+        files = self.run_on(2, "files", "--network", "hive", "-p", "8080:80", command=FILE_SERVER)
+        box = self.run_on(3, "box", "--network", "hive")
+        client, server = self.cluster.host(3), self.cluster.host(2)
+        address = server.inspect(files)["NetworkSettings"]["Networks"]["hive"]["IPAddress"]
+        self.assertEqual(client.exec(box, "cat", "/sys/class/net/eth0/mtu").check().line, "1370")
+        self.cluster.get_when_up(2, 8080, "/big")
+        self.assertEqual(transfer(self.cluster.switch, self.cluster.address(1), 8080, "host"), (BYTES, BYTES))
+        self.assertEqual(transfer(client, address, 80, container_namespace(client, box)), (BYTES, BYTES))
+        self.assertEqual(send_datagram((client, container_namespace(client, box)), (server, container_namespace(server, files)), address, 1300), 1300)
+        self.assertRegex(manager.run_in("nsenter", f"--net={manager.exec_root}/netns/wire", "ip", "route").check().out, r"mtu (lock )?1280")
+
+        manager.run_in("nsenter", f"--net={manager.exec_root}/netns/wire", "nft", "-f", "-",
+                       input="table inet test { chain forward { type filter hook forward priority -5; policy drop; }; }").check()
+        blocked = "node2 gets no packets on 7946/udp from node3"
+        until(lambda: blocked in warnings(server) and blocked in warnings(manager), "the pair is reported")
+        self.assertIn(blocked, panal(manager, "doctor").out)
 
 
 if __name__ == "__main__":
