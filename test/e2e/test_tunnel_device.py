@@ -14,7 +14,7 @@ UNIT = os.path.join(lab.BIN, "unit")
 class TunnelDeviceTest(_Case):
     def test_the_cases_in_linux_tunnel_test_pass_and_leave_nothing(self):
         with cluster.Switch() as host:
-            result = host.run_in(UNIT, "--no-skip", "--test-suite=tunnel device", timeout=80)
+            result = host.run_in(UNIT, "--no-skip", "--test-suite=tunnel device", timeout=40)
             self.assertCode(result, 0)
             self.assertRegex(result.out, r"test cases: +7 \| +7 passed")
             self.assertNotIn("wireguard-go", host.run_in("ps", "-eo", "args").out.replace("[wireguard-go] <defunct>", ""))

@@ -182,7 +182,6 @@ TEST_SUITE("tunnel device" * doctest::skip()) {
     CHECK(status(next, relay).handshake_age.has_value());
     CHECK(reaches(next, b.address));
     must(next.tunnel.close());
-    run(blocking(loop, [] { return true; }));  // Lets its coroutines finish.
   }
 
   TEST_CASE_FIXTURE(TunnelTrio, "a removed device is restored with its peers") {
