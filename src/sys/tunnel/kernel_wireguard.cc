@@ -41,15 +41,15 @@ Result<uint16_t> find_family(Rtnl& socket) {
 }
 
 // A generic netlink socket in the sandbox.
-struct Session {
+struct DeviceSocket {
   Rtnl socket;
   uint16_t family;
 
-  static Result<Session> open(const std::string& sandbox) {
+  static Result<DeviceSocket> open(const std::string& sandbox) {
     TRY(auto ns, NamespaceGuard::enter(sandbox));
     TRY(auto socket, Rtnl::open_generic());
     TRY(const uint16_t family, find_family(socket));
-    return Session{std::move(socket), family};
+    return DeviceSocket{std::move(socket), family};
   }
 
   // `put_attributes` adds what to change.
@@ -110,13 +110,13 @@ Result<> put_peer(nlmsghdr* message, const TunnelPeerEdit& edit, std::span<const
   return {};
 }
 
-Result<> apply_edit(Session& session, const TunnelPeerEdit& edit) {
+Result<> apply_edit(DeviceSocket& device, const TunnelPeerEdit& edit) {
   std::span<const std::string> remaining = edit.add_allowed;
   do {
     const auto prefixes = remaining.first(std::min(remaining.size(), kMaxPrefixesPerMessage));
     remaining = remaining.subspan(prefixes.size());
-    TRYV(session.set("change a peer of",
-                     [&](nlmsghdr* message) { return put_peer(message, edit, prefixes); }));
+    TRYV(
+        device.set("change a peer of", [&](nlmsghdr* message) { return put_peer(message, edit, prefixes); }));
   } while (!remaining.empty());
   return {};
 }
@@ -174,9 +174,9 @@ void add_peer(std::vector<TunnelPeerStatus>& peers, TunnelPeerStatus peer) {
 }
 
 Result<WireguardState> read_device(const std::string& sandbox, WallTime now) {
-  TRY(auto session, Session::open(sandbox));
+  TRY(auto device, DeviceSocket::open(sandbox));
   WireguardState state;
-  TRYV(session.get([&](const nlmsghdr* response) {
+  TRYV(device.get([&](const nlmsghdr* response) {
     each_attribute(response, sizeof(genlmsghdr), [&](const nlattr* a) {
       if (mnl_attr_get_type(a) == WGDEVICE_A_LISTEN_PORT) state.port = mnl_attr_get_u16(a);
       if (mnl_attr_get_type(a) == WGDEVICE_A_PEERS)
@@ -189,7 +189,7 @@ Result<WireguardState> read_device(const std::string& sandbox, WallTime now) {
 }  // namespace
 
 Task<bool> KernelWireguard::is_available() {
-  return blocking(loop_, [] { return Session::open("").has_value(); });
+  return blocking(loop_, [] { return DeviceSocket::open("").has_value(); });
 }
 
 Task<Result<>> KernelWireguard::create() {
@@ -210,16 +210,16 @@ Task<Result<WireguardState>> KernelWireguard::read() {
 
 Task<Result<>> KernelWireguard::set_private_key(std::string private_key) {
   return blocking(loop_, [sandbox = sandbox_, key = std::move(private_key)]() -> Result<> {
-    TRY(auto session, Session::open(sandbox));
-    return session.set("set the key of",
-                       [&](nlmsghdr* message) { return put_key(message, WGDEVICE_A_PRIVATE_KEY, key); });
+    TRY(auto device, DeviceSocket::open(sandbox));
+    return device.set("set the key of",
+                      [&](nlmsghdr* message) { return put_key(message, WGDEVICE_A_PRIVATE_KEY, key); });
   });
 }
 
 Task<Result<>> KernelWireguard::set_port(uint16_t port) {
   return blocking(loop_, [sandbox = sandbox_, port]() -> Result<> {
-    TRY(auto session, Session::open(sandbox));
-    return session.set("bind", [&](nlmsghdr* message) {
+    TRY(auto device, DeviceSocket::open(sandbox));
+    return device.set("bind", [&](nlmsghdr* message) {
       mnl_attr_put_u16(message, WGDEVICE_A_LISTEN_PORT, port);
       return Result<>{};
     });
@@ -228,8 +228,8 @@ Task<Result<>> KernelWireguard::set_port(uint16_t port) {
 
 Task<Result<>> KernelWireguard::edit_peers(TunnelPeerEdits edits) {
   return blocking(loop_, [sandbox = sandbox_, edits = std::move(edits)]() -> Result<> {
-    TRY(auto session, Session::open(sandbox));
-    for (const TunnelPeerEdit& edit : edits) TRYV(apply_edit(session, edit));
+    TRY(auto device, DeviceSocket::open(sandbox));
+    for (const TunnelPeerEdit& edit : edits) TRYV(apply_edit(device, edit));
     return {};
   });
 }
