@@ -103,7 +103,8 @@ bool Agent::has_failed_recently(const std::string& address) const {
   return it != failed_at_.end() && deps_.loop.now() - it->second < kUnresponsiveManagerPeriod;
 }
 
-// Tries each manager once, and returns early when one names the leader. A call to a machine that is off takes
+// Tries each manager once. It returns early when one names the leader, and after a session, which may have
+// outlived the list of addresses. A call to a machine that is off takes
 // seconds, so the managers that have failed recently come last.
 Task<void> Agent::try_managers() {
   retry_now_ = false;
@@ -125,6 +126,7 @@ Task<void> Agent::try_managers() {
     failed_at_[address] = deps_.loop.now();
     if ((was_connected && was_restarted) || deps_.loop.now() - start_time > kBackoffResetTime)
       backoff_ = kMinReconnectBackoff;
+    if (result && was_connected) co_return;
     if (result) continue;
 
     log::debug("session with a manager ended", {{"address", address}, {"error", result.error().message}});
@@ -139,6 +141,7 @@ Task<void> Agent::try_managers() {
       failed_at_.erase(address);
       if (!leader_hint_.empty()) co_return;
     }
+    if (was_connected) co_return;
   }
 }
 

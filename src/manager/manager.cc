@@ -79,8 +79,10 @@ bool Manager::is_voter() const {
 
 std::vector<std::string> Manager::other_addresses() const {
   std::vector<std::string> addresses;
-  for (const raft::Server& server : raft_.replica().configuration())
-    if (server.id != raft_.id()) addresses.push_back(server.address);
+  for (const raft::Server& server : raft_.replica().configuration()) {
+    const std::string* reported = raft_.reported_address(server.id);
+    if (server.id != raft_.id()) addresses.push_back(reported ? *reported : server.address);
+  }
   return addresses;
 }
 

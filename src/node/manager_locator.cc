@@ -77,6 +77,19 @@ bool ManagerLocator::should_search() const {
   return running_ && enabled_ && !deps_.identity.is_sealed() && !deps_.is_connected();
 }
 
+// Raft may have found a manager first, while the agent still waits for it at its old address.
+static std::vector<ManagerLocation> raft_peers_in_contact(const ManagerPtr& manager) {
+  std::vector<ManagerLocation> locations;
+  if (!manager) return locations;
+  for (const raft::Server& server : manager->replica().configuration()) {
+    const std::string* address = manager->reported_address(server.id);
+    if (!address || !manager->is_responsive(server.id)) continue;
+    for (const std::string& node_id : manager->store().indexes.nodes_by_raft_id(std::to_string(server.id)))
+      locations.push_back({node_id, server.id, *address});
+  }
+  return locations;
+}
+
 Task<void> ManagerLocator::search() {
   for (Duration interval = kSearchDelay;; interval = std::min(interval * 2, kMaxSearchInterval)) {
     // The random part keeps the nodes of a large swarm from all asking at once.
@@ -85,6 +98,7 @@ Task<void> ManagerLocator::search() {
     if (!should_search()) break;
 
     deps_.on_searching();
+    for (const ManagerLocation& location : raft_peers_in_contact(deps_.host.manager())) learn(location);
     reconcile_socket();
     lan_.query();
     if (!std::exchange(asking_join_hosts_, true)) deps_.background.spawn(ask_join_hosts());
@@ -153,7 +167,10 @@ Task<Result<std::string>> ManagerLocator::on_location_request() {
 
 void ManagerLocator::learn_unless_in_contact(const ManagerLocation& location) {
   const ManagerPtr& manager = deps_.host.manager();
-  if (manager && !manager->is_responsive(location.raft_id)) learn(location);
+  if (!manager) return;
+  const std::string* reported = manager->reported_address(location.raft_id);
+  const bool is_in_contact = reported && manager->is_responsive(location.raft_id);
+  learn({location.node_id, location.raft_id, is_in_contact ? *reported : location.address});
 }
 
 void ManagerLocator::learn(const ManagerLocation& location) {
