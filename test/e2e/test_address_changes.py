@@ -101,7 +101,7 @@ class _AddressCase(OwnClusterCase):
         """Waits until the store has all addresses, and the overlay and each node's published port lead to every task."""
         count = len(self.cluster.hosts)
         seen = {source: set() for source in ("overlay", *self.cluster.numbers)}
-        script = f"for ip in {' '.join(self.task_addresses)}; do wget -T1 -qO- http://$ip:3000/ >/dev/null && echo $ip; done"
+        script = f"for ip in {' '.join(self.task_addresses)}; do timeout 1 wget -qO- http://$ip:3000/ >/dev/null && echo $ip; done"
 
         def reaches_all_tasks():
             if len(seen["overlay"]) < count:
