@@ -42,6 +42,7 @@ Agent::Agent(Deps deps)
 
 void Agent::start() {
   if (auto saved = std::exchange(deps_.saved_assignments, std::nullopt)) apply_saved(std::move(*saved));
+  deps_.executor.on_description_changed = [this] { restart_session(); };
   worker_.start();
   scope_.spawn(run());
   scope_.spawn(tables_.run());
@@ -50,6 +51,7 @@ void Agent::start() {
 void Agent::shutdown(bool containers_keep_running) {
   announce_restart_ = containers_keep_running && connected_ && worker_.has_running_containers();
   stopping_ = true;
+  deps_.executor.on_description_changed = nullptr;
   if (stream_ && !announce_restart_) stream_->cancel();
   wake_.notify(deps_.loop);
   tables_.stop();

@@ -32,6 +32,9 @@ TaskExecutor::TaskExecutor(Deps deps)
       secrets_(deps_.secrets_dir, deps_.ids),
       meter_(deps_.containers, deps_.networks) {
   deps_.networks.set_swarm(attachments_);
+  deps_.devices.on_offer_changed = [this] {
+    if (on_description_changed) on_description_changed();
+  };
   deps_.containers.on_change = [this](const Container& container) {
     secrets_.on_container_changed(container);
     attachments_.on_container_changed(container);
@@ -46,6 +49,7 @@ TaskExecutor::TaskExecutor(Deps deps)
 
 NodeDescription TaskExecutor::describe() {
   NodeDescription description = deps_.description;
+  description.device_offer = deps_.devices.offer();
   description.routes = deps_.networks.external_routes();
   if (description.routes.size() > kMaxReportedRoutes) description.routes.resize(kMaxReportedRoutes);
   return description;
@@ -141,6 +145,7 @@ void TaskExecutor::cancel_prepare(const std::string& task_id) {
 
 Task<Result<std::string>> TaskExecutor::create_container(const ClusterTask& task) {
   TaskContainer container = make_task_container(task, tables_.node_id, deps_.description);
+  CO_TRYV(deps_.devices.admit(container.host, container.config));
   CO_TRYV(secrets_.write(task, {task, tables_.node_id, deps_.description}, tables_.assignments, container));
   CO_TRY(auto endpoints, co_await make_endpoints(task, container.host));
   CO_TRY(const auto created, co_await deps_.containers.create(container.name, std::move(container.config),
@@ -204,7 +209,7 @@ Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const
 
 Task<Result<>> TaskExecutor::start(std::string container_id) {
   CO_TRY(const LivePtr live, deps_.containers.find(container_id));
-  co_return co_await deps_.containers.lifecycle().start(live);
+  co_return co_await deps_.devices.start(live);
 }
 
 static std::string describe_exit_code(int code) { return "non-zero exit (" + std::to_string(code) + ")"; }
@@ -291,6 +296,11 @@ Executor::Stage TaskExecutor::stage(const std::string& container_id) {
   const auto live = deps_.containers.find(container_id);
   if (!live || (*live)->record.state.phase == Phase::kCreated) return Stage::kNotStarted;
   return is_up((*live)->record.state.phase) ? Stage::kRunning : Stage::kExited;
+}
+
+bool TaskExecutor::is_waiting_for_devices(const std::string& container_id) {
+  const auto live = deps_.containers.find(container_id);
+  return live && deps_.devices.is_waiting((*live)->record);
 }
 
 std::vector<PortConfig> TaskExecutor::host_ports(const std::string& container_id) {

@@ -2,6 +2,7 @@
 // networks, and lives as long as the daemon, across any number of swarm memberships.
 #pragma once
 #include "agent/container_attachments.h"
+#include "agent/devices/node_devices.h"
 #include "agent/reachability_monitor.h"
 #include "agent/task_secrets.h"
 #include "agent/usage_meter.h"
@@ -18,6 +19,7 @@ class TaskExecutor final : public Executor {
     PathProber& prober;
     InterfaceMtus& interface_mtus;
     ImagePeers& images;
+    NodeDevices& devices;
     NodeDescription description;
     std::string secrets_dir;  // On a memory-backed file system.
     IdMap ids;                // The mapping of userns-remap.
@@ -40,6 +42,7 @@ class TaskExecutor final : public Executor {
 
   std::map<std::string, std::string> task_containers() override;
   Stage stage(const std::string& container_id) override;
+  bool is_waiting_for_devices(const std::string& container_id) override;
   std::vector<PortConfig> host_ports(const std::string& container_id) override;
   bool serves_ipv6(const std::string& container_id) override;
   std::optional<TaskUsage> usage(const std::string& container_id) override {

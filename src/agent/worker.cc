@@ -7,6 +7,8 @@
 
 namespace panal {
 
+static constexpr Duration kDevicePollInterval = 200ms;
+
 void Worker::start() {
   executor_.on_attachments_changed = [this] { report_attachments(); };
 }
@@ -146,12 +148,23 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
     co_return set_status(*local, TaskState::kRejected, "preparing", container_id.error().message);
 
   set_status(*local, TaskState::kReady, "prepared");
+  if (executor_.is_waiting_for_devices(local->container_id)) {
+    co_await wait_for_devices(local);
+    if (is_cancelled()) co_return;
+  }
   set_status(*local, TaskState::kStarting, kTaskStartingMessage);
   const auto started = co_await executor_.start(local->container_id);
   // kNotModified means that the container is already running.
   if (!started && started.error().code != Code::kNotModified)
     set_status(*local, TaskState::kFailed, kTaskStartingMessage,
                "starting container failed: " + started.error().message);
+}
+
+// The holder is normally the container of a removed task, which is in its stop grace period.
+Task<void> Worker::wait_for_devices(TaskPtr local) {
+  set_status(*local, TaskState::kReady, "waiting for another task to release a device");
+  while (local->should_run && !stopping_ && executor_.is_waiting_for_devices(local->container_id))
+    (void)co_await local->changed.wait(loop_, kDevicePollInterval);
 }
 
 Task<void> Worker::wait_for_exit(TaskPtr local) {

@@ -43,6 +43,7 @@ class Worker {
 
   Task<void> run_task(TaskPtr local);
   Task<void> prepare_and_start(TaskPtr local);
+  Task<void> wait_for_devices(TaskPtr local);
   Task<void> wait_for_exit(TaskPtr local);
   void on_health(LocalTask& local, bool healthy, int pid);
   void on_exit(LocalTask& local, const Result<Executor::Exit>& exit);

@@ -19,6 +19,7 @@
 #include "build/buildkit/server.h"
 #include "daemon/battery.h"
 #include "daemon/cgroup_view.h"
+#include "daemon/config/service_devices.h"
 #include "daemon/config/setting_table.h"
 #include "daemon/daemon.h"
 #include "daemon/docker_paths.h"
@@ -35,6 +36,7 @@
 #include "sys/crun/crun_runtime.h"
 #include "sys/disk/directory_quota.h"
 #include "sys/disk/file_vault.h"
+#include "sys/disk/inotify_directories.h"
 #include "sys/disk/inotify_watch.h"
 #include "sys/disk/linux_host_files.h"
 #include "sys/disk/posix_files.h"
@@ -357,8 +359,11 @@ Result<> run(DaemonOptions options) {
                                {loop, entropy, containers, images, image_pull, peers, layers, files, http,
                                 repositories, options.data_root + "/builds"},
                                image_push, networks);
+  const auto device_watch = make_directory_watch(loop);
+  NodeDevices devices({loop, host_files, *device_watch, containers, options.cdi_spec_dirs},
+                      device_policy(options));
   TaskExecutor executor({loop, containers, networks, kernel.path_prober(), kernel.interface_mtus(), peers,
-                         description, secrets_dir, ids});
+                         devices, description, secrets_dir, ids});
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,
@@ -380,7 +385,8 @@ Result<> run(DaemonOptions options) {
       [&](Stream& stream) { return idle_memory.track(build_services.buildkit.serve(stream)); });
 
   raise_file_limit();
-  const auto on_reload = [&registry](const DaemonOptions& new_options) {
+  const auto on_reload = [&](const DaemonOptions& new_options) {
+    devices.set_policy(device_policy(new_options));
     registry.set_options(registry_options(new_options));
   };
   Daemon daemon({loop, options, supervisor, events, networks, containers, build_services.builder, swarm, api,

@@ -59,6 +59,13 @@ static void registry_fields(A& a, DaemonOptions& options) {
   a("no-proxy", options.no_proxy);
 }
 template <class A>
+void service_device_fields(A& a, DaemonOptions& options) {
+  a("service-devices", options.service_devices);
+  a("service-shared-devices", options.service_shared_devices);
+  a("service-device-cgroup-rules", options.service_device_cgroup_rules);
+  a("service-privileged", options.service_privileged);
+}
+template <class A>
 void fields(A& a, DaemonOptions& options) {
   a("hosts", options.hosts);
   a("group", options.group);
@@ -104,6 +111,7 @@ void fields(A& a, DaemonOptions& options) {
   a("cgroup-parent", options.cgroup_parent);
   network_fields(a, options);
   registry_fields(a, options);
+  service_device_fields(a, options);
 }
 
 namespace {

@@ -8,6 +8,10 @@ void apply_reloadable_options(DaemonOptions& current, const DaemonOptions& reloa
   current.debug = reloaded.debug;
   current.log_level = reloaded.log_level;
   current.labels = reloaded.labels;
+  current.service_devices = reloaded.service_devices;
+  current.service_shared_devices = reloaded.service_shared_devices;
+  current.service_device_cgroup_rules = reloaded.service_device_cgroup_rules;
+  current.service_privileged = reloaded.service_privileged;
   current.live_restore = reloaded.live_restore;
   current.runtimes = reloaded.runtimes;
   current.runtime_programs = reloaded.runtime_programs;

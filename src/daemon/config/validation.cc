@@ -8,6 +8,7 @@
 #include "container/cgroup_path.h"
 #include "container/logs/log_options.h"
 #include "daemon/config/options.h"
+#include "daemon/config/service_devices.h"
 #include "image/registry.h"
 #include "network/address.h"
 #include "network/bridge_options.h"
@@ -183,6 +184,13 @@ Result<> normalize_container_defaults(DaemonOptions& options) {
   return {};
 }
 
+Result<> check_service_offers(const DaemonOptions& options) {
+  TRYV(parse_generic_resources(options.node_generic_resources));
+  if (options.service_privileged && !options.userns_remap.empty())
+    return fail(Code::kInvalid, "service-privileged cannot be combined with userns-remap");
+  return check_device_policy(device_policy(options));
+}
+
 }  // namespace
 
 Result<> normalize_options(DaemonOptions& options) {
@@ -202,7 +210,7 @@ Result<> normalize_options(DaemonOptions& options) {
       return fail(Code::kInvalid,
                   "conflict labels for " + existing->first + "=" + existing->second + " and " + label);
   }
-  TRYV(parse_generic_resources(options.node_generic_resources));
+  TRYV(check_service_offers(options));
   options.log_level = options.log_level.empty() ? "info" : lower(options.log_level);
   if (options.log_level == "trace") options.log_level = "debug";
   if (options.log_level == "warning") options.log_level = "warn";
