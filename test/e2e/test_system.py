@@ -14,10 +14,10 @@ from lab import until
 
 class VersionsTest(EngineCase):
     def test_every_version_from_1_24_on_is_served(self):
-        for minor in range(24, 52):
+        for minor in range(24, 56):
             response = self.host.api("GET", f"/v1.{minor}/containers/json")
             self.assertEqual((response.status, response.body), (200, b"[]\n" if lab.IS_DOCKERD else b"[]"), minor)
-        for version, text in (("1.52", "client version 1.52 is too new. Maximum supported API version is 1.51"),
+        for version, text in (("1.56", "client version 1.56 is too new. Maximum supported API version is 1.55"),
                               ("1.23", "client version 1.23 is too old. Minimum supported API version is 1.24, please upgrade your client to a newer version")):
             response = self.host.api("GET", f"/v{version}/version")
             self.assertEqual((response.status, response.message), (400, text))

@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/containers/create_body_json.h"
+#include "api/containers/versioned_view.h"
 #include "api/containers/view.h"
 #include "base/port_range.h"
 #include "base/text.h"
@@ -48,9 +49,10 @@ static Task<Result<>> create(Api& api, Call& call) {
   if (Json* host = body.get_object().if_contains("HostConfig"))
     accept_strings_as_lists(*host, {"CapAdd", "CapDrop"});
   CO_TRYV(check_mount_options(body, minor));
-  std::vector<std::string> warnings = discard_unused_limits(body);
+  std::vector<std::string> warnings = discard_unused_limits(body, minor);
   CO_TRY(auto request, from_json<CreateBody>(body));
   CO_TRYV(apply_api_version(request, minor, deps.system_info.cgroup_v2));
+  if (minor >= 52) discard_legacy_network_options(request, warnings);
   if (std::ranges::all_of(body.get_object(), [](const auto& field) {
         return field.key() == "HostConfig" || field.key() == "NetworkingConfig";
       }))
@@ -227,25 +229,12 @@ static Task<Result<>> list(Api& api, Call& call) {
   const LinkNames links = deps.containers.links().names();
   for (const auto& live : found) {
     Json summary = container_summary(deps, live->record, links);
-    if (api_minor_version(call.request()) < 46)
-      summary.get_object()["HostConfig"].get_object().erase("Annotations");
+    adapt_container_summary(live->record, api_minor_version(call.request()), summary);
     if (call.request().flag("size")) co_await add_sizes(deps, live, summary);
     out.push_back(std::move(summary));
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
-}
-
-// Before API 1.45, the aliases on a user-defined network included the short ID and the hostname.
-static void add_legacy_aliases(const Container& c, Json& view) {
-  for (auto& [network, endpoint] : view.at("NetworkSettings").at("Networks").get_object()) {
-    if (network == "bridge" || network == "host" || network == "none") continue;
-    Json& aliases = endpoint.at("Aliases");
-    if (!aliases.is_array()) aliases = JsonArray();
-    for (const std::string& name : {c.id.substr(0, 12), c.hostname})
-      if (std::ranges::find(aliases.get_array(), Json(name)) == aliases.get_array().end())
-        aliases.get_array().push_back(Json(name));
-  }
 }
 
 static Task<Result<>> inspect(Api& api, Call& call) {
@@ -256,7 +245,7 @@ static Task<Result<>> inspect(Api& api, Call& call) {
   while (live->pending_restarts > 0 && !is_up(live->record.state.phase) && !live->removed)
     (void)co_await live->changed.wait(deps.loop);
   Json out = container_inspect(deps, *live);
-  if (api_minor_version(call.request()) < 45) add_legacy_aliases(live->record, out);
+  adapt_container_inspect(live->record, api_minor_version(call.request()), out);
   if (call.request().flag("size")) co_await add_sizes(deps, live, out);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
@@ -361,6 +350,8 @@ static Task<Result<>> update(Api& api, Call& call) {
   CO_TRY(Json body, co_await read_json_body(call));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
   drop_unchanged_fields(body, live->record.host);
+  if (api_minor_version(call.request()) >= 52)
+    body.get_object().erase("KernelMemoryTCP");  // removed in API 1.52
   CO_TRY(auto request, from_json<UpdateRequest>(body));
   if (api_minor_version(call.request()) < 40) request.limits.pids_limit.reset();  // added in API 1.40
   CO_TRY(auto warnings, co_await api.deps().containers.updates().update(live, std::move(request)));

@@ -30,17 +30,32 @@ Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::st
   return {};
 }
 
-std::vector<std::string> discard_unused_limits(Json& body) {
+std::vector<std::string> discard_unused_limits(Json& body, int minor) {
   std::vector<std::string> warnings;
   auto* host = const_cast<Json*>(find_field(body.get_object(), "HostConfig"));
   if (!host || !host->is_object()) return warnings;
   for (const std::string name : {"CpuCount", "CpuPercent", "KernelMemory", "KernelMemoryTCP", "Cgroup"}) {
     auto* value = const_cast<Json*>(find_field(host->get_object(), name));
     if (!value || is_blank(*value)) continue;
-    warnings.push_back(name + " is not supported on this platform. The option is discarded.");
+    // API 1.52 no longer has that field.
+    if (minor < 52 || name != "KernelMemoryTCP")
+      warnings.push_back(name + " is not supported on this platform. The option is discarded.");
     *value = nullptr;
   }
   return warnings;
+}
+
+void discard_legacy_network_options(CreateBody& body, std::vector<std::string>& warnings) {
+  if (!std::exchange(body.mac_address, "").empty())
+    warnings.push_back(
+        "The container-wide MacAddress field was removed in API 1.52 and is ignored. Set the address in "
+        "EndpointsConfig instead.");
+  std::vector<std::string> ports;
+  for (const auto& [port, bindings] : body.host.port_bindings)
+    if (!bindings || bindings->empty()) ports.push_back(port);
+  if (!ports.empty())
+    warnings.push_back("Following container port(s) have an empty list of port-bindings: " +
+                       join(ports, ", ") + ". Such bindings will be discarded in a future version.");
 }
 
 static Result<> apply_api_version(Mount& m, int minor) {

@@ -128,6 +128,11 @@ static Task<Result<>> stats(Api& api, Call& call) {
   const bool one_shot = api_minor_version(call.request()) >= 41 && call.request().flag("one-shot");
   if (stream && one_shot) co_return fail(Code::kInvalid, "cannot have stream=true and one-shot=true");
   Sample previous;
+  const auto encode_sample = [&](const Sample& current) {
+    Json out = stats_json(deps, live->record, current, previous);
+    if (api_minor_version(call.request()) >= 52) out.get_object()["os_type"] = "linux";
+    return dump(out);
+  };
   if (!stream) {
     const bool running = is_up(live->record.state.phase);
     // Clients compute CPU usage from the difference between two samples.
@@ -135,15 +140,14 @@ static Task<Result<>> stats(Api& api, Call& call) {
       previous = take_sample(deps, live->record);
       co_await deps.loop.sleep(1s);
     }
-    co_await call.http.reply(200,
-                             dump(stats_json(deps, live->record, take_sample(deps, live->record), previous)));
+    co_await call.http.reply(200, encode_sample(take_sample(deps, live->record)));
     co_return Result<>{};
   }
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   while (!call.http.is_closed() && !live->removed) {
     const Sample current = take_sample(deps, live->record);
-    CO_TRYV(co_await call.http.write(dump(stats_json(deps, live->record, current, previous)) + "\n"));
+    CO_TRYV(co_await call.http.write(encode_sample(current) + "\n"));
     previous = current;
     const MonoTime due = deps.loop.now() + 1s;
     while (!call.http.is_closed() && !live->removed && deps.loop.now() < due)

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "network/paired_ipv6.h"
+#include "network/pool_usage.h"
+
 namespace panal {
 
 static std::string strip_prefix_length(const std::string& address) {
@@ -65,6 +68,39 @@ JsonObject network_services(const Store& store, const std::string& network_id) {
                    {"Info", JsonObject{{"Host IP", node_address(store, task.node_id)}}}});
   }
   return out;
+}
+
+std::vector<std::string> allocated_addresses(const Store& store, const Network& network) {
+  std::vector<std::string> addresses;
+  for (const auto& [id, service] : store.services)
+    for (const VirtualIp& vip : service.vips)
+      if (vip.network_id == network.id) addresses.push_back(vip.address);
+  if (network.ingress)
+    for (const auto& [id, node] : store.nodes) addresses.push_back(node.mesh_address);
+  for (const auto& [id, task] : store.tasks) {
+    const auto attachment = std::ranges::find(task.networks, network.id, &TaskNetwork::network_id);
+    if (is_terminal(task.status.state) || attachment == task.networks.end()) continue;
+    addresses.push_back(attachment->address);
+    addresses.push_back(paired_ipv6_address(network.pools, strip_prefix_length(attachment->address)));
+  }
+  return addresses;
+}
+
+JsonObject network_status(const Network& network, const std::vector<std::string>& addresses) {
+  std::set<IpAddress> assigned;
+  for (const std::string& address : addresses)
+    if (const auto ip = parse_ip(strip_prefix_length(address))) assigned.insert(*ip);
+  JsonObject subnets;
+  for (const IpamPool& pool : network.pools) {
+    const auto subnet = parse_subnet(pool.subnet);
+    if (!subnet) continue;
+    const PoolUsage usage = pool_usage(pool, assigned);
+    subnets[format_subnet(*subnet)] =
+        JsonObject{{"IPsInUse", usage.in_use}, {"DynamicIPsAvailable", usage.available}};
+  }
+  JsonObject ipam;
+  if (!subnets.empty()) ipam["Subnets"] = std::move(subnets);
+  return {{"IPAM", std::move(ipam)}};
 }
 
 }  // namespace panal

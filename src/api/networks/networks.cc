@@ -130,7 +130,10 @@ static Task<Result<>> list_networks(Api& api, Call& call) {
         filters.matches_any("type",
                             [&](const std::string& value) { return (value == "builtin") == predefined; }) &&
         (!dangling || *dangling == is_unused);
-    if (matches) out.push_back(network_json(deps, network, /*detailed=*/false));
+    if (!matches) continue;
+    out.push_back(network_json(deps, network, /*detailed=*/false));
+    // A list never had entries in this field, and API 1.52 removed it.
+    if (api_minor_version(call.request()) >= 52) out.back().get_object().erase("Containers");
   }
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
@@ -155,6 +158,18 @@ static Result<Network> find_network(ApiDeps& deps, const std::string& name, cons
                                   " matches found on ID prefix)");
 }
 
+// Only a manager knows all addresses of an overlay network, so other nodes report no status for it.
+static void add_status(ApiDeps& deps, const Network& network, const Manager* manager, JsonObject& out) {
+  if (network.driver == "overlay") {
+    if (manager) out["Status"] = network_status(network, allocated_addresses(manager->store(), network));
+    return;
+  }
+  std::vector<std::string> addresses;
+  for (const auto& [id, member] : deps.networks.members(network.id))
+    addresses.insert(addresses.end(), {member.address_cidr, member.address6_cidr});
+  out["Status"] = network_status(network, addresses);
+}
+
 static Task<Result<>> inspect_network(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Network network, find_network(deps, call.arg(), call.request().param("scope")));
@@ -165,6 +180,8 @@ static Task<Result<>> inspect_network(Api& api, Call& call) {
     if (JsonArray peers = network_peers(manager->store(), network.id); !peers.empty()) out["Peers"] = peers;
     if (call.request().flag("verbose")) out["Services"] = network_services(manager->store(), network.id);
   }
+  if (api_minor_version(call.request()) >= 52)
+    add_status(deps, network, manager.get(), response.get_object());
   co_await call.http.reply(200, dump(response));
   co_return Result<>{};
 }

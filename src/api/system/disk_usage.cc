@@ -3,8 +3,10 @@
 
 #include "api/api.h"
 #include "api/body.h"
+#include "api/containers/versioned_view.h"
 #include "api/containers/view.h"
 #include "api/images/manifests.h"
+#include "api/system/disk_usage_summary.h"
 #include "base/json.h"
 #include "engine/disk/disk_usage.h"
 
@@ -80,13 +82,14 @@ static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) 
     summary.get_object()[name] = summary.at(name).as_int64() + bytes;
 }
 
-static Task<Json> container_usages(ApiDeps& deps) {
+static Task<Json> container_usages(ApiDeps& deps, int minor) {
   std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
   for (const auto& [id, container] : deps.containers.all()) snapshot.push_back(container);
   JsonArray out;
   const LinkNames links = deps.containers.links().names();
   for (const auto& container : snapshot) {
     Json summary = container_summary(deps, container->record, links);
+    if (minor >= 52) adapt_container_summary(container->record, minor, summary);
     co_await add_sizes(deps, container, summary);
     co_await add_log_size(deps, container, summary);
     if (!container->removed) out.push_back(std::move(summary));
@@ -143,9 +146,12 @@ static Task<Result<>> disk_usage(Api& api, Call& call) {
       for (Json& image : out["Images"].get_array())
         image.get_object().emplace("VirtualSize", Json(image.at("Size")));
   }
-  if (is_requested("container")) out["Containers"] = co_await container_usages(deps);
+  if (is_requested("container")) out["Containers"] = co_await container_usages(deps, minor);
   if (is_requested("volume")) out["Volumes"] = co_await volume_usages(deps);
   if (is_requested("build-cache")) out["BuildCache"] = co_await build_cache_usages(deps);
+  if (minor >= 52)
+    out = add_usage_summaries(std::move(out), call.request().flag("verbose") ? DiskUsageDetail::kVerbose
+                                                                             : DiskUsageDetail::kSummary);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "api/api.h"
+#include "api/system/event_stream_format.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "node/cluster_events.h"
@@ -9,16 +10,17 @@
 
 namespace panal {
 
-static Json event_json(const EngineEvent& event) {
+static Json event_json(const EngineEvent& event, int minor) {
   JsonObject attributes;
   for (const auto& [key, value] : event.attributes) attributes[key] = value;
   JsonObject out;
   // "status", "id" and "from" are the legacy forms of Action, Actor.ID and the image attribute.
-  if (event.type == "container" || event.type == "image") {
+  const bool has_legacy_fields = minor < 52;
+  if (has_legacy_fields && (event.type == "container" || event.type == "image")) {
     out["status"] = event.action;
     out["id"] = event.id;
   }
-  if (event.type == "container") {
+  if (has_legacy_fields && event.type == "container") {
     auto it = event.attributes.find("image");
     if (it != event.attributes.end()) out["from"] = it->second;
   }
@@ -70,7 +72,10 @@ static Task<Result<>> events(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   // Docker ignores unknown filters on this route, and tools rely on that.
   CO_TRY(const Filters filters, Filters::parse(call.request(), {}));
-  const bool supports_image_create = api_minor_version(call.request()) >= 46;
+  const int minor = api_minor_version(call.request());
+  const bool supports_image_create = minor >= 46;
+  const EventStreamFormat format = minor < 52 ? EventStreamFormat{"application/json", ""}
+                                              : choose_event_stream_format(call.request().header("accept"));
   const WallTime now = deps.loop.wall_now();
   std::optional<WallTime> since, until;
   for (auto [name, target] : {std::pair{"since", &since}, {"until", &until}}) {
@@ -88,7 +93,7 @@ static Task<Result<>> events(Api& api, Call& call) {
   Events::Reader reader(deps.events,
                         since || until ? Events::StartAt::kOldestBuffered : Events::StartAt::kNow);
   call.http.on_close([&deps] { deps.events.changed().notify(deps.loop); });
-  CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
+  CO_TRYV(co_await call.http.begin_chunked(200, std::string(format.media_type)));
   while (!call.http.is_closed()) {
     // A client that falls behind is disconnected, so that it never misses events silently.
     CO_TRY(const EngineEvent* next, reader.next());
@@ -97,7 +102,8 @@ static Task<Result<>> events(Api& api, Call& call) {
           !matches_filters(filters, *next))
         continue;
       if (!supports_image_create && next->type == "image" && next->action == "create") continue;
-      CO_TRYV(co_await call.http.write(dump(event_json(*next)) + "\n"));
+      CO_TRYV(co_await call.http.write(std::string(format.record_prefix) + dump(event_json(*next, minor)) +
+                                       "\n"));
       continue;
     }
     std::optional<Duration> remaining;

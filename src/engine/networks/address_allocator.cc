@@ -4,6 +4,7 @@
 
 #include "network/address.h"
 #include "network/paired_ipv6.h"
+#include "network/pool_usage.h"
 
 namespace panal {
 
@@ -21,12 +22,7 @@ std::set<IpAddress> AddressAllocator::used_addresses(const Network& network) con
   const auto mark_used = [&](const std::string& text) {
     if (auto ip = parse_ip(text.substr(0, text.find('/')))) out.insert(*ip);
   };
-  for (const auto& pool : network.pools) {
-    if (const auto subnet = parse_subnet(pool.subnet); subnet && !subnet->base.ipv6 && subnet->prefix < 31)
-      out.insert({subnet->first(), subnet->last()});  // The network and broadcast addresses.
-    mark_used(pool.gateway);
-    for (const auto& [name, address] : pool.auxiliary) mark_used(address);
-  }
+  for (const auto& pool : network.pools) out.merge(reserved_addresses(pool));
   for (const auto& [id, member] : registry_.members(network.id)) {
     mark_used(member.address_cidr);
     mark_used(member.address6_cidr);
