@@ -2,6 +2,7 @@
 // field, so a request without it leaves the transport as it is.
 #pragma once
 #include "api/api.h"
+#include "base/json.h"
 #include "manager/manager.h"
 
 namespace panal {
