@@ -8,6 +8,7 @@
 #include "io/request_head.h"
 #include "io/rpc/rpc_byte_stream.h"
 #include "node/swarm_node.h"
+#include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -30,6 +31,7 @@ struct TaskLocation {
   std::string name, id;  // as the client wrote it, and as the node knows it
   std::string node_id, hostname, address, release;
   bool is_up = false;
+  bool serves_newest_api = true;  // false for a node of release 0.6 or earlier
 };
 
 Result<TaskLocation> location_on(const Store& store, const std::string& node_id, std::string name,
@@ -42,7 +44,8 @@ Result<TaskLocation> location_on(const Store& store, const std::string& node_id,
                       node->description.hostname,
                       rpc_host(store.cluster.transport, *node),
                       node->description.engine_version,
-                      node->state == NodeState::kReady};
+                      node->state == NodeState::kReady,
+                      !is_older(*node, kRelease7)};
 }
 
 }  // namespace
@@ -110,13 +113,20 @@ static bool is_local(Api& api, const Call& call, const std::vector<std::string>&
 
 // ---- Forwarding
 
+static constexpr int kLastMinorVersionOfRelease6 = 51;
+
 // Builds the request line and headers to forward. The connection closes after the response, because the
 // client's next request may be for another node.
-static std::string serialize_request_head(const HttpRequest& request, const std::string& path) {
+static std::string serialize_request_head(const HttpRequest& request, const TaskLocation& location,
+                                          const std::string& path) {
   std::string query;
   for (const auto& [name, value] : request.query)
     query += (query.empty() ? "?" : "&") + url_encode(name) + "=" + url_encode(value);
-  const std::string version = request.api_version.empty() ? "" : "/v" + request.api_version;
+  // The client has negotiated its version with this node. An older node gets the request without one, and
+  // serves its own newest version.
+  const bool is_too_new =
+      !location.serves_newest_api && api_minor_version(request) > kLastMinorVersionOfRelease6;
+  const std::string version = request.api_version.empty() || is_too_new ? "" : "/v" + request.api_version;
   RequestHead head(request.method, version + path + query);
   for (const auto& [name, value] : request.headers)
     if (name != "connection") head.add(name, value);
@@ -232,7 +242,8 @@ Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::
     co_return fail(Code::kUnavailable,
                    location->name + " is on node " + location->hostname + ", which is down");
   CO_TRYV(co_await forward_request(
-      api, call, *location, serialize_request_head(call.request(), expand_path(pattern, location->id))));
+      api, call, *location,
+      serialize_request_head(call.request(), *location, expand_path(pattern, location->id))));
   co_return true;
 }
 

@@ -215,7 +215,7 @@ class RequestsTest(EngineCase):
     def test_the_version_is_a_docker_release(self):
         version = self.host.api("GET", "/version").json
         self.assertEqual(self.host.api("GET", "/info").json["ServerVersion"], version["Version"])
-        self.assertEqual(re.findall(r"\d+\.\d+\.\d+", version["Version"]), ["28.5.2"])
+        self.assertEqual(re.findall(r"\d+\.\d+\.\d+", version["Version"]), ["29.6.0"])
         self.assertEqual(self.host.api("GET", "/_ping").headers["Docker-Experimental"], "true")
         if not lab.IS_DOCKERD:
             with open(os.path.join(lab.REPO, "VERSION")) as file:

@@ -6,6 +6,7 @@
 #include "api/body.h"
 #include "api/images/manifests.h"
 #include "api/images/platform_param.h"
+#include "api/images/provenance.h"
 #include "base/text.h"
 #include "engine/containers/image_use.h"
 #include "engine/images/load.h"
@@ -94,7 +95,11 @@ static JsonObject image_summary(ApiDeps& deps, const HttpRequest& request, const
     row["RepoDigests"] = JsonArray{"<none>@<none>"};
   }
   if (named.multi && minor >= 48) row["Descriptor"] = index_descriptor_json(named);
-  if (named.multi && minor >= 47 && request.flag("manifests")) row["Manifests"] = manifests_json(deps, named);
+  if (named.multi && minor >= 47 && request.flag("manifests")) {
+    JsonArray manifests = manifests_json(deps, named);
+    if (minor >= 54 && request.flag("identity")) add_manifest_identities(deps, named, manifests);
+    row["Manifests"] = std::move(manifests);
+  }
   return row;
 }
 
@@ -102,6 +107,9 @@ static Task<Result<>> handle_list_images(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"before", "dangling", "label", "reference", "since", "until"}));
+  if (api_minor_version(call.request()) >= 54 && call.request().flag("identity") &&
+      !call.request().flag("manifests"))
+    co_return fail(Code::kInvalid, "conflicting options: identity requires manifests=1");
   std::optional<WallTime> before, since;
   for (auto [key, bound] : {std::pair{"before", &before}, {"since", &since}})
     if (filters.has(key)) {
@@ -165,6 +173,21 @@ static Result<NamedImage> described_variant(const ImageCatalog& catalog, const s
   return named;
 }
 
+// Since API 1.52, empty fields are omitted, and Config has only the fields of the OCI image specification.
+static void omit_empty_fields(JsonObject& image) {
+  for (const char* key : {"Parent", "Comment", "DockerVersion", "Author"})
+    if (is_blank(image.at(key))) image.stable_erase(key);
+  JsonObject config;
+  for (const char* key : {"User", "ExposedPorts", "Env", "Entrypoint", "Cmd", "Volumes", "WorkingDir",
+                          "Labels", "StopSignal", "Healthcheck", "OnBuild", "Shell"}) {
+    const Json* value = image.at("Config").get_object().if_contains(key);
+    if (!value || value->is_null() || *value == "" || *value == JsonArray{} || *value == JsonObject{})
+      continue;
+    config[key] = *value;
+  }
+  image["Config"] = std::move(config);
+}
+
 static Task<Result<>> inspect_image(Api& api, Call& call) {
   const int minor = api_minor_version(call.request());
   // API 1.49 added the parameter.
@@ -201,6 +224,8 @@ static Task<Result<>> inspect_image(Api& api, Call& call) {
   // API 1.45 removed this field, but docker-compose 1.29 requests the newest version and reads volumes from
   // it.
   out["ContainerConfig"] = to_json(image->config);
+  if (minor >= 52) omit_empty_fields(out);
+  if (minor >= 53) add_identity(named, out);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
@@ -375,6 +400,7 @@ void add_image_routes(Api& api) {
   api.route("GET", "/images/{*}/get", [&api](Call& c) { return save_image(api, c); });
   api.route("GET", "/images/{*}/json", [&api](Call& c) { return inspect_image(api, c); });
   api.route("GET", "/images/{*}/history", [&api](Call& c) { return get_image_history(api, c); });
+  api.route("GET", "/images/{*}/attestations", [&api](Call& c) { return list_attestations(api, c); });
   api.route("POST", "/images/{*}/tag", [&api](Call& c) { return tag_image(api, c); });
   api.route("DELETE", "/images/{*}", [&api](Call& c) { return remove_image(api, c); });
 }

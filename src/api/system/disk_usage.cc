@@ -149,9 +149,11 @@ static Task<Result<>> disk_usage(Api& api, Call& call) {
   if (is_requested("container")) out["Containers"] = co_await container_usages(deps, minor);
   if (is_requested("volume")) out["Volumes"] = co_await volume_usages(deps);
   if (is_requested("build-cache")) out["BuildCache"] = co_await build_cache_usages(deps);
-  if (minor >= 52)
-    out = add_usage_summaries(std::move(out), call.request().flag("verbose") ? DiskUsageDetail::kVerbose
-                                                                             : DiskUsageDetail::kSummary);
+  // API 1.52 has both forms, and 1.53 removed the earlier one.
+  const DiskUsageItems placement = call.request().flag("verbose") ? DiskUsageItems::kInSections
+                                   : minor == 52                  ? DiskUsageItems::kAtTopLevel
+                                                                  : DiskUsageItems::kOmitted;
+  if (minor >= 52) out = add_usage_summaries(std::move(out), placement);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }

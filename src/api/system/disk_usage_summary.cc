@@ -60,7 +60,7 @@ JsonObject summarize(const JsonArray& items, const UsageSection& section) {
 
 }  // namespace
 
-JsonObject add_usage_summaries(JsonObject lists, DiskUsageDetail detail) {
+JsonObject add_usage_summaries(JsonObject lists, DiskUsageItems placement) {
   JsonObject out;
   for (const UsageSection& section : kUsageSections) {
     Json& items = lists.at(section.list_key);
@@ -68,9 +68,9 @@ JsonObject add_usage_summaries(JsonObject lists, DiskUsageDetail detail) {
     JsonObject summary = summarize(items.get_array(), section);
     if (section.total_key) summary["TotalSize"] = lists.at(section.total_key);
 
-    if (detail == DiskUsageDetail::kVerbose) {
+    if (placement == DiskUsageItems::kInSections) {
       summary["Items"] = std::move(items);
-    } else {
+    } else if (placement == DiskUsageItems::kAtTopLevel) {
       out[section.list_key] = std::move(items);
       if (section.total_key) out[section.total_key] = lists.at(section.total_key);
     }

@@ -4,11 +4,10 @@
 
 namespace panal {
 
-enum class DiskUsageDetail { kSummary, kVerbose };
+// Where the response lists the objects themselves.
+enum class DiskUsageItems { kOmitted, kInSections, kAtTopLevel };
 
-// `lists` is the response of API 1.51, in which a type that the client did not request is null. A verbose
-// response moves the lists into the new sections. Otherwise they stay where they are, as in Docker 29,
-// because some SDKs request the newest API version but read only the lists.
-JsonObject add_usage_summaries(JsonObject lists, DiskUsageDetail detail);
+// `lists` is the response of API 1.51, in which a type that the client did not request is null.
+JsonObject add_usage_summaries(JsonObject lists, DiskUsageItems placement);
 
 }  // namespace panal

@@ -34,6 +34,17 @@ static Json component_json(const Component& component) {
                     {"Details", JsonObject{{"GitCommit", component.commit}}}};
 }
 
+// The Python SDK, and the tools built on it, adopt whatever version the daemon reports, even one that they do
+// not know. They would then miss the fields that API 1.52 removed, so they are told the version before it.
+static const char* reported_api_version(const HttpRequest& request) {
+  constexpr std::string_view kUncappedClients[] = {"docker-sdk-python/", "docker-py/",
+                                                   "ansible-community.docker"};
+  const std::string agent = request.header("user-agent");
+  const bool is_uncapped =
+      std::ranges::any_of(kUncappedClients, [&](std::string_view name) { return agent.contains(name); });
+  return is_uncapped && request.api_version.empty() ? kDefaultApiVersion : kMaxApiVersion;
+}
+
 static Task<Result<>> version(Api& api, Call& call) {
   const SystemInfo& system = api.deps().system_info;
   const auto external = co_await api.deps().components();
@@ -57,7 +68,7 @@ static Task<Result<>> version(Api& api, Call& call) {
   out["Components"] = components;
   if (system.experimental) out["Experimental"] = true;
   out["Version"] = kDockerRelease;
-  out["ApiVersion"] = kMaxApiVersion;
+  out["ApiVersion"] = reported_api_version(call.request());
   out["MinAPIVersion"] = kMinApiVersion;
   out["Os"] = "linux";
   out["Arch"] = system.architecture;

@@ -8,6 +8,16 @@
 
 namespace panal {
 
+// An image keeps the build that first produced it, so that a fully cached build writes nothing.
+static Result<> record_build(BuildKitDeps& deps, const std::string& image_id, const std::string& ref) {
+  return deps.images.catalog().update(image_id, [&](Image& image) {
+    if (!image.build_ref.empty()) return false;
+    image.build_ref = ref;
+    image.built_at = deps.loop.wall_now();
+    return true;
+  });
+}
+
 // Waits for the client's session, and creates the parts that call it.
 Task<Result<>> BuildKitSolve::connect() {
   if (session_) co_return Result<>{};
@@ -113,6 +123,7 @@ Task<Result<buildkit::SolveResponse>> BuildKitSolve::run() {
   for (const Target& target : targets_) {
     CO_TRY(const std::string id, co_await target.build->run(*target.reporter));
     outcome->pins.push_back(std::make_unique<Images::Pin>(deps_.images, std::vector{id}));
+    CO_TRYV(record_build(deps_, id, ref_));
     images.push_back({id, target.platform});
     result_ids.push_back(id);
     for (auto& stage_id : target.build->stage_images()) stage_ids.push_back(std::move(stage_id));
