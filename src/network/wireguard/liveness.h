@@ -2,6 +2,8 @@
 // three seconds without a response. Probes are counted as well as seconds, so that a stalled daemon does not
 // blame the network. Pure.
 #pragma once
+#include <algorithm>
+
 #include "base/time.h"
 
 namespace panal::wireguard {
@@ -30,6 +32,8 @@ class Liveness {
     unanswered_count_ = 0;
     probe_now();
   }
+  // Shortens the timeout until the next response, because the address is likely to have failed.
+  void suspect() { is_suspect_ = true; }
   void probe_now() { last_probe_.reset(); }
 
   // `interval` applies unless a response is outstanding.
@@ -42,7 +46,7 @@ class Liveness {
   bool poll(MonoTime now, Duration interval) {
     if (now < next_probe(interval)) return false;
     if (unanswered_count_ == 0) unanswered_since_ = now;
-    if (unanswered_count_ >= kMinUnanswered && now - unanswered_since_ >= kTimeout) state_ = State::kDown;
+    if (has_timed_out(now)) state_ = State::kDown;
     if (!is_down()) ++unanswered_count_;
     last_probe_ = now;
     return true;
@@ -51,6 +55,7 @@ class Liveness {
   void record_response(Duration rtt) {
     state_ = State::kUp;
     unanswered_count_ = 0;
+    is_suspect_ = false;
     rtt_ = rtt;
   }
 
@@ -59,8 +64,18 @@ class Liveness {
   static constexpr Duration kRetryInterval = 250ms;
   static constexpr int kFailingUnanswered = 5;
   static constexpr int kMinUnanswered = 6;
+  static constexpr int kSuspectUnanswered = 2;
+
+  bool has_timed_out(MonoTime now) const {
+    const Duration silence = now - unanswered_since_;
+    if (is_suspect_ && unanswered_count_ >= kSuspectUnanswered &&
+        silence >= 2 * std::max(kRetryInterval, rtt_))
+      return true;
+    return unanswered_count_ >= kMinUnanswered && silence >= kTimeout;
+  }
 
   State state_ = State::kUnknown;
+  bool is_suspect_ = false;
   int unanswered_count_ = 0;
   MonoTime unanswered_since_{};
   std::optional<MonoTime> last_probe_;

@@ -210,8 +210,14 @@ void PathSelector::wake_silent_workers(const std::vector<TunnelPeerStatus>& devi
 }
 
 void PathSelector::set_local_addresses(const std::vector<std::string>& addresses, MonoTime now) {
-  local_addresses_ = usable_addresses(addresses);
+  const std::vector<IpSubnet> previous = std::exchange(local_addresses_, usable_addresses(addresses));
+  const bool has_lost_address = std::ranges::any_of(previous, [this](const IpSubnet& subnet) {
+    return std::ranges::count(local_addresses_, subnet.base, &IpSubnet::base) == 0;
+  });
   for (auto& [index, peer] : peers_) {
+    // A peer's NAT drops packets from the new address, so the traffic should return to a relay soon. The
+    // links to the managers get the full timeout, because the return depends on them.
+    if (has_lost_address && !membership_.is_other_manager(index)) peer.session.suspect_link();
     peer.session.on_local_address_change();
     if (peer.session.link().is_up()) actions_.keepalive_keys.push_back(peer.public_key);
     wake_paced(index, now);

@@ -98,6 +98,19 @@ TEST_CASE("path selector: a worker that claims a manager's key is ignored") {
   CHECK(!membership.find(4));
 }
 
+TEST_CASE("path selector: a node that has moved gives up on a silent worker sooner than on a manager") {
+  PathSelector selector(swarm_of(5, 4), {}, {}, 1, kStart);
+  selector.set_local_addresses({"192.168.1.2/24"}, kStart);
+  for (const Destination& probe : selector.step(kStart).probes)
+    selector.on_probe_response(probe, kStart, 1ms);
+
+  std::vector<std::string> reset_keys;
+  selector.set_local_addresses({"10.0.0.2/24"}, kStart + 1s);
+  for (MonoTime now = kStart + 1s; now < kStart + 2s; now += 50ms)
+    for (const std::string& key : selector.step(now).device.removed) reset_keys.push_back(key);
+  CHECK(reset_keys == std::vector<std::string>{"key5"});
+}
+
 TEST_CASE("path selector: a stalled daemon does not declare its peers down") {
   Liveness liveness;
   liveness.record_response(1ms);

@@ -48,6 +48,8 @@ class PeerSession {
   // Keeps a kOnRequest or kWhileUsed session running for a while, and probes at once.
   void wake(MonoTime now);
   void on_local_address_change();
+  // Gives up on the link after half a second, unless it responds.
+  void suspect_link() { link_.suspect(); }
   // The WireGuard session is lost when either node's key changes.
   void on_key_change();
   void on_probe_response(Channel channel, MonoTime sent_at, Duration rtt);
