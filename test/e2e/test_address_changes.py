@@ -130,6 +130,8 @@ class _AddressCase(OwnClusterCase):
                 self.cluster.host(number).stop()
             for number, lease in zip(numbers, leases or itertools.repeat(None)):
                 self.cluster.move(number, lease)
+            for host in (self.cluster.switch, *self.cluster.hosts) if leases else ():
+                host.run_in("ip", "neighbour", "flush", "all").check()  # A DHCP client announces its new address with ARP.
             for number in numbers if restart else ():
                 self.cluster.host(number).start()
             self.wait_recovered()

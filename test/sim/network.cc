@@ -392,6 +392,7 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connection_to(std::st
     co_return it->second;
   const uint64_t& disconnects = disconnects_[endpoint_of(address).host];
   const uint64_t disconnects_before = disconnects;
+  const MonoTime start_time = loop_.now();
   auto& slot = connecting_[address];
   if (!slot) slot = std::make_shared<AsyncMutex>();
   auto mutex = slot;
@@ -399,6 +400,9 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connection_to(std::st
   if (auto it = connected_.find(address); it != connected_.end() && !it->second->closed[kClient])
     co_return it->second;
   if (disconnects != disconnects_before) co_return dial_failure(address, "the address has changed");
+  // As in the daemon, concurrent callers do not wait for an unreachable host one after the other.
+  if (loop_.now() - start_time >= 1s)
+    co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
   if (!identity_) co_return fail(Code::kUnavailable, "this node has no identity yet");
   const std::string name = identity_->own.text();
   auto connection = co_await connect(address, "");
