@@ -169,6 +169,7 @@ Result<> Lab::delete_node(const LabNode& node) {
 Result<> Lab::start(const std::string& name) {
   TRY(LabNode node, state_.find(name));
   if (is_running(node)) return fail(Code::kConflict, node.name + " is already running");
+  if (!node.is_disconnected) TRYV(network_.set_link(node, LinkState::kUp));
   TRYV(machines_.spawn_daemon(node));
   return machines_.wait_ready(node);
 }
@@ -177,7 +178,11 @@ Result<> Lab::stop(const std::string& name, int signal) {
   TRY(LabNode node, state_.find(name));
   if (!is_running(node)) return fail(Code::kConflict, node.name + " is not running");
   terminate_process(node.daemon_pid, node.daemon_start_time, signal);
-  if (signal == SIGKILL) machines_.kill_background_processes(node);
+  if (signal == SIGKILL) {
+    // The node's kernel lives on. With a link, it would respond to probes and refuse connections.
+    TRYV(network_.set_link(node, LinkState::kDown));
+    machines_.kill_background_processes(node);
+  }
   return state_.update_node(node, [](LabNode& stored) { stored.daemon_pid = 0; });
 }
 
