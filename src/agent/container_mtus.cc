@@ -15,8 +15,8 @@ std::optional<ContainerMtus::Plan> ContainerMtus::make_plan(const NetworkTable& 
   if (network.ingress) {
     for (const auto& [id, mtu] : tables_.path_mtus) path_mtu = std::min(path_mtu, mtu);
     const OverlayMtu mtu = mesh_mtu(tables_.assignments.mesh_mtu, tables_.vxlan_source(), path_mtu);
-    const int limit = mtu.route != 0 ? mtu.route : mtu.link;
-    return Plan{.route_mtu = limit, .is_default = limit == OverlayOptions{}.mtu};
+    return Plan{.route_mtu = mtu.route != 0 ? mtu.route : mtu.link,
+                .is_default = mtu.route == 0 && mtu.link >= OverlayOptions{}.mtu};
   }
 
   if (!tables_.path_mtus.empty())

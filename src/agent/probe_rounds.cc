@@ -51,7 +51,7 @@ void ProbeRounds::refresh_mtu(const std::string& node_id, MonoTime now) {
 bool ProbeRounds::send_round(MonoTime now) {
   std::set<std::string> active = mtus_.searching();
   for (const auto& id : traffic_)
-    if (targets_.nodes.at(id).is_serving) active.insert(id);
+    if (targets_.nodes.at(id).is_serving || neighbors_.silent().contains(id)) active.insert(id);
   const std::vector<std::string> probed = neighbors_.next_round(active, now);
   const auto padded = mtus_.next_round([this](const std::string& id) -> std::optional<int> {
     const NeighborMonitor::Status& status = neighbors_.status(id);

@@ -29,6 +29,8 @@ constexpr const char *kMeshDevice = "mesh0", *kSpareDevice = "probe0";
 // others, and neither must the probes that arrive between two rounds.
 constexpr int kSocketBufferBytes = 4 << 20;
 constexpr size_t kMaxFramesPerRead = 65536;
+// While no interface has the data address. The lookup never finds an address on the loopback interface.
+constexpr Duration kDeviceLookupInterval = 10s;
 
 // ---- Sockets
 
@@ -184,6 +186,7 @@ Task<Result<>> LinuxPathProber::open_underlay(ProbePlan plan) {
   // While the address is missing, the last MTU is still the best guess.
   if (opened.first.name.empty()) opened.first.mtu = device_.mtu;
   device_ = std::move(opened.first);
+  device_lookup_at_ = loop_.now();
   sender_ = std::move(opened.second);
   co_return Result<>{};
 }
@@ -235,7 +238,7 @@ DataDevice LinuxPathProber::device() {
   device_.name.copy(request.ifr_name, sizeof request.ifr_name - 1);
   if (::ioctl(sender_.get(), SIOCGIFMTU, &request) == 0)
     device_.mtu = request.ifr_mtu;
-  else
+  else if (!device_.name.empty() || loop_.now() - device_lookup_at_ >= kDeviceLookupInterval)
     is_current_ = false;  // The next configure() looks for the device again.
   return device_;
 }

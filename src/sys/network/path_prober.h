@@ -34,6 +34,7 @@ class LinuxPathProber final : public PathProber {
   ProbePlan plan_;
   bool is_current_ = false;  // The kernel's state and the sockets match plan_.
   DataDevice device_;
+  MonoTime device_lookup_at_;
   Fd sender_;
   std::vector<Fd> receivers_;
 };
