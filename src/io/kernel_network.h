@@ -114,16 +114,6 @@ class KernelNetwork {
   virtual Task<Result<bool>> ensure_mesh(MeshTable table) = 0;
   virtual Task<Result<>> set_mesh(MeshTable table) = 0;
   virtual Task<Result<>> remove_mesh() = 0;
-  // Returns the addresses of the nodes that received overlay or mesh traffic from this node in the last
-  // minute.
-  virtual Task<Result<std::set<std::string>>> recent_destinations() = 0;
-  // Probes nodes by their mesh addresses over the data path, waits for `timeout` and returns those that
-  // responded. Their kernels respond even if no daemon is running.
-  virtual Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string> nodes,
-                                                              Duration timeout) = 0;
-  // Stops responding to probes, so that other nodes send no new connections here. Existing connections
-  // continue.
-  virtual Task<Result<>> stop_answering_probes() = 0;
   // Connects a container to the mesh sandbox.
   virtual Task<Result<>> attach_mesh(std::string ns_path, std::string host_name, std::string name,
                                      std::string address) = 0;

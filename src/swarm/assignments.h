@@ -56,7 +56,7 @@ struct Assignments {
   std::vector<NetworkTable> networks;
   // The routing mesh. The subnet is empty if there is no ingress network.
   std::string mesh_subnet;
-  int mesh_mtu = 0;              // the MTU option of the ingress network; 0 if it has none
+  int mesh_mtu = 0;              // its interfaces' MTU, if the ingress network has the option; or 0
   std::vector<Node> mesh_nodes;  // only the fields in MeshNodeInfo
   std::vector<MeshRow> mesh_rows;
   std::vector<Service> mesh_services;                         // only their IDs, ports and ingress VIPs

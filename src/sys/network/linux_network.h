@@ -96,11 +96,6 @@ class LinuxNetwork final : public KernelNetwork {
                              std::string address) override {
     return mesh_.attach(std::move(ns_path), std::move(host_name), std::move(name), std::move(address));
   }
-  Task<Result<std::set<std::string>>> recent_destinations() override { return prober_.recent_destinations(); }
-  Task<Result<std::set<std::string>>> probe_neighbors(std::vector<std::string>, Duration) override {
-    co_return std::set<std::string>{};
-  }
-  Task<Result<>> stop_answering_probes() override { return prober_.stop_answering(); }
 
   // ---- Paths between nodes
   PathProber& path_prober() { return prober_; }

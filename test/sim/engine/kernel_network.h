@@ -58,13 +58,6 @@ class SimKernelNetwork final : public KernelNetwork {
   Task<Result<bool>> ensure_mesh(MeshTable) override { return not_simulated<bool>(); }
   Task<Result<>> set_mesh(MeshTable) override { return not_simulated(); }
   Task<Result<>> remove_mesh() override { return not_simulated(); }
-  Task<Result<std::set<std::string>>> recent_destinations() override {
-    return not_simulated<std::set<std::string>>();
-  }
-  Task<Result<std::set<std::string>>> probe_neighbors(Names, Duration) override {
-    return not_simulated<std::set<std::string>>();
-  }
-  Task<Result<>> stop_answering_probes() override { return not_simulated(); }
   Task<Result<>> attach_mesh(std::string, std::string, std::string, std::string) override {
     return not_simulated();
   }
