@@ -42,7 +42,7 @@ class Site:
 def router_rules(site):
     """Returns the nftables script that replaces all rules of the site's router."""
     size_limit = f"ip length > {site.mtu} drop; ip frag-off & 0x3fff != 0 drop;" if site.mtu else ""
-    udp_filter = "" if site.udp else "udp dport != 53 udp sport != 53 drop;"
+    udp_filter = "" if site.udp else "udp dport 53 accept; udp sport 53 accept; ip protocol udp drop;"
     forwards = "".join(f"iifname wan {protocol} dport {port} dnat to {address};" for protocol, port, address in site.forwards)
     # The first chain runs before the kernel reassembles fragments. The input chain drops unsolicited packets before conntrack
     # records them; otherwise they would occupy the port that a host at the site is about to use.

@@ -302,7 +302,7 @@ class ManagerBehindNatTest(InternetCase):
         self.cluster.move(2, "hotel")
         until(lambda: self.cluster.nodes()["node2"]["Status"] == "Down", "node2 is down")
         self.assertRegex(self.cluster.host(1).inspect("node2", "node")["Status"]["Message"], "forward 7946/udp")
-        until(lambda: "forward 7946/udp" in self.cluster.docker("info", node=2).err, "docker info on node2 names the remedy")
+        until(lambda: "forward 7946/udp" in self.cluster.docker("info", node=2).out, "docker info on node2 names the remedy")
         load.wait_mesh({1: [1]})
 
         self.cluster.configure("home", forwards=(self.JOIN_PORT, self.TUNNEL_PORT))
