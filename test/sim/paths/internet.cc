@@ -53,7 +53,7 @@ void Internet::send(int host, SocketAddress destination, std::function<void(int,
       if (other.public_ip == destination.ip) delay += other.latency;
   }
   if (random_.chance(loss_)) return;
-  if (loss_ > 0 && random_.chance(0.05)) delay += random_.between(0ms, 2s);
+  if (has_loss() && random_.chance(0.05)) delay += random_.between(0ms, kMaxExtraDelay);
 
   loop_.call_after(delay, [this, host, site, is_local, source, destination, deliver = std::move(deliver)] {
     const auto receiver = is_local ? find_host(site, destination) : route_inbound(source, destination);

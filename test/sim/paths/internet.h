@@ -26,6 +26,8 @@ enum class Nat {
 class Internet {
  public:
   static constexpr int kPublicSite = 0;
+  // A network that loses packets also delays some of them, by up to this long.
+  static constexpr Duration kMaxExtraDelay = 2s;
 
   Internet(Loop& loop, sim::Random random);
   // Returns the number of the new site.
@@ -43,6 +45,7 @@ class Internet {
   void unblock(int a, int b) { blocked_.erase(std::minmax(a, b)); }
   void unblock_all() { blocked_.clear(); }
   void set_loss(double probability) { loss_ = probability; }
+  bool has_loss() const { return loss_ > 0; }
   // Returns true if the two hosts can exchange packets once both know where to send them.
   bool allows_link(int a, int b) const;
 

@@ -94,7 +94,11 @@ std::string Scenario::run() {
 }
 
 std::string Scenario::converge() {
-  swarm_.internet().set_loss(0);
+  if (swarm_.internet().has_loss()) {
+    // A late packet from an old endpoint makes WireGuard return to it, so the fault lasts until all arrive.
+    swarm_.internet().set_loss(0);
+    swarm_.run_for(Internet::kMaxExtraDelay);
+  }
   for (const int index : swarm_.live_nodes()) swarm_.start_daemon(index);
   return checker_.await_convergence(kConvergenceLimit);
 }
