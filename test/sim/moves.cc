@@ -33,9 +33,11 @@ std::string find_stale_address(SimWorld& world, const Store& store) {
     }
 
     const std::string manager_address = HostPort{ip, kManagementPort}.text();
+    // In the tunnel, Raft does not use the addresses in its configuration.
+    const bool uses_tunnel = store.cluster.transport.uses_tunnel();
     for (const raft::Server& server : leader->manager()->replica().configuration())
       if (server.id == node->raft_id() &&
-          (server.address != manager_address || object->manager_address != manager_address))
+          ((server.address != manager_address && !uses_tunnel) || object->manager_address != manager_address))
         return "the Raft group has an old address of " + name(*node);
   }
   return "";

@@ -4,213 +4,13 @@
 
 #include "base/host_port.h"
 #include "io/dial_error.h"
+#include "network/tunnel_address.h"
+#include "sim/connection.h"
 
 namespace panal::sim {
 
-static constexpr Duration kTcpUserTimeout = 11s, kDialTimeout = 5s;  // The same values as in sys/rpc.
+static constexpr Duration kDialTimeout = 5s;  // The same value as in sys/rpc.
 static constexpr Duration kRevocationDelay = 5s, kLinger = 30s;
-static constexpr size_t kMaxQueued = 256 << 10;
-
-enum Side { kClient = 0, kServer = 1 };
-static int other(int side) { return 1 - side; }
-
-struct SimStream {
-  struct End {
-    std::deque<std::string> inbox;
-    bool closed = false, remote_done = false, local_done = false;
-    bool read_closed = false;
-    std::optional<Result<>> status;  // On the client: the server's result.
-    size_t queued = 0;               // Bytes that the peer has not read yet.
-    Event event;
-  };
-  std::string method;
-  std::shared_ptr<SimConnection> connection;
-  End ends[2];
-};
-
-struct SimConnection : std::enable_shared_from_this<SimConnection> {
-  SimNetwork& network;
-  SimTransport* transport[2];
-  int node[2];
-  std::string ip[2];  // Empty if a manager has connected to itself without the network.
-  bool closed[2] = {false, false};
-  Peer client;
-  std::string server_role;  // From its certificate.
-  struct Packet {
-    MonoTime due;
-    std::function<void()> deliver;
-  };
-  std::deque<Packet> queue[2];  // By sending side.
-  bool pumping[2] = {false, false};
-  std::vector<std::weak_ptr<SimStream>> streams;
-
-  SimConnection(SimNetwork& n, SimTransport* c, SimTransport* s)
-      : network(n), transport{c, s}, node{c->node(), s->node()} {}
-
-  bool has_lost_address() const {
-    return !ip[kClient].empty() &&
-           (ip[kClient] != network.ip(node[kClient]) || ip[kServer] != network.ip(node[kServer]));
-  }
-
-  void wake(SimStream& s, int side) {
-    if (transport[side]) s.ends[side].event.notify(transport[side]->loop());
-  }
-
-  void send(int side, size_t size, std::function<void()> deliver) {
-    if (closed[side]) return;
-    if (network.random_.chance(network.conditions.reset_rate)) {
-      close(side);
-      close_later(other(side), network.latency());
-      return;
-    }
-    MonoTime due =
-        network.timeline_.now + network.latency() + Duration(static_cast<int64_t>(size) * 8);  // 1 Gbit/s
-    if (!queue[side].empty()) due = std::max(due, queue[side].back().due);
-    queue[side].push_back({due, std::move(deliver)});
-    pump_at(side, queue[side].front().due);
-  }
-  void pump_at(int side, MonoTime when) {
-    if (std::exchange(pumping[side], true)) return;
-    network.world_.call_at(when, [self = shared_from_this(), side] {
-      self->pumping[side] = false;
-      self->pump(side);
-    });
-  }
-  void pump(int side) {
-    const MonoTime now = network.timeline_.now;
-    while (!queue[side].empty() && !closed[other(side)]) {
-      if (queue[side].front().due > now) return pump_at(side, queue[side].front().due);
-      if (!network.can_send(node[side], node[other(side)]) || has_lost_address())
-        return pump_at(side, now + network.random_.between(Duration(150ms), Duration(400ms)));
-      auto deliver = std::move(queue[side].front().deliver);
-      queue[side].pop_front();
-      deliver();
-    }
-    if (closed[other(side)]) queue[side].clear();
-  }
-
-  // Closes the connection on one side only.
-  void close(int side) {
-    if (std::exchange(closed[side], true)) return;
-    for (auto& weak : streams)
-      if (auto s = weak.lock()) {
-        s->ends[side].closed = true;
-        wake(*s, side);
-      }
-    if (side == kClient && transport[kClient])
-      std::erase_if(transport[kClient]->connected_, [this](const auto& c) { return c.second.get() == this; });
-  }
-  // The other side notices this at once only if the path still works.
-  void abort(int side) {
-    if (closed[side]) return;
-    close(side);
-    queue[side].clear();
-    const bool is_noticed = !network.is_cut(node[side], node[other(side)]) && !has_lost_address();
-    close_later(other(side), is_noticed ? network.latency() : kTcpUserTimeout);
-  }
-  void close_later(int side, Duration after) {
-    network.world_.call_after(after, [self = shared_from_this(), side] { self->close(side); });
-  }
-};
-
-namespace {
-
-Task<Result<std::optional<std::string>>> read_from(std::shared_ptr<SimStream> s, int side) {
-  auto& end = s->ends[side];
-  for (;;) {
-    if (end.read_closed) co_return fail(Code::kCancelled, "reading was stopped");
-    if (!end.inbox.empty()) {
-      std::string message = std::move(end.inbox.front());
-      end.inbox.pop_front();
-      s->ends[other(side)].queued -= message.size();
-      s->connection->wake(*s, other(side));
-      co_return std::optional<std::string>(std::move(message));
-    }
-    if (end.status && !*end.status) co_return std::unexpected(end.status->error());
-    if (end.status || (side == kServer && end.remote_done && !end.closed))
-      co_return std::optional<std::string>();
-    if (end.closed) co_return fail(Code::kUnavailable, "connection lost");
-    (void)co_await end.event.wait(s->connection->transport[side]->loop());
-  }
-}
-
-Task<Result<>> write_to(std::shared_ptr<SimStream> s, int side, std::string message) {
-  auto& end = s->ends[side];
-  while (end.queued > kMaxQueued && !end.closed)
-    (void)co_await end.event.wait(s->connection->transport[side]->loop());
-  if (end.closed || end.local_done || (side == kClient && end.status))
-    co_return fail(Code::kUnavailable, "connection lost");
-  end.queued += message.size();
-  const size_t size = message.size();
-  s->connection->send(side, size, [s, side, message = std::move(message)] {
-    auto& peer_end = s->ends[other(side)];
-    if (peer_end.closed) return;
-    peer_end.inbox.push_back(message);
-    s->connection->wake(*s, other(side));
-  });
-  co_return Result<>{};
-}
-
-void finish_stream(const std::shared_ptr<SimStream>& s, int side) {
-  if (std::exchange(s->ends[side].local_done, true) || s->ends[side].closed) return;
-  s->connection->send(side, 0, [s, side] {
-    s->ends[other(side)].remote_done = true;
-    s->connection->wake(*s, other(side));
-  });
-}
-
-void cancel_stream(const std::shared_ptr<SimStream>& s, int side) {
-  auto& end = s->ends[side];
-  if (end.closed || (side == kClient && end.status)) return;
-  end.closed = true;
-  s->connection->wake(*s, side);
-  s->connection->send(side, 0, [s, side] {
-    auto& peer_end = s->ends[other(side)];
-    if (peer_end.status) return;
-    peer_end.closed = true;
-    s->connection->wake(*s, other(side));
-  });
-}
-
-void reply_stream(const std::shared_ptr<SimStream>& s, Result<> result) {
-  if (s->ends[kServer].closed) return;
-  s->ends[kServer].local_done = true;
-  s->connection->send(kServer, 0, [s, result = std::move(result)] {
-    s->ends[kClient].status = result;
-    s->connection->wake(*s, kClient);
-  });
-}
-
-Task<void> ended_at(std::shared_ptr<SimStream> s, int side) {
-  auto& end = s->ends[side];
-  while (!end.closed && !end.read_closed && !end.status)
-    (void)co_await end.event.wait(s->connection->transport[side]->loop());
-}
-
-class StreamEnd final : public RpcStream {
- public:
-  StreamEnd(std::shared_ptr<SimStream> s, int side) : stream_(std::move(s)), side_(side) {}
-  ~StreamEnd() override {
-    if (side_ == kClient) cancel();
-  }
-  Task<Result<std::optional<std::string>>> read() override { return read_from(stream_, side_); }
-  Task<Result<>> write(std::string message) override { return write_to(stream_, side_, std::move(message)); }
-  void finish() override {
-    if (side_ == kClient) finish_stream(stream_, side_);
-  }
-  void cancel() override { cancel_stream(stream_, side_); }
-  void stop_reading() override {
-    stream_->ends[side_].read_closed = true;
-    stream_->connection->wake(*stream_, side_);
-  }
-  Task<void> wait_closed() override { return ended_at(stream_, side_); }
-
- private:
-  std::shared_ptr<SimStream> stream_;
-  int side_;
-};
-
-}  // namespace
 
 // ---- SimNetwork
 
@@ -221,7 +21,21 @@ int SimNetwork::node_of(const std::string& host) const {
 }
 
 void SimNetwork::set_ip(int node, std::string ip) {
-  if (std::exchange(ips_[node], std::move(ip)).empty()) return;
+  if (!std::exchange(ips_[node], std::move(ip)).empty()) expire_stalled_later(node);
+}
+
+int SimNetwork::node_in_tunnel(int from, const std::string& address) const {
+  const auto own = tunnels.find(from);
+  if (own == tunnels.end()) return -1;
+  if (own->second.address == address) return from;
+  for (const auto& [node, device] : tunnels)
+    if (device.address == address && own->second.peers.contains(device.public_key) &&
+        device.peers.contains(own->second.public_key) && !ip(from).empty() && !ip(node).empty())
+      return node;
+  return -1;
+}
+
+void SimNetwork::expire_stalled_later(int node) {
   world_.call_after(kTcpUserTimeout, [this, node] {
     for (auto& weak : std::vector(connections_)) {
       const auto c = weak.lock();
@@ -275,6 +89,7 @@ void SimNetwork::set_power(int node, bool on) {
     off_.erase(node);
   else
     off_.insert(node);
+  if (!on && tunnels.erase(node) > 0) expire_stalled_later(node);
 }
 
 // ---- SimTransport
@@ -449,6 +264,10 @@ Task<Result<SimTransport*>> SimTransport::dial(std::string address) {
   const uint64_t& disconnects = disconnects_[endpoint.host];
   const uint64_t disconnects_before = disconnects;
   const MonoTime deadline = loop_.now() + kDialTimeout;
+  const auto find_target = [&] {
+    return is_tunnel_address(endpoint.host) ? network_.node_in_tunnel(node_, endpoint.host)
+                                            : network_.node_of(endpoint.host);
+  };
   const auto is_reachable = [&](int target) {
     return target >= 0 && source == network_.ip(node_) && network_.can_send(node_, target) &&
            !network_.is_cut(target, node_);
@@ -457,7 +276,7 @@ Task<Result<SimTransport*>> SimTransport::dial(std::string address) {
   for (;;) {
     if (dead_ || source.empty()) co_return dial_failure(address, "network is down");
     if (disconnects != disconnects_before) co_return dial_failure(address, "the address has changed");
-    const int target = network_.node_of(endpoint.host);
+    const int target = find_target();
     if (!is_reachable(target)) {
       if (loop_.now() >= deadline)
         co_return fail(Code::kTimeout, kDialFailed, "dial tcp " + address + ": i/o timeout");
@@ -466,7 +285,7 @@ Task<Result<SimTransport*>> SimTransport::dial(std::string address) {
     }
 
     co_await loop_.sleep(network_.latency() + network_.latency());
-    if (dead_ || source != network_.ip(node_) || target != network_.node_of(endpoint.host)) continue;
+    if (dead_ || source != network_.ip(node_) || target != find_target()) continue;
     const auto listener = network_.listeners_.find({target, endpoint.port});
     if (listener == network_.listeners_.end()) co_return dial_failure(address, "connection refused");
     co_return listener->second;
@@ -481,7 +300,9 @@ Task<Result<std::shared_ptr<SimConnection>>> SimTransport::connect(std::string a
     CO_TRY(server, co_await dial(address));
   }
   auto c = std::make_shared<SimConnection>(network_, this, server);
-  for (int side = 0; side < 2 && !is_local; ++side) c->ip[side] = network_.ip(c->node[side]);
+  c->is_in_tunnel = is_tunnel_address(endpoint_of(address).host);
+  for (int side = 0; side < 2 && !is_local; ++side)
+    c->ip[side] = c->is_in_tunnel ? network_.tunnels.at(c->node[side]).address : network_.ip(c->node[side]);
   CO_TRYV(handshake(*c, pin));
   network_.connections_.push_back(c);
   co_return c;
@@ -513,13 +334,13 @@ Result<std::unique_ptr<RpcStream>> SimTransport::open_stream(const std::shared_p
     if (server && !s->ends[kServer].closed)
       server->loop_.post([server, s] { server->scope_.spawn(server->serve_call(s, s->connection->client)); });
   });
-  return std::unique_ptr<RpcStream>(new StreamEnd(s, kClient));
+  return make_stream_end(s, kClient);
 }
 
 Task<void> SimTransport::serve_call(std::shared_ptr<SimStream> stream, Peer peer) {
   if (dead_) co_return;
-  StreamEnd rpc(stream, kServer);
-  const Result<> result = co_await methods_.run(loop_, stream->method, std::move(peer), rpc);
+  const auto rpc = make_stream_end(stream, kServer);
+  const Result<> result = co_await methods_.run(loop_, stream->method, std::move(peer), *rpc);
   reply_stream(stream, result);
 }
 

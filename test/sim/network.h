@@ -8,6 +8,7 @@
 
 #include "io/async_mutex.h"
 #include "io/rpc/rpc_methods.h"
+#include "io/tunnel.h"
 #include "sim/certificates.h"
 #include "sim/random.h"
 #include "sim/timeline.h"
@@ -44,6 +45,18 @@ class SimNetwork {
   int node_of(const std::string& host) const;
   bool can_send(int from, int to) const { return is_powered(to) && !is_cut(from, to); }
   Duration latency();
+
+  // The WireGuard devices and the receivers of their datagrams, by node. SimTunnel maintains them.
+  struct TunnelDevice {
+    std::string public_key, address;
+    std::map<std::string, TunnelPeer> peers;  // By public key.
+  };
+  std::map<int, TunnelDevice> tunnels;
+  std::map<int, std::function<void(Datagram)>> tunnel_receivers;
+  // Returns the node that has the tunnel address and has exchanged keys with `from`, or -1.
+  int node_in_tunnel(int from, const std::string& address) const;
+  // Times out the node's connections whose addresses do not work again in time.
+  void expire_stalled_later(int node);
 
  private:
   friend class SimTransport;

@@ -4,6 +4,7 @@
 
 #include <cstdio>
 
+#include "sim/transports.h"
 #include "sim/unlocker.h"
 #include "sim/workload.h"
 #include "swarm/spec/restart_policy.h"
@@ -17,6 +18,7 @@ constexpr Duration kQuietPeriod = Registry::kLookupInterval + 2s;  // Every peri
 constexpr Duration kQuiesceTimeout = 400s;     // Rebalancing avoids a node for 5 minutes after a failure.
 constexpr Duration kLeaderHangDuration = 70s;  // The longest time that agents need to detect it.
 constexpr double kMoveTrialShare = 0.5;
+constexpr double kWireGuardShare = 0.3;
 const SimWorld* g_world = nullptr;
 
 struct Outcome {
@@ -44,6 +46,10 @@ ClusterShape draw_shape(Random random) {
   if (random.chance(0.25)) shape.certificate_validity = random.between(Duration(30s), Duration(90s));
   if (random.chance(0.3)) shape.heartbeat_scale_nodes = 1;
   shape.joins_by_name = random.chance(0.3);
+  if (random.chance(kWireGuardShare)) {
+    shape.switches_transport = random.chance(0.6);
+    if (!shape.switches_transport || random.chance(0.5)) shape.transport = TransportKind::kWireGuard;
+  }
   return shape;
 }
 
@@ -58,10 +64,12 @@ struct Scenario {
         workload(world, raft, plan),
         moves(world),
         faults(world, plan, moves),
-        unlocker(world, locks) {
+        unlocker(world, locks),
+        transports(world) {
     world.on_event = [this](SimNode& n) {
       raft.check_node(n);
       locks.check_node(n);
+      transports.check_node(n);
     };
     world.on_resumed = [this](SimNode& n) { locks.check_start(n); };
   }
@@ -84,12 +92,14 @@ struct Scenario {
   Moves moves;
   Faults faults;
   Unlocker unlocker;
+  TransportSwitcher transports;
 };
 
 void Scenario::inject_faults(int rounds) {
   workload.begin();
   faults.begin();
   unlocker.begin();
+  transports.begin();
   for (int i = 0; i < rounds && world.violation().empty(); ++i) {
     world.run_for(2s);
     raft.compare_logs();
@@ -98,6 +108,7 @@ void Scenario::inject_faults(int rounds) {
   faults.stop_new_faults();
   world.run_until([this] { return faults.is_done(); }, plan.manager_loss ? 120s : 60s);
   workload.stop();
+  transports.stop();
   faults.heal();
   unlocker.stop_delaying();
 }
@@ -109,6 +120,7 @@ std::string Scenario::converge() {
     if (!workload.repair()) return false;
     reason = convergence.find_problem();
     if (reason.empty()) reason = locks.find_problem();
+    if (reason.empty()) reason = transports.find_problem(raft.store_checker().store());
     if (reason.empty()) reason = find_stale_address(world, raft.store_checker().store());
     return reason.empty();
   };
@@ -171,7 +183,8 @@ Outcome run(uint64_t seed, bool verbose) {
   }
   world.note("seed " + std::to_string(seed) + ": " + std::to_string(shape.managers) + " managers, " +
              std::to_string(shape.workers) + " workers; faults: " + plan.text() +
-             (short_certificates ? "; short-lived certificates" : ""));
+             (short_certificates ? "; short-lived certificates" : "") + "; " +
+             std::string(name_of(shape.transport)) + (shape.switches_transport ? ", with switches" : ""));
   Scenario scenario(world, plan);
   std::string reason = "the cluster failed to start";
   Outcome out;
@@ -179,12 +192,16 @@ Outcome run(uint64_t seed, bool verbose) {
     scenario.inject_faults(plans.between(10, 40));
     const MonoTime healed = world.timeline.now;
     reason = scenario.converge();
+    // Each new certificate brings a new WireGuard key, so short-lived ones would keep the swarm writing.
+    const Store& store = scenario.raft.store_checker().store();
+    if (reason.empty() && short_certificates && store.cluster.transport.has_tunnel())
+      reason = scenario.transports.switch_to_plain(store);
     if (reason.empty()) reason = scenario.quiesce();
     // Real certificates last at least an hour. A short-lived one would expire while its renewal waits for the
     // leader.
     if (reason.empty() && !short_certificates) {
-      if (plans.chance(kMoveTrialShare))
-        reason = scenario.moves.run_trial(scenario.raft.store_checker().store());
+      if (plans.chance(kMoveTrialShare) && !store.cluster.transport.has_tunnel())
+        reason = scenario.moves.run_trial(store);
       else if (shape.heartbeat_scale_nodes == 1)
         reason = scenario.hang_leader();
     }

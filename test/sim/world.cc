@@ -34,6 +34,7 @@ static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
   };
   deps.make_core = [](const raft::Settings& settings) { return raft::make_libraft_core(settings); };
   deps.dir = kDir;
+  deps.tunnel = &p.tunnel;
   deps.retention = world.shape.retention;
   deps.heartbeat_scale_nodes = world.shape.heartbeat_scale_nodes;
   return deps;
@@ -51,6 +52,7 @@ Process::Process(SimWorld& world, SimNode& node)
       crypto(entropy),
       transport(world.network, loop, node.index),
       host_network(world.lan, loop, node.index),
+      tunnel(world.network, loop, entropy, node.index),
       executor(*node.machine, loop),
       http(loop, crypto, world.external_ca),
       swarm(make_deps(world, node, *this)) {
@@ -183,6 +185,7 @@ void SimWorld::destroy_process(SimNode& n, SimTransport::CrashKind kind) {
   p.dying = true;
   n.files->freeze();
   p.transport.die(kind);
+  p.tunnel.die();
   p.executor.die();
   p.swarm.shutdown();
   if (const auto manager = n.manager()) manager->shutdown();
@@ -281,6 +284,7 @@ bool SimWorld::run_until(const std::function<bool()>& done, Duration limit) {
 
 Task<void> SimWorld::init_swarm(SimNode* n) {
   InitOptions options;
+  options.transport = shape.transport;
   options.spec.cert_expiry_ns = shape.certificate_validity.count();
   auto done = co_await n->process->swarm.init(std::move(options));
   if (!done) co_return violate("swarm init failed: " + done.error().message);

@@ -15,6 +15,7 @@
 #include "sim/policies/demand.h"
 #include "sim/policies/registry.h"
 #include "sim/recorded_log.h"
+#include "sim/tunnel.h"
 
 namespace panal::sim {
 
@@ -26,6 +27,7 @@ struct Process {
   SimCrypto crypto;
   SimTransport transport;
   SimHostNetwork host_network;
+  SimTunnel tunnel;
   FakeExecutor executor;
   SimExternalCaClient http;
   std::weak_ptr<RecordedLog> log;  // Expired unless the node is a manager.
@@ -64,7 +66,9 @@ struct ClusterShape {
   raft::Retention retention{};
   size_t heartbeat_scale_nodes = 200;  // See Manager::Deps.
   bool joins_by_name = false;
-  Duration certificate_validity = 3650 * 24h;  // Clock steps add up to weeks.
+  Duration certificate_validity = 3650 * 24h;       // Clock steps add up to weeks.
+  TransportKind transport = TransportKind::kPlain;  // At the start.
+  bool switches_transport = false;
 };
 
 class SimWorld {
