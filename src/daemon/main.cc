@@ -244,6 +244,12 @@ struct BuildServices {
   BuildKitServer buildkit;
 };
 
+TransportKind default_transport(const DaemonOptions& options) {
+  TransportKind kind = TransportKind::kPlain;
+  CHECK(from_name(options.swarm_transport, kind));  // The options have been validated.
+  return kind;
+}
+
 NodeDescription describe_node(const SystemInfo& info) {
   NodeDescription out;
   out.hostname = info.node_name;
@@ -369,8 +375,8 @@ Result<> run(DaemonOptions options) {
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,
        [&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
-       options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel()});
-  from_name(options.swarm_transport, swarm.default_transport);  // The name has been validated.
+       options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel(),
+       default_transport(options)});
   Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, info, http,
            registry, image_pull, image_push, build_services.builder, build_services.buildkit, &swarm,
            make_component_lookup(loop), make_http_handler(loop)});

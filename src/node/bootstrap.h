@@ -5,7 +5,7 @@
 #include "ca/server.h"
 #include "node/options.h"
 #include "node/peer_listener.h"
-#include "node/transport/transport_manager.h"
+#include "node/transport/reconciler.h"
 
 namespace panal {
 
@@ -21,7 +21,7 @@ class SwarmBootstrap {
     PeerListener& listener;
     HostNetwork& network;
     std::function<NodeDescription()> describe_node;
-    TransportManager& transport;
+    TransportReconciler& transport;
   };
   explicit SwarmBootstrap(Deps deps) : deps_(std::move(deps)) {}
 

@@ -55,10 +55,11 @@ Json tls_info(const SwarmNode& swarm) {
 // error.
 static std::string swarm_error(const SwarmNode& swarm) {
   if (const auto locked = swarm.lock_error()) return locked->message;
-  if (std::string error = swarm.transport_manager().error(); !error.empty()) return error;
-  const std::string reason = swarm.agent_error();
-  const ManagerPtr& m = swarm.manager();
-  return !reason.empty() && m && m->leader_address().empty() ? m->no_quorum_reason() : reason;
+  const std::string transport_error = swarm.transport_reconciler().error();
+  const std::string reason = transport_error.empty() ? swarm.agent_error() : transport_error;
+  const ManagerPtr& manager = swarm.manager();
+  if (reason.empty() || !manager || !manager->leader_address().empty()) return reason;
+  return manager->no_quorum_reason() + (transport_error.empty() ? "" : " (" + transport_error + ")");
 }
 
 static size_t count_managers(const Store& store) {
@@ -77,7 +78,7 @@ static void add_battery_warnings(const Store& store, std::vector<std::string>& w
 std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
   if (!swarm) return {};
   std::vector<std::string> warnings = transport_warnings(*swarm);
-  if (!swarm->address_error().empty() && !swarm->transport_manager().settings().uses_tunnel())
+  if (!swarm->address_error().empty() && !swarm->transport_reconciler().settings().uses_tunnel())
     warnings.push_back("WARNING: Other nodes cannot reach this node: " + swarm->address_error() + ".");
   if (!swarm->manager()) return warnings;
   const Manager& manager = *swarm->manager();

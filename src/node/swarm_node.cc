@@ -480,30 +480,30 @@ void SwarmNode::start_agent() {
     if (!manager()) return {"", 0};
     return {identity_.membership().manager_address(), raft_id()};
   };
-  agent_ = std::make_unique<Agent>(
-      Agent::Deps{.loop = deps_.loop,
-                  .transport = deps_.transport,
-                  .executor = deps_.executor,
-                  .node_id = membership.node_id,
-                  .address = membership.address,
-                  .managers =
-                      [this] {
-                        locator_.on_session_lost();  // The agent asks only while it has no session.
-                        lan_search_.on_session_lost();
-                        return client_.manager_addresses();
-                      },
-                  .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
-                  .manager_identity = manager_identity,
-                  .on_tables_applied =
-                      [this](const Assignments& assignments) {
-                        saved_tables_.save(assignments);
-                        transport_.on_tables_applied(assignments);
-                        lan_search_.reconcile();
-                      },
-                  .saved_assignments = std::move(saved),
-                  .data_address = membership.data_address,
-                  .describe = [this] { return describe(); },
-                  .on_session_failed = std::bind_front(&TransportManager::on_session_failed, &transport_)});
+  agent_ = std::make_unique<Agent>(Agent::Deps{
+      .loop = deps_.loop,
+      .transport = deps_.transport,
+      .executor = deps_.executor,
+      .node_id = membership.node_id,
+      .address = membership.address,
+      .managers =
+          [this] {
+            locator_.on_session_lost();  // The agent asks only while it has no session.
+            lan_search_.on_session_lost();
+            return client_.manager_addresses();
+          },
+      .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
+      .manager_identity = manager_identity,
+      .on_tables_applied =
+          [this](const Assignments& assignments) {
+            saved_tables_.save(assignments);
+            transport_.on_tables_applied(assignments);
+            lan_search_.reconcile();
+          },
+      .saved_assignments = std::move(saved),
+      .data_address = membership.data_address,
+      .describe = [this] { return describe(); },
+      .on_session_failed = std::bind_front(&TransportReconciler::on_session_failed, &transport_)});
   if (!stopping_) {
     addresses_.start();
     locator_.start();

@@ -3,7 +3,7 @@
 // loop thread.
 //
 // Its directory, swarm/ in the data root, holds the files of NodeIdentity, tables.json (SavedTables), raft/,
-// the files of TransportManager and the vault's keys.
+// the files of TransportReconciler and the vault's keys.
 #pragma once
 #include <functional>
 
@@ -38,8 +38,9 @@ class SwarmNode {
     std::function<std::shared_ptr<raft::Disk>(const std::string& dir, Vault& vault)> open_disk;
     std::function<std::unique_ptr<raft::Core>(const raft::Settings&)> make_core;
     std::string dir;
-    std::unique_ptr<Vault> vault;  // Encrypts the files in `dir`.
-    Tunnel* tunnel = nullptr;      // Null if this node cannot use WireGuard.
+    std::unique_ptr<Vault> vault;                             // Encrypts the files in `dir`.
+    Tunnel* tunnel = nullptr;                                 // Null if this node cannot use WireGuard.
+    TransportKind default_transport = TransportKind::kPlain;  // For a new swarm, if the request names none.
     raft::Retention retention{};
     size_t heartbeat_scale_nodes = 60;  // The heartbeat interval grows by one step for each this many nodes.
   };
@@ -102,10 +103,9 @@ class SwarmNode {
   ImagePeers& images() { return *deps_.images; }
   Executor& executor() { return deps_.executor; }
   Transport& transport() { return deps_.transport; }
-  const TransportManager& transport_manager() const { return transport_; }
+  const TransportReconciler& transport_reconciler() const { return transport_; }
+  TransportKind default_transport() const { return deps_.default_transport; }
   const ManagerClient& manager_client() const { return client_; }
-
-  TransportKind default_transport = TransportKind::kPlain;  // For a new swarm, if the request names none.
 
   // The API is constructed after the node and sets these before resume(). See Manager::Deps.
   DigestResolver resolve_digest;
@@ -142,7 +142,7 @@ class SwarmNode {
   PeerDirectory directory_;
   ManagerHost host_;
   ManagerClient client_;
-  TransportManager transport_;
+  TransportReconciler transport_;
   PeerListener listener_;
   CertificateRenewer renewer_;
   RootRotation root_rotation_;

@@ -9,10 +9,16 @@ namespace panal {
 
 static constexpr size_t kMaxNodeWarnings = 5;
 
+// A manager's store is ahead of what its node has applied.
+static const TransportSettings& current_settings(const SwarmNode& swarm) {
+  const ManagerPtr& manager = swarm.manager();
+  const bool has_store = manager && !manager->store().cluster.meta.id.empty();
+  return has_store ? manager->store().cluster.transport : swarm.transport_reconciler().settings();
+}
+
 void add_transport_info(const SwarmNode& swarm, JsonObject& info) {
   const ManagerPtr& manager = swarm.manager();
-  const TransportSettings& settings =
-      manager ? manager->store().cluster.transport : swarm.transport_manager().settings();
+  const TransportSettings& settings = current_settings(swarm);
   if (settings == TransportSettings{}) return;
 
   JsonObject status{{"Phase", name_of(settings.phase)}};
@@ -34,7 +40,7 @@ static std::string node_warning(const Node& node) {
   const std::string& name = node.description.hostname;
   if (name.empty()) return "";
   if (!node.transport.error.empty())
-    return fmt::format("WARNING: Node {} cannot open the WireGuard tunnel: {}", name, node.transport.error);
+    return fmt::format("WARNING: Node {} cannot use WireGuard: {}", name, node.transport.error);
   if (!node.transport.public_key.empty()) return "";
   return fmt::format(
       "WARNING: Node {} was down during the switch to WireGuard. It switches when it reaches a manager on "
@@ -45,8 +51,7 @@ static std::string node_warning(const Node& node) {
 std::vector<std::string> transport_warnings(const SwarmNode& swarm) {
   std::vector<std::string> warnings;
   const ManagerPtr& manager = swarm.manager();
-  const TransportSettings& settings =
-      manager ? manager->store().cluster.transport : swarm.transport_manager().settings();
+  const TransportSettings& settings = current_settings(swarm);
   if (!settings.uses_tunnel()) return warnings;
 
   if (manager)
@@ -54,6 +59,11 @@ std::vector<std::string> transport_warnings(const SwarmNode& swarm) {
       if (std::string warning = node_warning(node); !warning.empty() && warnings.size() < kMaxNodeWarnings)
         warnings.push_back(escape_control_characters(warning));
   // VPN
+  if (const std::string vpn = swarm.transport_reconciler().vpn_device(); !vpn.empty())
+    warnings.push_back(
+        fmt::format("NOTE: This node's address is on the VPN device {}, so its traffic is encrypted twice. "
+                    "If all nodes are on that VPN, the plain transport is enough.",
+                    escape_control_characters(vpn)));
   return warnings;
 }
 

@@ -3,7 +3,7 @@
 // search uses the VXLAN port, which is free while overlay traffic is in the tunnel.
 #pragma once
 #include "node/lan_discovery.h"
-#include "node/transport/transport_manager.h"
+#include "node/transport/reconciler.h"
 
 namespace panal {
 
@@ -15,7 +15,7 @@ class TunnelLanSearch {
     Crypto& crypto;
     HostNetwork& network;
     const NodeIdentity& identity;
-    const TransportManager& transport;
+    const TransportReconciler& transport;
     Scope& background;
   };
   explicit TunnelLanSearch(Deps deps);

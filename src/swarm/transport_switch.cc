@@ -89,7 +89,7 @@ static std::string find_failure(const Store& store, const Node& pending, Duratio
   for (const auto& [id, node] : store.nodes) {
     if (!takes_part(node) || !has_reported(store, node)) continue;
     if (store.cluster.transport.target() == TransportKind::kWireGuard && !node.transport.error.empty())
-      return display_name(node) + " cannot open the tunnel: " + node.transport.error;
+      return display_name(node) + " cannot use WireGuard: " + node.transport.error;
 
     // A peer that has not reported may have just been turned off, and then stops counting soon.
     const Node* peer = find_unreachable_peer(store, node);

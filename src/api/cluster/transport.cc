@@ -29,11 +29,11 @@ Result<std::optional<TransportKind>> read_transport(const Json& spec) {
 
 Result<TransportKind> initial_transport(const ApiDeps& deps, const Json& spec, bool force_new_cluster) {
   TRY(const auto requested, read_transport(spec));
-  if (force_new_cluster && requested && *requested != deps.swarm->transport_manager().settings().target())
+  if (force_new_cluster && requested && *requested != deps.swarm->transport_reconciler().settings().target())
     return fail(Code::kInvalid,
                 "--force-new-cluster keeps the swarm's transport: change it afterwards with panal swarm "
                 "update --transport");
-  return requested.value_or(deps.swarm->default_transport);
+  return requested.value_or(deps.swarm->default_transport());
 }
 
 static std::unexpected<Error> still_switching(const Store& store) {

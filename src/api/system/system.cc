@@ -141,6 +141,13 @@ static Json warnings_json(const SystemInfo& system, bool forwarding,
   return warnings.empty() ? Json(nullptr) : to_json(warnings);
 }
 
+static void add_swarm_fields(const SwarmNode* swarm, JsonObject& out) {
+  out["Swarm"] = swarm_info(swarm);
+  // Docker's client shows only the fields that it knows, and this is the one for free text.
+  if (swarm && swarm->transport_reconciler().settings().uses_tunnel())
+    out["SystemStatus"] = JsonArray{Json(JsonArray{"Swarm Transport", name_of(TransportKind::kWireGuard)})};
+}
+
 // Returns the warnings that can change while the daemon runs.
 static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
   std::vector<std::string> warnings = deps.networks.kernel().warnings();
@@ -288,10 +295,7 @@ static Task<Result<>> info(Api& api, Call& call) {
       pools.push_back(JsonObject{{"Base", base}, {"Size", size}});
     out["DefaultAddressPools"] = pools;
   }
-  out["Swarm"] = swarm_info(deps.swarm);
-  // Docker's client shows only the fields that it knows, and this is the one for free text.
-  if (deps.swarm && deps.swarm->transport_manager().settings().uses_tunnel())
-    out["SystemStatus"] = JsonArray{Json(JsonArray{"Swarm Transport", name_of(TransportKind::kWireGuard)})};
+  add_swarm_fields(deps.swarm, out);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }

@@ -125,8 +125,9 @@ Task<void> ImageCensus::find_copies(std::string caller, Node holder, std::string
   if (holder.meta.id == swarm_.node_id())
     response = co_await on_copies(std::move(request));
   else
-    response = co_await swarm_.transport().call(peer_address(swarm_.transport_manager().settings(), holder),
-                                                kCopiesMethod, std::move(request), kCopiesTimeout);
+    response =
+        co_await swarm_.transport().call(peer_address(swarm_.transport_reconciler().settings(), holder),
+                                         kCopiesMethod, std::move(request), kCopiesTimeout);
   if (!response) co_return;
   const auto copies = decode_json<ImageCopies>(*response);
   if (!copies) co_return;

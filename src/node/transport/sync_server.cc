@@ -20,8 +20,6 @@ static bool is_key_or_empty(const std::string& text) {
 }
 
 Result<> validate_transport_report(const NodeTransport& report) {
-  if (encode_json(report).size() > kMaxTransportReportBytes)
-    return fail(Code::kTooLarge, "the transport report exceeds the size limit");
   const bool are_distinct = report.next_public_key.empty() || report.next_public_key != report.public_key;
   if (!is_key_or_empty(report.public_key) || !is_key_or_empty(report.next_public_key) || !are_distinct)
     return fail(Code::kInvalid, "invalid WireGuard public key");

@@ -7,7 +7,7 @@
 
 namespace panal {
 
-// Rejects a report that is too large or has a malformed key.
+// Rejects a report with a malformed key, which would fail the configuration of every device.
 Result<> validate_transport_report(const NodeTransport& report);
 
 class TransportSyncServer {

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/log.h"
+#include "sys/network/data_device.h"
 #include "sys/network/host_addresses.h"
 
 namespace panal {
@@ -14,6 +15,11 @@ Result<std::vector<InterfaceAddress>> LinuxHostNetwork::addresses() { return lis
 
 std::string LinuxHostNetwork::source_address(const std::string& destination) {
   return route_source_address(destination);
+}
+
+std::string LinuxHostNetwork::vpn_device(const std::string& address) {
+  const auto device = find_data_device(address);
+  return device && device->is_vpn ? device->name : "";
 }
 
 Task<Result<std::vector<std::string>>> LinuxHostNetwork::resolve(std::string name) {

@@ -1,4 +1,4 @@
-#include "node/transport/transport_manager.h"
+#include "node/transport/reconciler.h"
 
 #include <fmt/format.h>
 
@@ -16,7 +16,6 @@ namespace panal {
 static constexpr size_t kMaxSummaryBytes = 1 << 20;
 static constexpr size_t kMaxDeviceErrorBytes = 1024;
 static constexpr Duration kDeviceRetryDelay = 2s;
-static constexpr Duration kPathCheckInterval = 500ms;
 // The leader allocates an index right after it has admitted a node.
 static constexpr Duration kIndexTimeout = 10s, kIndexPollInterval = 50ms;
 // WireGuard tries each endpoint for six seconds.
@@ -30,7 +29,7 @@ static constexpr Duration kResyncDelay = 2s;
 // longer before they leave the tunnel to ask for keys, so that an election does not make them all ask.
 static constexpr Duration kDelayPerNode = 4ms;
 
-TransportManager::TransportManager(Deps deps)
+TransportReconciler::TransportReconciler(Deps deps)
     : deps_(std::move(deps)),
       device_({.loop = deps_.loop,
                .entropy = deps_.entropy,
@@ -40,13 +39,22 @@ TransportManager::TransportManager(Deps deps)
                .dir = deps_.dir,
                .on_started_or_stopping = deps_.on_changed,
                .on_paths_changed = [this] { update_report(); }}),
-      checker_(deps_.transport, deps_.directory),
+      switch_({.loop = deps_.loop,
+               .transport = deps_.transport,
+               .directory = deps_.directory,
+               .own_addresses =
+                   [this] {
+                     std::set<std::string> addresses = host_addresses_;
+                     addresses.insert(deps_.identity.membership().address);
+                     return addresses;
+                   },
+               .on_paths_checked = [this] { update_report(); }}),
       client_({.loop = deps_.loop,
                .transport = deps_.transport,
                .manager_addresses = deps_.manager_addresses,
                .outer_manager_addresses = [this] { return outer_manager_addresses(); },
                .has_session = deps_.has_session,
-               .on_response = std::bind_front(&TransportManager::on_resync_response, this)}),
+               .on_response = std::bind_front(&TransportReconciler::on_resync_response, this)}),
       server_({.loop = deps_.loop,
                .transport = deps_.transport,
                .directory = deps_.directory,
@@ -67,7 +75,7 @@ TransportManager::TransportManager(Deps deps)
 
 // ---- Entering and leaving a swarm
 
-Task<Result<NodeTransport>> TransportManager::create(TransportSettings settings, uint32_t index) {
+Task<Result<NodeTransport>> TransportReconciler::create(TransportSettings settings, uint32_t index) {
   deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
   deps_.directory.merge({.settings = std::move(settings), .own_index = index}, "",
                         PeerDirectory::Freshness::kLeader);
@@ -77,7 +85,7 @@ Task<Result<NodeTransport>> TransportManager::create(TransportSettings settings,
   co_return NodeTransport{.public_key = device_.keyring().current().public_key};
 }
 
-Task<Result<>> TransportManager::join(std::string remote) {
+Task<Result<>> TransportReconciler::join(std::string remote) {
   deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
   const auto entered = co_await enter_tunnel(remote);
   if (entered) {
@@ -97,7 +105,7 @@ static PeerDirectory::Freshness freshness_of(const SyncResponse& response) {
   return response.is_leader ? kLeader : kFollower;
 }
 
-Task<Result<>> TransportManager::enter_tunnel(std::string remote) {
+Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
   PeerDirectory& directory = deps_.directory;
   CO_TRYV(device_.reconcile_keys(certificate_issued_));
   holds_port_ = true;  // Until the key is removed again.
@@ -135,7 +143,7 @@ Task<Result<>> TransportManager::enter_tunnel(std::string remote) {
 
 // A manager that responds over TCP at an address probably does so over UDP too, even if it advertises
 // another.
-Task<void> TransportManager::add_hint(std::string manager_id, std::string address) {
+Task<void> TransportReconciler::add_hint(std::string manager_id, std::string address) {
   const std::string host = parse_host_port(address, 0).value_or(HostPort{}).host;
   if (is_ip(host)) co_return device_.add_hint(manager_id, host);
 
@@ -145,7 +153,7 @@ Task<void> TransportManager::add_hint(std::string manager_id, std::string addres
     device_.add_hint(manager_id, *ip);
 }
 
-void TransportManager::resume(const std::optional<Assignments>& tables) {
+void TransportReconciler::resume(const std::optional<Assignments>& tables) {
   if (is_running_) return;
   deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
   if (tables) deps_.directory.update(*tables);
@@ -161,30 +169,31 @@ void TransportManager::resume(const std::optional<Assignments>& tables) {
   if (!deps_.identity.is_sealed()) start();
 }
 
-void TransportManager::start() {
+void TransportReconciler::start() {
   if (is_shut_down_) return;
   is_running_ = true;
   scope_.spawn(run());
   client_.start();
 }
 
-void TransportManager::shutdown() {
+void TransportReconciler::shutdown() {
   is_shut_down_ = true;
   is_running_ = false;
   client_.stop();
   wake();
 }
 
-Task<void> TransportManager::stop() {
+Task<void> TransportReconciler::stop() {
   is_running_ = false;
   client_.stop();
   wake();
   co_await scope_.join();
+  co_await switch_.stop();
   co_await client_.join();
   co_await device_.stop();
 }
 
-Task<void> TransportManager::leave() {
+Task<void> TransportReconciler::leave() {
   co_await stop();
   deps_.directory = PeerDirectory();
   if (holds_port_ || device_.may_exist())
@@ -198,21 +207,17 @@ Task<void> TransportManager::leave() {
   relay_feedback_ = {};
   next_key_known_since_.reset();
   session_failing_since_.reset();
-  applied_generation_ = 0;
-  checking_generation_ = 0;
-  completed_generation_ = 0;
-  unreachable_nodes_.clear();
   deps_.on_changed();
 }
 
 // ---- Events
 
-void TransportManager::on_certificate_changed(const Crypto::Subject& subject) {
+void TransportReconciler::on_certificate_changed(const Crypto::Subject& subject) {
   certificate_issued_ = subject.issued;
   if (holds_port_) wake();
 }
 
-void TransportManager::on_host_addresses(const std::vector<InterfaceAddress>& addresses) {
+void TransportReconciler::on_host_addresses(const std::vector<InterfaceAddress>& addresses) {
   host_addresses_.clear();
   std::vector<std::string> subnets;
   for (const InterfaceAddress& entry : addresses) {
@@ -222,7 +227,7 @@ void TransportManager::on_host_addresses(const std::vector<InterfaceAddress>& ad
   device_.set_local_addresses(std::move(subnets));
 }
 
-void TransportManager::on_assignments(const Assignments& assignments) {
+void TransportReconciler::on_assignments(const Assignments& assignments) {
   session_failing_since_.reset();
   client_.on_session();
   const Node* self = find_mesh_node(assignments, deps_.directory.own_id());
@@ -236,14 +241,14 @@ void TransportManager::on_assignments(const Assignments& assignments) {
   on_directory_changed();
 }
 
-void TransportManager::on_tables_applied(const Assignments& assignments) {
+void TransportReconciler::on_tables_applied(const Assignments& assignments) {
   // Saved tables have the index 0, and are applied only in part.
   if (assignments.index == 0 || !assignments.transport.is_switching()) return;
-  applied_generation_ = assignments.transport.generation;
+  switch_.on_tables_applied(assignments.transport.generation);
   wake();
 }
 
-void TransportManager::on_session_failed(const Error& error, MonoTime attempt_start) {
+void TransportReconciler::on_session_failed(const Error& error, MonoTime attempt_start) {
   const MonoTime now = deps_.loop.now();
   if (!session_failing_since_) session_failing_since_ = attempt_start;
   const bool has_waited =
@@ -252,7 +257,7 @@ void TransportManager::on_session_failed(const Error& error, MonoTime attempt_st
     client_.request_resync();
 }
 
-Task<void> TransportManager::on_resync_response(std::string address, SyncResponse response) {
+Task<void> TransportReconciler::on_resync_response(std::string address, SyncResponse response) {
   const DirectorySummary before = deps_.directory.summary();
   deps_.directory.merge(response.summary, response.manager_id, freshness_of(response));
   if (deps_.directory.summary() != before) {
@@ -263,7 +268,7 @@ Task<void> TransportManager::on_resync_response(std::string address, SyncRespons
 }
 
 // Saves the summary before anything acts on it, so that a restart cannot take the node out of the tunnel.
-void TransportManager::on_directory_changed() {
+void TransportReconciler::on_directory_changed() {
   const DirectorySummary summary = deps_.directory.summary();
   if (summary != saved_) {
     auto written = replace_file(*deps_.files, deps_.dir + "/transport.json", encode_json(summary));
@@ -281,19 +286,19 @@ void TransportManager::on_directory_changed() {
 
 // ---- Reconciling
 
-void TransportManager::wake() {
+void TransportReconciler::wake() {
   needs_reconcile_ = true;
   wake_.notify(deps_.loop);
 }
 
-void TransportManager::wake_after(Duration delay) {
+void TransportReconciler::wake_after(Duration delay) {
   const MonoTime due = deps_.loop.now() + delay;
   if (next_reconcile_ && *next_reconcile_ <= due) return;
   next_reconcile_ = due;
   wake_.notify(deps_.loop);
 }
 
-Task<void> TransportManager::run() {
+Task<void> TransportReconciler::run() {
   needs_reconcile_ = true;
   while (is_running_) {
     const MonoTime now = deps_.loop.now();
@@ -311,12 +316,14 @@ Task<void> TransportManager::run() {
     if (std::exchange(device_error_, error) != error && !reconciled)
       log::error("failed to configure the WireGuard tunnel; retrying", {{"error", error}});
     if (!reconciled) wake_after(kDeviceRetryDelay);
-    if (is_running_) reconcile_phase(settings);
+    using enum SwitchParticipant::DeviceState;
+    const auto state_without_error = paths() ? kOpen : kClosed;
+    if (is_running_) switch_.reconcile(settings, reconciled ? state_without_error : kFailed);
     update_report();
   }
 }
 
-Task<Result<>> TransportManager::reconcile_device() {
+Task<Result<>> TransportReconciler::reconcile_device() {
   if (deps_.directory.settings().has_tunnel()) {
     CO_TRYV(device_.reconcile_keys(certificate_issued_));
     // A key that cannot be renewed stays in use.
@@ -337,7 +344,7 @@ Task<Result<>> TransportManager::reconcile_device() {
 }
 
 // Starts to use the next key once the other nodes have had the time to learn it.
-Result<> TransportManager::renew_key() {
+Result<> TransportReconciler::renew_key() {
   TunnelKeyring& keyring = device_.keyring();
   const TunnelMember* self = deps_.directory.find(deps_.directory.own_id());
   if (keyring.next().public_key.empty() || !self || self->next_public_key != keyring.next().public_key ||
@@ -359,48 +366,7 @@ Result<> TransportManager::renew_key() {
   return {};
 }
 
-// `settings` are those for which the device has just been reconciled.
-void TransportManager::reconcile_phase(const TransportSettings& settings) {
-  using enum TransportPhase;
-  if (!settings.is_switching() || completed_generation_ == settings.generation) return;
-
-  const bool cannot_check = settings.phase == kCheckingTunnel && !paths();
-  if ((settings.phase == kCheckingTunnel || settings.phase == kCheckingPlain) && !cannot_check) {
-    if (std::exchange(checking_generation_, settings.generation) != settings.generation)
-      scope_.spawn(check_paths(settings));
-    return;
-  }
-
-  // The leader abandons the switch when it sees the error.
-  const bool has_failed = !device_error_.empty() && (settings.phase == kOpeningTunnel || cannot_check);
-  const bool is_done = settings.phase == kOpeningTunnel
-                           ? paths() != nullptr
-                           : !cannot_check && applied_generation_ == settings.generation;
-  if (!is_done && !has_failed) return;
-  completed_generation_ = settings.generation;
-  unreachable_nodes_.clear();
-}
-
-// Reports each round, because the leader decides whether a node that does not respond matters.
-Task<void> TransportManager::check_paths(TransportSettings settings) {
-  const auto is_current = [&] {
-    return is_running_ && deps_.directory.settings().generation == settings.generation;
-  };
-  while (is_current()) {
-    std::set<std::string> own_addresses = host_addresses_;
-    own_addresses.insert(deps_.identity.membership().address);
-    auto unreachable = co_await checker_.find_unreachable(settings.target(), std::move(own_addresses));
-    if (!is_current()) break;
-
-    completed_generation_ = settings.generation;
-    unreachable_nodes_ = std::move(unreachable);
-    update_report();
-    if (unreachable_nodes_.empty()) break;
-    co_await deps_.loop.sleep(kPathCheckInterval);
-  }
-}
-
-void TransportManager::update_report() {
+void TransportReconciler::update_report() {
   const PeerDirectory& directory = deps_.directory;
   if (!directory.settings().has_tunnel()) return client_.set_report({});
 
@@ -414,9 +380,9 @@ void TransportManager::update_report() {
   }
   client_.set_report({.public_key = device_.keyring().current().public_key,
                       .next_public_key = device_.keyring().next().public_key,
-                      .generation = completed_generation_,
+                      .generation = switch_.completed_generation(),
                       .error = to_utf8(device_error_),
-                      .unreachable_nodes = unreachable_nodes_,
+                      .unreachable_nodes = switch_.unreachable_nodes(),
                       .indirect_managers = relay_feedback_.indirect_managers()});
 }
 
@@ -424,7 +390,7 @@ void TransportManager::update_report() {
 
 // A manager behind NAT advertises an address that only its own site reaches, so this adds the hosts at which
 // its tunnel has responded, and those through which this node joined.
-std::vector<std::string> TransportManager::outer_manager_addresses() const {
+std::vector<std::string> TransportReconciler::outer_manager_addresses() const {
   const Membership& membership = deps_.identity.membership();
   std::set<std::string> addresses(membership.join_hosts.begin(), membership.join_hosts.end());
   std::map<std::string, uint16_t> ports;  // By node ID.
@@ -446,7 +412,13 @@ std::vector<std::string> TransportManager::outer_manager_addresses() const {
   return {addresses.begin(), addresses.end()};
 }
 
-std::string TransportManager::error() const {
+std::string TransportReconciler::vpn_device() const {
+  const Membership& membership = deps_.identity.membership();
+  return deps_.network.vpn_device(membership.data_address.empty() ? membership.address
+                                                                  : membership.data_address);
+}
+
+std::string TransportReconciler::error() const {
   if (!deps_.directory.settings().uses_tunnel()) return "";
   if (!device_error_.empty()) return "this swarm uses the WireGuard transport: " + device_error_;
   if (deps_.has_session()) return "";

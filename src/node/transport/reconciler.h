@@ -5,15 +5,15 @@
 #pragma once
 #include "ca/identity.h"
 #include "io/host_network.h"
-#include "node/transport/path_checker.h"
 #include "node/transport/relay_feedback.h"
+#include "node/transport/switch_participant.h"
 #include "node/transport/sync_client.h"
 #include "node/transport/sync_server.h"
 #include "node/transport/tunnel_device.h"
 
 namespace panal {
 
-class TransportManager {
+class TransportReconciler {
  public:
   struct Deps {
     Loop& loop;
@@ -34,7 +34,7 @@ class TransportManager {
     // Called when the node has learned something outside the tunnel that may restore its session.
     std::function<void()> on_resynced;
   };
-  explicit TransportManager(Deps deps);
+  explicit TransportReconciler(Deps deps);
 
   // ---- Entering and leaving a swarm. The node's identity must be saved.
 
@@ -72,6 +72,8 @@ class TransportManager {
   std::vector<std::string> outer_manager_addresses() const;
   // Returns what keeps this node out of the tunnel and what the user can do, or an empty string.
   std::string error() const;
+  // Returns the name of the user's VPN device if the node's address is on one, or an empty string.
+  std::string vpn_device() const;
 
  private:
   Task<Result<>> enter_tunnel(std::string remote);
@@ -84,14 +86,12 @@ class TransportManager {
   Task<void> run();
   Task<Result<>> reconcile_device();
   Result<> renew_key();
-  void reconcile_phase(const TransportSettings& settings);
-  Task<void> check_paths(TransportSettings settings);
   void update_report();
   void wake_after(Duration delay);
 
   Deps deps_;
   TunnelDevice device_;
-  PathChecker checker_;
+  SwitchParticipant switch_;
   TransportSyncClient client_;
   TransportSyncServer server_;
   RelayFeedback relay_feedback_;
@@ -104,12 +104,6 @@ class TransportManager {
   std::string device_error_;
   std::optional<MonoTime> next_key_known_since_;  // When the leader's assignments first had the next key.
   std::optional<MonoTime> session_failing_since_;
-
-  // The progress of a switch.
-  uint64_t applied_generation_ = 0;  // Of the tables in the kernel.
-  uint64_t checking_generation_ = 0;
-  uint64_t completed_generation_ = 0;
-  std::vector<std::string> unreachable_nodes_;
 
   bool is_running_ = false, is_shut_down_ = false;
   bool needs_reconcile_ = false;

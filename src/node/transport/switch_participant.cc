@@ -1,0 +1,51 @@
+#include "node/transport/switch_participant.h"
+
+namespace panal {
+
+static constexpr Duration kPathCheckInterval = 500ms;
+
+void SwitchParticipant::reconcile(const TransportSettings& settings, DeviceState device) {
+  if (!settings.is_switching() || progress_.completed_generation == settings.generation) return;
+
+  const bool can_check = settings.phase == TransportPhase::kCheckingPlain ||
+                         (settings.phase == TransportPhase::kCheckingTunnel && device == DeviceState::kOpen);
+  if (can_check) {
+    if (std::exchange(progress_.checking_generation, settings.generation) != settings.generation)
+      checks_.spawn(check_paths(settings));
+  } else if (is_complete(settings, device)) {
+    progress_.completed_generation = settings.generation;
+    progress_.unreachable_nodes.clear();
+  }
+}
+
+// A node whose device has failed reports the phase together with the error, and the leader abandons the
+// switch.
+bool SwitchParticipant::is_complete(const TransportSettings& settings, DeviceState device) const {
+  if (settings.phase == TransportPhase::kOpeningTunnel) return device != DeviceState::kClosed;
+  if (settings.phase == TransportPhase::kCheckingTunnel) return device == DeviceState::kFailed;
+  return progress_.applied_generation == settings.generation;
+}
+
+// Reports each round, because the leader decides whether a node that does not respond matters.
+Task<void> SwitchParticipant::check_paths(TransportSettings settings) {
+  const auto is_current = [this, generation = settings.generation] {
+    return progress_.checking_generation == generation && deps_.directory.settings().generation == generation;
+  };
+  while (is_current()) {
+    auto unreachable = co_await checker_.find_unreachable(settings.target(), deps_.own_addresses());
+    if (!is_current()) break;
+
+    progress_.completed_generation = settings.generation;
+    progress_.unreachable_nodes = std::move(unreachable);
+    deps_.on_paths_checked();
+    if (progress_.unreachable_nodes.empty()) break;
+    co_await deps_.loop.sleep(kPathCheckInterval);
+  }
+}
+
+Task<void> SwitchParticipant::stop() {
+  progress_ = {};
+  co_await checks_.join();
+}
+
+}  // namespace panal

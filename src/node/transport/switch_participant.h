@@ -1,0 +1,50 @@
+// Carries out this node's part in each phase of a switch between transports, and keeps the progress that the
+// node reports to the leader. The progress is not saved: after a restart, the node repeats the current phase.
+#pragma once
+#include "io/loop.h"
+#include "node/transport/path_checker.h"
+
+namespace panal {
+
+class SwitchParticipant {
+ public:
+  struct Deps {
+    Loop& loop;
+    Transport& transport;
+    const PeerDirectory& directory;
+    std::function<std::set<std::string>()> own_addresses;  // Outer IP addresses.
+    std::function<void()> on_paths_checked;                // Called after each round of checks.
+  };
+  enum class DeviceState { kClosed, kOpen, kFailed };
+
+  explicit SwitchParticipant(Deps deps)
+      : deps_(std::move(deps)), checker_(deps_.transport, deps_.directory) {}
+
+  // `settings` are those for which the device has just been reconciled.
+  void reconcile(const TransportSettings& settings, DeviceState device);
+  void on_tables_applied(uint64_t generation) { progress_.applied_generation = generation; }
+  // Ends the checks and forgets the progress.
+  Task<void> stop();
+
+  // See NodeTransport.
+  uint64_t completed_generation() const { return progress_.completed_generation; }
+  const std::vector<std::string>& unreachable_nodes() const { return progress_.unreachable_nodes; }
+
+ private:
+  struct Progress {
+    uint64_t applied_generation = 0;  // Of the tables in the kernel.
+    uint64_t checking_generation = 0;
+    uint64_t completed_generation = 0;
+    std::vector<std::string> unreachable_nodes;
+  };
+
+  bool is_complete(const TransportSettings& settings, DeviceState device) const;
+  Task<void> check_paths(TransportSettings settings);
+
+  Deps deps_;
+  PathChecker checker_;
+  Progress progress_;
+  Scope checks_;
+};
+
+}  // namespace panal
