@@ -33,9 +33,9 @@ std::vector<std::string> ManagerClient::manager_addresses() const {
     add(manager->leader_address());
     add(identity_.membership().manager_address());
   }
+  std::ranges::for_each(preferred_, add);
   for (const auto& [id, address] : identity_.membership().managers) add(address);
   if (manager) std::ranges::for_each(manager->other_addresses(), add);
-  std::ranges::for_each(fallbacks_, add);
   return addresses;
 }
 

@@ -25,8 +25,8 @@ class ManagerClient final : public ClusterAccess {
   // While this is set, call_leader() gives up after its current round of calls.
   void set_aborting(bool aborting) { aborting_ = aborting; }
 
-  // Sets addresses that are tried after all known managers.
-  void set_fallback_addresses(std::vector<std::string> addresses) { fallbacks_ = std::move(addresses); }
+  // Sets addresses that are tried before those in the membership.
+  void set_preferred_addresses(std::vector<std::string> addresses) { preferred_ = std::move(addresses); }
 
   Task<Result<>> join_raft_group();
   Task<Result<>> leave_raft_group();
@@ -49,7 +49,7 @@ class ManagerClient final : public ClusterAccess {
   const ManagerHost& host_;
   const PeerDirectory& directory_;
   const std::function<std::vector<std::string>()> outer_addresses_;
-  std::vector<std::string> fallbacks_;
+  std::vector<std::string> preferred_;
   bool aborting_ = false;
 };
 

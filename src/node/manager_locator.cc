@@ -101,15 +101,13 @@ Task<void> ManagerLocator::search() {
     for (const ManagerLocation& location : raft_peers_in_contact(deps_.host.manager())) learn(location);
     reconcile_socket();
     lan_.query();
-    if (!std::exchange(asking_join_hosts_, true)) deps_.background.spawn(ask_join_hosts());
+    if (!std::exchange(asking_managers_, true)) deps_.background.spawn(ask_managers());
   }
-  deps_.client.set_fallback_addresses({});
+  deps_.client.set_preferred_addresses({});
   searching_ = false;
 }
 
-// A manager that this node does not know, or one of an older release, is reached by the agent through the
-// fallback addresses.
-Task<void> ManagerLocator::ask_join_hosts() {
+Task<std::vector<std::string>> ManagerLocator::resolve_join_hosts() {
   std::vector<std::string> addresses;
   for (const std::string& text : std::vector(deps_.identity.membership().join_hosts)) {
     const auto host = parse_host_port(text, kManagementPort);
@@ -118,16 +116,39 @@ Task<void> ManagerLocator::ask_join_hosts() {
     resolved.resize(std::min(resolved.size(), kMaxAddressesPerJoinHost));
     for (const std::string& ip : resolved) addresses.push_back(HostPort{ip, host->port}.text());
   }
-  if (should_search()) deps_.client.set_fallback_addresses(addresses);
+  co_return addresses;
+}
 
-  for (const std::string& address : addresses) {
-    if (!should_search()) break;
-    const auto response = co_await deps_.transport.call(address, kLocationMethod, "", kLocationTimeout);
-    if (!response || !should_search()) continue;
-    if (const auto locations = decode_manager_locations(*response); locations && locations->size() == 1)
-      learn(locations->front());
-  }
-  asking_join_hosts_ = false;
+// The agent tries one address at a time and waits seconds for each that is gone, so this asks all at once.
+Task<void> ManagerLocator::ask_managers() {
+  responsive_.clear();
+  Scope calls;
+  std::set<std::string> asked;
+  for (const auto& [id, address] : std::vector(deps_.identity.membership().managers))
+    if (id != deps_.identity.membership().node_id && asked.insert(address).second)
+      calls.spawn(ask_manager(address));
+  const std::vector<std::string> join_addresses = co_await resolve_join_hosts();
+  for (const std::string& address : join_addresses)
+    if (asked.insert(address).second) calls.spawn(ask_manager(address));
+  co_await calls.join();
+
+  // A node whose certificate has expired gets no response, but it can renew the certificate there.
+  if (responsive_.empty() && should_search()) deps_.client.set_preferred_addresses(join_addresses);
+  asking_managers_ = false;
+}
+
+Task<void> ManagerLocator::ask_manager(std::string address) {
+  const auto response = co_await deps_.transport.call(address, kLocationMethod, "", kLocationTimeout);
+  // Release 0.6.2 and earlier ones do not have the method.
+  const bool has_responded = response || response.error().code == Code::kUnsupported;
+  if (!has_responded || !should_search()) co_return;
+  if (const auto locations = decode_manager_locations(response.value_or(""));
+      locations && locations->size() == 1)
+    learn(locations->front());
+
+  responsive_.push_back(std::move(address));
+  deps_.client.set_preferred_addresses(responsive_);
+  deps_.on_manager_moved();
 }
 
 void ManagerLocator::on_lan_response(const LanDiscovery::Response& response) {

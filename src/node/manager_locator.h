@@ -1,6 +1,7 @@
 // Finds the managers again after their addresses have changed. While the node has no session, it asks the
-// hosts through which the node joined, and the LAN. It also accepts the announcements of ManagerAnnouncer at
-// any time. It records what it learns in the membership's list of managers and in the Raft address book.
+// known managers, the hosts through which the node joined, and the LAN. It also accepts the announcements of
+// ManagerAnnouncer at any time. It records what it learns in the membership's list of managers and in the
+// Raft address book.
 //
 // It only moves managers that the node already knows, so that a restored copy of the swarm on the same LAN
 // cannot take over its nodes.
@@ -23,9 +24,9 @@ class ManagerLocator {
     ManagerHost& host;
     ManagerClient& client;
     Scope& background;
-    std::function<bool()> is_connected;  // Whether the agent has a session.
-    std::function<void()> on_searching;  // Called before each round of a search.
-    std::function<void()> on_manager_moved;
+    std::function<bool()> is_connected;      // Whether the agent has a session.
+    std::function<void()> on_searching;      // Called before each round of a search.
+    std::function<void()> on_manager_moved;  // Also called when a manager responds to the search.
   };
   explicit ManagerLocator(Deps deps);
 
@@ -43,13 +44,15 @@ class ManagerLocator {
 
   // Returns nullopt unless a manager is running on this node.
   std::optional<ManagerLocation> own_location() const;
-  // Records the location unless the manager is in direct contact. Use it for reports of third parties.
+  // Records a third party's report. The address of a manager that is in contact takes precedence.
   void learn_unless_in_contact(const ManagerLocation& location);
 
  private:
   bool should_search() const;
   Task<void> search();
-  Task<void> ask_join_hosts();
+  Task<std::vector<std::string>> resolve_join_hosts();
+  Task<void> ask_managers();
+  Task<void> ask_manager(std::string address);
   void on_lan_response(const LanDiscovery::Response& response);
   Task<Result<std::string>> on_announce(Peer peer, std::string request);
   Task<Result<std::string>> on_location_request();
@@ -58,9 +61,10 @@ class ManagerLocator {
   Deps deps_;
   LanDiscovery lan_;
   std::map<std::string, std::pair<ManagerLocation, MonoTime>> announced_;  // By node ID, with the time.
+  std::vector<std::string> responsive_;  // The addresses that have responded in this round of the search.
   size_t node_count_ = 0;
   bool running_ = false, enabled_ = true;
-  bool searching_ = false, asking_join_hosts_ = false;
+  bool searching_ = false, asking_managers_ = false;
   bool has_logged_socket_error_ = false;
   Event wake_;
 };
