@@ -81,8 +81,14 @@ void TaskExecutor::interrupt() {
 }
 
 SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
+  // Right after a join, the tables do not have this node's address and state yet.
+  Node self;
+  self.meta.id = tables_.node_id;
+  self.description.hostname = deps_.description.hostname;
+  self.address = outer_data_address_;
   std::vector<const Node*> nodes;
-  for (const Node& node : tables_.assignments.mesh_nodes) nodes.push_back(&node);
+  for (const Node& node : tables_.assignments.mesh_nodes)
+    nodes.push_back(node.meta.id == self.meta.id ? &self : &node);
   PathReports reports;
   if (const PathReport* report = path_report()) reports[tables_.node_id] = *report;
   return summarize_paths(nodes, tables_.assignments.transport, reports, query);

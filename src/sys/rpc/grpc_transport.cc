@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "io/dial_error.h"
+#include "model/swarm_ports.h"
 #include "network/tunnel_address.h"
 #include "sys/loop/socket_address.h"
 #include "sys/netlink/namespaces.h"
@@ -71,6 +72,21 @@ H2Limits limits_of(const Peer& peer) {
   return peer.role == "manager" ? kManagerLimits : kWorkerLimits;
 }
 
+// Joins, sessions and Raft must work before any path MTU is known, even if the path drops large packets
+// without an ICMP error. Their segments therefore fit into 1280 bytes, in both directions. Image transfers on
+// the peer port keep the full size.
+Task<Result<Fd>> dial_ip(AsioLoop& loop, std::string ip, uint16_t port) {
+  constexpr int kSafeSegmentBytes = 1220;
+  Fd socket;
+  if (port != kPeerPort && is_ip(ip)) {
+    socket =
+        Fd(::socket(ip.contains(':') ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (socket)
+      ::setsockopt(socket.get(), IPPROTO_TCP, TCP_MAXSEG, &kSafeSegmentBytes, sizeof kSafeSegmentBytes);
+  }
+  co_return co_await connect_tcp(loop, std::move(ip), port, 5s, std::move(socket));
+}
+
 // Connects to an address such as "192.0.2.1:2377", "[2001:db8::1]:2377" or "node1:2377".
 Task<Result<Fd>> dial(AsioLoop& loop, std::string address, std::string tunnel_namespace) {
   const auto at = parse_host_port(address, 0);
@@ -83,11 +99,11 @@ Task<Result<Fd>> dial(AsioLoop& loop, std::string address, std::string tunnel_na
     CO_TRY(Fd socket, socket_in_namespace(tunnel_namespace, AF_INET, SOCK_STREAM, 0));
     co_return co_await connect_tcp(loop, host, at->port, 5s, std::move(socket));
   }
-  Result<Fd> fd = co_await connect_tcp(loop, host, at->port, 5s);
+  Result<Fd> fd = co_await dial_ip(loop, host, at->port);
   if (fd || fd.error().code != Code::kInvalid) co_return fd;  // The host was an IP address.
   CO_TRY(const auto found, co_await blocking(loop, [host] { return resolve_host(host); }, Lane::kRemote));
   for (const auto& ip : found) {
-    fd = co_await connect_tcp(loop, ip, at->port, 5s);
+    fd = co_await dial_ip(loop, ip, at->port);
     if (fd) break;
   }
   co_return fd;
