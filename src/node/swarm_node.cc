@@ -460,6 +460,14 @@ Result<> SwarmNode::erase_membership() {
 
 // ---- The agent
 
+// A follower that hears from the leader need not wait for the other managers, which may have moved.
+static std::vector<std::string> session_addresses(const ManagerPtr& manager, const ManagerClient& client) {
+  const raft::Id leader = manager ? manager->replica().leader_id() : 0;
+  if (leader != 0 && !manager->replica().is_leader() && manager->is_responsive(leader))
+    return {manager->leader_address()};
+  return client.manager_addresses();
+}
+
 void SwarmNode::start_agent() {
   const Membership& membership = identity_.membership();
   deps_.executor.set_node(membership.node_id,
@@ -490,7 +498,7 @@ void SwarmNode::start_agent() {
           [this] {
             locator_.on_session_lost();  // The agent asks only while it has no session.
             lan_search_.on_session_lost();
-            return client_.manager_addresses();
+            return session_addresses(manager(), client_);
           },
       .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
       .manager_identity = manager_identity,
