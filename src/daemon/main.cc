@@ -273,6 +273,12 @@ ServeHttp make_http_handler(Loop& loop) {
   };
 }
 
+// The firewall follows the ports of the transport, and the transport follows the tunnel.
+void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
+  transport.on_listening = std::bind_front(&LinuxNetwork::set_swarm_ports, &kernel);
+  kernel.tunnel_sandbox().on_change = std::bind_front(&GrpcTransport::set_tunnel_namespace, &transport);
+}
+
 // Exits without running destructors. Coroutines may still be waiting for containers, which outlive the
 // daemon.
 [[noreturn]] void run_and_exit(Daemon& daemon, LinuxNetwork& kernel) {
@@ -345,8 +351,7 @@ Result<> run(DaemonOptions options) {
   TRYV(containers.load());
 
   GrpcTransport transport(loop);
-  transport.on_listening = std::bind_front(&LinuxNetwork::set_swarm_ports, &kernel);
-  kernel.tunnel_sandbox().on_change = std::bind_front(&GrpcTransport::set_tunnel_namespace, &transport);
+  connect_transport(transport, kernel);
   const auto crypto = make_openssl_crypto();
   ImagePeers peers(loop, transport, images, layers);
   const std::string secrets_dir = options.exec_root + "/secrets";

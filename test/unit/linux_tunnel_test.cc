@@ -121,106 +121,108 @@ class TunnelTrio {
 
 }  // namespace
 
-TEST_SUITE("tunnel device" * doctest::skip()) {
-  TEST_CASE_FIXTURE(TunnelTrio, "a relay forwards between its peers until they have a direct path") {
-    const bool has_module = exists("/sys/module/wireguard");
-    CHECK((run(a.tunnel.implementation()).value() == TunnelImplementation::kKernel) == has_module);
-    CHECK(reaches(a, b.address));
-    CHECK(send_datagram(5000, kPatience) == a.address);
-    CHECK_FALSE(is_answered(a, {link_address(b.index)}, kDropWait));
-    must(relay.tunnel.set_forwarding(TunnelForwarding::kOff));
-    CHECK_FALSE(is_answered(a, {b.address}, kDropWait));
+TEST_SUITE_BEGIN("tunnel device" * doctest::skip());
 
-    connect_directly();
-    CHECK(reaches(a, link_address(b.index)));
-    const TunnelPeerStatus direct = status(a, b);
-    CHECK(direct.endpoint == b.peer({}).endpoint);
-    CHECK(direct.handshake_age.value_or(24h) < 10min);
-    CHECK(direct.sent_bytes > 0);
-    CHECK(direct.received_bytes > 0);
+TEST_CASE_FIXTURE(TunnelTrio, "a relay forwards between its peers until they have a direct path") {
+  const bool has_module = exists("/sys/module/wireguard");
+  CHECK((run(a.tunnel.implementation()).value() == TunnelImplementation::kKernel) == has_module);
+  CHECK(reaches(a, b.address));
+  CHECK(send_datagram(5000, kPatience) == a.address);
+  CHECK_FALSE(is_answered(a, {link_address(b.index)}, kDropWait));
+  must(relay.tunnel.set_forwarding(TunnelForwarding::kOff));
+  CHECK_FALSE(is_answered(a, {b.address}, kDropWait));
 
-    must(a.tunnel.update_peers({b.peer({})}, {}));
-    CHECK(status(a, b).allowed == b.peer({}).allowed);
-    CHECK(run(a.tunnel.peers()).value().size() == 2);
-    CHECK_FALSE(is_answered(a, {b.address}, kDropWait));
-  }
+  connect_directly();
+  CHECK(reaches(a, link_address(b.index)));
+  const TunnelPeerStatus direct = status(a, b);
+  CHECK(direct.endpoint == b.peer({}).endpoint);
+  CHECK(direct.handshake_age.value_or(24h) < 10min);
+  CHECK(direct.sent_bytes > 0);
+  CHECK(direct.received_bytes > 0);
 
-  TEST_CASE_FIXTURE(TunnelTrio, "peers with many prefixes and IPv6 endpoints are read back") {
-    TunnelPeer peer = b.peer({});
-    peer.endpoint = "[::1]:9";
-    peer.keepalive = 25s;
-    for (uint32_t index = 1000; index < 3000; ++index) peer.allowed.push_back(tunnel_address(index) + "/32");
-    must(a.tunnel.update_peers({peer}, {}));
-    const TunnelPeerStatus read = status(a, b);
-    CHECK(std::ranges::is_permutation(read.allowed, peer.allowed));
-    CHECK(read.endpoint == peer.endpoint);
-    CHECK(read.keepalive == 25s);
-    CHECK_FALSE(read.handshake_age.has_value());
-
-    peer.endpoint += "\nremove=true";
-    CHECK_FALSE(run(a.tunnel.update_peers({peer}, {})).has_value());
-    must(a.tunnel.update_peers({}, {peer.public_key}));
-    CHECK(run(a.tunnel.peers()).value().size() == 1);
-  }
-
-  TEST_CASE_FIXTURE(TunnelTrio, "echo requests are padded and ignore the MTU of the route") {
-    must(a.tunnel.set_path_mtu(relay.address, 1000));
-    const uint64_t sent_before = status(a, relay).sent_bytes;
-    CHECK(is_answered(a, {relay.address, kTunnelMtu}, kPatience));
-    CHECK(status(a, relay).sent_bytes - sent_before >= kTunnelMtu);
-    must(a.tunnel.set_path_mtu(relay.address, kTunnelMtu));
-    CHECK_FALSE(run(a.tunnel.repair()).value());
-  }
-
-  TEST_CASE_FIXTURE(TunnelTrio, "the next daemon adopts the device with its sessions") {
-    const TunnelPeerStatus before = status(a, relay);
-    a.tunnel.stop();
-    TunnelNode next(loop, scope, a.index);
-    next.keys = a.keys;
-    must(next.tunnel.open(next.options()));
-    CHECK(status(next, relay).received_bytes >= before.received_bytes);
-    CHECK(status(next, relay).handshake_age.has_value());
-    CHECK(reaches(next, b.address));
-    must(next.tunnel.close());
-  }
-
-  TEST_CASE_FIXTURE(TunnelTrio, "a removed device is restored with its peers") {
-    must(blocking(loop, [this] { return remove_tunnel_interface("none", relay.sandbox.path()); }));
-    must(relay.tunnel.repair());
-    CHECK(reaches(a, b.address));
-  }
-
-  TEST_CASE_FIXTURE(TunnelTrio, "a port that is in use is reported, and leaves no device") {
-    must(b.tunnel.close());
-    CHECK_FALSE(exists(b.sandbox.path()));
-    const auto opened = run(b.tunnel.open({b.keys.private_key, b.address, a.port}));
-    CHECK((!opened && opened.error().message.contains("address already in use")));
-    CHECK_FALSE(run(b.sandbox.find_device()).value().has_value());
-    must(b.tunnel.open(b.options()));
-  }
-
-  TEST_CASE_FIXTURE(TunnelTrio, "an encrypted network passes only its own nodes and relays") {
-    constexpr uint16_t kPort = kFirstEncryptedPort;
-    const auto set_members = [&](TunnelNode& node, const std::vector<std::string>& members) {
-      OverlayEncryption encryption{.port = kPort};
-      for (const std::string& address : members) encryption.peers.push_back({address});
-      must(node.tunnel.restrict_network(encryption));
-    };
-    set_members(a, {b.address});
-    CHECK(send_datagram(kPort, kDropWait).empty());
-    set_members(a, {b.address, relay.address});
-    set_members(b, {a.address});
-    CHECK(send_datagram(kPort, kDropWait).empty());
-    set_members(b, {a.address, relay.address});
-    CHECK(send_datagram(kPort, kPatience) == a.address);
-
-    set_members(a, {b.address});
-    set_members(b, {a.address});
-    connect_directly();
-    CHECK(send_datagram(kPort, kPatience) == a.address);
-    must(b.tunnel.forget_network(kPort));
-    CHECK(send_datagram(kPort, kDropWait).empty());
-  }
+  must(a.tunnel.update_peers({b.peer({})}, {}));
+  CHECK(status(a, b).allowed == b.peer({}).allowed);
+  CHECK(run(a.tunnel.peers()).value().size() == 2);
+  CHECK_FALSE(is_answered(a, {b.address}, kDropWait));
 }
+
+TEST_CASE_FIXTURE(TunnelTrio, "peers with many prefixes and IPv6 endpoints are read back") {
+  TunnelPeer peer = b.peer({});
+  peer.endpoint = "[::1]:9";
+  peer.keepalive = 25s;
+  for (uint32_t index = 1000; index < 3000; ++index) peer.allowed.push_back(tunnel_address(index) + "/32");
+  must(a.tunnel.update_peers({peer}, {}));
+  const TunnelPeerStatus read = status(a, b);
+  CHECK(std::ranges::is_permutation(read.allowed, peer.allowed));
+  CHECK(read.endpoint == peer.endpoint);
+  CHECK(read.keepalive == 25s);
+  CHECK_FALSE(read.handshake_age.has_value());
+
+  peer.endpoint += "\nremove=true";
+  CHECK_FALSE(run(a.tunnel.update_peers({peer}, {})).has_value());
+  must(a.tunnel.update_peers({}, {peer.public_key}));
+  CHECK(run(a.tunnel.peers()).value().size() == 1);
+}
+
+TEST_CASE_FIXTURE(TunnelTrio, "echo requests are padded and ignore the MTU of the route") {
+  must(a.tunnel.set_path_mtu(relay.address, 1000));
+  const uint64_t sent_before = status(a, relay).sent_bytes;
+  CHECK(is_answered(a, {relay.address, kTunnelMtu}, kPatience));
+  CHECK(status(a, relay).sent_bytes - sent_before >= kTunnelMtu);
+  must(a.tunnel.set_path_mtu(relay.address, kTunnelMtu));
+  CHECK_FALSE(run(a.tunnel.repair()).value());
+}
+
+TEST_CASE_FIXTURE(TunnelTrio, "the next daemon adopts the device with its sessions") {
+  const TunnelPeerStatus before = status(a, relay);
+  a.tunnel.stop();
+  TunnelNode next(loop, scope, a.index);
+  next.keys = a.keys;
+  must(next.tunnel.open(next.options()));
+  CHECK(status(next, relay).received_bytes >= before.received_bytes);
+  CHECK(status(next, relay).handshake_age.has_value());
+  CHECK(reaches(next, b.address));
+  must(next.tunnel.close());
+}
+
+TEST_CASE_FIXTURE(TunnelTrio, "a removed device is restored with its peers") {
+  must(blocking(loop, [this] { return remove_tunnel_interface("none", relay.sandbox.path()); }));
+  must(relay.tunnel.repair());
+  CHECK(reaches(a, b.address));
+}
+
+TEST_CASE_FIXTURE(TunnelTrio, "a port that is in use is reported, and leaves no device") {
+  must(b.tunnel.close());
+  CHECK_FALSE(exists(b.sandbox.path()));
+  const auto opened = run(b.tunnel.open({b.keys.private_key, b.address, a.port}));
+  CHECK((!opened && opened.error().message.contains("address already in use")));
+  CHECK_FALSE(run(b.sandbox.find_device()).value().has_value());
+  must(b.tunnel.open(b.options()));
+}
+
+TEST_CASE_FIXTURE(TunnelTrio, "an encrypted network passes only its own nodes and relays") {
+  constexpr uint16_t kPort = kFirstEncryptedPort;
+  const auto set_members = [&](TunnelNode& node, const std::vector<std::string>& members) {
+    OverlayEncryption encryption{.port = kPort};
+    for (const std::string& address : members) encryption.peers.push_back({address});
+    must(node.tunnel.restrict_network(encryption));
+  };
+  set_members(a, {b.address});
+  CHECK(send_datagram(kPort, kDropWait).empty());
+  set_members(a, {b.address, relay.address});
+  set_members(b, {a.address});
+  CHECK(send_datagram(kPort, kDropWait).empty());
+  set_members(b, {a.address, relay.address});
+  CHECK(send_datagram(kPort, kPatience) == a.address);
+
+  set_members(a, {b.address});
+  set_members(b, {a.address});
+  connect_directly();
+  CHECK(send_datagram(kPort, kPatience) == a.address);
+  must(b.tunnel.forget_network(kPort));
+  CHECK(send_datagram(kPort, kDropWait).empty());
+}
+
+TEST_SUITE_END();
 
 }  // namespace panal
