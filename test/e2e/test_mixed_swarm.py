@@ -7,12 +7,13 @@ import shutil
 import subprocess
 
 import cluster
-from case import SwarmCase
+from case import OwnClusterCase, SwarmCase
 from lab import until
 from registry import Registry
+from test_disk import fill, use_small_disk
 from test_multi_platform import BOTH, panal, stored_architectures
 
-# Prints the architecture that it was compiled for, and sleeps. It needs no C library, so clang can compile it for any target.
+# Prints the architecture that it was compiled for, and sleeps or exits. It needs no C library, so clang can compile it for any target.
 PROGRAM = r"""
 static void system_call(long number, long first, long second, long third) {
 #ifdef __aarch64__
@@ -23,15 +24,18 @@ static void system_call(long number, long first, long second, long third) {
 #endif
 }
 #ifdef __aarch64__
-enum { kWrite = 64, kSleep = 101 };
+enum { kWrite = 64, kExit = 93, kSleep = 101 };
 static const char kText[] = "running on arm64\n";
 #else
-enum { kWrite = 1, kSleep = 35 };
+enum { kWrite = 1, kExit = 60, kSleep = 35 };
 static const char kText[] = "running on amd64\n";
 #endif
 static const long kHour[2] = {3600, 0};
 void _start(void) {
   system_call(kWrite, 1, (long)kText, sizeof kText - 1);
+#ifdef EXITS
+  system_call(kExit, 0, 0, 0);
+#endif
   for (;;) system_call(kSleep, (long)kHour, 0, 0);
 }
 """
@@ -50,11 +54,15 @@ STOPSIGNAL KILL
 ADVICE = "docker build --platform linux/amd64,linux/arm64 -t app:latest ."
 
 
+def compile_program(architecture, path, *flags):
+    target = {"amd64": "x86_64", "arm64": "aarch64"}[architecture] + "-linux-gnu"
+    subprocess.run(["clang-19", "--target=" + target, "-O1", "-static", "-nostdlib", "-fuse-ld=lld", *flags, "-x", "c", "-", "-o", path], input=PROGRAM, text=True, check=True)
+
+
 def make_context(directory):
     os.makedirs(directory)
-    for architecture, target in (("amd64", "x86_64"), ("arm64", "aarch64")):
-        subprocess.run(["clang-19", f"--target={target}-linux-gnu", "-O1", "-static", "-nostdlib", "-fuse-ld=lld", "-x", "c", "-", "-o", f"{directory}/program-{architecture}"],
-                       input=PROGRAM, text=True, check=True)
+    for architecture in ("amd64", "arm64"):
+        compile_program(architecture, f"{directory}/program-{architecture}")
     shutil.copy(f"{directory}/program-arm64", f"{directory}/program-arm")  # Only scheduling tests use it.
     shutil.copy(shutil.which("qemu-aarch64-static"), directory)
     with open(directory + "/Dockerfile", "w") as file:
@@ -207,3 +215,30 @@ class MixedSwarmLongTest(MixedCase):
         self.panal("push", name).check()
         self.create("web", *self.TWO_NODES, image=name)
         self.wait_running("web", self.cluster.host(1).inspect(name, "image")["RepoDigests"][0].split("@")[1])
+
+
+class VariantCollectionTest(OwnClusterCase):
+    long = True
+    managers, workers, formed = 1, 1, False
+    images = ()
+    engine_flags = ("--disk-watermark", "70")
+
+    def test_a_full_worker_removes_only_the_variants_that_no_service_needs(self):
+        manager, worker = self.cluster.hosts
+        use_small_disk(worker, 40)
+        self.cluster.form_swarm()
+        for name in ("needed", "unused"):
+            with open(manager.scratch + "/Dockerfile", "w") as file:
+                file.write(f'FROM scratch\nCOPY Dockerfile /\nCMD ["/{name}"]\n')
+            panal(manager, "build", "--platform", BOTH, "-t", name, manager.scratch).check()
+            self.create(name, "--constraint", "node.role==worker", "--restart-condition", "none", image=name)
+            until(lambda: any(row["CurrentState"] == "Failed" for row in self.cluster.tasks(name, running=False)), f"the task of {name} has run")
+        self.docker("service", "rm", "unused").check()
+        self.docker("service", "scale", "-d", "needed=0").check()
+        worker.api("POST", "/containers/prune").expect()
+
+        def tags():
+            return sorted(image["RepoTags"] for image in worker.api("GET", "/images/json?all=1").json)
+        self.assertEqual(tags(), [["needed:latest"], ["unused:latest"]])
+        fill(worker, leave_bytes=8 << 20)
+        until(lambda: tags() == [["needed:latest"]], "the worker removes the unused variant")
