@@ -81,7 +81,10 @@ static bool has_user_platforms(const TaskSpec& task) {
 
 void change_image(TaskSpec& task, std::string image, std::vector<std::string> platforms) {
   Placement& placement = task.placement;
-  if (!placement.platforms.empty() && !platforms.empty() && !has_user_platforms(task)) {
+  // An entry without an architecture excludes no node. The docker CLI writes one for 32-bit ARM.
+  const bool excludes_nodes = !placement.platforms.empty() &&
+                              std::ranges::count(placement.platforms, "", &Platform::architecture) == 0;
+  if (excludes_nodes && !platforms.empty() && !has_user_platforms(task)) {
     placement.platforms.clear();
     for (const std::string& name : platforms)
       if (const auto platform = parse_platform(name))

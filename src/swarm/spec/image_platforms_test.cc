@@ -63,6 +63,10 @@ TEST_CASE("platforms: a new digest replaces the client's list but not a user's r
     task.placement.image_platforms = both;
     expected = 1;
   }
+  SUBCASE("the list names no architecture") {
+    task.placement.platforms = {{"", "linux"}};
+    expected = 1;
+  }
   SUBCASE("no client pinned the image") {
     task.container.image = "app:1";
     expected = 1;
