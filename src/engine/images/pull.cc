@@ -9,6 +9,7 @@
 #include "engine/images/for_each_layer.h"
 #include "engine/images/multi_platform_store.h"
 #include "engine/images/pull_attestations.h"
+#include "engine/images/pull_error.h"
 #include "engine/images/registry/request.h"
 #include "image/config.h"
 #include "image/reference.h"
@@ -62,20 +63,6 @@ static bool is_image_config_type(const std::string& type) {
   return type == "application/vnd.docker.container.image.v1+json" ||
          type == "application/vnd.oci.image.config.v1+json" || type == "application/octet-stream" ||
          type == "application/json" || type == "text/html" || type.empty();
-}
-
-static Error to_pull_error(const ImageRef& ref, Error error, const RegistryAuth& auth) {
-  if (error.is(kManifestUnknown))
-    error = wrap("manifest for " + ref.familiar() + " not found", std::move(error));
-  else if (error.is(kRepositoryUnknown))
-    error = wrap("repository " + ref.familiar_name() + " not found", std::move(error));
-  else if (error.is(kRegistryDenied) || (error.is(kRegistryUnauthorized) && auth.empty()))
-    error = {Code::kNotFound,
-             "pull access denied for " + ref.familiar_name() +
-                 ", repository does not exist or may require 'docker login': " + error.message};
-  // A 401 would make the CLI prompt for a password and retry, so dockerd responds with 500.
-  if (error.code == Code::kUnauthorized || error.code == Code::kForbidden) error.code = Code::kInternal;
-  return error;
 }
 
 // Returns the text of a manifest or index that a local image came with, or "".

@@ -316,8 +316,7 @@ Task<Result<std::string>> ImagePusher::push_image(std::string id, ImageRef ref, 
 
 Task<Result<std::string>> ImagePusher::push_index(std::vector<PlatformImage> images, ImageRef ref,
                                                   RegistryAuth auth, std::shared_ptr<CancelToken> cancel,
-                                                  ProgressCallback report,
-                                                  std::map<std::string, std::string> annotations) {
+                                                  ProgressCallback report) {
   const Target target{std::move(ref), auth, cancel, report};
   const ImageRef by_digest = target.untagged().ref;
   std::vector<IndexEntry> entries;
@@ -325,8 +324,7 @@ Task<Result<std::string>> ImagePusher::push_index(std::vector<PlatformImage> ima
     CO_TRY(const std::string manifest, co_await push_image(image.id, by_digest, auth, cancel, report));
     entries.push_back(make_index_entry(manifest, layers_.sha256(manifest), image.platform));
   }
-  CO_TRY(std::string index, manifest_with_annotations(make_index(entries), annotations));
-  co_return co_await push_document(std::move(index), target);
+  co_return co_await push_document(make_index(entries), target);
 }
 
 // Pushes the image that has the target's tag, and returns the document that the tag then refers to.

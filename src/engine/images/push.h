@@ -37,7 +37,7 @@ class ImagePusher {
   Task<Result<>> push(ImageRef ref, std::optional<ImagePlatform> platform, RegistryAuth auth,
                       std::shared_ptr<CancelToken> cancel, ProgressCallback report);
   // Pushes an image by ID to `ref`, which need not exist locally. Without a tag, it is pushed by digest.
-  // Returns the manifest as the registry stores it.
+  // Returns the manifest or the index as the registry stores it.
   Task<Result<std::string>> push_image(std::string id, ImageRef ref, RegistryAuth auth,
                                        std::shared_ptr<CancelToken> cancel, ProgressCallback report);
   struct PlatformImage {
@@ -46,8 +46,7 @@ class ImagePusher {
   };
   // Pushes several images by digest, and their index as `ref`. Returns the index.
   Task<Result<std::string>> push_index(std::vector<PlatformImage> images, ImageRef ref, RegistryAuth auth,
-                                       std::shared_ptr<CancelToken> cancel, ProgressCallback report,
-                                       std::map<std::string, std::string> annotations = {});
+                                       std::shared_ptr<CancelToken> cancel, ProgressCallback report);
 
  private:
   struct Job;
