@@ -25,7 +25,7 @@ pageTest('a node of a real lab moves to another site while its service responds'
   await page.locator('.xterm-rows', { hasText: 'node1 $' }).waitFor(); // The terminal takes the focus when it opens.
   assert.equal(await page.getByLabel('Site of node3').inputValue(), 'home');
   const docker = (...args: string[]) => lab(name, 'exec', 'node1', 'docker', ...args);
-  assert.match(docker('info', '--format', '{{json .Swarm}}') + lab(name, 'exec', 'node1', 'panal', 'node', 'paths'), /wireguard|relay|direct/i);
+  assert.match(lab(name, 'exec', 'node1', 'panal', 'info'), /Transport: wireguard/);
 
   docker('service', 'create', '--detach', '--name', 'app', '--publish', '3000:3000', '--constraint', 'node.hostname==node3', 'saludos:1');
   const url = await page.locator('.running a').getAttribute('href') ?? '';

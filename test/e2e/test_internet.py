@@ -13,7 +13,7 @@ import site_load
 from case import _Case
 from lab import until
 from site_load import MESH_MARKER, OVERLAY_MARKER, SiteLoad
-from sites import CLIENT, PUBLIC, Site, SiteCluster
+from sites import CLIENT, Site, SiteCluster
 
 PANAL = os.path.join(lab.BIN, "panal")
 MANAGER_NAME = "vps.example.org"  # resolves to the public address of node1
@@ -130,31 +130,31 @@ class PathsTest(LaptopCase):
         self.assertSurvived(load)
         self.assertEqual([self.path(2, 4)["Kind"], self.path(4, 2)["Kind"], self.path(4, 1)["Kind"]], ["relay", "relay", "direct"])
 
+
+class BlockedPairTest(InternetCase):
+    workers = 2
+    places = {2: "home", 3: "home"}
+
     def test_nodes_without_any_path_report_it_and_avoid_each_other(self):
-        self.cluster.move(4, PUBLIC)
         load = self.load()
-        self.addCleanup(self.cluster.unblock)
         self.cluster.block(2, 3)
         self.wait_pair(2, 3, Kind="relay")
         self.assertSurvived(load)
 
-        self.addCleanup(self.in_relay_sandbox, "nft", "delete table inet test")
-        self.in_relay_sandbox("nft", "add table inet test; add chain inet test forward { type filter hook forward priority 0; policy drop; }").check()
+        relay = self.cluster.host(1)
+        stop_forwarding = "add table inet test; add chain inet test forward { type filter hook forward priority 0; policy drop; }"
+        relay.run_in("nsenter", f"--net={relay.exec_root}/netns/wire", "nft", stop_forwarding).check()
         self.wait_pair(2, 3, Kind="none")
         for number, other in ((2, 3), (3, 2)):
             until(lambda: f"node{other}" in self.warnings(number), f"docker info on node{number} names node{other}")
-        load.wait_mesh({1: [1, 2, 3, 4], 2: [1, 2, 4], 3: [1, 3, 4]})
-        self.assertLessEqual(set(load.next_mesh_results(2, 25)), {1, 2, 4})
-        self.assertLessEqual(set(load.next_mesh_results(3, 25)), {1, 3, 4})
+        load.wait_mesh({1: [1, 2, 3], 2: [1, 2], 3: [1, 3]})
+        self.assertLessEqual(set(load.next_mesh_results(2, 25)), {1, 2})
+        self.assertLessEqual(set(load.next_mesh_results(3, 25)), {1, 3})
 
         self.cluster.unblock()
         self.wait_pair(2, 3, Kind="direct")
         self.assertSurvived(load)
         until(lambda: "node3" not in self.warnings(2), "the warning is gone")
-
-    def in_relay_sandbox(self, *command):
-        host = self.cluster.host(1)
-        return host.run_in("nsenter", f"--net={host.exec_root}/netns/wire", *command)
 
 
 class RoamingTest(LaptopCase):
