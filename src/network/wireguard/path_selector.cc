@@ -385,7 +385,9 @@ PeerPath PathSelector::path_to(const Member& member) const {
   if (path.state == PathState::kIdle) return path;
 
   path.rtt = session->path().rtt();
-  if (path.state != PathState::kDirect)
+  if (path.state == PathState::kRelayed)
+    path.reason = "not direct: " + session->explain(local_addresses_);
+  else if (path.state != PathState::kDirect)
     path.reason = session->explain(local_addresses_);
   else if (const auto& endpoint = session->search().last_working())
     path.endpoint = endpoint->text();
