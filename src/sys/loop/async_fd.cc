@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "io/dial_error.h"
 #include "sys/loop/loop_context.h"
+#include "sys/loop/socket_address.h"
 
 namespace panal {
 
@@ -227,34 +228,14 @@ Result<Fd> listen_unix(const std::string& path, int mode, const std::string& gro
   return fd;
 }
 
-static Result<sockaddr_storage> ip_address(const std::string& host, uint16_t port, socklen_t& length) {
-  sockaddr_storage storage{};
-  auto* v4 = reinterpret_cast<sockaddr_in*>(&storage);
-  auto* v6 = reinterpret_cast<sockaddr_in6*>(&storage);
-  if (host.empty() || ::inet_pton(AF_INET, host.c_str(), &v4->sin_addr) == 1) {
-    v4->sin_family = AF_INET;
-    v4->sin_port = htons(port);
-    length = sizeof *v4;
-  } else if (::inet_pton(AF_INET6, host.c_str(), &v6->sin6_addr) == 1) {
-    v6->sin6_family = AF_INET6;
-    v6->sin6_port = htons(port);
-    length = sizeof *v6;
-  } else {
-    return fail(Code::kInvalid, "not an IP address: " + host);
-  }
-  return storage;
-}
-
 Result<Fd> listen_tcp(const std::string& host, uint16_t port) {
-  socklen_t length = 0;
-  TRY(auto address, ip_address(host, port, length));
-  Fd fd(::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  TRY(const SocketAddress address, SocketAddress::parse({host, port}));
+  Fd fd(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) return fail(sys_error(errno, "socket"));
   const int one = 1;
   ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
   const std::string name = host + ":" + std::to_string(port);
-  if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), length) != 0)
-    return fail(sys_error(errno, "bind", name));
+  if (::bind(fd.get(), address.get(), address.size) != 0) return fail(sys_error(errno, "bind", name));
   if (::listen(fd.get(), 256) != 0) return fail(sys_error(errno, "listen", name));
   return fd;
 }
@@ -308,15 +289,14 @@ static std::unexpected<Error> dial_error(int error, const std::string& name) {
 }
 
 Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout, Fd socket) {
-  socklen_t length = 0;
-  CO_TRY(auto address, ip_address(host, port, length));
+  CO_TRY(const SocketAddress address, SocketAddress::parse({host, port}));
   Fd fd = socket ? std::move(socket)
-                 : Fd(::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+                 : Fd(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) co_return fail(sys_error(errno, "socket"));
   const int one = 1;
   ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
   const std::string name = host + ":" + std::to_string(port);
-  if (::connect(fd.get(), reinterpret_cast<sockaddr*>(&address), length) == 0) co_return std::move(fd);
+  if (::connect(fd.get(), address.get(), address.size) == 0) co_return std::move(fd);
   if (errno != EINPROGRESS) co_return dial_error(errno, name);
   // AsyncFd closes its descriptor, so it waits on a duplicate.
   Fd copy(::fcntl(fd.get(), F_DUPFD_CLOEXEC, 0));
