@@ -217,6 +217,7 @@ Task<Result<>> AddressTracker::update(AddressOptions options) {
   }
   needs_listen_ = true;
   reconcile();
+  recheck();  // The new sources may need polling.
   CO_TRYV(listening);
   // The host cannot restore the user's choice after a restart, so a failure to save it is an error.
   co_return needs_save_ ? deps_.identity.save() : Result<>{};
