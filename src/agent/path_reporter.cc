@@ -57,7 +57,8 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
   if (const auto route = tunnel ? tunnel->path_to(node_id) : std::nullopt) {
     path.address = route->endpoint;
     path.relay_id = route->relay_id;
-    path.detail = route->reason;
+    const bool is_relayed = !route->relay_id.empty() && !route->reason.empty();
+    path.detail = (is_relayed ? "no direct path: " : "") + route->reason;
     if (!route->blocked_vnis.empty())
       path.detail += std::string(path.detail.empty() ? "" : "; ") +
                      "encrypted networks cannot use a relay that is not attached to them";

@@ -179,8 +179,12 @@ bool ReachabilityMonitor::update_unreachable_nodes() {
   return has_serving_node(changed);
 }
 
+// A node that is still joining misses its first probes, which deserves no warning.
 void ReachabilityMonitor::log_changes() {
-  const std::set<std::string>& silent = rounds_.neighbors().silent();
+  std::set<std::string> silent = rounds_.neighbors().silent();
+  std::erase_if(silent, [this](const auto& id) {
+    return !rounds_.neighbors().status(id).has_responded && !rounds_.targets().nodes.at(id).is_serving;
+  });
   if (silent == logged_silent_) return;
   const auto hostname = [this](const std::string& id) {
     const Node* node = find_mesh_node(tables_.assignments, id);

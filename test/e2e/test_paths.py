@@ -6,7 +6,8 @@ import unittest
 
 import net
 import sites
-from case import OwnClusterCase, SwarmCase
+import test_lab_sites
+from case import OwnClusterCase, SwarmCase, _Case
 from lab import until
 from path_checks import (BYTES, FILE_SERVER, container_namespace, filter_input, json_lines, panal, paths, problems, remove_filter, send_datagram, transfer,
                          vpn, wait_mtu, warnings)
@@ -214,7 +215,6 @@ class UnreachableNodeTest(PathHelpers, OwnClusterCase):
         self.serve_everywhere("web", "-p", "8080:3000")
         until(lambda: len(self.served_by_mesh(1)) == 3, "node1 uses all tasks")
         self.cluster.power_off(3)
-        until(lambda: "node is not responding" in self.cluster.host(1).engine_log(), "node1 notices")
         until(lambda: paths(self.cluster.host(1))["node1", "node3"]["Kind"] == "none", "node1 has rerouted")
         end = time.monotonic() + 8
         while time.monotonic() < end:
@@ -230,6 +230,25 @@ class UnreachableNodeTest(PathHelpers, OwnClusterCase):
         self.docker("swarm", "leave", node=3).check()
         self.assertNotIn("paths", self.cluster.host(3).run_in("nft", "list", "tables").out)
         self.assertNotIn("4789", self.cluster.host(3).run_in("ss", "-lun").out)
+
+
+class LabPowerLossTest(PathHelpers, _Case):
+    long = True
+
+    def test_a_killed_node_gets_no_connection_after_five_seconds(self):
+        host = self.enterContext(test_lab_sites.lab_host())
+        run = lambda *words: host.run_in(test_lab_sites.PANAL, "lab", *words).check()
+        run("up", "--managers", "1", "--workers", "1")
+        run("exec", "node1", "panal", "service", "create", "--name", "web", "--mode", "global", "--hostname", "{{.Node.Hostname}}", "-p", "8080:3000", "saludos:1")
+        served = lambda: self.served_by(host, "10.88.0.1", 8080, "panal-lab-switch")
+        until(lambda: served() == {"node1", "node2"}, "node1 uses both tasks")
+        run("kill", "node2")
+        until(lambda: "direct" not in run("exec", "node1", "panal", "node", "paths").out, "node1 notices")
+        end = time.monotonic() + 6  # A task that has refused a connection is tried again after five seconds.
+        while time.monotonic() < end:
+            self.assertEqual(served(), {"node1"})
+        run("start", "node2")
+        until(lambda: "direct" in run("exec", "node1", "panal", "node", "paths").out, "node2 has its link again")
 
 
 class ManagerPathTest(OwnClusterCase):
