@@ -6,7 +6,7 @@
 #include "swarm/spec/feature_gates.h"
 #include "swarm/transport.h"
 
-using namespace panal;
+namespace panal {
 
 namespace {
 
@@ -180,3 +180,5 @@ TEST_CASE_FIXTURE(SwitchFixture, "transport: addresses and the remedy follow the
   CHECK(assignments.networks[0].rows[0].node_address == "240.80.0.1");
   CHECK(assignments.networks[0].rows[1].node_address.empty());
 }
+
+}  // namespace panal

@@ -1,21 +1,23 @@
 #include "node/transport/peer_directory.h"
 
-#include <doctest/doctest.h>
-
 #include "base/text.h"
 #include "node/transport/relay_feedback.h"
 #include "node/transport/sync_server.h"
 
-using namespace panal;
+// This comes last, because it replaces the CHECK macro.
+#include <doctest/doctest.h>
+
+namespace panal {
 
 namespace {
 
-constexpr uint64_t kGeneration = 5;
+constexpr uint64_t kTestGeneration = 5;
 
 // Returns the directory of n002 in a swarm of `count` nodes, whose managers are n001 and n003.
-PeerDirectory make_directory(uint32_t count) {
+PeerDirectory make_peer_directory(uint32_t count) {
   Assignments assignments;
-  assignments.transport = {.phase = TransportPhase::kWireGuard, .generation = kGeneration, .relay = "n001"};
+  assignments.transport = {
+      .phase = TransportPhase::kWireGuard, .generation = kTestGeneration, .relay = "n001"};
   for (uint32_t index = 1; index <= count; ++index) {
     Node& node = assignments.mesh_nodes.emplace_back();
     node.meta.id = "n" + std::to_string(1000 + index).substr(1);
@@ -33,7 +35,7 @@ PeerDirectory make_directory(uint32_t count) {
 }  // namespace
 
 TEST_CASE("peer directory: managers are reached at their tunnel addresses") {
-  const PeerDirectory directory = make_directory(4);
+  const PeerDirectory directory = make_peer_directory(4);
   CHECK(directory.manager_addresses() == std::vector<std::string>{"240.80.0.1:2377", "240.80.0.3:2377"});
   CHECK(directory.index_of_raft_member(103) == 3);
   CHECK(directory.index_of_raft_member(7) == 0);
@@ -46,33 +48,33 @@ TEST_CASE("peer directory: managers are reached at their tunnel addresses") {
 }
 
 TEST_CASE("peer directory: a manager without a leader speaks only for itself") {
-  PeerDirectory directory = make_directory(4);
+  PeerDirectory directory = make_peer_directory(4);
   DirectorySummary summary = directory.summary();
-  summary.settings.generation = kGeneration - 1;
+  summary.settings.generation = kTestGeneration - 1;
   summary.managers[0].public_key = "new1";
   summary.managers[1].public_key = "old3";
   directory.merge(summary, "n001", PeerDirectory::Freshness::kMaybeStale);
   CHECK(directory.find("n001")->public_key == "new1");
   CHECK(directory.find("n003")->public_key == "key3");
-  CHECK(directory.settings().generation == kGeneration);
+  CHECK(directory.settings().generation == kTestGeneration);
 }
 
 TEST_CASE("peer directory: only newer settings or the leader end the use of the tunnel") {
   using enum PeerDirectory::Freshness;
-  PeerDirectory directory = make_directory(4);
+  PeerDirectory directory = make_peer_directory(4);
   directory.merge({}, "n001", kFollower);
-  CHECK(directory.summary() == make_directory(4).summary());
+  CHECK(directory.summary() == make_peer_directory(4).summary());
   directory.merge({}, "n001", kLeader);
   CHECK_FALSE(directory.settings().has_tunnel());
   CHECK(directory.node_count() == 0);
 
-  directory = make_directory(4);
-  directory.merge({.settings = {.generation = kGeneration + 1}}, "n001", kMaybeStale);
+  directory = make_peer_directory(4);
+  directory.merge({.settings = {.generation = kTestGeneration + 1}}, "n001", kMaybeStale);
   CHECK_FALSE(directory.settings().has_tunnel());
 }
 
 TEST_CASE("peer directory: a restored manager replaces the node that had its index") {
-  PeerDirectory directory = make_directory(4);
+  PeerDirectory directory = make_peer_directory(4);
   const TunnelMember restored{.id = "restored", .index = 4, .public_key = "new"};
   directory.merge({.settings = directory.settings(), .managers = {restored}}, "restored",
                   PeerDirectory::Freshness::kLeader);
@@ -83,8 +85,8 @@ TEST_CASE("peer directory: a restored manager replaces the node that had its ind
 }
 
 TEST_CASE("peer directory: a node checks all others in a small swarm, and a fixed number in a large one") {
-  CHECK(make_directory(17).nodes_to_check().size() == 16);
-  CHECK(make_directory(500).nodes_to_check().size() == 17);
+  CHECK(make_peer_directory(17).nodes_to_check().size() == 16);
+  CHECK(make_peer_directory(500).nodes_to_check().size() == 17);
 }
 
 TEST_CASE("relay feedback: a node reports only a lasting lack of a direct path to the relay") {
@@ -116,3 +118,5 @@ TEST_CASE("transport report: keys are checked before they reach any device") {
   CHECK_FALSE(validate_transport_report({.public_key = base64_encode("short")}));
   CHECK_FALSE(validate_transport_report({.next_public_key = "not base64"}));
 }
+
+}  // namespace panal
