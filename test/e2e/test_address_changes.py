@@ -2,7 +2,6 @@
 
 import itertools
 import os
-import time
 
 import lab
 import net
@@ -114,14 +113,12 @@ class _AddressCase(OwnClusterCase):
                         break
             return all(len(tasks) == count for tasks in seen.values())
 
-        start = time.monotonic()
         try:
             until(lambda: self.has_current_addresses() and reaches_all_tasks(), "the swarm has recovered", RECOVERY_SECONDS)
         except AssertionError as error:
             statuses = {number: (node["Status"], node.get("ManagerStatus")) for number, node in self.stored_nodes().items()}
             logs = "\n".join(host.engine_log(12) for host in self.cluster.hosts)
             raise AssertionError(f"{error}\n{statuses}\n{seen}\n{logs}") from None
-        print(f"[{time.monotonic() - start:.1f} s]", end=" ", flush=True)
 
     def move(self, *numbers, restart=False, leases=None):
         """Moves the nodes under load, optionally while their daemons are stopped, and checks the recovery."""
