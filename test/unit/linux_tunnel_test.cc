@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "network/tunnel_address.h"
+#include "sys/loop/loop_context.h"
 
 namespace panal {
 namespace {
@@ -65,6 +66,7 @@ class TunnelTrio {
     Scope own;
     own.spawn(finish(std::move(task), result));
     loop.run();
+    context_of(loop).io.restart();
     return std::move(result).value();
   }
   template <class T>
@@ -117,6 +119,10 @@ class TunnelTrio {
     co_await scope.join();
     co_return true;
   }
+
+  // Without outstanding work, Asio would stop the loop between two calls of run().
+  const asio::executor_work_guard<asio::io_context::executor_type> work_ =
+      asio::make_work_guard(context_of(loop).io);
 };
 
 }  // namespace

@@ -79,8 +79,6 @@ AsioLoop::~AsioLoop() { state_->timers.clear(); }
 void AsioLoop::run() {
   auto guard = asio::make_work_guard(state_->context.io);
   state_->context.io.run();
-  guard.reset();  // This stops the context too if it has no other work.
-  state_->context.io.restart();  // The loop may run again.
 }
 void AsioLoop::stop() { state_->context.io.stop(); }
 
