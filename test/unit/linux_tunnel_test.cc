@@ -1,5 +1,5 @@
 // Runs three tunnels on the loopback address, with the kernel module if there is one and otherwise with
-// wireguard-go. They change the namespaces that they run in, so test/e2e/test_tunnel_device.py starts them in
+// wireguard-go. They change the namespaces that they run in, so test/tunnel-device starts them in
 // a test host.
 #include "sys/network/linux_tunnel.h"
 
