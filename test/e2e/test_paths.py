@@ -1,5 +1,6 @@
 """Nodes probe their paths: an unreachable node gets no connections, users see which pair fails, and packets fit the path's MTU."""
 
+import re
 import struct
 import time
 import unittest
@@ -37,7 +38,7 @@ class PathHelpers:
                 total_retransmissions = struct.unpack_from("I", sock.getsockopt(6, 11, 104), 100)[0]  # TCP_INFO
                 self.assertEqual(total_retransmissions, 0, "a connection went to an unreachable node first")
                 sock.sendall(b"GET / HTTP/1.0\r\nConnection: close\r\n\r\n")
-                nodes.add(sock.makefile().read().split()[-1].rstrip("!"))
+                nodes.add(re.search(r"Saludos desde (\w+)", sock.makefile().read())[1])
         return nodes
 
     def served_by_mesh(self, number):
