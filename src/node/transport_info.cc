@@ -36,12 +36,17 @@ void add_transport_info(const SwarmNode& swarm, JsonObject& info) {
 }
 
 // Returns an empty string for a node that is in the tunnel or has not finished joining.
-static std::string node_warning(const Node& node) {
+static std::string node_warning(const Node& node, const TransportSettings& settings) {
   const std::string& name = node.description.hostname;
   if (name.empty()) return "";
   if (!node.transport.error.empty())
     return fmt::format("WARNING: Node {} cannot use WireGuard: {}", name, node.transport.error);
-  if (!node.transport.public_key.empty()) return "";
+
+  // A node that has completed the switch has reported the generation before the current one.
+  const bool went_down_midway = node.state == NodeState::kDown && node.transport.generation != 0 &&
+                                settings.phase == TransportPhase::kWireGuard &&
+                                node.transport.generation + 1 < settings.generation;
+  if (!node.transport.public_key.empty() && !went_down_midway) return "";
   return fmt::format(
       "WARNING: Node {} was down during the switch to WireGuard. It switches when it reaches a manager on "
       "2377/tcp.",
@@ -56,7 +61,8 @@ std::vector<std::string> transport_warnings(const SwarmNode& swarm) {
 
   if (manager)
     for (const auto& [id, node] : manager->store().nodes)
-      if (std::string warning = node_warning(node); !warning.empty() && warnings.size() < kMaxNodeWarnings)
+      if (std::string warning = node_warning(node, settings);
+          !warning.empty() && warnings.size() < kMaxNodeWarnings)
         warnings.push_back(escape_control_characters(warning));
   // VPN
   if (const std::string vpn = swarm.transport_reconciler().vpn_device(); !vpn.empty())

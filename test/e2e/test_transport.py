@@ -179,8 +179,6 @@ class SwitchTest(SharedSwarmCase):
 
 
 class VpnTest(TransportCase):
-    workers = 0
-
     def test_wireguard_on_top_of_a_vpn_gets_a_note(self):
         self.cluster = self.enterContext(SiteCluster(1, 0))
         commands = "tuntap add tailscale0 mode tun\naddr add 100.64.0.1/32 dev tailscale0\nlink set tailscale0 up\n"
@@ -327,7 +325,8 @@ class SwitchFailuresTest(OwnSwarmCase):
                 (self.assertEncrypted if transport == "wireguard" else self.assertSurvived)(load)
 
     def test_the_leader_fails_during_the_switch(self):
-        load = self.load([2, 3, 4])
+        load = self.load()
+        load.remove(1)
         self.cluster.host(4).stop()  # The first phase waits for it.
         with ThreadPoolExecutor(1) as pool:
             switch = pool.submit(self.switch, "wireguard", node=2)
