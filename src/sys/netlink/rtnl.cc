@@ -162,13 +162,6 @@ Result<> Rtnl::disable_gso(const std::string& name) {
   return request(message.header, "disable segmentation offload on", name);
 }
 
-Result<> Rtnl::set_queue_length(const std::string& name, uint32_t packets) {
-  Message message(RTM_NEWLINK);
-  message.body<ifinfomsg>()->ifi_index = index(name);
-  mnl_attr_put_u32(message.header, IFLA_TXQLEN, packets);
-  return request(message.header, "set queue length of", name);
-}
-
 Result<> Rtnl::set_mac(const std::string& name, const std::string& mac) {
   Message message(RTM_NEWLINK);
   message.body<ifinfomsg>()->ifi_index = index(name);

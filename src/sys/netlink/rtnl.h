@@ -74,7 +74,6 @@ class Rtnl {
   Result<> set_mtu(const std::string& name, int mtu);
   // Makes the kernel segment offloaded batches of packets before it sends them through the interface.
   Result<> disable_gso(const std::string& name);
-  Result<> set_queue_length(const std::string& name, uint32_t packets);
   Result<> set_mac(const std::string& name, const std::string& mac);
   Result<> set_isolated(const std::string& name);
   // Lets frames leave through the bridge port on which they arrived.

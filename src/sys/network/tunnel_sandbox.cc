@@ -8,10 +8,6 @@
 
 namespace panal {
 
-// The default of 500 overflows when the kernel segments several batches of TCP data faster than wireguard-go
-// reads them. The kernel module has no such queue.
-static constexpr uint32_t kQueueLength = 2000;
-
 // ---- The namespace
 
 static Result<> create_sandbox(const std::string& namespaces_dir, const std::string& path) {
@@ -87,7 +83,6 @@ Result<> program_device(const std::string& sandbox, const TunnelRoutes& routes) 
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRY(auto rtnl, Rtnl::open());
   TRYV(rtnl.set_mtu(kTunnelInterface, kTunnelMtu));
-  TRYV(rtnl.set_queue_length(kTunnelInterface, kQueueLength));
   TRYV(rtnl.set_up(kTunnelInterface));
 
   TRY(auto stale, rtnl.addresses(kTunnelInterface));
