@@ -104,6 +104,8 @@ Result<> ImageBuilder::build(const std::string& service) {
   add_flag(argv, "--label", label::kService + "=" + service);
   add_flag(argv, "--label", label::kVersion + "=" + label::kComposeVersion);
   add_flags(argv, build);
+  const std::string platform = project_.find_service(service)->text_of("platform");
+  if (!platform.empty() && !build.find("platforms")) add_flag(argv, "--platform", platform);
   add_limits(argv, build);
   add_secrets(argv, build, project_);
   TRYV(add_contexts(service, build, argv));
