@@ -97,10 +97,10 @@ Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec ne
     change_image(task, std::move(image), std::move(platforms));
     co_return task;
   }
-  // A digest keeps its platforms. An update that replaces no task must not lose a platform, which would stop
-  // some.
-  if (is_same_reference && is_pinned && platforms.empty()) co_return task;
-  if (!keeps_tasks || std::ranges::includes(platforms, known))
+  // An unchanged digest never loses a platform. Nor does an update that replaces no task, because that would
+  // stop some.
+  const bool may_lose_platforms = !keeps_tasks && !(is_same_reference && is_pinned);
+  if (may_lose_platforms || std::ranges::includes(platforms, known))
     task.placement.image_platforms = std::move(platforms);
   co_return task;
 }
