@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "engine/images/multi_platform_store.h"
 #include "image/index_entries.h"
+#include "image/reference.h"
 
 namespace panal {
 
@@ -60,13 +61,32 @@ static bool runs_here(const ImagePlatform& platform) {
 // platform if the last stage was based on $BUILDPLATFORM.
 static void read_platforms(Location& location, const LayerStore& layers) {
   const ImagePlatform own = config_platform(location.config);
-  location.is_compatible = runs_here(own);
   const std::string digest = layers.sha256(location.manifest);
+  const std::string pushed_digest = location.pushed.empty() ? "" : layers.sha256(location.pushed);
+  std::vector<ImagePlatform> listed_as;  // An index may list one manifest for several platforms.
   for (const IndexEntry& entry : list_images(location.index)) {
-    location.is_compatible |= entry.digest == digest && !entry.any_platform && runs_here(entry.platform);
     location.platforms.push_back(entry.any_platform ? own : entry.platform);
+    if (entry.digest == digest || entry.digest == pushed_digest)
+      listed_as.push_back(location.platforms.back());
   }
+  location.is_compatible = listed_as.empty() ? runs_here(own) : std::ranges::any_of(listed_as, runs_here);
   if (location.platforms.empty()) location.platforms = {own};
+}
+
+// Whether a node could pull the image's other platforms as `reference`. It cannot if a user has tagged a
+// pulled image for another repository. A digest may also be in a repository that this node has never used.
+static bool can_pull_other_platforms(const NamedImage& named, const std::string& reference) {
+  const auto ref = parse_tagged_reference(reference);
+  return ref && std::ranges::any_of(named.repo_digests(), [&ref](const std::string& name) {
+           return !ref->digest.empty() || name.starts_with(ref->familiar_name() + "@");
+         });
+}
+
+// Whether `reference` stands for the index that a single-platform image was pulled from. Otherwise the swarm
+// must know the image by its manifest, because the catalog finds that index only by a repository digest.
+static bool names_source_index(const NamedImage& named, const std::string& reference) {
+  const auto ref = parse_tagged_reference(reference);
+  return ref && !named.image->has_digest(ref->digest) && can_pull_other_platforms(named, reference);
 }
 
 Location locate(const NamedImage& named, const std::string& reference, const LayerStore& layers) {
@@ -76,13 +96,15 @@ Location locate(const NamedImage& named, const std::string& reference, const Lay
   if (named.multi && !named.multi->pushed_index.empty() &&
       reference.ends_with("@" + named.multi->pushed_digest))
     location.index = named.multi->pushed_index;
+  if (!named.multi && !names_source_index(named, reference)) location.index.clear();
   read_platforms(location, layers);
   if (named.is_from_peer()) return location;
 
   // The time is at least a second after the epoch, which marks a copy.
   location.tagged_at = std::max({named.tagged_at(), image.created_at, WallTime(1s)});
-  // The swarm has no other source for the platforms that were never loaded or have been removed.
-  if (named.multi && !location.from_registry) location.platforms = named.multi->platforms();
+  // Without a registry, the swarm has no source for the platforms that are not stored here.
+  if (named.multi && !can_pull_other_platforms(named, reference))
+    location.platforms = named.multi->platforms();
   return location;
 }
 
