@@ -169,7 +169,8 @@ Result<> Lab::delete_node(const LabNode& node) {
 Result<> Lab::start(const std::string& name) {
   TRY(LabNode node, state_.find(name));
   if (is_running(node)) return fail(Code::kConflict, node.name + " is already running");
-  if (!node.is_disconnected) TRYV(network_.set_link(node, LinkState::kUp));
+  TRYV(state_.update_node(node, [](LabNode& stored) { stored.is_powered_off = false; }));
+  TRYV(network_.reconcile_link(node));
   TRYV(machines_.spawn_daemon(node));
   return machines_.wait_ready(node);
 }
@@ -179,8 +180,8 @@ Result<> Lab::stop(const std::string& name, int signal) {
   if (!is_running(node)) return fail(Code::kConflict, node.name + " is not running");
   terminate_process(node.daemon_pid, node.daemon_start_time, signal);
   if (signal == SIGKILL) {
-    // The node's kernel lives on. With a link, it would respond to probes and refuse connections.
-    TRYV(network_.set_link(node, LinkState::kDown));
+    TRYV(state_.update_node(node, [](LabNode& stored) { stored.is_powered_off = true; }));
+    TRYV(network_.reconcile_link(node));
     machines_.kill_background_processes(node);
   }
   return state_.update_node(node, [](LabNode& stored) { stored.daemon_pid = 0; });
@@ -188,7 +189,8 @@ Result<> Lab::stop(const std::string& name, int signal) {
 
 Result<> Lab::set_link(const std::string& name, LinkState link) {
   TRY(LabNode node, state_.find(name));
-  TRYV(network_.set_link(node, link));
+  node.is_disconnected = link == LinkState::kDown;
+  TRYV(network_.reconcile_link(node));
   return state_.update_node(node,
                             [link](LabNode& stored) { stored.is_disconnected = link == LinkState::kDown; });
 }

@@ -55,6 +55,7 @@ void fields(A& a, LabNode& node) {
   a.opt("Unfinished", node.is_unfinished);
   a.opt("Alone", node.is_standalone);
   a.opt("Cut", node.is_disconnected);
+  a.opt("PoweredOff", node.is_powered_off);
 }
 
 template <class A>

@@ -24,7 +24,8 @@ struct LabNode {
   uint64_t daemon_start_time = 0;
   bool is_unfinished = false;    // an add or remove is in progress or was interrupted
   bool is_standalone = false;    // added without joining the swarm
-  bool is_disconnected = false;  // its switch port is down
+  bool is_disconnected = false;  // by `lab cut`, until `lab heal`
+  bool is_powered_off = false;   // by `lab kill`, until `lab start`
 
   // Commands accept a node's name or its number.
   bool is_named(const std::string& text) const { return text == name || text == std::to_string(number); }

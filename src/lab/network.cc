@@ -174,7 +174,7 @@ Result<> LabNetwork::attach(const LabNode& node) const {
     return {};
   }));
   TRYV(configure_interface(node));
-  return node.is_disconnected ? Result<>{} : set_link(node, LinkState::kUp);
+  return reconcile_link(node);
 }
 
 Result<> LabNetwork::configure_interface(const LabNode& node) const {
@@ -188,6 +188,12 @@ Result<> LabNetwork::configure_interface(const LabNode& node) const {
         TRYV(rtnl.add_route({.destination = site_subnet({.name = other}), .via = gateway}));
     return {};
   });
+}
+
+// The kernel keeps running for a node that is powered off. With a link, it would respond to probes, refuse
+// connections and, with the WireGuard module, relay traffic.
+Result<> LabNetwork::reconcile_link(const LabNode& node) const {
+  return set_link(node, node.is_disconnected || node.is_powered_off ? LinkState::kDown : LinkState::kUp);
 }
 
 Result<> LabNetwork::set_link(const LabNode& node, LinkState link) const {

@@ -24,10 +24,12 @@ class LabNetwork {
   Result<> create_link(const LabNode& node) const;
   // Connects the node's link to `node.site`, and replaces its address and routes.
   Result<> attach(const LabNode& node) const;
-  Result<> set_link(const LabNode& node, LinkState link) const;
+  // Takes the link down if the node is disconnected or powered off, and brings it up otherwise.
+  Result<> reconcile_link(const LabNode& node) const;
   Result<> remove_link(const LabNode& node) const;
 
  private:
+  Result<> set_link(const LabNode& node, LinkState link) const;
   Result<> create_router_links(const LabSite& site) const;
   Result<> configure_router(const LabSite& site) const;
   Result<> configure_interface(const LabNode& node) const;

@@ -89,9 +89,13 @@ class LabSitesTest(_Case):
 
     def test_a_site_survives_a_power_cycle_and_a_cut(self):
         self.lab("kill", "node2").check()
+        self.assertFalse(self.pings("node1", "10.88.0.2"))
         self.add_site("cabin")
+        self.assertFalse(self.pings("cabin", "192.168.1.2"), "a move leaves the node powered off")
+        self.lab("heal", "node2").check()
+        self.assertFalse(self.pings("cabin", "192.168.1.2"), "heal leaves the node powered off")
         self.lab("start", "node2").check()
-        self.assertTrue(self.pings("cabin", "192.168.1.2"))
+        until(lambda: self.pings("cabin", "192.168.1.2"), "node2 is reachable at its new site")
         self.lab("cut", "node2").check()
         self.lab("move", "node2", "public").check()
         self.assertFalse(self.pings("node1", "203.0.113.2"))
