@@ -174,10 +174,11 @@ class OnlyManagerTest(_AddressCase):
         old = self.cluster.address(2)
         self.assertFails(self.panal(2, "swarm", "update", "--advertise-addr", "0.0.0.0"), "advertise address must be")
         self.panal(2, "swarm", "update", "--advertise-addr", old).check()
-        self.cluster.move(2)
-        self.wait_down_with_remedy(2, old)
-        self.panal(2, "swarm", "update", "--advertise-addr", "eth0").check()
-        self.wait_recovered()
+        with Load(self.cluster, PORT, [1], slow_every=0):
+            self.cluster.move(2)
+            self.wait_down_with_remedy(2, old)
+            self.panal(2, "swarm", "update", "--advertise-addr", "eth0").check()
+            self.wait_recovered()
 
 
 class ThreeManagersLongTest(_AddressCase):

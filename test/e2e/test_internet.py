@@ -14,6 +14,7 @@ from case import _Case
 from lab import until
 from site_load import MESH_MARKER, OVERLAY_MARKER, SiteLoad
 from sites import CLIENT, Site, SiteCluster
+from test_wireguard_paths import Datagrams
 
 PANAL = os.path.join(lab.BIN, "panal")
 MANAGER_NAME = "vps.example.org"  # resolves to the public address of node1
@@ -129,6 +130,28 @@ class PathsTest(LaptopCase):
         self.wait_pair(2, 4, Kind="relay", Relay="node1")
         self.assertSurvived(load)
         self.assertEqual([self.path(2, 4)["Kind"], self.path(4, 2)["Kind"], self.path(4, 1)["Kind"]], ["relay", "relay", "direct"])
+
+
+class RelayToDirectTest(InternetCase):
+    """TCP hides lost packets, so this test also counts datagrams."""
+
+    long = True
+    workers = 2
+    places = {2: "home", 3: "cafe"}
+
+    def test_the_search_for_a_direct_path_does_not_disturb_relayed_traffic(self):
+        load = self.load()
+        self.cluster.block(2, 3)
+        self.wait_pair(2, 3, Kind="relay")
+        load.wait_streams()
+        flows = [self.enterContext(Datagrams(self.cluster, *pair)) for pair in ((2, 3), (3, 2))]
+        self.assertEqual([flow.lost_after(60) for flow in flows], [[], []])
+        self.cluster.unblock()
+        self.wait_pair(2, 3, Kind="direct")
+        for flow in flows:
+            # WireGuard drops what arrives between the switches of the two ends. A lag of one second would lose 20 datagrams.
+            self.assertLess(len(flow.lost_after(20)), 20)
+        self.assertSurvived(load)
 
 
 class BlockedPairTest(InternetCase):
