@@ -1,5 +1,6 @@
 // Implements ConvergenceChecker, and the description of the cluster after a failed run.
 #include "sim/checkers.h"
+#include "sim/services/devices.h"
 #include "sim/services/specs.h"
 #include "swarm/orchestrator/jobs.h"
 #include "swarm/orchestrator/orchestrator.h"
@@ -98,6 +99,7 @@ static std::string check_job(const Store& store, const Service& job) {
 
 static std::string check_service(const Store& store, const Service& s) {
   if (is_job(s.spec.mode)) return check_job(store, s);
+  if (is_starved_of_devices(store, s)) return {};
   const bool updating = s.update && (s.update->state == UpdateState::kUpdating ||
                                      s.update->state == UpdateState::kRollbackStarted);
   const auto is_eligible = [&](const auto& n) {
@@ -136,7 +138,7 @@ static std::string check_service(const Store& store, const Service& s) {
   if (s.spec.mode == ServiceMode::kGlobal) {
     expected = 0;
     for (const auto& [id, n] : store.nodes)
-      expected += n.spec.availability == Availability::kActive && satisfies_constraints(s.spec.task, n);
+      expected += n.spec.availability == Availability::kActive && satisfies_placement(s.spec.task, n);
   }
   if (running.size() != expected)
     return "service " + s.spec.name + " runs in " + std::to_string(running.size()) + " slots of " +

@@ -12,6 +12,20 @@ bool can_start(const std::string& image) {
   return !image.starts_with("broken") && !image.contains("@sha256:bad");
 }
 
+Machine::Machine(SimLoop& world, Random random, std::string hostname)
+    : world_(world), random_(random), hostname_(std::move(hostname)) {
+  if (random_.chance(0.5))
+    world_.call_after(random_.between(Duration(0s), Duration(30s)), [this] { connect_usb_stick(); });
+}
+
+void Machine::connect_usb_stick() {
+  usb_stick_ = UsbStick::kConnected;
+  if (!executor_ || executor_->dead_) return;
+  executor_->loop_.post([executor = executor_] {
+    if (executor->on_description_changed) executor->on_description_changed();
+  });
+}
+
 void Machine::notify_changed() {
   if (executor_ && !executor_->dead_) executor_->changed_.notify(executor_->loop_);
 }
@@ -30,6 +44,9 @@ void Machine::schedule_exit(const Container& c, Duration after, int code) {
 
 void Machine::start(Container& c) {
   if (c.run_id != 0) violate("the container of task " + c.task_id + " runs a second time");
+  for (const auto& [id, other] : containers)
+    if (other.running && have_common_unit(c.devices, other.devices))
+      violate("tasks " + c.task_id + " and " + other.task_id + " run with the same device");
   c.running = true;
   c.run_id = ++last_run_id_;
   c.exit_code = 0;
@@ -84,6 +101,7 @@ Task<Result<std::string>> FakeExecutor::prepare(ClusterTask t) {
   c.service_id = t.service_id;
   c.image = t.spec.container.image;
   c.slot = t.slot;
+  c.devices = t.devices;
   c.spec_version = t.spec_version;
   machine_.containers[c.id] = c;
   co_return c.id;
@@ -92,7 +110,9 @@ Task<Result<std::string>> FakeExecutor::prepare(ClusterTask t) {
 Task<Result<>> FakeExecutor::start(std::string id) {
   if (dead_) co_return process_gone_error();
   auto& random = machine_.random_;
+  starting_.insert(id);
   co_await loop_.sleep(random.between(Duration(5ms), Duration(random.chance(0.05) ? 2s : 50ms)));
+  starting_.erase(id);
   if (dead_) co_return process_gone_error();
   auto it = machine_.containers.find(id);
   if (it == machine_.containers.end()) co_return fail(Code::kNotFound, "No such container: " + id);
@@ -169,6 +189,16 @@ Executor::Stage FakeExecutor::stage(const std::string& id) {
   return it->second.running ? Stage::kRunning : Stage::kExited;
 }
 
+bool FakeExecutor::is_waiting_for_devices(const std::string& id) {
+  const auto waiting = machine_.containers.find(id);
+  if (dead_ || waiting == machine_.containers.end()) return false;
+  return std::ranges::any_of(machine_.containers, [&](const auto& entry) {
+    const Container& other = entry.second;
+    return other.id != id && (other.running || starting_.contains(other.id)) &&
+           have_common_unit(waiting->second.devices, other.devices);
+  });
+}
+
 std::optional<TaskUsage> FakeExecutor::usage(const std::string& id) {
   const auto it = machine_.containers.find(id);
   if (it == machine_.containers.end()) return std::nullopt;
@@ -201,6 +231,7 @@ NodeDescription FakeExecutor::describe() {
   d.hostname = machine_.hostname_;
   d.architecture = "x86_64";
   d.engine_version = kVersion;
+  d.device_offer = machine_devices(machine_.usb_stick_);
   d.nano_cpus = 4'000'000'000;
   d.memory_bytes = int64_t{8} << 30;
   return d;

@@ -5,6 +5,7 @@
 #pragma once
 #include "agent/executor.h"
 #include "sim/random.h"
+#include "sim/services/devices.h"
 #include "sim/timeline.h"
 
 namespace panal::sim {
@@ -12,6 +13,7 @@ namespace panal::sim {
 struct Container {
   std::string id, task_id, service_id, image;
   uint64_t slot = 0, spec_version = 0, run_id = 0;
+  std::vector<NamedDevice> devices;
   bool running = false, healthy = false;
   int exit_code = 0;
   double cpu_ns = 0;  // As of `measured`.
@@ -25,8 +27,7 @@ class FakeExecutor;
 
 class Machine {
  public:
-  Machine(SimLoop& world, Random random, std::string hostname)
-      : world_(world), random_(random), hostname_(std::move(hostname)) {}
+  Machine(SimLoop& world, Random random, std::string hostname);
 
   std::map<std::string, Container> containers;
   // The tables in the kernel, which outlive the process.
@@ -45,10 +46,12 @@ class Machine {
   void exit_container(const std::string& id, uint64_t run_id, int code);
   void schedule_exit(const Container& c, Duration after, int code);
   void notify_changed();
+  void connect_usb_stick();
 
   SimLoop& world_;
   Random random_;
   std::string hostname_;
+  UsbStick usb_stick_ = UsbStick::kAbsent;
   uint64_t last_run_id_ = 0;
   FakeExecutor* executor_ = nullptr;
 };
@@ -82,6 +85,7 @@ class FakeExecutor final : public Executor {
   Task<Result<>> remove(std::string container_id) override;
   std::map<std::string, std::string> task_containers() override;
   Stage stage(const std::string& container_id) override;
+  bool is_waiting_for_devices(const std::string& container_id) override;
   Task<Result<>> apply_tables(const Assignments& assignments) override;
   NodeDescription describe() override;
   std::optional<TaskUsage> usage(const std::string& container_id) override;
@@ -99,6 +103,7 @@ class FakeExecutor final : public Executor {
   Machine& machine_;
   SimLoop& loop_;
   Event changed_;
+  std::set<std::string> starting_;     // Container IDs.
   MonoTime route_check_paused_until_;  // See check_unrouted().
   bool dead_ = false, interrupted_ = false;
 };

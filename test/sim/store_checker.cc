@@ -3,6 +3,7 @@
 #include "model/cluster_state.h"
 #include "network/address.h"
 #include "sim/checkers.h"
+#include "sim/services/devices.h"
 #include "swarm/orchestrator/service_update.h"
 #include "swarm/scheduler/scheduler.h"
 
@@ -146,8 +147,11 @@ void StoreChecker::check_timing(const ClusterTask& old, const ClusterTask& next,
 void StoreChecker::check_after_write(const Command& command) {
   bool may_change_addresses = false;
   for (const auto& c : command.changes) {
-    if (c.kind == Kind::kTask && c.object)
-      if (const auto* t = store_.task(c.id); t && created_.insert(c.id).second) check_new_task(*t);
+    if (const auto* t = c.kind == Kind::kTask ? store_.task(c.id) : nullptr) {
+      if (created_.insert(c.id).second) check_new_task(*t);
+      if (const std::string violation = find_device_violation(store_, *t); !violation.empty())
+        world_.violate(violation);
+    }
     may_change_addresses |= c.kind == Kind::kTask || c.kind == Kind::kService || c.kind == Kind::kNode ||
                             c.kind == Kind::kNetwork;
   }

@@ -33,7 +33,7 @@ static bool has_open_rollout(const Service& service) {
 
 bool accepts_tasks(const Node* node, const TaskSpec& spec) {
   return node && node->state == NodeState::kReady && node->spec.availability == Availability::kActive &&
-         satisfies_constraints(spec, *node);
+         satisfies_placement(spec, *node);
 }
 
 // ---- Before a write
@@ -184,9 +184,15 @@ void RolloutChecker::check_order(const Store& store, const View& view, const std
   if (!start_first && slot.has_current_task)
     world_.violate(prefix + "the new task exists before the old one is stopped");
   if (!start_first || !slot.serving.empty()) return;
+  const bool yields_devices = std::ranges::any_of(
+      slot.older, [&](const std::string& id) { return !store.task(id)->devices.empty(); });
   for (const auto& id : store.indexes.tasks_by_service(view.service.meta.id)) {
     const ClusterTask& task = *store.task(id);
     const bool keeps_serving = is_desired(task) && task.serving;  // even on a node that accepts no new tasks
+    // The old task gives way if the new one has found no node, and may be waiting for its devices.
+    if (slot_of(task) == name && is_desired(task) && task.spec_version == view.service.spec_version &&
+        task.status.error.contains("device already in use") && yields_devices)
+      return;
     if (slot_of(task) == name && is_healthy(task) &&
         (keeps_serving || task.spec_version == view.service.spec_version))
       return;

@@ -2,6 +2,7 @@
 
 #include "sim/machine.h"
 #include "sim/policies/policy_checker.h"
+#include "sim/services/devices.h"
 
 namespace panal::sim {
 
@@ -71,6 +72,7 @@ ServiceSpec random_spec(Random& random, const Store& store, std::optional<Servic
   if (random.chance(0.1) || (mode && is_job(*mode))) make_job(random, spec);
   spec.mode = mode.value_or(spec.mode);
   add_random_policies(spec, random);
+  add_random_devices(spec, random);
   add_random_secrets(spec, random, store);
   if (random.chance(0.25)) {
     Mount data;
