@@ -34,11 +34,7 @@ std::string_view explain_unsupported_flag(std::string_view command, std::string_
   };
   constexpr std::string_view kNoClusterVolumes =
       "Panal has no cluster volumes; use an NFS volume ('--opt type=nfs') to share data between nodes";
-  constexpr std::string_view kNewerApi =
-      "it requires Engine API 1.52; use '--limit-memory' to limit a task's memory";
   constexpr UnsupportedFlags kUnsupported[] = {
-      {"service create", "memory-swap memory-swappiness", kNewerApi},
-      {"service update", "memory-swap memory-swappiness", kNewerApi},
       {"volume create",
        "availability group limit-bytes required-bytes scope secret sharing topology-preferred "
        "topology-required type",

@@ -36,6 +36,15 @@ Result<> set_initial_mode(const Args& args, JsonObject& spec) {
   return fail(Code::kInvalid, "Unknown mode: " + mode + ", only replicated and global supported");
 }
 
+// Docker drops the swap settings from a request with an earlier API version.
+Result<> raise_api_version_for_swap(Session& session) {
+  for (const std::string flag : {"memory-swap", "memory-swappiness"}) {
+    if (!session.args.has(flag)) continue;
+    TRY(session.client, session.client.with_api_version("1.52", "--" + flag));
+  }
+  return {};
+}
+
 bool is_rollback(const Session& session) {
   return session.args.get_bool("rollback") || session.command.name == "service rollback";
 }
@@ -67,6 +76,7 @@ Result<std::string> update_spec(Session& session, const std::string& name,
 }  // namespace
 
 Result<int> create_service(Session& session) {
+  TRYV(raise_api_version_for_swap(session));
   const Args& args = session.args;
   JsonObject spec{{"Name", args.get("name")}, {"Labels", JsonObject{}}};
   ensure_object(spec, "EndpointSpec")["Mode"] = args.get("endpoint-mode");
@@ -103,6 +113,7 @@ static Result<> check_rollback_flags(const Session& session) {
 
 Result<int> update_service(Session& session) {
   if (session.args.get_bool("rollback")) TRYV(check_rollback_flags(session));
+  TRYV(raise_api_version_for_swap(session));
   const std::string name = session.args.positional[0];
   const auto edit = [&](JsonObject& spec) -> Result<> {
     if (session.args.get_bool("rollback")) return {};

@@ -74,6 +74,10 @@ static void set_resources(const Args& args, JsonObject& task) {
   }
   if (args.has("limit-pids"))
     ensure_object(ensure_object(task, "Resources"), "Limits")["Pids"] = args.get_int("limit-pids");
+  if (args.has("memory-swap"))
+    ensure_object(task, "Resources")["SwapBytes"] = flag_bytes(args.get("memory-swap"));
+  if (args.has("memory-swappiness"))
+    ensure_object(task, "Resources")["MemorySwappiness"] = args.get_int("memory-swappiness");
 }
 
 static Result<> set_container_spec(const Args& args, JsonObject& container) {
