@@ -160,7 +160,7 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
                "starting container failed: " + started.error().message);
 }
 
-// The holder is normally the container of a removed task, which is in its stop grace period.
+// The holder is a container that the leader does not know to be running.
 Task<void> Worker::wait_for_devices(TaskPtr local) {
   set_status(*local, TaskState::kReady, "waiting for another task to release a device");
   while (local->should_run && !stopping_ && executor_.is_waiting_for_devices(local->container_id))

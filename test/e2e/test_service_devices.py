@@ -224,21 +224,20 @@ class DevicesAcrossFailures(Devices, OwnClusterCase):
         self.assertEqual(self.cluster.containers("second", all=True), [])
         self.cluster.wait_task_error("second", "in use")
 
-    def test_the_agent_enforces_its_settings_while_the_manager_has_old_ones(self):
-        stick = self.plug(4, "stick", TUN)
-        self.configure(4, devices=[stick])
-        self.start_service("first", "--device", stick, "--stop-signal", "CONT", "--stop-grace-period", "8s")
+    def test_the_agent_enforces_settings_that_the_leader_did_not_know(self):
+        stick, host = self.plug(4, "stick", TUN), self.cluster.host(4)
+        self.configure(4, shared_devices=[stick])
+        self.start_service("first", "--device", stick)
         self.cluster.wait_tasks("first", 1)
-        holder = self.cluster.containers("first")[0][1]
 
-        # The leader forgets a removed task whose node is down, so only the agent knows that it still runs.
-        self.cluster.host(4).kill9()
-        until(lambda: self.cluster.host(1).api("GET", "/nodes/node4").json["Status"]["State"] == "down", "the node is down", 60)
-        self.docker("service", "rm", "first").check()
+        # The leader assigns the device as a shared one, but the node returns with it exclusive.
+        host.kill9()
         self.start_service("second", "--device", stick)
-        self.cluster.host(4).start()
-        until(lambda: self.cluster.containers("second", all=True), "the next container is created")
-        self.assertTrue(self.cluster.host(4).is_running(holder))
+        until(lambda: [row["Node"] for row in self.cluster.tasks("second", running=False)] == ["node4"], "the task is assigned")
+        with open(f"{host.scratch}/daemon.json", "w") as file:
+            json.dump({"service-devices": [stick]}, file)
+        host.start()
+        until(lambda: any(task["Status"]["Message"] == "waiting for another task to release a device" for task in self.cluster.host(1).api("GET", "/tasks").json), "the task waits")
         self.assertEqual(self.cluster.containers("second"), [])
 
         # The task is assigned and its container exists, but the node no longer allows its device.

@@ -27,7 +27,7 @@ class NodeDevices {
   // Checks a task's container before it is created, and records its devices in a label.
   Result<> admit(const HostConfig& host, ContainerConfig& config);
   // Whether another task's container holds one of this container's exclusive devices. The leader cannot rule
-  // that out, because it forgets a removed task whose container may still be stopping.
+  // that out, because it may have assigned the task under older settings, or been restored from a backup.
   bool is_waiting(const Container& container) const;
   // Checks the container again, because the settings or a symlink may have changed, and starts it.
   Task<Result<>> start(LivePtr live);
