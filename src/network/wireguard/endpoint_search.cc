@@ -1,6 +1,7 @@
 #include "network/wireguard/endpoint_search.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "network/tunnel_address.h"
 
@@ -26,6 +27,10 @@ std::vector<IpSubnet> usable_addresses(const std::vector<std::string>& addresses
   }
   // An offer holds only the first few, and a host can have many temporary IPv6 addresses.
   std::ranges::stable_partition(result, [](const IpSubnet& subnet) { return !subnet.base.ipv6; });
+  // Each bridge network adds an IPv4 address, so one place is reserved for a global IPv6 address.
+  const auto global = std::ranges::find_if(result, is_global_ipv6, &IpSubnet::base);
+  if (global != result.end() && std::cmp_greater_equal(global - result.begin(), kMaxOfferedAddresses))
+    std::swap(*global, result[kMaxOfferedAddresses - 1]);
   return result;
 }
 
@@ -82,6 +87,7 @@ void EndpointSearch::restart() {
   speed_up();
 }
 
+// Returns to the shortest attempts, and ends the current one as early as it may end.
 void EndpointSearch::speed_up() {
   round_ = 1;
   next_attempt_ = std::min(next_attempt_, earliest_attempt_);

@@ -29,6 +29,18 @@ TEST_CASE("endpoint search: a node does not try its own address, which a peer at
   CHECK(candidates_of(search, {"127.0.0.1/8", "192.168.1.2/24"}).empty());
 }
 
+TEST_CASE("endpoint search: a host with many bridge networks still offers its global IPv6 address") {
+  std::vector<std::string> local{"192.168.1.2/24"};
+  for (int network = 17; network < 30; ++network)
+    local.push_back("172." + std::to_string(network) + ".0.1/16");
+  local.emplace_back("2001:db8::1/64");
+
+  const std::vector<IpSubnet> usable = usable_addresses(local);
+  REQUIRE(usable.size() == local.size());
+  CHECK(format_ip(usable.front().base) == "192.168.1.2");
+  CHECK(format_ip(usable[kMaxOfferedAddresses - 1].base) == "2001:db8::1");
+}
+
 TEST_CASE("endpoint search: attempts slow down until a new candidate appears") {
   EndpointSearch search;
   Jitter jitter(1);

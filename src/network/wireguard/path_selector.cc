@@ -58,6 +58,7 @@ PathSelector::Peer& PathSelector::add_peer(const Member& member, NodeIndex carri
   return peer;
 }
 
+// Updates the member's keys and keepalive interval in the device table.
 void PathSelector::configure_peer(const Member& member) {
   const std::string& key = peers_.at(member.index).public_key;
   device_.set_peer(member.index, key, key == member.public_key ? member.next_public_key : "",
@@ -107,6 +108,7 @@ void PathSelector::update_member(const Member& before, const Member& member, Mon
   wake(member.index, now);
 }
 
+// Moves a peer's addresses to its next key once that key has completed a handshake.
 void PathSelector::accept_next_keys(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
   std::set<std::string_view> proven_keys;
   for (const TunnelPeerStatus& status : device)
@@ -150,6 +152,7 @@ NodeIndex PathSelector::first_carrier(const Member& member) const {
   return is_direct ? member.index : device_.default_relay();
 }
 
+// Updates the list of managers that this node reaches directly, and chooses the default relay.
 void PathSelector::update_relays() {
   std::vector<NodeIndex> direct;
   for (const NodeIndex manager : membership_.other_managers())
@@ -196,8 +199,8 @@ void PathSelector::wake_paced(NodeIndex index, MonoTime now) {
   wake(index, is_paced ? now + kWakeSpacing * index : now);
 }
 
-// A worker cannot report a failure if this manager's NAT has dropped its mapping and there is no other
-// manager.
+// Probes the workers from which nothing has arrived since the last routine read. A worker cannot report a
+// failure if this manager's NAT has dropped its mapping and there is no other manager.
 void PathSelector::wake_silent_workers(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
   std::map<std::string_view, uint64_t> received;  // By key.
   for (const TunnelPeerStatus& status : device) received[status.public_key] = status.received_bytes;
@@ -273,7 +276,8 @@ void PathSelector::on_datagram(Destination source, std::string_view payload, Mon
   schedule(sender->index, now);
 }
 
-// The sender may have moved since the last read of the device. on_device_read() then forwards it again.
+// Forwards a message with the endpoint at which this manager sees its sender. If the next read of the device
+// shows that the sender has moved, on_device_read() forwards the message again.
 void PathSelector::forward(PathMessage message) {
   if (!peers_.contains(message.to)) return;
   message.observed = peers_.at(message.from).session.search().last_working();
@@ -385,9 +389,7 @@ PeerPath PathSelector::path_to(const Member& member) const {
   if (path.state == PathState::kIdle) return path;
 
   path.rtt = session->path().rtt();
-  if (path.state == PathState::kRelayed)
-    path.reason = "not direct: " + session->explain(local_addresses_);
-  else if (path.state != PathState::kDirect)
+  if (path.state != PathState::kDirect)
     path.reason = session->explain(local_addresses_);
   else if (const auto& endpoint = session->search().last_working())
     path.endpoint = endpoint->text();

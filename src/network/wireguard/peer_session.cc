@@ -128,6 +128,7 @@ Duration PeerSession::probe_interval(const Liveness& liveness, const Context& co
   return is_busy ? kBusyProbeInterval : kIdleProbeInterval;
 }
 
+// Adds the probes and the handshake attempt that are due to `output`, and handles timeouts.
 void PeerSession::probe(const Context& context, Output& output) {
   const MonoTime now = context.now;
   // A direct path fails together with its link, and both must be declared down at the same time.
@@ -190,6 +191,7 @@ void PeerSession::fall_back(const Context& context) {
   fallback_due_ = context.now + jitter_.around(kFallbackStep * steps);
 }
 
+// A session ends when neither node wants it, or when this node does not want it and the peer is silent.
 bool PeerSession::has_ended(const Context& context) const {
   if (negotiation_.own_offer().is_wanted) return false;
   const auto& peer_offer = negotiation_.peer_offer();
