@@ -6,11 +6,10 @@
 #include "io/kernel_network.h"
 #include "network/subnet.h"
 #include "network/tunnel_address.h"
+#include "swarm/path_report_limit.h"
 
 namespace panal {
 
-// The leader keeps all reports in memory, so they get shorter as the swarm grows.
-static constexpr size_t kMaxPathsInSwarm = 40'000, kMinReportedPaths = 4;
 // By this time after a failure, the other node's probes would have arrived if its direction worked.
 static constexpr Duration kDirectionKnownAfter = kIdleProbeInterval + 1s;
 
@@ -30,8 +29,7 @@ std::vector<std::string> PathReporter::find_moved_paths(const TunnelPaths& tunne
 
 // Returns the nodes to report, starting with those that matter most.
 std::vector<std::string> PathReporter::choose_nodes() const {
-  const size_t swarm_size = std::max<size_t>(tables_.assignments.mesh_nodes.size(), 1);
-  const size_t limit = std::clamp(kMaxPathsInSwarm / swarm_size, kMinReportedPaths, kMaxReportedPaths);
+  const size_t limit = max_paths_per_report(tables_.assignments.mesh_nodes.size());
   const NeighborMonitor& neighbors = rounds_.neighbors();
   std::vector<std::string> chosen;
   for (const auto* nodes : {&neighbors.silent(), &rounds_.targets().idle_targets, &rounds_.traffic()})

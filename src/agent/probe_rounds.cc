@@ -33,18 +33,18 @@ void ProbeRounds::set_traffic(const std::set<std::string>& destinations, MonoTim
   for (const auto& address : destinations)
     if (const auto it = targets_.by_data_address.find(address); it != targets_.by_data_address.end())
       traffic_.insert(it->second);
+  // A search cannot finish while its node is silent, and it would keep that node probed in every round. The
+  // path may also come back with another MTU, so it is searched again once it responds.
+  for (const auto& id : neighbors_.silent()) mtus_.on_path_changed(id);
   for (const auto& id : traffic_) refresh_mtu(id, now);
   for (const auto& id : targets_.idle_targets) refresh_mtu(id, now);
 }
 
-// A path that was down may have come back with another MTU, so it is searched again once it responds.
 void ProbeRounds::refresh_mtu(const std::string& node_id, MonoTime now) {
   using Traffic = PathMtuMonitor::Traffic;
   const bool may_never_respond = targets_.policies.at(node_id).trust == NeighborMonitor::Trust::kAlways &&
                                  !neighbors_.status(node_id).has_responded;
-  if (neighbors_.silent().contains(node_id))
-    mtus_.on_path_changed(node_id);
-  else if (!may_never_respond)
+  if (!neighbors_.silent().contains(node_id) && !may_never_respond)
     mtus_.refresh(node_id, traffic_.contains(node_id) ? Traffic::kActive : Traffic::kIdle, now);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "manager/leader_errors.h"
+#include "swarm/path_report_limit.h"
 
 namespace panal {
 
@@ -19,6 +20,7 @@ void PathCollector::start() {
 Task<void> PathCollector::join() { co_await transport_.stop_serving(kPathsMethod); }
 
 void PathCollector::record(const std::string& node_id, PathReport report) {
+  report.paths.resize(std::min(report.paths.size(), max_paths_per_report(raft_.store().nodes.size())));
   reports_[node_id] = sanitize_report(std::move(report));
 }
 

@@ -9,6 +9,9 @@ namespace panal {
 // mistaking random loss for a limit would start a search on a healthy path.
 static constexpr int kLostRounds = 2, kLostRoundsOfFirstCandidate = 4;
 static constexpr int kRetryProbes = 3;  // Per round, after a loss.
+// A full queue can drop large packets and pass small ones, which looks like a narrow path. A check never
+// raises the MTU, so a full search follows this soon whenever a limit has changed.
+static constexpr Duration kConfirmationDelay = 30s;
 
 // ---- MtuSearch
 
@@ -101,7 +104,9 @@ std::vector<PathMtuMonitor::Probe> PathMtuMonitor::next_round(const Responsivene
       if (const auto latency_rounds = responsiveness(node)) search.on_loss(*latency_rounds);
 
     if (search.is_done()) {
-      path.measured = search.result();
+      const int previous = std::exchange(path.measured, search.result());
+      if (previous != 0 && path.measured != previous && path.measured < device_mtu_)
+        path.search_due_at = std::min(path.search_due_at, path.check_due_at + kConfirmationDelay);
       path.was_searched = true;
       path.search.reset();
       searching_.erase(node);

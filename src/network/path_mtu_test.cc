@@ -76,6 +76,24 @@ TEST_CASE("path MTU: a path with traffic notices a new limit within seconds, and
   CHECK(fixture.monitor.mtu("a") == 1420);
 }
 
+TEST_CASE("path MTU: a new limit is searched again within a minute, and then every ten minutes") {
+  for (const int later_limit : {1000, 1500}) {
+    MtuFixture fixture;
+    fixture.run(Traffic::kActive);
+    fixture.limit = 1000;
+    fixture.now += PathMtuMonitor::kCheckInterval;
+    fixture.run(Traffic::kActive);
+    REQUIRE(fixture.monitor.mtu("a") == 1000);
+
+    fixture.limit = later_limit;
+    fixture.now += 1min;
+    CHECK(fixture.run(Traffic::kIdle) > 0);
+    CHECK(fixture.monitor.mtu("a") == later_limit);
+    fixture.now += 9min;
+    CHECK(fixture.run(Traffic::kIdle) == 0);
+  }
+}
+
 TEST_CASE("path MTU: neither an outage nor random loss lowers it") {
   MtuFixture fixture;
   fixture.run(Traffic::kActive);

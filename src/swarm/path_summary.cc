@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/terminal_text.h"
 #include "base/text.h"
 #include "network/public_address.h"
 
@@ -15,9 +16,13 @@ constexpr size_t kMaxNamedNodes = 5, kMaxDescribedProblems = 2, kMaxWarnedProble
 constexpr size_t kMaxTextBytes = 256;
 constexpr const char* kUseWireGuard = "`panal swarm update --transport wireguard`";
 
-// The tables of a worker lack the hostnames of some nodes in a large swarm.
+// The tables of a worker lack the hostnames of some nodes in a large swarm. Each node chooses its own
+// hostname, and the stock client prints the warnings that contain it without escaping them.
 std::string name_of_node(const Node& node) {
-  return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
+  if (node.description.hostname.empty()) return node.meta.id;
+  std::string name = escape_control_characters(node.description.hostname.substr(0, kMaxTextBytes));
+  std::ranges::replace_if(name, [](char c) { return c == '\n' || c == '\t'; }, ' ');
+  return name;
 }
 
 std::string list_names(std::vector<std::string> names) {
@@ -89,8 +94,7 @@ class Summary {
     if (!nat_nodes.empty())
       out.warnings.push_back(
           fmt::format("Overlay and routing mesh traffic cannot cross NAT, and {} {} behind NAT. To connect "
-                      "all nodes, run {} "
-                      "on a manager.",
+                      "all nodes, run {} on a manager.",
                       list_names(nat_nodes), nat_nodes.size() == 1 ? "is" : "are", kUseWireGuard));
   }
 
@@ -108,6 +112,7 @@ class Summary {
     const Node* sender = find(path.node_id);
     if (!receiver || !sender || receiver->state == NodeState::kDown || sender->state == NodeState::kDown)
       return std::nullopt;
+    // The reporting node counts as the one that gets no packets, unless the other node's probes reach it.
     if (path.is_heard) std::swap(receiver, sender);
     PathProblem problem{receiver->meta.id, sender->meta.id, name_of_node(*receiver), name_of_node(*sender),
                         report.port};
@@ -162,6 +167,7 @@ class Summary {
 
 void sanitize(std::string& text) {
   text.resize(std::min(text.size(), kMaxTextBytes));
+  text.shrink_to_fit();
   std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
 }
 

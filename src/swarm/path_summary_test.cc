@@ -86,7 +86,17 @@ TEST_CASE("path summary: a report from another node is bounded and printable") {
   CHECK(report.vpn_device == "a?[2J?");
   CHECK(report.paths.size() == kMaxReportedPaths);
   CHECK(report.paths[0].detail.size() == 256);
+  CHECK(report.paths[0].detail.capacity() < 1000);
   CHECK(report.paths[0].rtt_us == 60'000'000);
+}
+
+TEST_CASE("path summary: a hostname cannot put control characters into a warning") {
+  SummaryFixture fixture;
+  fixture.nodes[0].description.hostname = "a\x1b[2J\nb";
+  fixture.reports["2"].paths.push_back({.node_id = "1", .is_down = true});
+  const auto warnings = path_warnings(fixture.summarize());
+  REQUIRE(warnings.size() == 1);
+  CHECK(warnings[0].contains("from a\\x1b[2J b,"));
 }
 
 TEST_CASE("the documentation ranges count as public addresses") {

@@ -54,8 +54,8 @@ Result<Fd> open_sender(const ProbePlan& plan) {
     TRYV(set_option(socket, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE));
   }
   TRYV(set_option(socket, IPPROTO_IP, IP_FREEBIND, 1));
-  (void)set_option(socket, SOL_SOCKET, SO_SNDBUFFORCE,
-                   kSocketBufferBytes);  // The default suits small swarms.
+  // If this fails, the default size is enough for a small swarm.
+  (void)set_option(socket, SOL_SOCKET, SO_SNDBUFFORCE, kSocketBufferBytes);
   if (::bind(socket.get(), source.get(), source.size) != 0)
     return fail(sys_error(errno, "bind", plan.data_address));
   return socket;
@@ -70,8 +70,8 @@ Result<Fd> open_receiver(const std::string& sandbox, const char* device) {
                          .sll_ifindex = static_cast<int>(::if_nametoindex(device))};
   if (link.sll_ifindex == 0) return fail(sys_error(ENODEV, "find", device));
   TRYV(set_option(socket, SOL_SOCKET, SO_TIMESTAMPNS, 1));
-  (void)set_option(socket, SOL_SOCKET, SO_RCVBUFFORCE,
-                   kSocketBufferBytes);  // The default suits small swarms.
+  // If this fails, the default size is enough for a small swarm.
+  (void)set_option(socket, SOL_SOCKET, SO_RCVBUFFORCE, kSocketBufferBytes);
   if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&link), sizeof link) != 0)
     return fail(sys_error(errno, "bind", device));
   return socket;
