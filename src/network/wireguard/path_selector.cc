@@ -231,7 +231,11 @@ void PathSelector::add_address_hint(NodeIndex peer, const std::string& address, 
   const auto endpoint = parse_endpoint(address);
   if (!endpoint || !peers_.contains(peer)) return;
   peers_.at(peer).session.search().add_hint(*endpoint);
-  wake(peer, now);
+  // Hints repeat while the node is isolated, and must not keep a session without traffic from ending.
+  if (membership_.upkeep(*membership_.find(peer)) == Upkeep::kWhileUsed)
+    schedule(peer, now);
+  else
+    wake(peer, now);
 }
 
 void PathSelector::note_traffic(NodeIndex peer, MonoTime now) {
