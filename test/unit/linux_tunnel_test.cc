@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <csignal>
 
 #include "network/tunnel_address.h"
 #include "sys/loop/loop_context.h"
@@ -195,6 +196,18 @@ TEST_CASE_FIXTURE(TunnelTrio, "a removed device is restored with its peers") {
   must(blocking(loop, [this] { return remove_tunnel_interface("none", relay.sandbox.path()); }));
   must(relay.tunnel.repair());
   CHECK(reaches(a, b.address));
+}
+
+TEST_CASE_FIXTURE(TunnelTrio, "a hung wireguard-go is killed, which frees its port") {
+  if (run(b.tunnel.implementation()).value() == TunnelImplementation::kKernel) return;
+  const std::string environment = "PANAL_TUNNEL_SANDBOX=" + b.sandbox.path() + '\0';
+  int stopped = 0;
+  for (const std::string& pid : list_dir("/proc"))
+    if (read_file("/proc/" + pid + "/environ").value_or("").contains(environment))
+      stopped += ::kill(std::stoi(pid), SIGSTOP) == 0 ? 1 : 0;
+  CHECK(stopped == 1);
+  must(b.tunnel.close());
+  must(b.tunnel.open(b.options()));
 }
 
 TEST_CASE_FIXTURE(TunnelTrio, "a port that is in use is reported, and leaves no device") {

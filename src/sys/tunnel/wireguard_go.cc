@@ -3,6 +3,8 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <csignal>
+#include <filesystem>
 
 #include "base/text.h"
 #include "sys/loop/async_fd.h"
@@ -17,6 +19,7 @@ namespace panal {
 
 static constexpr const char* kProgram = "wireguard-go";
 static constexpr Duration kTimeout = 10s;
+static constexpr Duration kExitTimeout = 2s;  // Before the process is killed.
 static constexpr Duration kPollInterval = 10ms;
 static constexpr size_t kMaxResponseBytes = 64 << 20;
 
@@ -33,7 +36,8 @@ bool WireguardGo::is_available() { return !find_program(kProgram).empty(); }
 // ---- The process
 
 // The program returns once it has created the device and the socket, and leaves a child running. The empty
-// environment keeps LOG_LEVEL from it, with which the child would hold the output pipes open.
+// environment keeps LOG_LEVEL from it, with which the child would hold the output pipes open. The one
+// variable tells the processes of several nodes apart.
 Task<Result<>> WireguardGo::start_process() {
   std::vector<std::string> argv = {"env",
                                    "--ignore-environment",
@@ -75,6 +79,21 @@ Task<Result<>> WireguardGo::create() {
   co_return co_await blocking(loop_, move);
 }
 
+// Returns the PID of the wireguard-go process that was started for this device in this network namespace. The
+// socket's peer credentials would name its parent, which has exited. It blocks.
+static std::optional<int> find_process(const std::string& device) {
+  const std::string command_line_end = std::string("/") + kProgram + '\0' + device + '\0';
+  for (const std::string& name : list_dir("/proc")) {
+    const auto pid = parse_int(name);
+    const std::string proc = "/proc/" + name;
+    std::error_code ignored;
+    if (pid && read_file(proc + "/cmdline").value_or("").ends_with(command_line_end) &&
+        std::filesystem::equivalent(proc + "/ns/net", "/proc/thread-self/ns/net", ignored))
+      return static_cast<int>(*pid);
+  }
+  return std::nullopt;
+}
+
 Task<Result<>> WireguardGo::remove() {
   Fd watch = watch_exit();
   auto work = [name = host_name_, sandbox = sandbox_, socket = socket_path_] {
@@ -82,11 +101,17 @@ Task<Result<>> WireguardGo::remove() {
     return remove_tunnel_interface(name, sandbox);
   };
   CO_TRYV(co_await blocking(loop_, work));
-  if (!watch) co_return Result<>{};
-  AsyncFd exit(loop_, std::move(watch));
-  if (co_await exit.readable(kTimeout) == AsyncFd::Ready::kTimeout)
-    co_return fail(Code::kTimeout, "wireguard-go did not exit");
-  co_return Result<>{};
+  if (watch) {
+    AsyncFd exit(loop_, std::move(watch));
+    if (co_await exit.readable(kExitTimeout) == AsyncFd::Ready::kYes) co_return Result<>{};
+  }
+
+  // A hung process would keep the UDP port from every later one.
+  auto find = [name = host_name_] { return find_process(name); };
+  const std::optional<int> pid = co_await blocking(loop_, find);
+  if (!pid) co_return Result<>{};
+  ::kill(*pid, SIGKILL);
+  co_return co_await wait_pid(loop_, *pid, kTimeout);
 }
 
 // The process never writes to a connection without a request, and closes it only by exiting.
