@@ -82,8 +82,12 @@ static const InterfaceAddress* detect_address(const NetworkFacts& facts, const s
 }
 
 std::string pick_resolved_address(const NetworkFacts& facts, const std::string& current) {
+  // A host may resolve its own name to all of its addresses. While it is offline, only those of bridges and
+  // VPNs are left, and the node must not stay on one of them afterwards.
   const auto rank = [&](const std::string& ip) {
-    return std::tuple(find_address(facts.host, ip) != nullptr, ip == current, !is_ipv6_address(ip));
+    const InterfaceAddress* local = find_address(facts.host, ip);
+    const bool is_on_lan = local && is_lan_address(*local) && !is_self_assigned(ip);
+    return std::tuple(local != nullptr, !is_ipv6_address(ip), is_on_lan, ip == current);
   };
   std::string best;
   for (const std::string& ip : facts.resolved) {
@@ -117,6 +121,7 @@ static void adopt_unknown(const Host& host, std::string& address, AddressSource&
             found->interface};
 }
 
+// Replaces `address` if its source now leads to another one.
 static void follow(const NetworkFacts& facts, std::string& address, AddressSource& source) {
   if (address.empty()) return;
   const InterfaceAddress* found = nullptr;
@@ -149,8 +154,7 @@ static std::string lost_address_error(const NetworkFacts& facts, const std::stri
   if (!replacement) return "";
   return fmt::format(
       "the node no longer has its {0} {1}, and now has {2}; run \"panal swarm update {0} {2}\" on the node, "
-      "or "
-      "give the interface {3} to follow future changes",
+      "or give the interface {3} to follow future changes",
       flag, address, replacement->address, replacement->interface);
 }
 

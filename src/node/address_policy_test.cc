@@ -78,6 +78,13 @@ TEST_CASE("a host name selects the resolved address that the host has") {
   CHECK(advertised(node, {host, "", {"127.0.1.1"}}) == "192.168.1.5");
 }
 
+TEST_CASE("a host name that resolves to all of the host's addresses returns to the LAN") {
+  const NetworkFacts facts{
+      {kBridge, kVpn, {"eth0", "192.168.1.9"}}, "", {kBridge.address, kVpn.address, "192.168.1.9"}};
+  for (const std::string& while_offline : {kBridge.address, kVpn.address})
+    CHECK(advertised(advertising(while_offline, {Kind::kHostName, "pi"}), facts) == "192.168.1.9");
+}
+
 TEST_CASE("a lost literal address is reported with the remedy, and a forwarded one is not") {
   const NetworkFacts facts{{{"eth0", "192.168.1.9"}}};
   const AddressPlan plan = reconcile_addresses(advertising("192.168.1.5", {Kind::kLiteral, "eth0"}), facts);
