@@ -140,8 +140,8 @@ void AddressTracker::update_host(std::vector<InterfaceAddress> host) {
 void AddressTracker::apply(Membership next) {
   Membership& membership = deps_.identity.membership();
   const bool has_moved = next.manager_address() != membership.manager_address();
-  const bool is_visible = has_moved || next.data_address != membership.data_address;
-  if (is_visible)
+  const bool concerns_other_nodes = has_moved || next.data_address != membership.data_address;
+  if (concerns_other_nodes)
     log::info(
         "the address of this node has changed",
         {{"previous", membership.address}, {"address", next.address}, {"data_path", next.data_address}});
@@ -157,9 +157,10 @@ void AddressTracker::apply(Membership next) {
     manager->set_address(membership.manager_address());
     manager->node_monitor().restart_grace(deps_.loop.now());
   }
-  if (is_visible && running_) deps_.on_changed();
+  if (concerns_other_nodes && running_) deps_.on_changed();
 }
 
+// Publishes an error only after it has lasted for kLostAddressGrace, and clears it at once.
 void AddressTracker::update_error(std::string error) {
   if (error.empty())
     error_since_.reset();
@@ -174,10 +175,14 @@ void AddressTracker::update_error(std::string error) {
 }
 
 // The nodes cannot reach a leader that has lost its address, and that is no reason to replace their tasks.
+// In the tunnel, a swarm keeps working without the leader's literal address, so it must still detect
+// failures.
 void AddressTracker::protect_nodes() {
   const ManagerPtr& manager = deps_.host.manager();
+  if (!manager) return;
   const MonoTime now = deps_.loop.now();
-  if (manager && (error_since_ || (missing_since_ && now - *missing_since_ < kMaxOfflineGrace)))
+  const bool waits_for_user = error_since_ && !manager->store().cluster.transport.uses_tunnel();
+  if (waits_for_user || (missing_since_ && now - *missing_since_ < kMaxOfflineGrace))
     manager->node_monitor().restart_grace(now);
 }
 
