@@ -194,10 +194,17 @@ void ManagerLocator::learn_unless_in_contact(const ManagerLocation& location) {
   learn({location.node_id, location.raft_id, is_in_contact ? *reported : location.address});
 }
 
+// A removed manager still has a valid certificate, with which it could respond on the LAN in another's place.
+static bool claims_raft_id_of_another_node(const Store& store, const ManagerLocation& location) {
+  const auto& owners = store.indexes.nodes_by_raft_id(std::to_string(location.raft_id));
+  return !owners.empty() && std::ranges::find(owners, location.node_id) == owners.end();
+}
+
 void ManagerLocator::learn(const ManagerLocation& location) {
   Membership& membership = deps_.identity.membership();
   if (!running_ || location.node_id == membership.node_id) return;
-  if (const ManagerPtr& manager = deps_.host.manager())
+  const ManagerPtr& manager = deps_.host.manager();
+  if (manager && !claims_raft_id_of_another_node(manager->store(), location))
     manager->learn_address(location.raft_id, location.address);
 
   const auto known = std::ranges::find_if(membership.managers,
