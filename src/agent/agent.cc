@@ -106,8 +106,8 @@ bool Agent::has_failed_recently(const std::string& address) const {
 }
 
 // Tries each manager once. It returns early when one names the leader, and after a session, which may have
-// outlived the list of addresses. A call to a machine that is off takes
-// seconds, so the managers that have failed recently come last.
+// outlived the list of addresses. A call to a machine that is off takes seconds, so the managers that have
+// failed recently come last.
 Task<void> Agent::try_managers() {
   retry_now_ = false;
   auto addresses = deps_.managers();

@@ -38,7 +38,7 @@ Task<void> ManagerAnnouncer::run() {
   Duration interval = kFirstRoundDelay;
   while (has_work()) {
     if (std::exchange(restarted_, false)) interval = kFirstRoundDelay;
-    if (co_await wake_.wait(deps_.loop, interval)) continue;
+    if (co_await wake_.wait(deps_.loop, interval)) continue;  // start() or stop() was called.
     interval = std::min(interval * 2, kMaxRoundInterval);
     if (!has_work() || !deps_.host.manager()) continue;
 

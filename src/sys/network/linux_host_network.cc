@@ -62,7 +62,7 @@ void LinuxHostNetwork::subscribe() {
   scope_.spawn(receive_notifications());
 }
 
-// Every container's interface gets a link-local IPv6 address.
+// Ignores link-local IPv6 addresses, because the interface of every container gets one.
 static bool is_relevant(const nlmsghdr* message) {
   if (message->nlmsg_type != RTM_NEWADDR && message->nlmsg_type != RTM_DELADDR) return true;
   const auto* body = static_cast<const ifaddrmsg*>(mnl_nlmsg_get_payload(message));
