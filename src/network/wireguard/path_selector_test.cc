@@ -111,6 +111,22 @@ TEST_CASE("path selector: a node that has moved gives up on a silent worker soon
   CHECK(reset_keys == std::vector<std::string>{"key5"});
 }
 
+TEST_CASE("path selector: a response from a discarded WireGuard session does not bring the link up") {
+  PathSelector selector(swarm_of(2, 2), {}, {}, 1, kStart);
+  (void)selector.step(kStart);  // The first attempt.
+  REQUIRE(selector.step(kStart + 1500ms).device.removed == std::vector<std::string>{"key1"});
+
+  const auto respond = [&](MonoTime sent_at) {
+    for (const Channel channel : {Channel::kLink, Channel::kPath})
+      selector.on_probe_response({1, channel}, sent_at, 1ms);
+    (void)selector.step(kStart + 1501ms);  // It updates the direct managers.
+  };
+  respond(kStart);
+  CHECK(selector.direct_managers().empty());
+  respond(kStart + 1500ms);
+  CHECK(selector.direct_managers() == std::vector<NodeIndex>{1});
+}
+
 TEST_CASE("path selector: a stalled daemon does not declare its peers down") {
   Liveness liveness;
   liveness.record_response(1ms);

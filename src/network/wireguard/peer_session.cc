@@ -69,6 +69,8 @@ void PeerSession::on_probe_response(Channel channel, MonoTime sent_at, Duration 
     path_.record_response(rtt);
     return;
   }
+  // An attempt discards the WireGuard session, so an earlier probe says nothing about the link.
+  if (sent_at < last_attempt_at_) return;
   if (!link_.is_up()) {
     link_up_since_ = sent_at + rtt;
     link_hold_ = kLinkHoldStep * std::clamp(link_failure_count_ - 1, 0, kMaxLinkHoldSteps);
@@ -150,8 +152,10 @@ void PeerSession::probe(const Context& context, Output& output) {
   if (!is_searching()) return;
   const Duration max_duration = path_.is_up() ? kRelayedAttemptDuration : kUnreachableAttemptDuration;
   output.attempt = search_.poll(now, context.local_addresses, max_duration, jitter_);
+  if (!output.attempt) return;
+  last_attempt_at_ = now;
   // The probe starts the handshake, and WireGuard sends it as soon as that completes.
-  if (output.attempt) output.probe_link = true;
+  output.probe_link = true;
 }
 
 void PeerSession::update_offer(const Context& context) {

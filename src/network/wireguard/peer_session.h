@@ -86,6 +86,7 @@ class PeerSession {
   NodeIndex peer_;
   NodeIndex carrier_;
   MonoTime carrier_since_ = kImmediately;
+  MonoTime last_attempt_at_ = kImmediately;
   Jitter jitter_;
   Liveness link_;
   Liveness path_;
