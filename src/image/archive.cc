@@ -9,11 +9,12 @@
 namespace panal {
 
 struct LayoutEntry {
-  std::string digest;
+  std::string media_type, digest;
   std::map<std::string, std::string> annotations;
 };
 template <class A>
 void fields(A& a, LayoutEntry& entry) {
+  a.opt("mediaType", entry.media_type);
   a("digest", entry.digest);
   a.opt("annotations", entry.annotations);
 }
@@ -85,6 +86,10 @@ static constexpr size_t kMaxDocumentBytes = 4 << 20;
 static constexpr size_t kMaxVariants = 256;
 static constexpr int kMaxNestedIndexes = 3;
 
+// An index, or a variant that the archive contains, cannot be read. Loading the single platform of
+// manifest.json instead would silently lose the others.
+static constexpr ErrorReason kDamagedIndex{"damaged image index"};
+
 static Result<std::string> read_document(const ArchiveIndex& archive, const std::string& digest) {
   TRY(const ArchiveFile file, archive.blob(digest));
   return read_file(file.file, kMaxDocumentBytes);
@@ -122,6 +127,17 @@ static Result<ArchiveAttestation> read_attestation(const ArchiveIndex& archive,
   return out;
 }
 
+static Result<ArchiveImage> read_variant(const ArchiveIndex& archive, const std::string& digest,
+                                         const std::vector<AttestationEntry>& attestations) {
+  TRY(const std::string manifest, read_document(archive, digest));
+  TRY(ArchiveImage image, from_manifest(archive, manifest));
+  for (const AttestationEntry& attestation : attestations) {
+    if (attestation.subject != digest || !has_content(archive, attestation.digest)) continue;
+    TRY(image.attestations.emplace_back(), read_attestation(archive, attestation));
+  }
+  return image;
+}
+
 // Returns the selected variants of an index, or nothing if the archive has none of them.
 static Result<std::vector<ArchiveImage>> from_multi_platform_index(
     const ArchiveIndex& archive, const std::string& index, std::vector<IndexEntry> entries,
@@ -137,14 +153,12 @@ static Result<std::vector<ArchiveImage>> from_multi_platform_index(
   for (const IndexEntry& entry : entries) {
     const auto selects_entry = [&](const ImagePlatform& p) { return choose_platform(entries, p) == &entry; };
     if (!platforms.empty() && std::ranges::none_of(platforms, selects_entry)) continue;
-    TRY(const std::string manifest, read_document(archive, entry.digest));
-    TRY(ArchiveImage image, from_manifest(archive, manifest));
-    image.index = index;
-    for (const AttestationEntry& attestation : attestations) {
-      if (attestation.subject != entry.digest || !has_content(archive, attestation.digest)) continue;
-      TRY(image.attestations.emplace_back(), read_attestation(archive, attestation));
-    }
-    out.push_back(std::move(image));
+    auto image = read_variant(archive, entry.digest, attestations);
+    if (!image)
+      return fail(with_reason(
+          kDamagedIndex, wrap("failed to load the " + entry.platform.text() + " variant", image.error())));
+    image->index = index;
+    out.push_back(std::move(*image));
   }
   return out;
 }
@@ -198,6 +212,9 @@ static Result<std::vector<ArchiveImage>> from_oci_layout(const ArchiveIndex& arc
   for (const LayoutEntry& entry : parsed.manifests) {
     const auto tags = names.extract(entry.digest);
     if (tags.empty()) continue;  // read under an earlier name
+    if (entry.media_type == kOciIndexMediaType && archive.has_blob(entry.digest))
+      if (const auto blob = archive.blob(entry.digest); !blob)
+        return fail(with_reason(kDamagedIndex, blob.error()));
     TRY(auto images, from_document(archive, entry.digest, platforms, 0));
     for (ArchiveImage& image : images) {
       image.tags = tags.mapped();
@@ -215,12 +232,16 @@ Result<std::vector<ArchiveImage>> images_in_archive(const std::vector<ArchiveFil
   if (!list) return from_oci_layout(archive, *index, platforms);
   // OCI manifests by config file, if the archive has both formats
   std::map<std::string, std::string> manifests;
-  if (index)
-    if (const auto oci_images = from_oci_layout(archive, *index, platforms))
+  if (index) {
+    auto oci_images = from_oci_layout(archive, *index, platforms);
+    // After any other error, manifest.json may still describe a complete image.
+    if (!oci_images && oci_images.error().is(kDamagedIndex)) return oci_images;
+    if (oci_images)
       for (const auto& image : *oci_images) {
         if (!image.index.empty()) return oci_images;  // manifest.json lists only one platform
         manifests[image.config.file] = image.manifest;
       }
+  }
   std::vector<ArchiveImage> out;
   TRY(const std::string text, read_file(list->file, kMaxDocumentBytes));
   TRY(const auto saved, decode_json<std::vector<SavedImage>>(text));

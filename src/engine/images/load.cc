@@ -6,6 +6,7 @@
 #include "base/fd.h"
 #include "engine/images/multi_platform_store.h"
 #include "image/archive.h"
+#include "image/index_entries.h"
 #include "image/reference.h"
 
 namespace panal {
@@ -19,6 +20,7 @@ class ArchiveLoader {
 
   Task<Result<std::vector<std::string>>> load(std::vector<ArchiveFile> files) {
     CO_TRY(const std::vector<ArchiveImage> found, images_in_archive(files, platforms_));
+    if (platforms_.size() > 1) CO_TRYV(check_all_requested(found));
     std::vector<std::string> lines;
     for (auto first = found.begin(); first != found.end();) {
       const auto end = std::find_if(first + 1, found.end(), [&first](const ArchiveImage& next) {
@@ -46,6 +48,30 @@ class ArchiveLoader {
     }
   }
 
+  Result<Image> read_config(const ArchiveImage& archived) const {
+    TRY(const std::string config, read_file(archived.config.file, 8 << 20));
+    return image_from_config(config, layers_.sha256(config), layers_);
+  }
+
+  // Fails unless each requested platform can run one of the images.
+  Result<> check_all_requested(const std::vector<ArchiveImage>& found) const {
+    std::vector<IndexEntry> available;
+    for (const ArchiveImage& archived : found) {
+      if (archived.index.empty()) {
+        TRY(const Image image, read_config(archived));
+        available.push_back({.platform = platform_of(image)});
+        continue;
+      }
+      const std::string digest = layers_.sha256(archived.manifest);
+      for (const IndexEntry& entry : list_images(archived.index))
+        if (entry.digest == digest) available.push_back(entry);
+    }
+    for (const ImagePlatform& platform : platforms_)
+      if (!choose_platform(available, platform))
+        return fail(Code::kNotFound, "requested platform (" + platform.text() + ") not found in the archive");
+    return {};
+  }
+
   Result<> check_requested(const Image& image) const {
     const auto matches = [&image](const ImagePlatform& p) {
       return is_platform_compatible(platform_of(image), p);
@@ -57,8 +83,7 @@ class ArchiveLoader {
 
   // The archive's manifest is kept, which preserves its digest, unless it refers to other blobs.
   Task<Result<std::string>> load_image(ArchiveImage archived, std::vector<std::string> tags) {
-    CO_TRY(const std::string config, read_file(archived.config.file, 8 << 20));
-    CO_TRY(Image image, image_from_config(config, layers_.sha256(config), layers_));
+    CO_TRY(Image image, read_config(archived));
     if (archived.index.empty()) CO_TRYV(check_requested(image));
     std::vector<LayerBlob> blobs;
     for (const auto& file : archived.layers) {
@@ -69,7 +94,7 @@ class ArchiveLoader {
     const auto archived_manifest = parse_manifest(archived.manifest);
     const bool matches = archived_manifest && archived_manifest->config_digest == image.id &&
                          archived_manifest->layer_digests == image.layer_digests;
-    image.manifest = matches ? archived.manifest : make_manifest(image.id, config.size(), blobs);
+    image.manifest = matches ? archived.manifest : make_manifest(image.id, image.config_json.size(), blobs);
     image.manifest_digest = layers_.sha256(image.manifest);
     co_return co_await images_.add(std::move(image), std::move(archived.layers), std::move(tags));
   }

@@ -5,7 +5,7 @@
 namespace panal {
 
 // Returns the lines that the CLI prints, such as "Loaded image: alpine:latest". If `platforms` is not empty,
-// only those variants are loaded, and each image must have one of them.
+// only those variants are loaded, and each image must have one of them. Each platform must be in some image.
 Task<Result<std::vector<std::string>>> load_image_archive(Images& images, LayerStore& layers, Source source,
                                                           std::vector<ImagePlatform> platforms);
 
