@@ -34,6 +34,14 @@ static Result<std::string> resolve_network_mode(const Instruction& instruction, 
   return network;
 }
 
+// The runtime executes the program after the container has started, so it reports a failure as the first line
+// of standard error: "exec container process `/x`: Exec format error", or "exec /x: exec format error".
+static bool is_exec_format_error(std::string_view text) {
+  const std::string line = lower(text.substr(0, text.find('\n')));
+  return (line.starts_with("exec ") || line.contains("exec container process")) &&
+         line.contains("exec format error");
+}
+
 std::vector<std::string> RunStep::command() const {
   if (instruction_.exec_form) return instruction_.args;
   std::vector<std::string> argv = stage_.config().shell;
@@ -104,7 +112,7 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
   const std::string advice = emulation_advice(stage_.image().platform());
   const auto exited = co_await run_container(std::move(step), std::move(config), std::move(host));
   if (exited && *exited == 0) co_return Result<>{};
-  if (!advice.empty() && !deps_.cancel->is_cancelled())
+  if (!advice.empty() && is_exec_format_error(exited ? stderr_start_ : exited.error().message))
     co_return fail(Code::kInternal,
                    "failed to run '" + command_line +
                        "': " + (exited ? "exit code " + std::to_string(*exited) : exited.error().message) +
@@ -122,6 +130,10 @@ Task<void> RunStep::forward_output(LivePtr container) {
   for (;;) {
     auto chunk = co_await (*attached)->read();
     if (!chunk || chunk->data.empty()) co_return;
+    constexpr size_t kMaxStderrStartBytes = 8192;  // holds an error message with the longest path
+    constexpr int kStderr = 2;
+    if (chunk->stream == kStderr)
+      stderr_start_ += chunk->data.substr(0, kMaxStderrStartBytes - stderr_start_.size());
     co_await deps_.reporter.on_output(stage_.index(), chunk->stream, std::move(chunk->data));
   }
 }

@@ -33,6 +33,7 @@ class RunStep {
   const Instruction& instruction_;
   RunMounts mounts_;
   std::optional<FailedCommand> failed_command_;
+  std::string stderr_start_;  // the first bytes of the container's standard error
 };
 
 }  // namespace panal
