@@ -151,7 +151,9 @@ Task<std::optional<BuildFailure>> Build::run_stages(BuildReporter& reporter) {
     cache_images = co_await client_->import_caches();
   } else {
     for (const auto& name : request_.cache_from)
-      if (const auto local = deps_.images.find(name)) cache_images.push_back({**local, {}});
+      if (const auto local = deps_.images.resolve(name))
+        for (const NamedImage& variant : deps_.images.catalog().variants_of(*local))
+          cache_images.push_back({*variant.image, {}});
   }
 
   // The scheduler calls this only until its run() returns, so the captures stay valid.

@@ -76,9 +76,10 @@ Task<std::vector<CacheImage>> RemoteCaches::import_all(std::vector<RemoteCacheOp
                               "unknown cache importer: " + cache.unknown_type);
       continue;
     }
-    const auto local_image = cache.local ? fail(Code::kNotFound, "") : deps_.images.find(cache.location);
+    const auto local_image = cache.local ? fail(Code::kNotFound, "") : deps_.images.resolve(cache.location);
     if (local_image) {
-      out.push_back({**local_image, {}});
+      for (const NamedImage& variant : deps_.images.catalog().variants_of(*local_image))
+        out.push_back({*variant.image, {}});
       continue;
     }
     const std::string vertex = progress_.start_vertex("importing cache manifest from " + cache.location);
