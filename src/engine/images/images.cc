@@ -68,6 +68,47 @@ Result<> Images::load() {
   return {};
 }
 
+static Task<bool> verify_blobs(LayerStore& files, std::vector<std::string> digests) {
+  for (const std::string& digest : digests)
+    if (!co_await files.verify_blob(digest)) co_return false;
+  co_return true;
+}
+
+// Removes the variants and attestations whose own blobs are corrupted. A variant's blobs were written with a
+// record of its image, so only those of `suspect` images are verified. No boot ID covers an attestation, so
+// all of them are.
+static Task<void> recover_multi_platform(Images& images, LayerStore& files, MultiPlatformImage record,
+                                         const std::vector<Image>& suspect) {
+  const std::vector<std::string> blobs = record.blobs();
+  bool changed = false;
+  for (ImageVariant& variant : std::exchange(record.variants, {})) {
+    const auto image = std::ranges::find(suspect, variant.image_id, &Image::id);
+    const bool needs_check = image != suspect.end() && image->layer_digests != variant.layer_digests;
+    if (needs_check) {
+      if (const bool intact = co_await verify_blobs(files, variant.layer_digests); !intact) {
+        log::error("removed an image variant that was corrupted by a host crash; pull or build it again",
+                   {{"image", record.id}, {"platform", variant.platform.text()}});
+        changed = true;
+        continue;
+      }
+    }
+    record.variants.push_back(std::move(variant));
+  }
+  for (ImageAttestation& attestation : std::exchange(record.attestations, {})) {
+    if (const bool intact = co_await verify_blobs(files, attestation.blobs); !intact) {
+      log::error("removed a corrupted attestation; pull or load the image again",
+                 {{"image", record.id}, {"digest", attestation.digest}});
+      changed = true;
+      continue;
+    }
+    record.attestations.push_back(std::move(attestation));
+  }
+  if (!changed) co_return;
+  if (const auto stored = images.catalog().put(std::move(record)); !stored)
+    log::error("failed to remove corrupted content from an image", {{"error", stored.error().message}});
+  co_await images.discard({}, blobs);
+}
+
 Task<void> Images::recover() {
   const std::set<std::string> lost_layers = co_await layers_.recover();
   const auto has_lost_layer = [&lost_layers](const Image& image) {
@@ -81,9 +122,13 @@ Task<void> Images::recover() {
       schedule_sync(id);
   }
 
+  // This comes first, because the loop below marks the suspect images as verified.
+  const auto records = catalog_.multi_platform();
+  for (const auto& [id, record] : records) co_await recover_multi_platform(*this, files_, record, suspect);
+
   for (const Image& image : suspect) {
     bool intact = !has_lost_layer(image);
-    for (const auto& digest : blob_digests(image)) intact = intact && co_await files_.verify_blob(digest);
+    if (intact) intact = co_await verify_blobs(files_, blob_digests(image));
     // If either write below fails, the next startup checks the image again.
     if (intact) {
       (void)catalog_.update(image.id, [this](Image& record) {
