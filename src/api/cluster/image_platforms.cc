@@ -34,7 +34,7 @@ static std::vector<std::string> unsupported_nodes(ApiDeps& deps, const std::vect
 // Each node resolves a tag without a digest by itself. A node that cannot run the manager's image may have
 // its own build, or may find its platform in the registry.
 static Task<std::vector<ImagePlatform>> with_other_sources(ApiDeps& deps, ImageRef ref,
-                                                           std::string registry_auth,
+                                                           std::string registry_auth, RegistryLookup lookup,
                                                            std::vector<ImagePlatform> platforms) {
   const std::vector<std::string> addresses = unsupported_nodes(deps, platform_names(platforms));
   if (addresses.empty()) co_return platforms;
@@ -46,19 +46,21 @@ static Task<std::vector<ImagePlatform>> with_other_sources(ApiDeps& deps, ImageR
   Scope lookups;
   for (const std::string& address : addresses) lookups.spawn(ask_node(address));
 
-  constexpr Duration kRegistryTimeout = 5s;
-  const auto cancel = std::make_shared<CancelToken>();
-  const TimerId timer = deps.loop.call_after(kRegistryTimeout, [cancel] { cancel->cancel(); });
-  const RegistryAuth auth = parse_registry_auth(registry_auth).value_or(RegistryAuth{});
-  const auto in_registry = co_await deps.image_pull.describe(ref, auth, cancel);
-  if (!cancel->is_cancelled()) deps.loop.cancel(timer);
-  if (in_registry) std::ranges::copy(in_registry->platforms, std::back_inserter(platforms));
+  if (lookup == RegistryLookup::kAllow) {
+    constexpr Duration kRegistryTimeout = 5s;
+    const auto cancel = std::make_shared<CancelToken>();
+    const TimerId timer = deps.loop.call_after(kRegistryTimeout, [cancel] { cancel->cancel(); });
+    const RegistryAuth auth = parse_registry_auth(registry_auth).value_or(RegistryAuth{});
+    const auto in_registry = co_await deps.image_pull.describe(ref, auth, cancel);
+    if (!cancel->is_cancelled()) deps.loop.cancel(timer);
+    if (in_registry) std::ranges::copy(in_registry->platforms, std::back_inserter(platforms));
+  }
   co_await lookups.join();
   co_return platforms;
 }
 
 Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string image,
-                                                    std::string registry_auth) {
+                                                    std::string registry_auth, RegistryLookup lookup) {
   ImagePeers& peers = deps.swarm->images();
   const auto ref = parse_tagged_reference(image);
   if (!deps.images.find_content(image)) {
@@ -73,7 +75,7 @@ Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string i
   // A registry may add platforms to a tag at any time.
   if (found->from_registry) co_return std::vector<std::string>{};
   co_return platform_names(
-      co_await with_other_sources(deps, *ref, std::move(registry_auth), found->platforms));
+      co_await with_other_sources(deps, *ref, std::move(registry_auth), lookup, found->platforms));
 }
 
 }  // namespace panal

@@ -6,9 +6,13 @@
 
 namespace panal {
 
+// Whether to ask the registry for more platforms of a local tag, which may take seconds.
+enum class RegistryLookup { kSkip, kAllow };
+
 // Returns the value of Placement::image_platforms for `image`, which is empty if they are unknown.
 // `registry_auth` is an X-Registry-Auth header.
 Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string image,
-                                                    std::string registry_auth);
+                                                    std::string registry_auth,
+                                                    RegistryLookup lookup = RegistryLookup::kAllow);
 
 }  // namespace panal

@@ -6,6 +6,7 @@
 #include "image/config.h"
 #include "image/reference.h"
 #include "image/registry.h"
+#include "model/cluster_json.h"
 #include "node/swarm_node.h"
 #include "swarm/orchestrator/service_update.h"
 #include "swarm/spec/image_platforms.h"
@@ -80,6 +81,12 @@ static Task<std::string> current_local_image(ApiDeps& deps, Service service, Ser
   co_return moved.familiar();
 }
 
+// Whether the update repeats the service's spec, as a second deployment after a push does.
+static bool is_redeployment(const Service& service, ServiceSpec next) {
+  next.task.placement.image_platforms = service.spec.task.placement.image_platforms;
+  return encode_json(next) == encode_json(service.spec);
+}
+
 Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec next,
                                   std::string registry_auth) {
   const TaskSpec& before = service.spec.task;
@@ -92,7 +99,17 @@ Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec ne
   if (keeps_tasks && (is_pinned || known.empty())) co_return task;
 
   std::string image = co_await current_local_image(deps, service, next);
-  std::vector<std::string> platforms = co_await find_image_platforms(deps, image, std::move(registry_auth));
+  // An update such as scaling must not wait for a registry that may be unreachable.
+  const RegistryLookup lookup =
+      keeps_tasks && !is_redeployment(service, next) ? RegistryLookup::kSkip : RegistryLookup::kAllow;
+  std::vector<std::string> platforms =
+      co_await find_image_platforms(deps, image, std::move(registry_auth), lookup);
+  if (lookup == RegistryLookup::kSkip) {
+    // The known platforms may have come from the registry.
+    std::vector<std::string> merged;
+    std::ranges::set_union(platforms, known, std::back_inserter(merged));
+    platforms = std::move(merged);
+  }
   if (image != task.container.image) {
     change_image(task, std::move(image), std::move(platforms));
     co_return task;
