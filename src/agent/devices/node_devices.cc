@@ -21,6 +21,8 @@ static TaskDevices requested_devices(const HostConfig& host) {
 }
 
 static std::vector<NamedDevice> held_devices(const Container& container) {
+  // Without devices, a container can have the label only from its image, such as one committed from a task.
+  if (container.host.devices.empty() && container.host.device_requests.empty()) return {};
   const auto label = container.config.labels.find(kHeldDevicesLabel);
   if (!container.managed_by_swarm || label == container.config.labels.end()) return {};
   return decode_json<std::vector<NamedDevice>>(label->second).value_or(std::vector<NamedDevice>{});
