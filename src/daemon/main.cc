@@ -231,6 +231,51 @@ Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
 
 std::string boot_id() { return std::string(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))); }
 
+// Also adds the security options and their warnings to `info`. The result points into `options`, so that a
+// reload changes the runtimes.
+Result<ContainerSettings> prepare_container_settings(AsioLoop& loop, const DaemonOptions& options,
+                                                     const IdMap& ids, SystemInfo& info) {
+  const HostFeatures limits = supported_limits(info);
+  const ContainerDefaults defaults = container_defaults(options, info.cgroup_v2);
+  report_apparmor(limits, info);
+  TRY(SeccompProfiles seccomp, prepare_seccomp(options, info));
+  report_namespaces(ids, defaults, info);
+  const OpenLogSink open_sink = std::bind_front(open_log_sink, std::ref(loop));
+  return ContainerSettings{
+      .containers_dir = options.data_root + "/containers",
+      .init_layers_dir = options.data_root + "/init-layers",
+      .boot_id = boot_id(),
+      .execs_dir = options.exec_root + "/execs",
+      .cgroup_v2 = info.cgroup_v2,
+      .machine = limits,
+      .seccomp = std::move(seccomp),
+      .defaults = defaults,
+      .runtimes = &options.runtime_programs,
+      .default_runtime = &options.default_runtime,
+      .log = {info.node_name, make_write_notifier(loop), open_sink},
+      .load_apparmor_profile =
+          [&loop](std::string profile) { return ensure_apparmor_profile(loop, std::move(profile)); },
+      .ids = ids,
+      .mapped_roots_dir = options.exec_root + "/roots",
+      .mapped_namespace = options.exec_root + "/idmap/user",
+      .device_drivers = find_device_drivers(options),
+      .set_quota = set_directory_quota};
+}
+
+// Pulls and pushes images through one registry client.
+struct RegistryServices {
+  RegistryServices(AsioLoop& loop, FetchClient& http, const DaemonOptions& options, Images& images,
+                   DiskLayerStore& layers, Events& events)
+      : client(loop, http, registry_options(options)),
+        pull(loop, client, images, layers, events),
+        push(loop, client, images, layers, events) {
+    client.sha256 = [&layers](std::string_view text) { return layers.sha256(text); };
+  }
+  RegistryClient client;
+  ImagePuller pull;
+  ImagePusher push;
+};
+
 // The classic builder and the BuildKit server, which share one Builder.
 struct BuildServices {
   BuildServices(AsioLoop& loop, const BuildDeps& deps, ImagePusher& push, Networks& networks)
@@ -321,33 +366,11 @@ Result<> run(DaemonOptions options) {
                   set_directory_quota);
   TRYV(volumes.load());
   SystemInfo info = collect_system_info(options, entropy);
-  const HostFeatures limits = supported_limits(info);
-  const ContainerDefaults defaults = container_defaults(options, info.cgroup_v2);
-  report_apparmor(limits, info);
-  TRY(SeccompProfiles seccomp, prepare_seccomp(options, info));
-  report_namespaces(ids, defaults, info);
+  TRY(auto settings, prepare_container_settings(loop, options, ids, info));
   const WatchFile watcher = [&loop](const std::string& path) { return watch_file(loop, path); };
-  const OpenLogSink open_sink = std::bind_front(open_log_sink, std::ref(loop));
   Containers containers(
       {loop, entropy, runtime, host_files, layers, files, *db, events, images, networks, volumes},
-      {.containers_dir = options.data_root + "/containers",
-       .init_layers_dir = options.data_root + "/init-layers",
-       .boot_id = boot_id(),
-       .execs_dir = options.exec_root + "/execs",
-       .cgroup_v2 = info.cgroup_v2,
-       .machine = limits,
-       .seccomp = std::move(seccomp),
-       .defaults = defaults,
-       .runtimes = &options.runtime_programs,
-       .default_runtime = &options.default_runtime,
-       .log = {info.node_name, make_write_notifier(loop), open_sink},
-       .load_apparmor_profile =
-           [&loop](std::string profile) { return ensure_apparmor_profile(loop, std::move(profile)); },
-       .ids = ids,
-       .mapped_roots_dir = options.exec_root + "/roots",
-       .mapped_namespace = options.exec_root + "/idmap/user",
-       .device_drivers = find_device_drivers(options),
-       .set_quota = set_directory_quota});
+      std::move(settings));
   TRYV(containers.load());
 
   GrpcTransport transport(loop);
@@ -356,25 +379,19 @@ Result<> run(DaemonOptions options) {
   ImagePeers peers(loop, transport, images, layers);
   const std::string secrets_dir = options.exec_root + "/secrets";
   TRYV(mount_secrets_tmpfs(secrets_dir));
-  const NodeDescription description = describe_node(info);
   FetchClient http(loop, entropy, program_dir + "/panal-unpack", options.data_root + "/ingest");
-  RegistryClient registry(loop, http, registry_options(options));
-  registry.sha256 = [&layers](std::string_view text) { return layers.sha256(text); };
-  ImagePuller image_pull(loop, registry, images, layers, events);
-  ImagePusher image_push(loop, registry, images, layers, events);
-  peers.pull = [&image_pull](std::string reference, std::string auth, std::shared_ptr<CancelToken> cancel) {
-    return image_pull.pull_for_task(std::move(reference), std::move(auth), std::move(cancel));
-  };
+  RegistryServices registry(loop, http, options, images, layers, events);
+  peers.pull = std::bind_front(&ImagePuller::pull_for_task, &registry.pull);
   GitCli repositories(loop);
   BuildServices build_services(loop,
-                               {loop, entropy, containers, images, image_pull, peers, layers, files, http,
+                               {loop, entropy, containers, images, registry.pull, peers, layers, files, http,
                                 repositories, options.data_root + "/builds"},
-                               image_push, networks);
+                               registry.push, networks);
   const auto device_watch = make_directory_watch(loop);
   NodeDevices devices({loop, host_files, *device_watch, containers, options.cdi_spec_dirs},
                       device_policy(options));
   TaskExecutor executor({loop, containers, networks, kernel.path_prober(), kernel.interface_mtus(), peers,
-                         devices, description, secrets_dir, ids});
+                         devices, describe_node(info), secrets_dir, ids});
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,
@@ -383,12 +400,12 @@ Result<> run(DaemonOptions options) {
        options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel(),
        default_transport(options)});
   Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, info, http,
-           registry, image_pull, image_push, build_services.builder, build_services.buildkit, &swarm,
-           make_component_lookup(loop), make_http_handler(loop)});
+           registry.client, registry.pull, registry.push, build_services.builder, build_services.buildkit,
+           &swarm, make_component_lookup(loop), make_http_handler(loop)});
   add_all_routes(api);
   DiskUsage disk({loop, images, layers, containers, volumes, options.data_root});
   api.deps().disk = &disk;
-  ImageCollector image_collector({loop, images, layers, image_pull, containers, swarm, options.data_root,
+  ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
   IdleMemory idle_memory(loop, events);
   HttpServer server(
@@ -398,7 +415,7 @@ Result<> run(DaemonOptions options) {
   raise_file_limit();
   const auto on_reload = [&](const DaemonOptions& new_options) {
     devices.set_policy(device_policy(new_options));
-    registry.set_options(registry_options(new_options));
+    registry.client.set_options(registry_options(new_options));
   };
   Daemon daemon({loop, options, supervisor, events, networks, containers, build_services.builder, swarm, api,
                  server, on_reload});

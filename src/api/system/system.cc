@@ -191,6 +191,36 @@ static void add_container_counts(ApiDeps& deps, JsonObject& out) {
   out["ContainersStopped"] = stopped;
 }
 
+static void add_supported_limits(const SystemInfo& system, JsonObject& out) {
+  out["MemoryLimit"] = system.memory_limit;
+  out["SwapLimit"] = system.swap_limit;
+  out["CpuCfsPeriod"] = system.cpu_quota;
+  out["CpuCfsQuota"] = system.cpu_quota;
+  out["CPUShares"] = system.cpu_shares;
+  out["CPUSet"] = system.cpu_set;
+  out["PidsLimit"] = system.pids_limit;
+}
+
+static void add_host_fields(const SystemInfo& system, JsonObject& out) {
+  out["KernelVersion"] = system.kernel_version;
+  out["OperatingSystem"] = system.operating_system;
+  out["OSVersion"] = system.os_version;
+  out["OSType"] = "linux";
+  out["Architecture"] = system.architecture == "amd64"   ? "x86_64"
+                        : system.architecture == "arm64" ? "aarch64"
+                                                         : system.architecture;
+  out["NCPU"] = system.cpus;
+  out["MemTotal"] = system.memory_bytes;
+}
+
+static void add_address_pools(const SystemInfo& system, JsonObject& out) {
+  if (system.address_pools.empty()) return;
+  JsonArray pools;
+  for (const auto& [base, size] : system.address_pools)
+    pools.push_back(JsonObject{{"Base", base}, {"Size", size}});
+  out["DefaultAddressPools"] = pools;
+}
+
 static JsonObject runtimes_json(const NamedRuntimes& runtimes) {
   JsonObject out;
   // The built-in runtime also goes by the names of Docker's default runtime.
@@ -233,13 +263,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["DriverStatus"] =
       JsonArray{JsonArray{"Backing Filesystem", system.file_system}, JsonArray{"Supports d_type", "true"}};
   out["Plugins"] = engine_plugins();
-  out["MemoryLimit"] = system.memory_limit;
-  out["SwapLimit"] = system.swap_limit;
-  out["CpuCfsPeriod"] = system.cpu_quota;
-  out["CpuCfsQuota"] = system.cpu_quota;
-  out["CPUShares"] = system.cpu_shares;
-  out["CPUSet"] = system.cpu_set;
-  out["PidsLimit"] = system.pids_limit;
+  add_supported_limits(system, out);
   out["IPv4Forwarding"] = forwarding;
   out["Debug"] = system.debug;
   out["OomKillDisable"] = system.oom_kill_disable;
@@ -247,15 +271,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["LoggingDriver"] = system.logging_driver;
   out["CgroupDriver"] = "cgroupfs";
   out["CgroupVersion"] = system.cgroup_v2 ? "2" : "1";
-  out["KernelVersion"] = system.kernel_version;
-  out["OperatingSystem"] = system.operating_system;
-  out["OSVersion"] = system.os_version;
-  out["OSType"] = "linux";
-  out["Architecture"] = system.architecture == "amd64"   ? "x86_64"
-                        : system.architecture == "arm64" ? "aarch64"
-                                                         : system.architecture;
-  out["NCPU"] = system.cpus;
-  out["MemTotal"] = system.memory_bytes;
+  add_host_fields(system, out);
   out["IndexServerAddress"] = "https://index.docker.io/v1/";
   out["DockerRootDir"] = system.data_root;
   out["Name"] = system.node_name;
@@ -289,12 +305,7 @@ static Task<Result<>> info(Api& api, Call& call) {
       out[component.name == "tini" ? "InitCommit" : "RuncCommit"] =
           JsonObject{{"ID", component.commit.empty() ? component.version : component.commit}};
   adapt_to_api_version(api_minor_version(call.request()), out);
-  if (!system.address_pools.empty()) {
-    JsonArray pools;
-    for (const auto& [base, size] : system.address_pools)
-      pools.push_back(JsonObject{{"Base", base}, {"Size", size}});
-    out["DefaultAddressPools"] = pools;
-  }
+  add_address_pools(system, out);
   add_swarm_fields(deps.swarm, out);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
