@@ -44,11 +44,13 @@ class NewestVersions(EngineCase):
         self.assertEqual(self.get(52, "/containers/box/stats?stream=0&one-shot=1")["os_type"], "linux")
         self.host.api("POST", "/v1.52/containers/box/update", {"KernelMemoryTCP": 1 << 20}).expect()
 
-        body = {"Image": "alpine", "Cmd": ["true"], "MacAddress": "02:00:00:00:00:08", "HostConfig": {"KernelMemoryTCP": 1 << 20, "PortBindings": {"80/tcp": []}}}
+        body = {"Image": "alpine", "Cmd": ["true"], "HostConfig": {"KernelMemoryTCP": 1 << 20, "PortBindings": {"80/tcp": []}}}
         created = self.host.api("POST", "/v1.52/containers/create", body).expect(201).json
-        self.assertEqual(len(created["Warnings"]), 2, created)
-        self.assertIn("empty list of port-bindings: 80/tcp", created["Warnings"][1])
-        self.assertNotIn("MacAddress", self.get(51, f"/containers/{created['Id']}/json")["Config"])
+        self.assertEqual(len(created["Warnings"]), 1, created)
+        self.assertIn("empty list of port-bindings: 80/tcp", created["Warnings"][0])
+        body["MacAddress"] = "02:00:00:00:00:08"
+        self.assertIn("container-wide MacAddress", self.host.api("POST", "/v1.52/containers/create", body).expect(400).json["message"])
+        self.host.api("POST", "/v1.51/containers/create", body).expect(201)
 
     def test_networks(self):
         self.docker("network", "create", "--ipv6", "--subnet", "fd00:5::/64", "--subnet", "10.55.0.0/24", "--ip-range", "10.55.0.128/26", "--gateway", "10.55.0.1", "net").check()

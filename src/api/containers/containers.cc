@@ -52,7 +52,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   std::vector<std::string> warnings = discard_unused_limits(body, minor);
   CO_TRY(auto request, from_json<CreateBody>(body));
   CO_TRYV(apply_api_version(request, minor, deps.system_info.cgroup_v2));
-  if (minor >= 52) discard_legacy_network_options(request, warnings);
+  if (minor >= 52) warn_about_empty_port_bindings(request, warnings);
   if (std::ranges::all_of(body.get_object(), [](const auto& field) {
         return field.key() == "HostConfig" || field.key() == "NetworkingConfig";
       }))

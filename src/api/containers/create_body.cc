@@ -11,6 +11,9 @@ Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::st
       for (auto& [name, e] : endpoints) e.mac_address.clear();
     return {};
   }
+  if (minor >= 52)
+    return fail(Code::kInvalid,
+                "API 1.52 removed the container-wide MacAddress field: set the address in EndpointsConfig");
   if (mode == "host" || mode == "none" || mode.starts_with("container:"))
     return minor < 44 ? fail(Code::kInvalid, "conflicting options: mac-address and the network mode")
                       : Result<>{};
@@ -45,11 +48,7 @@ std::vector<std::string> discard_unused_limits(Json& body, int minor) {
   return warnings;
 }
 
-void discard_legacy_network_options(CreateBody& body, std::vector<std::string>& warnings) {
-  if (!std::exchange(body.mac_address, "").empty())
-    warnings.push_back(
-        "The container-wide MacAddress field was removed in API 1.52 and is ignored. Set the address in "
-        "EndpointsConfig instead.");
+void warn_about_empty_port_bindings(const CreateBody& body, std::vector<std::string>& warnings) {
   std::vector<std::string> ports;
   for (const auto& [port, bindings] : body.host.port_bindings)
     if (!bindings || bindings->empty()) ports.push_back(port);

@@ -31,9 +31,8 @@ void fields(A& a, CreateBody& b) {
 Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::string, Endpoint>& endpoints);
 // Removes limits that Docker accepts on Linux without applying them. Returns a warning for each.
 std::vector<std::string> discard_unused_limits(Json& body, int minor);
-// Drops the container-wide MAC address, which API 1.52 removed, and warns about it and about empty lists of
-// port bindings, which that version deprecated.
-void discard_legacy_network_options(CreateBody& body, std::vector<std::string>& warnings);
+// API 1.52 deprecated empty lists of port bindings.
+void warn_about_empty_port_bindings(const CreateBody& body, std::vector<std::string>& warnings);
 // Applies the defaults of API version 1.`minor`, and drops or rejects the options that it does not have.
 Result<> apply_api_version(CreateBody& body, int minor, bool cgroup_v2);
 // Rejects a mount that has the options of another mount type.
