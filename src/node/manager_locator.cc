@@ -14,29 +14,97 @@ static constexpr Duration kSearchIntervalPerNode = 25ms;
 static constexpr Duration kLocationTimeout = 3s;
 static constexpr size_t kMaxAddressesPerJoinHost = 4;
 static constexpr Duration kAnnouncementLifetime = 15s;
+static constexpr Duration kFallbackInterval = 4s;
+
+static LanDiscovery::Deps lan_deps(const ManagerLocator& locator, const ManagerLocator::Deps& deps,
+                                   Scope& background, uint16_t port,
+                                   std::function<void(const LanDiscovery::Response&)> on_response) {
+  return {.loop = deps.loop,
+          .entropy = deps.entropy,
+          .crypto = deps.crypto,
+          .network = deps.network,
+          .identity = deps.identity,
+          .background = background,
+          .port = port,
+          .make_response = [&locator]() -> std::optional<std::string> {
+            const auto location = locator.own_location();
+            return location ? std::optional(encode(std::vector{*location})) : std::nullopt;
+          },
+          .on_response = std::move(on_response)};
+}
+
+// Returns a random delay, which keeps the nodes of a large swarm from all asking at once.
+static Duration search_spread(Entropy& entropy, size_t node_count) {
+  return kSearchIntervalPerNode * (entropy.number() % (2 * node_count + 1));
+}
+
+namespace {
+
+// The part of a locator's state that run_fallback_search() depends on.
+struct FallbackInputs {
+  const bool& is_running;
+  const bool& has_peer_port;  // False while WireGuard has 7946/udp.
+  const size_t& node_count;
+  Event& stopped;
+  std::function<void(const LanDiscovery::Response&)> on_response;
+};
+
+}  // namespace
+
+// Searches the LAN on the UDP port with the number of the management port, until the locator stops. The usual
+// ports depend on the transport: both are taken during a switch, and a node that has missed a switch asks on
+// the wrong one. A node binds this port only while it has been without a session for a whole interval, or
+// while it manages a swarm that has ever had a tunnel.
+static Task<void> run_fallback_search(const ManagerLocator& locator, const ManagerLocator::Deps& deps,
+                                      FallbackInputs inputs) {
+  Scope receiving;
+  LanDiscovery lan(lan_deps(locator, deps, receiving, kManagementPort, std::move(inputs.on_response)));
+  std::optional<MonoTime> next_query;  // Set while the node has no session.
+  while (inputs.is_running) {
+    const bool was_stopped = co_await inputs.stopped.wait(deps.loop, kFallbackInterval);
+    if (was_stopped || !inputs.is_running) break;
+    const ManagerPtr& manager = deps.host.manager();
+    const bool serves =
+        manager && (!inputs.has_peer_port || manager->store().cluster.transport.generation != 0);
+    if (deps.is_connected() || deps.identity.is_sealed()) next_query.reset();
+    const bool searches = next_query.has_value();
+
+    if (serves || searches)
+      (void)lan.open();  // The next round tries again.
+    else
+      lan.close();
+    if (serves) lan.serve_queries();
+
+    const MonoTime now = deps.loop.now();
+    const bool is_due = searches && now >= *next_query;
+    if (is_due) lan.query();
+    if (is_due || (!searches && !deps.is_connected()))
+      next_query = now + search_spread(deps.entropy, inputs.node_count);
+  }
+  lan.close();
+  co_await receiving.join();
+}
 
 ManagerLocator::ManagerLocator(Deps deps)
     : deps_(std::move(deps)),
-      lan_({.loop = deps_.loop,
-            .entropy = deps_.entropy,
-            .crypto = deps_.crypto,
-            .network = deps_.network,
-            .identity = deps_.identity,
-            .background = deps_.background,
-            .port = kPeerPort,
-            .make_response = [this]() -> std::optional<std::string> {
-              const auto location = own_location();
-              return location ? std::optional(encode(std::vector{*location})) : std::nullopt;
-            },
-            .on_response = std::bind_front(&ManagerLocator::on_lan_response, this)}) {
+      lan_(lan_deps(*this, deps_, deps_.background, kPeerPort,
+                    std::bind_front(&ManagerLocator::on_lan_response, this))) {
   deps_.transport.serve(kAnnounceMethod, {"manager"}, std::bind_front(&ManagerLocator::on_announce, this));
   deps_.transport.serve(kLocationMethod, {"worker", "manager"},
                         [this](Peer, std::string) { return on_location_request(); });
 }
 
 void ManagerLocator::start() {
-  running_ = true;
+  const bool was_running = std::exchange(running_, true);
   reconcile_socket();
+  if (was_running) return;
+  deps_.background.spawn(
+      run_fallback_search(*this, deps_,
+                          {.is_running = running_,
+                           .has_peer_port = enabled_,
+                           .node_count = node_count_,
+                           .stopped = wake_,
+                           .on_response = std::bind_front(&ManagerLocator::on_lan_response, this)}));
 }
 
 void ManagerLocator::stop() {
@@ -92,9 +160,7 @@ static std::vector<ManagerLocation> raft_peers_in_contact(const ManagerPtr& mana
 
 Task<void> ManagerLocator::search() {
   for (Duration interval = kSearchDelay;; interval = std::min(interval * 2, kMaxSearchInterval)) {
-    // The random part keeps the nodes of a large swarm from all asking at once.
-    const Duration spread = kSearchIntervalPerNode * (deps_.entropy.number() % (2 * node_count_ + 1));
-    (void)co_await wake_.wait(deps_.loop, interval + spread);
+    (void)co_await wake_.wait(deps_.loop, interval + search_spread(deps_.entropy, node_count_));
     if (!should_search()) break;
 
     deps_.on_searching();

@@ -12,7 +12,7 @@ from load import Load
 
 RECOVERY_SECONDS = 15
 PORT = 8080
-NO_MULTICAST = "table bridge lan { chain input { type filter hook prerouting priority 0; udp dport 7946 drop; }; }"
+NO_MULTICAST = "table bridge lan { chain input { type filter hook prerouting priority 0; udp dport { 2377, 7946 } drop; }; }"
 
 
 class LeaseCluster(Cluster):
