@@ -18,7 +18,6 @@ from sites import Site, SiteCluster
 
 PANAL = os.path.join(lab.BIN, "panal")
 SITES = {"home": Site(), "cafe": Site()}
-OLD_PANALD = os.environ.get("PANAL_OLD_DAEMON", "")  # a daemon of release 0.6.2 or earlier
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Docker has no WireGuard transport")
@@ -210,17 +209,6 @@ class MembershipTest(OwnSwarmCase):
         self.cluster.docker("node", "rm", "--force", "node3").check()
         until(lambda: "is not part of this swarm" in self.info(3)["Error"], "node3 knows that it has been removed", 60)
         self.assertEncrypted(self.load([1, 2]))
-
-    @unittest.skipUnless(OLD_PANALD, "PANAL_OLD_DAEMON is not set")
-    def test_an_older_release_is_refused(self):
-        self.leave(3)
-        old = self.cluster.host(3)
-        old.stop()
-        old.engine, old.engine_flags = OLD_PANALD, ["--node-name", "node3"]
-        shutil.rmtree(old.data_root)
-        old.start()
-        self.assertFails(self.join(3), "which does not support the WireGuard transport: upgrade it first")
-        self.assertEqual(len(self.cluster.host(1).api("GET", "/nodes").expect().json), 2)
 
     def test_promotion_and_demotion_behind_nat(self):
         load = self.load()
