@@ -64,7 +64,7 @@ std::vector<std::string> transport_warnings(const SwarmNode& swarm) {
       if (std::string warning = node_warning(node, settings);
           !warning.empty() && warnings.size() < kMaxNodeWarnings)
         warnings.push_back(escape_control_characters(warning));
-  // VPN
+
   if (const std::string vpn = swarm.transport_reconciler().vpn_device(); !vpn.empty())
     warnings.push_back(
         fmt::format("NOTE: This node's address is on the VPN device {}, so its traffic is encrypted twice. "

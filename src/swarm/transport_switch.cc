@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/terminal_text.h"
 #include "network/tunnel_address.h"
 #include "swarm/spec/feature_gates.h"
 
@@ -114,7 +115,7 @@ static TransportSettings reconcile_phase(const Store& store, Duration phase_age)
   // This phase has no timeout, because its end promises that no ready node sends plain traffic.
   if (settings.phase == kEnteringTunnel) return settings;
 
-  settings.failure = find_failure(store, *pending, phase_age);
+  settings.failure = escape_control_characters(find_failure(store, *pending, phase_age));
   if (settings.failure.empty()) return settings;
   return enter_phase(settings, settings.uses_tunnel() ? kEnteringTunnel : kPlain);
 }

@@ -117,6 +117,8 @@ TEST_CASE("transport report: keys are checked before they reach any device") {
   CHECK_FALSE(validate_transport_report({.public_key = key + "\n"}));
   CHECK_FALSE(validate_transport_report({.public_key = base64_encode("short")}));
   CHECK_FALSE(validate_transport_report({.next_public_key = "not base64"}));
+  CHECK(validate_transport_report({.indirect_managers = {"a", "b"}}));
+  CHECK_FALSE(validate_transport_report({.indirect_managers = {"a", "a"}}));
 }
 
 }  // namespace panal

@@ -58,8 +58,8 @@ Task<Result<>> TunnelDevice::close() {
   co_await stop();
   opened_.reset();
   if (deps_.tunnel) CO_TRYV(co_await deps_.tunnel->close());
-  (void)deps_.files->remove(
-      endpoints_path());  // There may be none, and outdated ones are only tried in vain.
+  // The file may not exist, and one that remains only makes a later tunnel try outdated endpoints.
+  (void)deps_.files->remove(endpoints_path());
   co_return keyring_.erase();
 }
 
