@@ -65,6 +65,8 @@ Task<void> RaftMembership::step_down() {
   raft::Index best_match = 0;
   for (const MemberHealth& member : raft_.member_health()) {
     if (member.id == raft_.id() || !member.is_voter || !member.is_available()) continue;
+    // Two demoted managers that the quorum still needs would pass the leadership back and forth.
+    if (!has_manager_node(raft_.id()) && !has_manager_node(member.id)) continue;
     if (const auto match = raft_.replica().match_index(member.id); match && *match >= best_match) {
       successor = member.id;
       best_match = *match;
