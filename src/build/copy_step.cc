@@ -281,8 +281,11 @@ Task<Result<StageImage::Step>> CopyStep::compute_step(std::string chown) {
 
   std::string text = std::string(keyword_name(instruction_.keyword)) + " ";
   if (!chown.empty()) text += "--chown=" + chown + " ";
-  for (const auto& [name, value] : instruction_.flags)
-    if (name != "from" && name != "chown" && name != "checksum") text += "--" + name + "=" + value + " ";
+  for (const auto& [name, value] : instruction_.flags) {
+    if (name == "from" || name == "chown" || name == "checksum") continue;
+    // The mode may come from a build argument, and the digest of the sources does not cover it.
+    text += "--" + name + "=" + (name == "chmod" ? request_.chmod : value) + " ";
+  }
   text += digest->kind + ":" + digest->digest + history_suffix();
 
   StageImage::Step step{.created_by = nop_history_text(stage_.image().draft(), text)};

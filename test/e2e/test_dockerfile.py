@@ -29,6 +29,11 @@ RUN ls /app /merged /x | xargs > /out && stat -c %a /made /made/for >> /out && c
 """, {"a": "1", "b": "2", "c": "3", "one/1": "1", "two/2": "2"})
         self.assertEqual(lines, ["/app: a b c /merged: 1 2 /x: a", "770", "770", ".php$ 'a'"])
 
+    def test_a_mode_from_an_argument_is_part_of_the_cache_key(self):
+        dockerfile = "FROM alpine\nARG MODE\nCOPY --chmod=$MODE a /a\nRUN stat -c %a /a > /out\n"
+        for mode in ("644", "755"):
+            self.assertEqual(self.built(dockerfile, {"a": "1"}, "--build-arg", f"MODE={mode}"), [mode])
+
     def test_arguments_and_mounts(self):
         lines = self.built("""ARG WHERE=/c
 FROM alpine AS base
