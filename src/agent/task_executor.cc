@@ -87,6 +87,7 @@ SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
   self.description.hostname = deps_.description.hostname;
   self.address = outer_data_address_;
   std::vector<const Node*> nodes;
+  nodes.reserve(tables_.assignments.mesh_nodes.size());
   for (const Node& node : tables_.assignments.mesh_nodes)
     nodes.push_back(node.meta.id == self.meta.id ? &self : &node);
   PathReports reports;

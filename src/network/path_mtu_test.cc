@@ -20,7 +20,7 @@ struct MtuFixture {
   int limit = 1500;
   double loss = 0;
   bool is_up = true;
-  std::mt19937 random{1};
+  std::mt19937 random{1};  // NOLINT(cert-msc51-cpp): the test must be reproducible.
 
   // Returns the number of rounds that the search took.
   int run(Traffic traffic, int max_rounds = 200) {

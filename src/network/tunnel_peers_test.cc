@@ -58,7 +58,7 @@ TEST_CASE("a prefix moves between peers with one edit") {
 }
 
 TEST_CASE("edits keep a WireGuard device equal to the peer table") {
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(cert-msc51-cpp): the test must be reproducible.
   const auto any_index = [&] { return static_cast<uint32_t>(1 + random() % 5); };
   TunnelPeerTable table;
   std::vector<TunnelPeerStatus> device;

@@ -239,6 +239,7 @@ Task<Result<std::string>> ManagerLocator::on_announce(Peer peer, std::string req
     return entry.first == peer.node_id || now - entry.second.second > kAnnouncementLifetime;
   });
   std::vector<ManagerLocation> others;
+  others.reserve(announced_.size());
   for (const auto& [id, entry] : announced_) others.push_back(entry.first);
   announced_[peer.node_id] = {locations.front(), now};
   co_return encode(others);

@@ -56,7 +56,7 @@ Json tls_info(const SwarmNode& swarm) {
 static std::string swarm_error(const SwarmNode& swarm) {
   if (const auto locked = swarm.lock_error()) return locked->message;
   const std::string transport_error = swarm.transport_reconciler().error();
-  const std::string reason = transport_error.empty() ? swarm.agent_error() : transport_error;
+  std::string reason = transport_error.empty() ? swarm.agent_error() : transport_error;
   const ManagerPtr& manager = swarm.manager();
   if (reason.empty() || !manager || !manager->leader_address().empty()) return reason;
   return manager->no_quorum_reason() + (transport_error.empty() ? "" : " (" + transport_error + ")");

@@ -25,6 +25,7 @@ struct SummaryFixture {
   }
   SwarmPaths summarize(std::vector<std::string> node_ids = {}) const {
     std::vector<const Node*> pointers;
+    pointers.reserve(nodes.size());
     for (const Node& node : nodes) pointers.push_back(&node);
     return summarize_paths(pointers, transport, reports,
                            {.lists_paths = true, .node_ids = std::move(node_ids)});

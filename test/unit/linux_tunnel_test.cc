@@ -55,7 +55,7 @@ class TunnelTrio {
       CHECK(reaches(*node, relay.address));
     }
   }
-  ~TunnelTrio() {
+  ~TunnelTrio() {  // NOLINT(bugprone-exception-escape): a failed cleanup should end the test program.
     for (TunnelNode* node : {&relay, &a, &b}) must(node->tunnel.close());
     run(join());
   }

@@ -127,6 +127,7 @@ std::optional<NamedImage> ImageCatalog::select_platform(const NamedImage& named,
 std::vector<NamedImage> ImageCatalog::variants_of(const NamedImage& named) const {
   if (!named.multi) return {named};
   std::vector<NamedImage> out;
+  out.reserve(named.multi->variants.size());
   for (const ImageVariant& variant : named.multi->variants) out.push_back(select(*named.multi, variant));
   return out;
 }

@@ -275,6 +275,7 @@ Result<> Images::tag(const std::string& name, const std::string& target, TaggedB
   if (ref.familiar_name() == "sha256")
     return fail(Code::kInvalid, "refusing to create an ambiguous tag using digest algorithm as name");
 
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): put() replaces the record.
   const std::string id = found.id();
   const std::string new_tag = ref.familiar();
   const auto with_tag = [&](auto record) {
@@ -340,6 +341,7 @@ int64_t Images::shared_size(const NamedImage& image) const {
 
 Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents parents, InUse in_use) {
   CO_TRY(const NamedImage named, resolve(name));
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the ID must outlive the record.
   const std::string id = named.id();
   if (named.multi) {
     MultiPlatformStore store(*this, files_);
