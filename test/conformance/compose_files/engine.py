@@ -46,6 +46,8 @@ class MemoryEngine:
             return Reply(200, {"ApiVersion": API_VERSION, "MinAPIVersion": "1.24", "Version": "28.5.2", "Os": "linux", "Arch": "amd64"})
         if kind == "info":
             return Reply(200, {"OSType": "linux", "Swarm": {"LocalNodeState": "active" if self.is_swarm else "inactive", "ControlAvailable": self.is_swarm}})
+        if kind == "nodes":  # No node offers devices to services.
+            return Reply(200, [])
         if kind == "images":
             image = {"Id": "sha256:" + id_of("image"), "Os": "linux", "Architecture": "amd64", "RepoTags": [], "RepoDigests": [], "Config": {}}
             return Reply(200, b"" if rest == "create" else image)
