@@ -306,6 +306,10 @@ void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, M
     const auto endpoint = parse_endpoint(endpoints[peer.public_key]);
     EndpointSearch& search = peer.session.search();
     if (!endpoint || endpoint == search.last_working()) continue;
+    // After a key change, the link still counts as up while the search tries its candidates.
+    if (peer.session.is_searching() && !senders.contains(index) &&
+        std::ranges::count(search.candidates(local_addresses_), *endpoint) > 0)
+      continue;
     search.set_last_working(*endpoint);
     actions_.has_status_changed = true;
   }

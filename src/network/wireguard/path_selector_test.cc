@@ -127,6 +127,30 @@ TEST_CASE("path selector: a response from a discarded WireGuard session does not
   CHECK(selector.direct_managers() == std::vector<NodeIndex>{1});
 }
 
+TEST_CASE("path selector: an attempt after a key change does not replace the last working endpoint") {
+  Topology topology = swarm_of(2, 1);
+  PathSelector selector(topology, {}, {}, 1, kStart);
+  for (const Destination& probe : selector.step(kStart).probes)
+    selector.on_probe_response(probe, kStart, 1ms);
+  const auto read_endpoint = [&](const std::string& endpoint, MonoTime now) {
+    selector.on_device_read({{.public_key = "key2", .endpoint = endpoint}}, now);
+    return selector.endpoints().at("n2");
+  };
+  REQUIRE(read_endpoint("198.51.100.1:20001", kStart) == "198.51.100.1:20001");
+
+  // The first read after the change shows that the peer's NAT has picked a new port.
+  topology.members[0].public_key = "next-key1";
+  selector.set_topology(topology, kStart + 1s);
+  CHECK(read_endpoint("198.51.100.1:20002", kStart + 1s) == "198.51.100.1:20002");
+
+  // The first attempt gets no response, so the second one goes to the advertised address.
+  (void)selector.step(kStart + 1s);
+  const Actions second = selector.step(kStart + 3s);
+  REQUIRE(second.device.changed.size() == 1);
+  REQUIRE(second.device.changed[0].endpoint == "192.0.2.1:7946");
+  CHECK(read_endpoint("192.0.2.1:7946", kStart + 3s) == "198.51.100.1:20002");
+}
+
 TEST_CASE("path selector: a stalled daemon does not declare its peers down") {
   Liveness liveness;
   liveness.record_response(1ms);
