@@ -35,6 +35,7 @@ const NameSource* find_name_source(std::string_view placeholder) {
       {"CONFIG", "/configs", {"Spec", "Name"}},
       {"STACK", "/services", {"Spec", "Labels"}},
   };
+  // A placeholder can have a suffix, as in "CONTAINER...]" or "IMAGE[:TAG]", but not further letters.
   const auto found = std::ranges::find_if(kSources, [&](const NameSource& source) {
     const std::string_view rest = placeholder.substr(std::min(source.placeholder.size(), placeholder.size()));
     return placeholder.starts_with(source.placeholder) &&
@@ -87,6 +88,7 @@ void add_commands(std::set<std::string>& out, const std::string& group) {
         out.insert(name.substr(group.size() + 1));
       }
     }
+  // These three commands are not in the command tables.
   if (group.empty()) out.insert({"daemon", "lab", "compose"});
 }
 

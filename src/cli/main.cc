@@ -157,6 +157,7 @@ static int run_command(const Invocation& invocation, const Command& command, con
 
   const auto exit_code = execute(invocation, command, command_path, std::move(*args));
   if (exit_code) return *exit_code;
+  // If the reader of the output has gone, the client exits silently, as other programs in a pipeline do.
   if (output_pipe_broke()) exit_by_sigpipe();
   print_error(exit_code.error().message);
   return 1;
@@ -258,6 +259,7 @@ static Invocation read_invocation(int argc, char** argv) {
 }
 
 static int run(int argc, char** argv) {
+  // A broken connection must be an ordinary error. Commands raise SIGPIPE themselves if stdout is closed.
   ::signal(SIGPIPE, SIG_IGN);
   register_lab(make_lab_handler, find_lab_host);
   Invocation invocation = read_invocation(argc, argv);

@@ -106,10 +106,12 @@ Result<int> run_until_exit(const std::string& program, std::vector<std::string> 
 }  // namespace
 
 void run_plugin(const std::string& name, std::vector<std::string> args, const client::Config& config) {
+  // The name becomes part of a path, so it must be a plain file name of at least one character.
   const std::string program = is_valid_name(name, 1) ? find_plugin(name, config) : "";
   if (program.empty()) return;
   std::error_code error;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
+  // This variable tells the plugin which executable to run when it needs the CLI.
   if (!error) ::setenv("DOCKER_CLI_PLUGIN_ORIGINAL_CLI_COMMAND", self.c_str(), 1);
   if (const auto valid = check_metadata(program); !valid) {
     print_error("WARNING: ignoring plugin " + program + ": " + valid.error().message);

@@ -57,6 +57,7 @@ Result<> tag_oci_layout(const BuildRequest& request, const BuildResult& build_re
   const auto descriptor = build_result.exported.find("containerimage.descriptor");
   if (directory == request.resources.content_stores.end() || descriptor == build_result.exported.end())
     return {};
+  // The layout stores only the tag of each name. An image without a name gets the tag "latest".
   const auto names = build_result.exported.find("image.name");
   for (const auto& name : split(names == build_result.exported.end() ? ":latest" : names->second, ','))
     TRYV(ContentStore(directory->second)
@@ -119,6 +120,7 @@ Result<int> build_image(Session& session) {
                                              " selects the classic builder; unset the variable"
                                        : "--" + classic_flag + " requires the classic builder");
   }
+  // kUnsupported means that the daemon has no BuildKit, so the client falls back to the classic builder.
   auto connection = connect_builder(session.client);
   if (connection) return build_with_buildkit(session, std::move(*connection));
   if (connection.error().code != Code::kUnsupported) return fail(connection.error());

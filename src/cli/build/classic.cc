@@ -231,6 +231,7 @@ Result<int> build_classic(Session& session) {
   } else if (is_remote_context(context_path)) {
     TRY(const std::string query,
         build_query(session, session.args.has("file") ? session.args.get("file") : "Dockerfile"));
+    // The daemon fetches a remote context itself, so the request has an empty body.
     const Fd empty_input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
     result =
         upload_context(session, query + "&remote=" + url_encode(context_path), empty_input.get(), progress);

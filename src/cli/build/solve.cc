@@ -89,6 +89,7 @@ class Solver {
     calls.spawn(run_frontend());
     co_await solve();
     build_finished_ = true;
+    // The status stream can still deliver the last log lines. The timer ends it if the builder does not.
     const TimerId drain_timer = loop_.call_after(kStatusDrainTimeout, [this] { control_->close(); });
     co_await calls.join();
     loop_.cancel(drain_timer);
@@ -177,6 +178,7 @@ class Solver {
     const CallResult call_result = co_await call(std::string(kBridgeService) + "Solve",
                                                  frontend_request.SerializeAsString(), &frontend_stream_);
     frontend_stream_.reset();
+    // No result is needed once the build has ended or been cancelled, or the connection has broken.
     if (build_finished_ || cancelled_ || call_result.status < 0) co_return;
     buildkit::FrontendResponse response;
     buildkit::Return return_request;

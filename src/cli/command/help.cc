@@ -197,6 +197,7 @@ std::string root_help(const std::string& program) {
   std::string out =
       "Usage:  " + program +
       " [OPTIONS] COMMAND\n\nA container engine and cluster orchestrator that is compatible with Docker\n";
+  // A command that no section lists is shown under "Other commands".
   auto remaining = top_level_commands();
   for (const auto& [title, names] : kSections) {
     out += "\n" + std::string(title) + ":\n";

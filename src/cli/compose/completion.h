@@ -6,7 +6,7 @@
 
 namespace panal::compose {
 
-// `args` are the complete arguments after "compose", and `last` is the partial one.
+// `arguments` are the complete arguments after "compose", and `last` is the partial one.
 std::set<std::string> completions(const std::vector<std::string>& arguments, const std::string& last);
 
 }  // namespace panal::compose

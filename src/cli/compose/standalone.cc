@@ -30,6 +30,7 @@ std::vector<std::string> translate_standalone_args(std::span<const std::string> 
     const cli::Flag* flag = find_flag(args[pos], global_flags());
     const bool is_compose_flag = flag != nullptr;
     if (!is_compose_flag) flag = find_flag(args[pos], cli::global_flags());
+    // Only the flags of `docker` go before "compose". An unknown flag goes to Compose, which rejects it.
     std::vector<std::string>& destination = is_compose_flag || !flag ? compose_args : out;
     const size_t count = flag && takes_next_arg(*flag, args[pos]) ? 2 : 1;
     for (const size_t end = std::min(pos + count, args.size()); pos < end; ++pos)

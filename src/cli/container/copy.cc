@@ -91,6 +91,7 @@ Result<int> copy_from_container(Session& session, CopyPath from, const std::stri
   if (into_dir && (selects_contents(from.path) || name.empty())) name = "";
   if (!into_dir && !std::filesystem::is_directory(dir))
     return fail(sys_error(ENOENT, "invalid output path: directory", "\"" + dir + "\" does not exist"));
+  // The archive's top-level entry has the source's name, which extract_tar() replaces with `name`.
   const std::string archive_root = source_stat.name == "/" ? "" : source_stat.name;
   PipeWorker worker(PipeWorker::Direction::kWorkerReads, [&](int fd) {
     return extract_tar(fd, dir, selects_contents(from.path) && archive_root == "." ? "" : archive_root, name,

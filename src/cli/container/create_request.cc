@@ -225,6 +225,7 @@ Result<> add_networks(const Args& args, JsonObject& body, JsonObject& host) {
       endpoints[first.name].get_object()["Links"] = to_json_array(args.get_list("link"));
   }
   host["NetworkMode"] = first.name;
+  // A container that shares a network namespace has no endpoint, so only explicit settings are sent for it.
   const bool shares_network = first.name.starts_with("container:") || first.name == "host";
   if (!shares_network || !is_blank(endpoints))
     body["NetworkingConfig"] = JsonObject{{"EndpointsConfig", endpoints}};
@@ -238,6 +239,7 @@ Result<> add_security_options(const Args& args, JsonObject& host) {
     const size_t separator = text.find_first_of("=:");
     // A seccomp profile is a local file, so the client sends its content.
     const std::string file = separator == text.npos ? "" : text.substr(separator + 1);
+    // Only these three options are valid without a value.
     if (file.empty() && !text.starts_with("no-new-privileges") && text != "writable-cgroups" &&
         text != "disable")
       return invalid("invalid --security-opt: \"" + text + "\"");

@@ -37,6 +37,7 @@ Result<Json> parse_device(const std::string& text) {
 }
 
 // Parses "DEVICE:NUMBER".
+// `key` is the JSON key of the number. With `in_bytes`, the number may have a unit, as in "10m".
 Result<Json> parse_device_rate(const std::string& text, const char* key, bool in_bytes) {
   const size_t colon = text.rfind(':');
   if (colon == text.npos) return fail(Code::kInvalid, "bad format: " + text);

@@ -121,6 +121,8 @@ int run_attached(Session& session, const std::string& id, const JsonObject& body
   const auto exit_code = attach_and_wait(session, options);
   if (exit_code) return *exit_code;
   const Error& error = exit_code.error();
+  // An error from the daemon gets the exit codes of a failed start. Of the client's own errors, only a lost
+  // connection exits with 125.
   if (client::is_daemon_response(error))
     return report_run_error(session, error, exit_code_for_start_error(error));
   print_error(error.message);

@@ -140,6 +140,7 @@ T value_or_exit(Result<T> result) {
 
 Result<int> show_stats(Session& session) {
   TRY(auto names, select_containers(session));
+  // The client settles the API version once, before the collector's threads send their requests.
   TRYV(session.client.negotiate_version());
   const bool one_shot = session.args.get_bool("no-stream"),
              has_explicit_names = !session.args.positional.empty();
@@ -147,6 +148,7 @@ Result<int> show_stats(Session& session) {
   collector.set_containers(std::move(names));
   std::string format = session.args.has("format") ? session.args.get("format")
                                                   : session.config.get_string({stats_list_spec().config_key});
+  // Without names, the loop runs until it is interrupted, and adds containers as they appear.
   while (!one_shot && !(has_explicit_names && collector.is_done())) {
     ::usleep(500'000);
     if (!has_explicit_names) {

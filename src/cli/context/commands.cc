@@ -155,6 +155,7 @@ Result<int> list_contexts(Session& session) {
                       {"Error", ellipsize(error, 45)},
                       {"Name", name}};
   };
+  // An empty configuration keeps the current context from replacing the default one's address.
   const auto default_address = client::resolve_address(client::Config(), {.host = session.connection.host});
   std::vector<JsonObject> rows = {make_row("default", "Current DOCKER_HOST based configuration",
                                            default_address ? default_address->host : "",

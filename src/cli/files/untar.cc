@@ -78,6 +78,7 @@ class TarExtractor {
     const size_t slash = path.rfind('/');
     TRY(const Fd dir, make_dirs_in_root(root_, slash == path.npos ? "" : path.substr(0, slash)));
     const std::string name = path.substr(slash == path.npos ? 0 : slash + 1);
+    // An existing file is removed first, so that the new content is never written through a link.
     if (::unlinkat(dir.get(), name.c_str(), 0) != 0 && errno == EISDIR)
       return fail(Code::kConflict, "cannot overwrite directory \"" + path + "\" with non-directory");
     TRYV(create_entry(reader, entry, dir.get(), name, path));

@@ -74,6 +74,7 @@ bool is_omitted(const GoField& field, const Json& value) {
 class RecordBuilder {
  public:
   RecordBuilder(const Json& value, const std::vector<GoField>& fields) : value_(value) {
+    // This marker identifies a Go struct and must be the first key. finish() sets its value.
     members_[kTemplateRecord] = nullptr;
     add(fields);
   }
@@ -110,6 +111,7 @@ class RecordBuilder {
   const Json& value_;
   JsonObject members_;
   JsonObject keys_;  // JSON keys that differ from the field's name; null for an omitted field
+  // Templates can select these fields, but they are not printed with the record.
   JsonObject hidden_;
   std::set<std::string_view> known_keys_;
 };

@@ -29,6 +29,7 @@ Json stringify_numbers(const Json& value) {
 
 Result<std::string> render_inspect_template(const Template& parsed_template, const Json& object,
                                             RawFallback fallback) {
+  // The first run sees Go's field names and types. The fallback sees the JSON keys and rejects a missing one.
   auto typed = parsed_template.run(to_go_record(object), {TemplateOptions::kErrorInRecords, "*types.Object"});
   if (typed || fallback == RawFallback::kNo) return typed;
   return parsed_template.run(stringify_numbers(object), {TemplateOptions::kKeyError, ""});
@@ -60,6 +61,7 @@ Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fall
       break;
     }
   }
+  // The default output is indented, whereas `--format json` prints one line.
   if (as_json) out = (format.empty() ? format_json_indented(objects, "    ") : dump(objects)) + "\n";
   if (out.empty()) out = "\n";
   std::fwrite(out.data(), 1, out.size(), stdout);

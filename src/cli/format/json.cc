@@ -35,6 +35,8 @@ static void append_compact(std::string& out, const Json& value) {
     out += format_json_indented(value, "");
     return;
   }
+  // Marker keys describe Go types. kTemplateValue wraps a value that prints differently from its JSON, such
+  // as a duration. kTemplateRecord marks a struct, and maps field names to JSON keys, or to null if omitted.
   if (const Json* inner = value.get_object().if_contains(kTemplateValue)) return append_compact(out, *inner);
   const Json* key_overrides = value.get_object().if_contains(kTemplateRecord);
   const bool is_record = key_overrides != nullptr;

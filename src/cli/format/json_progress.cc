@@ -26,6 +26,8 @@ bool JsonProgressPrinter::feed(std::string_view data) {
   return true;
 }
 
+// Returns text such as "[==>  ] 1MB/4MB", or an empty string if the message has no progress. Without a usable
+// total, it returns only the current amount.
 std::string JsonProgressPrinter::format_bar(const Json& message) const {
   const auto current = static_cast<double>(int_at(message, {"progressDetail", "current"}));
   const auto total = static_cast<double>(int_at(message, {"progressDetail", "total"}));
@@ -69,6 +71,7 @@ void JsonProgressPrinter::print_message(const Json& message) {
   }
   const std::string stream = string_at(message, {"stream"}), status = string_at(message, {"status"});
   if (quiet_ || (stream.empty() && status.empty())) return;
+  // Ordinary output ends the block of rows, because the cursor can no longer find them by counting lines.
   if (!stream.empty()) {
     rows_.clear();
     std::fputs(escape_control_characters(stream).c_str(), out_);

@@ -55,6 +55,7 @@ Error template_error(const ListSpec& list_spec, Error error, bool is_execution_e
               std::move(error));
 }
 
+// Applies the template to each row. The prefix "table" adds a header line and aligns the columns.
 Result<std::string> run_template(const ListSpec& list_spec, std::string format,
                                  const std::vector<JsonObject>& rows) {
   const bool is_table = format.starts_with("table");

@@ -93,6 +93,7 @@ TemplateFunctions make_value_functions(bool escape_html) {
       {"upper", make_string_function("upper", 1, [](const Arguments& args) { return upper(str(args[0])); })},
       {"pad", pad_function},
       {"truncate", truncate_function},
+      // This is the row's method `.Label KEY`. It receives the row itself as its first argument.
       {".Label",
        [](const Arguments& args) -> Result<Json> {
          if (args.size() != 2) return fail(Code::kInvalid, "wrong number of args for Label: want 1");

@@ -60,6 +60,7 @@ std::string rfc3339_to_go_time(const std::string& text) {
   if (zone < t) return text;
   std::string offset = text.substr(zone);
   std::erase(offset, ':');
+  // Go prints the offset again in place of the name of an unnamed zone.
   return text.substr(0, t) + " " + text.substr(t + 1, zone - t - 1) + " " + offset + " " + offset;
 }
 

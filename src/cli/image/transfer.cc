@@ -76,6 +76,7 @@ Result<int> load_images(Session& session) {
   if (file.empty() && ::isatty(0))
     return fail(Code::kInvalid, "requested load from stdin, but stdin is empty");
   TRY(const Fd input, open_input(file));
+  // Progress is requested only for a terminal.
   TRYV(load_archive(session.client, input.get(), session.args.get_bool("quiet") || !::isatty(1),
                     session.args.get_list("platform")));
   return 0;

@@ -23,6 +23,7 @@ Result<bool> apply_health_flags(const Args& args, JsonObject& health) {
     health.erase("Test");
   if (args.has("health-cmd")) {
     const std::string command = args.get("health-cmd");
+    // Without a Test, the image's own health check applies.
     if (command.empty())
       health.erase("Test");
     else

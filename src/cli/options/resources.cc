@@ -14,6 +14,7 @@ Result<Json> parse_restart_policy(const std::string& text) {
   const size_t colon = text.find(':');
   JsonObject out{{"Name", text.substr(0, colon)}, {"MaximumRetryCount", 0}};
   if (text.empty()) out["Name"] = "no";
+  // The retry count is optional, also after a trailing colon.
   if (colon == text.npos || (colon > 0 && colon + 1 == text.size())) return Json(out);
   if (colon == 0)
     return fail(Code::kInvalid, "invalid restart policy format: no policy provided before colon");

@@ -50,6 +50,7 @@ static Result<JsonArray> parse_long_syntax(const std::string& text) {
 
 Result<JsonArray> parse_service_port(const std::string& text) {
   if (text.contains('=')) return parse_long_syntax(text);
+  // The short syntax is that of containers. A range of host ports for one target publishes each of them.
   JsonObject bindings, exposed;
   TRYV(add_published_port(text, bindings, exposed));
   JsonArray out;

@@ -27,6 +27,7 @@ Result<> set_initial_mode(const Args& args, JsonObject& spec) {
   for (const auto& [name, key] :
        {std::pair{"global", "Global"}, {"replicated-job", "ReplicatedJob"}, {"global-job", "GlobalJob"}})
     if (mode == name) ensure_object(spec, "Mode")[key] = JsonObject{};
+  // By default, a job has one task, and all of its tasks may run at once.
   if (mode == "replicated-job" && !args.has("replicas"))
     ensure_object(ensure_object(spec, "Mode"), "ReplicatedJob")["TotalCompletions"] = 1;
   if (mode == "replicated-job" && !args.has("max-concurrent"))

@@ -65,6 +65,7 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
     return fail(Code::kInternal,
                 "task " + failed->id + " failed and will not be restarted: " + failed->error);
 
+  // Without a completed task, the service simply runs. With too few slots, more tasks are still to come.
   const int64_t desired = service.is_job() ? service.total_completions : service.replicas.value_or(0);
   if (completed == 0 || std::cmp_less(slots.size(), desired)) return std::nullopt;
   return Result<>();

@@ -102,6 +102,7 @@ ServiceProgress measure_service_progress(const ServiceInfo& service, const std::
       out.rows.push_back(fmt::format("{}/{}: {}", out.rows.size() + 1, out.desired, text));
   };
   for (const TaskInfo* task : newest) {
+    // A replacement has the desired state "ready" until it may start. It gets a row but does not count yet.
     if (!should_run(task) && task->desired_state != State::kReady) continue;
     const bool is_running = task->state == State::kRunning;
     if (is_running && should_run(task)) ++out.running;
@@ -178,6 +179,7 @@ class ServiceWaiter {
     TRY(const ExitCode exit_code, evaluate(service, progress, stall_reason));
     if (exit_code) return exit_code;
 
+    // The wait also ends if the service cannot progress, such as when its tasks have exited for good.
     const auto outcome = stable_outcome(service, tasks);
     if (!outcome) return ExitCode();
     if (!*outcome) return fail(wrap("service " + id_ + " is not running", outcome->error()));

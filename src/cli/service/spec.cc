@@ -131,6 +131,7 @@ static Result<> set_mode(const Args& args, JsonObject& spec) {
       return fail(Code::kInvalid, "max-concurrent can only be used with replicated-job mode");
     ensure_object(mode, "ReplicatedJob")["MaxConcurrent"] = args.get_int("max-concurrent");
   }
+  // ensure_object() has created the member. Without it, the daemon applies its default mode.
   if (mode.empty()) spec.erase("Mode");
   return {};
 }

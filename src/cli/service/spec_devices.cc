@@ -21,6 +21,7 @@ constexpr const char* kDeviceFlags[] = {"device",
 
 // Removes a device by its CDI name, or by its path on the host or in the container.
 Result<> remove_device(TaskDevices& devices, const std::string& text) {
+  // add_device() serves as the parser here: it splits "HOST_PATH[:CONTAINER_PATH][:PERMISSIONS]".
   TaskDevices named;
   TRYV(add_device(named, text));
   std::erase(devices.cdi_names, text);
@@ -55,6 +56,7 @@ Result<> edit_devices(const Args& args, TaskDevices& devices) {
 
 Result<> apply_device_flags(const Session& session, JsonObject& spec) {
   if (std::ranges::none_of(kDeviceFlags, [&](const char* flag) { return session.args.has(flag); })) return {};
+  // Docker's service spec has no fields for devices, so Panal stores them in labels.
   JsonObject& labels = ensure_object(spec, "Labels");
   TRY(TaskDevices devices, parse_device_labels(string_map_at(labels, {})));
   TRYV(edit_devices(session.args, devices));

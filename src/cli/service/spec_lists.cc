@@ -80,6 +80,7 @@ void update_capabilities(const Session& session, JsonObject& container) {
   Capabilities dropped = normalize_capabilities(ensure_array(container, "CapabilityDrop"));
   Capabilities to_add = normalize_capabilities(to_json_array(args.get_list("cap-add")));
   Capabilities to_drop = normalize_capabilities(to_json_array(args.get_list("cap-drop")));
+  // On creation, ALL replaces the other names of its flag before they can cancel those of the opposite flag.
   if (session.command.name == "service create") {
     if (to_add.contains("ALL")) to_add = {"ALL"};
     if (to_drop.contains("ALL")) to_drop = {"ALL"};

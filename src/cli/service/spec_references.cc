@@ -41,6 +41,7 @@ Result<Json> parse_file_reference(const std::string& text, const ReferenceKind& 
         file[upper(key)] = value;
       } else if (key == "mode") {
         char* end = nullptr;
+        // Base 0 reads a leading zero as octal, as in "0444".
         const unsigned long mode = std::strtoul(value.c_str(), &end, 0);
         if (value.empty() || *end != '\0') return fail(Code::kInvalid, "invalid mode specified: " + value);
         file["Mode"] = static_cast<int64_t>(mode);

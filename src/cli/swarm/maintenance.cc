@@ -61,6 +61,8 @@ Result<int> back_up_swarm(Session& session) {
   if (unlock_key.empty()) {
     text.insert(0, kPlainHeader);
   } else {
+    // A seal is the cipher for one file, and open_seal() needs its name to decrypt. The whole backup is one
+    // record, at position 0.
     const SealPtr seal = create_seal(derive_vault_key(unlock_key));
     text = std::string(kSealedHeader) + base64_encode(seal->name()) + "\n" + seal->encrypt(0, text);
   }

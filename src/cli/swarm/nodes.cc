@@ -62,6 +62,7 @@ Result<Json> find_node_raw(const Session& session, const std::string& name) {
   return session.client.nodes().inspect_raw(resolved);
 }
 
+// A node needs rotation while it trusts another root CA certificate than the swarm's current one.
 const char* format_tls_status(const client::NodeInfo& node, const std::string& cluster_root) {
   if (cluster_root.empty() || node.trust_root.empty()) return "Unknown";
   return node.trust_root == cluster_root ? "Ready" : "Needs Rotation";
@@ -70,6 +71,7 @@ const char* format_tls_status(const client::NodeInfo& node, const std::string& c
 Result<int> list_nodes(Session& session) {
   TRY(const auto nodes, session.client.nodes().list(parse_filter_flags(session.args)));
   client::LocalNodeInfo local;
+  // Only the Self and TLSStatus fields need the local node, and --quiet prints neither.
   if (!session.args.get_bool("quiet")) {
     TRY(local, session.client.swarm().local_node());
   }
@@ -130,6 +132,7 @@ Result<> apply_node_flags(const Args& args, JsonObject& spec) {
   return {};
 }
 
+// Warns if a new manager has a battery: a laptop that sleeps or leaves can cost the swarm its quorum.
 void warn_about_battery(const Session& session, const client::NodeInfo& node) {
   const auto json = session.client.nodes().inspect_raw(node.id);
   if (json && bool_at(*json, {"Description", "HasBattery"})) print_error(battery_warning(node.hostname));

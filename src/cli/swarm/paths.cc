@@ -7,6 +7,7 @@
 
 namespace panal::cli {
 
+// Formats a round-trip time. The value 0 means that it is unknown.
 static std::string format_rtt(int64_t rtt_ns) {
   if (rtt_ns == 0) return "";
   const double milliseconds = static_cast<double>(rtt_ns) / 1e6;
@@ -36,6 +37,7 @@ Result<int> list_node_paths(Session& session) {
   std::vector<JsonObject> rows;
   rows.reserve(paths.paths.size());
   for (const SwarmPath& path : paths.paths) rows.push_back(path_row(path));
+  // The sort is stable, so the rows end up ordered by source and then by destination.
   sort_rows(rows, "To");
   sort_rows(rows, "From");
 

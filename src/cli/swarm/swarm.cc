@@ -139,6 +139,7 @@ Result<int> print_join_command(Session& session, const std::string& role, bool t
     return 0;
   }
   TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
+  // If the manager list lacks this node, the command uses the node's address with the default swarm port.
   const auto manager = local.manager_addresses.find(local.node_id);
   const std::string address =
       manager != local.manager_addresses.end() ? manager->second : local.address + ":2377";

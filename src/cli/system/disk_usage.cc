@@ -46,6 +46,7 @@ UsageSummary summarize_images(const client::DiskUsage& usage) {
   for (const client::ImageSummary& image : usage.images) {
     if (image.container_count <= 0) continue;
     ++out.active;
+    // The shared size is negative if the daemon has not computed it.
     if (image.size_bytes > 0 && image.shared_bytes >= 0)
       out.reclaimable -= image.size_bytes - image.shared_bytes;
   }
@@ -60,6 +61,7 @@ UsageSummary summarize_containers(const client::DiskUsage& usage) {
 
 UsageSummary summarize_volumes(const client::DiskUsage& usage) {
   UsageSummary out;
+  // A size of -1 means unknown.
   for (const auto& volume : usage.volumes)
     out.add(std::max<int64_t>(0, volume.size_bytes), volume.reference_count > 0);
   return out;

@@ -102,6 +102,7 @@ Result<DoctorReport> diagnose(Session& session) {
   if (reachable && is_local(session)) return fail(response.error());
 
   DoctorReport report;
+  // The host's checks can explain only why a local daemon is down, not a remote one or a denied socket.
   if (is_local(session) && response.error().code != Code::kForbidden) {
     auto host = diagnose_without_daemon(session);
     if (host)

@@ -67,6 +67,7 @@ Result<std::string> parse_detach_keys(const std::string& text) {
   return out;
 }
 
+// Bytes that may begin the sequence are held back, also across calls. `matched_` counts them.
 std::string DetachFilter::filter(std::string_view input, bool& detached) {
   if (keys_.empty()) return std::string(input);
   std::string out;

@@ -14,6 +14,7 @@ UsageSampler::Sample UsageSampler::next_sample(const client::ContainerStats& sta
   out.cpu_seconds = static_cast<double>(stats.cpu_ns) / 1e9;
   if (stats.time) out.time_seconds = std::chrono::duration<double>(stats.time->time_since_epoch()).count();
   out.usage.memory = static_cast<double>(stats.memory_bytes);
+  // CPU usage is a rate, so it needs an earlier sample. A lower CPU time means that the container restarted.
   const bool is_later_sample = previous.time_seconds > 0 && out.time_seconds > previous.time_seconds &&
                                out.cpu_seconds >= previous.cpu_seconds;
   if (is_later_sample)

@@ -23,8 +23,10 @@ Task<void> UiServer::handle(HttpExchange& http) {
   if (error && !(is_logged_out && is_websocket(request))) co_return co_await reply_error(http, *error);
   if (request.path == "/session") co_return co_await log_in(http);
   if (!needs_token(request)) co_return co_await send_file(http);
+  // The browser sent its token as a subprotocol next to "panal", and expects the server to select one.
   if (is_websocket(request)) http.add_header("Sec-WebSocket-Protocol", "panal");
   if (!is_logged_out && !wants_websocket_response(request)) co_return co_await route_authenticated(http);
+  // Browsers allow few HTTP connections per server, so the web UI requests streams over WebSockets.
   WebSocketExchange socket(deps_.loop, http);
   if (is_logged_out)
     co_await reply_error(socket, *error);

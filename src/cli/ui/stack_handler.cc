@@ -46,6 +46,7 @@ JsonObject diagnostic_json(const Error& error) {
   JsonObject out{{"message", diagnostic.message}};
   if (diagnostic.line) out["line"] = diagnostic.line;
   if (diagnostic.line) out["column"] = diagnostic.column;
+  // The loader returns kForbidden if the uploaded file refers to other files, which the web UI cannot read.
   if (error.code == Code::kForbidden) out["needs_files"] = true;
   return out;
 }
@@ -102,7 +103,7 @@ Task<void> StackHandler::run_operation(std::shared_ptr<Operation> operation, Wor
   const std::function<Result<>()> run = [&] { return work(*operation); };
   const auto result = co_await blocking(loop_, run, Lane::kLong);
   operation->emit(result ? "done" : "fault", result ? Json(true) : Json(diagnostic_json(result.error())));
-  co_await loop_.yield();  // lets the last line be queued first
+  co_await loop_.yield();  // emit() posts the last line, which must be queued first.
   operation->is_finished = true;
   operation->changed.notify(loop_);
 }
@@ -160,6 +161,7 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
         };
         options.is_cancelled = [&operation] { return operation.is_cancelled.load(); };
         TRY(const int code, compose::deploy_stack(ctx, project, options));
+        // The only nonzero code is that of a rollback, and this deployment waits only for dependencies.
         if (code != 0)
           return fail(Code::kInternal,
                       "the update of a service that other services depend on was rolled back");

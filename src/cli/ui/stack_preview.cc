@@ -41,6 +41,7 @@ class ChangeRecorder {
     if (id != "create") return record_update(parts[1], kind, id, request);
     JsonObject& created = add_change("create", kind, string_at(request, {"Name"}));
     if (kind == "service") created["image"] = string_at(request, {"TaskTemplate", "ContainerSpec", "Image"});
+    // The deployment expects the ID of the new object, so it gets a placeholder.
     return dump(JsonObject{{"ID", "planned"}});
   }
 
@@ -60,6 +61,8 @@ class ChangeRecorder {
       add_change(is_same ? "keep" : "stuck", kind, name);
       return "{}";
     }
+    // The swarm stores network IDs where the request has names, so the IDs are replaced before the
+    // comparison.
     for (const Json& network : array_at(current, {"Spec", "TaskTemplate", "Networks"}))
       TRYV(look_up_network(string_at(network, {"Target"})));
     const Json spec = compose::with_network_names(object_at(current, {"Spec"}), networks_);

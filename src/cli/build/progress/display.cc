@@ -55,7 +55,7 @@ void print_failed_step(const Trace& trace, bool full_log) {
   std::fputs("------\n", stderr);
 }
 
-// The context is four lines around a single line, and two lines around a range.
+// The context is about four lines in total around a single line, and two around a range.
 std::string format_source_excerpt(const std::string& name, const std::string& text, int first, int last) {
   const auto lines = split(text, '\n');
   const int count = static_cast<int>(lines.size());

@@ -105,6 +105,7 @@ class PlainDisplay final : public BuildDisplay {
 
   // Prints the new log output. A partial line is printed without a newline, and the next call continues it.
   void print_log(const Step& step, PrintState& state) {
+    // The trace keeps only the most recent lines. Those that it dropped before this call are skipped.
     state.lines = std::max(state.lines, step.dropped_lines);
     for (; state.lines < step.dropped_lines + step.log_lines.size(); ++state.lines) {
       const std::string& text = step.log_lines[state.lines - step.dropped_lines];

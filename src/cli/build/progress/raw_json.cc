@@ -5,6 +5,7 @@
 
 namespace panal::cli {
 
+// Empty strings and unset times are omitted. Fields that Go declares as bytes are encoded in base64.
 static void set_string(JsonObject& out, const char* name, const std::string& text) {
   if (!text.empty()) out[name] = to_utf8(text);
 }

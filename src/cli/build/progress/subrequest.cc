@@ -75,6 +75,8 @@ int print_subrequest_result(const std::map<std::string, std::string>& metadata,
     const auto found = metadata.find(name);
     return found == metadata.end() ? std::string() : found->second;
   };
+  // The client formats the JSON result, whose members show which subrequest it belongs to. The frontend's own
+  // text is the fallback.
   const auto result = parse_json(value("result.json"));
   std::string out = value("result.txt");
   if (result && result->is_object()) {

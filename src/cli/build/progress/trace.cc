@@ -84,6 +84,7 @@ void Trace::append_log(const buildkit::VertexLog& log) {
     if (!step->has_partial_line)
       step->log_lines.push_back(format_elapsed(to_nanoseconds(log.time()) - step->last_start_ns()));
     step->log_lines.back() += text.substr(offset, end - offset);
+    // Output without a final newline continues in the next message, unless the line has become too long.
     step->has_partial_line = end == text.size() && step->log_lines.back().size() < kMaxLineBytes;
     offset = end + 1;
   }

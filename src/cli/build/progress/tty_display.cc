@@ -44,6 +44,7 @@ class TtyDisplay final : public BuildDisplay {
     const TerminalSize size = terminal_size();
     const int columns = std::max(size.columns, 40), rows = std::max(size.rows, 10);
     std::vector<Row> lines = build_rows();
+    // A frame that scrolls cannot be redrawn in place, so only the last frame may exceed the screen.
     if (!is_final) lines = select_visible_rows(std::move(lines), static_cast<size_t>(rows) - 2);
     // The escape sequences move up to the previous frame (A), hide and show the cursor (?25l, ?25h), and
     // erase the rest of a line (K) and of the screen (J).

@@ -112,6 +112,7 @@ Result<> add_layout_context(const std::string& name, std::string source, BuildRe
   if (digest.empty()) {
     TRY(digest, ContentStore(source).resolve_tag(tag.empty() ? "latest" : tag));
   }
+  // The builder reads the layout through the session, where it has a generated store ID instead of its path.
   const std::string store = "layout" + std::to_string(build.resources.content_stores.size());
   build.resources.content_stores["oci:" + store] = source;
   build.set_attribute("context:" + name, "oci-layout://" + store + "@" + digest);
@@ -165,6 +166,7 @@ Result<> add_run_options(const Args& args, BuildRequest& build) {
   const std::string network = args.get("network");
   if (!network.empty() && network != "default") build.set_attribute("force-network-mode", network);
   if (network == "host") build.solve_request.add_entitlements("network.host");
+  // `--network host` has already added its entitlement, so that one is not repeated.
   for (const auto& text : args.get_list("allow"))
     if (text != "network.host" || network != "host") build.solve_request.add_entitlements(text);
   return {};

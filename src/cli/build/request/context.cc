@@ -53,10 +53,13 @@ static Result<> save_stdin_dockerfile(const std::string& prefix, BuildRequest& b
   TRYV(write_file(dir + "/Dockerfile", prefix + rest));
   build.resources.local_dirs["dockerfile"] = dir;
   build.set_attribute("filename", "Dockerfile");
+  // This attribute makes the builder read the Dockerfile from the client even if the context is remote.
   build.set_attribute("dockerfilekey", "dockerfile");
   return {};
 }
 
+// Stdin contains either an archive of the context, or a Dockerfile, which gets an empty context. `file` is
+// the value of --file.
 static Result<> add_stdin_context(const std::string& file, BuildRequest& build) {
   if (file == "-")
     return fail(Code::kInvalid, "invalid argument: can't use stdin for both build context and dockerfile");

@@ -79,6 +79,7 @@ static Result<> add_output(Attributes output, const std::string& tags, const Att
   if (is_image) output.insert(annotations.begin(), annotations.end());
   // Destinations are indexed by exporter, so every exporter gets one, even if it stays empty.
   OutputDestination& destination = build.resources.outputs.emplace_back();
+  // With tar=false, the builder writes the image's blobs to `dest` through the session's content store.
   const bool is_layout =
       is_image && type != "moby" && output.contains("tar") && parse_bool(output["tar"]) == false;
   if (is_layout) {
@@ -156,6 +157,7 @@ static Result<> add_caches(const Args& args, BuildRequest& build) {
       if (is_import) imports.push_back(JsonObject{{"Type", type}, {"Attrs", import_attributes}});
     }
   }
+  // The imports are repeated as a frontend attribute, in JSON.
   if (!imports.empty()) build.set_attribute("cache-imports", dump(imports));
   return {};
 }
@@ -172,6 +174,7 @@ Result<> add_outputs(const Args& args, BuildRequest& build) {
     if (image == outputs.end()) image = outputs.insert(image, Attributes{{"type", "image"}});
     (*image)["push"] = "true";
   }
+  // The output type "image" stores the result in the daemon. It is the default, and --load adds it.
   if (outputs.empty() || (args.get_bool("load") && args.has("output")))
     outputs.push_back({{"type", "image"}});
   const bool has_image = std::ranges::all_of(outputs, [](const Attributes& output) {

@@ -116,6 +116,7 @@ Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
     buildkit::BlobWrite request;
     if (!request.ParseFromString(*message)) co_return fail(Code::kInvalid, kInvalidRequest);
     if (!pending) {
+      // The first message starts a blob. A conflict tells the builder that it need not send this one.
       const auto path = blob_path(request.expected());
       if (path && exists(*path))
         co_return fail(Code::kConflict, "content " + request.expected() + ": already exists");
@@ -155,6 +156,7 @@ Result<> ContentStore::tag(const std::string& descriptor, const std::string& tag
   if (!entry.is_object()) return fail(Code::kInvalid, "the builder sent an invalid cache descriptor");
   entry.get_object()["annotations"] = JsonObject{{kRefNameAnnotation, tag}};
   JsonArray manifests{entry};
+  // The other tags are kept. A missing or invalid index counts as empty.
   const auto text = read_file(dir_ + "/index.json");
   const auto old_index = text ? parse_json(*text) : Result<Json>(Json());
   if (old_index)

@@ -62,6 +62,7 @@ class SymlinkResolver {
     const std::string path = join_path(dir, name);
     std::error_code error;
     const auto target = std::filesystem::read_symlink(root_ + "/" + path, error);
+    // An error means that the entry is not a symlink, or that it does not exist.
     if (error) return resolve(path, remaining, link_count);
     resolved_.insert(path);
     if (link_count >= kMaxSymlinks) return;
@@ -140,6 +141,7 @@ class DirectoryWalker {
     if (S_ISREG(info.st_mode)) {
       for (const auto& [name, value] : read_capability_xattr(file))
         (*entry.mutable_attributes())[name] = value;
+      // Later names of the same inode are sent as hard links to the first one.
       if (info.st_nlink > 1) {
         const auto [first, is_new] = hard_links_.try_emplace({info.st_dev, info.st_ino}, path);
         if (!is_new) entry.set_link(first->second);

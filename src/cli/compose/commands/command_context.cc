@@ -20,6 +20,7 @@ LoadOptions load_options_from(const Args& global) {
 Result<Project> load_command_project(const CommandContext& ctx, std::vector<std::string> services) {
   LoadOptions options = ctx.load_options;
   options.services = std::move(services);
+  // Only `config` has these flags. Its --variables lists the references that interpolation would replace.
   options.skip_interpolation = ctx.args.get_bool("no-interpolate") || ctx.args.get_bool("variables");
   options.skip_path_resolution = ctx.args.get_bool("no-path-resolution");
   options.skip_env_resolution = ctx.args.get_bool("no-env-resolution") || ctx.args.has("hash");

@@ -48,6 +48,7 @@ std::string profile_lines(const Project& project) {
   return names.empty() ? "" : join(std::vector<std::string>(names.begin(), names.end()), "\n") + "\n";
 }
 
+// Returns a "SERVICE HASH" line for each service in `selection`, which is a comma-separated list or "*".
 Result<std::string> hash_lines(const Project& project, const std::string& selection) {
   const std::vector<std::string> names = split(selection, ',');
   const YamlNode& services = project.section("services");
@@ -106,6 +107,7 @@ std::string model_lines(const Project& project) {
 Result<std::string> pin_image(const Context& ctx, const std::string& image) {
   client::ImageReference name = client::split_reference(image);
   name.repository = client::qualify_repository(name.repository);
+  // A reference with a digest is already pinned, so it needs no registry query.
   if (!name.digest.empty()) {
     name.tag.clear();
     return name.to_string();
@@ -154,6 +156,7 @@ Result<> keep_selected_services(const CommandContext& ctx, Project& project) {
   return {};
 }
 
+// Returns the part of the project that a flag selects, or else the whole project, which it may modify.
 Result<std::string> render_config(const CommandContext& ctx, Project& project) {
   const Args& args = ctx.args;
   if (args.get_bool("services")) {

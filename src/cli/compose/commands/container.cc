@@ -57,6 +57,7 @@ Result<int> stats_command(CommandContext& ctx) {
   for (const char* flag : {"format", "no-stream", "no-trunc"}) {
     if (ctx.args.has(flag)) argv.push_back("--" + std::string(flag) + "=" + ctx.args.get(flag));
   }
+  // Without container arguments, `panal stats` would show the containers of other projects too.
   const size_t flags = argv.size();
   for (const ProjectContainer& container : containers) {
     if (container.is_running() || ctx.args.get_bool("all")) argv.push_back(container.name);
@@ -97,6 +98,7 @@ static bool is_container_path(const std::string& path) {
 static Result<std::vector<ProjectContainer>> select_copy_targets(const CommandContext& ctx,
                                                                  const ProjectState& state,
                                                                  const std::string& service, bool is_upload) {
+  // Index 0 selects all replicas. One-off containers are included only with --all and without an index.
   const auto index = ctx.args.get_int("index");
   std::vector<ProjectContainer> out = state.containers;
   std::erase_if(out, [&](const ProjectContainer& container) {

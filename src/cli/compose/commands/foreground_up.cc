@@ -119,6 +119,7 @@ class ForegroundUp {
       }
       TRYV(poll_startup());
       TRYV(follower_.status());
+      // Silent containers cause no write that would detect a closed pipe.
       if (cli::stdout_is_closed()) cli::exit_by_sigpipe();
       handle_key();
       if (is_detaching_ && has_started_) return 0;
@@ -186,6 +187,7 @@ class ForegroundUp {
         list_service_containers(ctx_, project_.name, service));
     if (containers.empty()) return fail(Code::kNotFound, "no such service: " + service);
     TRY(const client::ContainerDetails state, ctx_.client.containers().inspect(containers[0].id));
+    // An aborted startup is not a success, even if this service exited with 0.
     return state.status == "created" || (!has_started_ && state.exit_code == 0) ? fallback : state.exit_code;
   }
 

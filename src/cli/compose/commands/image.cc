@@ -22,6 +22,7 @@ Result<int> pull_command(CommandContext& ctx) {
   TRY(const std::vector<std::string> names,
       select_services(project, args.positional, dependency_mode(args, "include-deps")));
   std::set<std::string> pulled_images;
+  // This set is keyed by image, because a service may run an image that another service builds.
   std::set<std::string> buildable;
   for (const YamlEntry& service : project.section("services").entries)
     if (service.value.find("build")) buildable.insert(tagged_service_image(project, service.key));

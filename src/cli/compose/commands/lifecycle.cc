@@ -116,6 +116,7 @@ Result<int> down_command(CommandContext& ctx) {
   if (!rmi.empty() && rmi != "all" && rmi != "local")
     return fail(Code::kInvalid, "invalid value for --rmi: \"" + rmi + "\"");
   TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
+  // For the whole project, --remove-orphans decides whether orphans and one-off containers are included.
   if (args.positional.empty()) {
     containers = state.containers;
     std::erase_if(containers, [&](const ProjectContainer& container) {
@@ -146,6 +147,7 @@ Result<int> start_command(CommandContext& ctx) {
   const YamlNode& services = state.project.section("services");
   std::set<std::string> names;
   for (const ProjectContainer& container : containers) names.insert(container.service);
+  // The dependencies of the named services start too. An orphan has no definition that could list any.
   std::vector<std::string> defined = ctx.args.positional;
   std::erase_if(defined, [&](const std::string& name) { return !services.find(name); });
   if (!defined.empty()) {

@@ -277,6 +277,7 @@ static const cli::ListSpec& volumes_format() {
 // Lists volumes by the project label, so it also works without a Compose file.
 Result<int> volumes_command(CommandContext& ctx) {
   TRY(const ProjectState project_state, load_project_state(ctx));
+  // This call only rejects unknown services.
   TRYV(select_containers(ctx, project_state));
   std::vector<std::string> selected_volumes;
   for (const std::string& name : ctx.args.positional) {

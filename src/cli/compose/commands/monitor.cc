@@ -60,6 +60,7 @@ std::string format_event(const Json& event, bool as_json) {
 Result<int> events_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   const std::vector<std::string>& names = ctx.args.positional;
+  // This call only rejects unknown services.
   if (!names.empty()) TRYV(select_containers(ctx, state));
   // The daemon interprets --since and --until, so relative times refer to its clock.
   client::Query query("/events");
@@ -76,6 +77,8 @@ Result<int> events_command(CommandContext& ctx) {
   return 0;
 }
 
+// Returns the exit code of the last container to exit. With --down-project, the first exit takes the project
+// down and its code is returned, because the later exits result from that.
 Result<int> wait_command(CommandContext& ctx) {
   TRY(const ProjectState state, load_project_state(ctx));
   TRY(const std::vector<ProjectContainer> containers, select_containers(ctx, state));
@@ -126,9 +129,11 @@ Result<int> logs_command(CommandContext& ctx) {
   LogFollower follower(ctx, printer, std::move(options));
   TRYV(follower.start_logs(start));
   while (!follower.has_finished() && follower.status()) {
+    // Silent containers cause no write that would detect a closed pipe.
     if (follow && cli::stdout_is_closed()) cli::exit_by_sigpipe();
     std::this_thread::sleep_for(follow ? 20ms : 2ms);
   }
+  // The follower's threads cannot be cancelled, so the command exits instead of returning.
   const Result<> status = follower.status();
   exit_process(status ? Result<int>(0) : fail(status.error()));
 }

@@ -120,6 +120,7 @@ Result<> apply_run_flags(YamlNode& service, const CommandContext& ctx, const Pro
   if (!args.get_bool("service-ports")) service.erase("ports");
   TRYV(add_short_syntax(service, "ports", ShortSyntax::kPort, args.get_list("publish")));
   TRYV(add_short_syntax(service, "volumes", ShortSyntax::kVolume, args.get_list("volume")));
+  // The flags have added raw values, such as relative paths, so the service is normalized again.
   const PathContext paths{project.dir, home_dir_of(ctx.load_options.environment)};
   SourceFiles sources;
   return normalize_object(service, kServiceSchema, "run", paths, sources);
@@ -170,6 +171,7 @@ Result<int> run_command(CommandContext& ctx) {
   TRY(const ImageOptions images, image_options(args));
   if (!args.get_bool("no-deps")) TRYV(start_dependencies(ctx, project, name, images));
 
+  // This prepares only the image, networks and volumes. The one-off container is created below.
   Converger converger(
       ctx, project,
       {.services = {name}, .include_dependencies = false, .images = images, .create_containers = false});

@@ -60,6 +60,7 @@ Result<int> up_command(CommandContext& ctx) {
   Converger converger(ctx, project, std::move(options));
   TRYV(converger.create_resources());
   if (args.get_bool("no-start")) return 0;
+  // run_in_foreground() starts the services itself and never returns.
   if (!args.get_bool("detach") && !args.get_bool("wait") && !ctx.dry_run)
     run_in_foreground(ctx, project, converger);
   TRYV(converger.start());
@@ -103,6 +104,7 @@ Result<int> watch_command(CommandContext& ctx) {
   const WatchOptions watch{.services = ctx.args.positional,
                            .quiet_build = ctx.args.get_bool("quiet"),
                            .prune = ctx.args.get_bool("prune")};
+  // The signal handler only counts, so this thread polls the count and stops the watch thread.
   count_interrupts();
   std::atomic<bool> stop_requested = false;
   Result<> result;

@@ -38,6 +38,7 @@ Result<> Converger::select_services() {
     const std::vector<Dependency> dependencies = dependencies_of(service_node(pending.back()));
     pending.pop_back();
     for (const Dependency& dependency : dependencies) {
+      // A dependency with `required: false` may be absent, for example because its profile is disabled.
       const bool exists = project_.find_service(dependency.service);
       if (!exists && dependency.is_required)
         return fail(Code::kNotFound, "no such service: " + dependency.service);
@@ -59,6 +60,8 @@ Result<> Converger::ensure_networks() {
       for (const YamlEntry& network : networks->entries) used.insert(network.key);
   for (const YamlEntry& network : project_.section("networks").entries) {
     if (!ctx_.all_resources && !used.contains(network.key)) continue;
+    // Services that a replaced network has disconnected are marked, so that converge_service() recreates
+    // them.
     TRY(std::set<std::string> disconnected, ensure_network(ctx_, project_, network, options_.stop));
     recreated_.merge(disconnected);
   }
@@ -165,6 +168,8 @@ Result<> Converger::converge_service(const std::string& name) {
   DesiredService desired;
   desired.count = replica_count(name);
   desired.hash = sha256_hex(service_hash_input(service));
+  // Another hash may only mean that another version of Compose created the container from the same files.
+  // Those hashes require reloading the files, so they are computed only then.
   const auto has_other_hash = [&](const ProjectContainer& container) {
     return container.hash != desired.hash;
   };
@@ -178,6 +183,7 @@ Result<> Converger::converge_service(const std::string& name) {
     TRYV(stop_container(ctx_, project_, container, options_.stop));
     return remove_container(ctx_, container);
   }));
+  // Services that converge later take this service's container IDs from `running_`.
   std::vector<ContainerRef>& running = running_[name];
   running.clear();
   if (!changes.recreate.empty()) TRYV(stop_dependents(name));
@@ -203,6 +209,7 @@ Result<> Converger::stop_dependents(const std::string& name) {
     TRYV(for_each_parallel(ctx_, containers, [&](const ProjectContainer& container) {
       return stop_container(ctx_, project_, container, options_.stop);
     }));
+    // Updating the cached state keeps a later step from stopping these containers again.
     for (ProjectContainer& container : containers)
       if (container.state != "created") container.state = "exited";
   }

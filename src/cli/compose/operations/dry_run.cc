@@ -58,6 +58,7 @@ void DryRun::record_change(const std::string& id, const std::string& action, con
     names_[id] = name_parameter(path);
   else if (action.empty())
     states_[id] = "";
+  // Copying files and running a command do not change the container's state.
   else if (action != "archive" && action != "exec")
     states_[id] = state_after(action);
 }

@@ -113,6 +113,8 @@ Result<> ImageBuilder::build(const std::string& service) {
 
   const std::string context = build.text_of("context");
   const YamlNode* text = build.find("dockerfile_inline");
+  // An inline Dockerfile goes to stdin. A relative path refers to the build context, whereas --file would
+  // resolve it against the working directory. A remote context does not start with a slash.
   std::string file = text ? "-" : build.text_of("dockerfile");
   if (!text && context.starts_with('/') && !file.starts_with('/')) file = context + "/" + file;
   add_flag(argv, "--file", file);

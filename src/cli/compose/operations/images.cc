@@ -35,6 +35,7 @@ class ImageProvider {
     if (policy == PullPolicy::kNever)
       return fail(Code::kNotFound, "no such image: " + service_image(project_, name) +
                                        "; the pull policy is \"never\", so pull or load the image first");
+    // Without `image`, the name is generated from the project and the service, so there is nothing to pull.
     if (!service(name).find("image")) {
       if (can_build(name)) return build(name);
       if (!id.empty()) return {};

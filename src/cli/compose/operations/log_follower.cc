@@ -109,6 +109,7 @@ Result<> LogFollower::print_log(const std::string& id, const LogStart& start) {
     return true;
   }));
   lock.lock();
+  // The next request starts just after the last line, so that no line is printed twice.
   containers_[id].cursor = std::max(containers_[id].cursor, decoder.last_timestamp() + 1ns);
   return {};
 }
@@ -165,6 +166,7 @@ void LogFollower::on_event(const Json& event) {
     return string_at(event, {"Actor", "Attributes", name});
   };
   const std::string service = attribute(label::kService);
+  // A container without a config hash has only inherited the project label from its image.
   if (attribute(label::kOneOff) == "True" || attribute(label::kConfigHash).empty()) return;
   if (!is_selected(service, parse_int(attribute(label::kContainerNumber)).value_or(0))) return;
   const std::string action = string_at(event, {"Action"});
@@ -185,6 +187,7 @@ void LogFollower::on_event(const Json& event) {
     if (!container.has_reader) start_reader(id, container, {.since = container.cursor});
     return;
   }
+  // A new container counts as expected, so that the command does not end before it starts.
   if (action == "create" && containers_.try_emplace(id, TrackedContainer{.cursor = since_}).second)
     containers_[id].is_expected = true;
   const auto entry = containers_.find(id);
@@ -197,7 +200,9 @@ void LogFollower::on_event(const Json& event) {
     if (restarts) return printer_.print_exit(container.name, code, true);
     container.is_running = false;
     container.exit_code = code;
+    // An exit after a signal may be the first half of a restart; see kRestartGrace.
     if (container.was_signalled) container.may_restart_until = grace;
+    // An active reader reports the exit itself, after the last log line.
     if (!container.has_reader) report_exit(container);
   } else if (action == "stop") {  // A container that waits for its restart stops without a die event.
     container.is_running = false;

@@ -29,6 +29,7 @@ Result<bool> is_network_outdated(const Project& project, const YamlEntry& networ
     warn("a network with name " + name + " exists but was not created for project \"" + project.name +
          "\".\nSet `external: true` to use an existing network");
   const std::string hash = label_value(existing.labels, label::kConfigHash);
+  // A network without a config hash cannot be compared, so it is kept.
   return !hash.empty() && !is_current_network(project, network.key, hash, sha256_hex);
 }
 
@@ -42,6 +43,7 @@ Result<std::set<std::string>> remove_network(const Context& ctx, const Project& 
     const YamlNode* service = project.find_service(container.service);
     if (!service || !find_path(*service, {"networks", network.key})) continue;
     TRYV(stop_container(ctx, project, container, stop));
+    // The last argument forces the disconnect.
     TRYV(ctx.client.networks().disconnect(name, container.id, true));
     disconnected.insert(container.service);
   }

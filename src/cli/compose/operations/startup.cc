@@ -87,6 +87,7 @@ class StartupScheduler {
       }
       if (pending_[name] == 0) ready_.push_back(name);
     }
+    // No worker starts a dependency outside the selection, so its gates open at once.
     for (const auto& [name, gates] : gates_)
       if (!pending_.contains(name)) open_gates(name);
   }
@@ -110,6 +111,7 @@ class StartupScheduler {
 
   // Returns whether all containers of the gate's service meet the condition, or an error if they cannot.
   Result<bool> check(Gate& gate) {
+    // A gate opens only after its service has started, and a dry run has no real containers to wait for.
     if (gate.condition == Condition::kStarted || ctx_.dry_run) return true;
     const std::vector<ProjectContainer>& containers = containers_[gate.service];
     if (containers.empty() && options_.requires_containers)

@@ -22,7 +22,7 @@ namespace panal::compose {
 namespace {
 
 namespace fs = std::filesystem;
-// by path relative to the rule's path
+// The modification time and size of each file, by its path relative to the rule's path.
 using FileStamps = std::map<std::string, std::pair<fs::file_time_type, uintmax_t>>;
 
 constexpr auto kScanInterval = std::chrono::milliseconds(500);
@@ -50,6 +50,7 @@ Result<WatchFilter> make_watch_filter(const YamlNode& service, const YamlNode& r
   TRYV(out.ignored.add(".git"));
   TRY(out.included, parse_watch_patterns(rule.find("include")));
   const YamlNode* context = find_path(service, {"build", "context"});
+  // Only a local build context, whose path is absolute, has a .dockerignore file to read.
   if (!context || !context->text.starts_with('/')) return out;
   const auto text = read_project_file(context->text + "/.dockerignore");
   if (!text) return out;
@@ -110,6 +111,7 @@ class WatchRule {
       const bool excluded = is_excluded(path, *entry);
       std::error_code ignored_error;
       if (entry->is_directory(ignored_error)) {
+        // An excluded directory is still scanned if a "!" pattern may include a file in it.
         if (excluded && !filter_.ignored.may_include_descendant(path) &&
             !filter_.dockerignore.may_include_descendant(path))
           entry.disable_recursion_pending();

@@ -12,6 +12,7 @@ namespace panal::compose {
 
 bool wants_menu(const cli::Args& args) {
   if (args.has("menu")) return args.get_bool("menu");
+  // The parser sets this for spellings such as "yes", which are accepted here without a warning.
   bool is_legacy = false;
   return parse_yaml_bool(client::get_env("COMPOSE_MENU"), is_legacy).value_or(true);
 }

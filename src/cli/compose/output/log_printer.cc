@@ -33,6 +33,7 @@ void draw_status_line(const char* prefix) {
 OutputLock::OutputLock() {
   output_mutex().lock();
   if (status_line.empty()) return;
+  // The escape sequence erases the status line, which the destructor draws again.
   std::fputs("\r\x1b[K", stdout);
   std::fflush(stdout);
 }

@@ -104,6 +104,7 @@ class StackDeployer {
 
   Result<> ensure_network(const YamlEntry& network) {
     const std::string name = network.value.text_of("name");
+    // Every node already has the networks host, bridge and none.
     if (is_node_network(name)) return {};
     const auto existing = ctx_.client.networks().inspect(name, {.swarm_scope_only = true});
     if (existing) {
@@ -170,6 +171,7 @@ class StackDeployer {
     const bool is_forced = recreate_policy(service) == RecreatePolicy::kAlways;
     spec["TaskTemplate"].as_object()["ForceUpdate"] =
         int_at(current_spec, {"TaskTemplate", "ForceUpdate"}) + (is_forced ? 1 : 0);
+    // A spec that differs only in notation would also make the swarm replace the tasks.
     preserve_notation(current_spec, spec);
     images_.preserve_digest(service, current, spec);
   }
@@ -181,6 +183,7 @@ class StackDeployer {
   Result<> wait_for_dependencies(const std::string& service) const {
     if (ctx_.dry_run || !options_.wait_for_dependencies) return {};
     for (const Dependency& dependency : dependencies_of(*project_.find_service(service))) {
+      // The condition "started" needs no wait: services are deployed in dependency order.
       if (dependency.condition == Condition::kStarted || !project_.find_service(dependency.service)) continue;
       const auto met = wait_for(dependency.service, dependency.condition);
       if (met) continue;

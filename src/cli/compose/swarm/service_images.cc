@@ -21,6 +21,7 @@ static std::string spec_image(const JsonObject& spec) {
 // Keeps the current digest if the service was deployed with the same image name. Returns whether it did.
 static bool keep_current_image(const client::ServiceInfo& current, const std::string& image,
                                JsonObject& spec) {
+  // The label holds the image as the file named it, before it was pinned.
   if (label_value(current.labels, kStackImageLabel) != image) return false;
   spec.at("TaskTemplate").at("ContainerSpec").as_object()["Image"] = current.image;
   return true;
@@ -76,6 +77,7 @@ Result<> ServiceImages::resolve(JsonObject& spec, const client::ServiceInfo* cur
   const std::string image = spec_image(spec);
   if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, spec))
     return {};
+  // A digest or an image ID already identifies one image.
   if (image.contains('@') || is_image_id(image)) return {};
   const cli::ImageResolveOptions lookup{
       .client = ctx_.client,

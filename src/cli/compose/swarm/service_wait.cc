@@ -50,6 +50,7 @@ Result<bool> ServiceWait::poll(Condition condition) {
 Result<bool> ServiceWait::has_converged(const ServiceInfo& service, const Tasks& tasks, Condition condition) {
   TRY(const bool is_finished, has_finished(service, tasks));
   if (is_finished) return true;
+  // The checks below need the daemon's counts of desired, running and completed tasks.
   if (!service.has_task_counts) return false;
   if (service.is_job()) {
     if (service.completed_tasks >= required_completions(service)) return true;
@@ -68,6 +69,7 @@ Result<bool> ServiceWait::has_converged(const ServiceInfo& service, const Tasks&
   if (service.update_state == ServiceInfo::UpdateState::kUpdating ||
       service.update_state == ServiceInfo::UpdateState::kRollbackStarted)
     return false;
+  // has_finished() detects tasks that have completed, so only a service without any tasks is left here.
   if (must_exit ? service.desired_tasks == 0 && tasks.empty()
                 : service.running_tasks >= service.desired_tasks)
     return true;
@@ -78,6 +80,7 @@ Result<bool> ServiceWait::has_converged(const ServiceInfo& service, const Tasks&
 // Detects services that can make no more progress: a scheduled job that waits for its next run, or tasks that
 // have exited and will not be restarted.
 Result<bool> ServiceWait::has_finished(const ServiceInfo& service, const Tasks& tasks) {
+  // The outcome is nullopt while progress is possible. Otherwise, it holds success or the task's error.
   const auto outcome = cli::final_outcome(service, tasks);
   final_polls_ = outcome ? final_polls_ + 1 : 0;
   if (final_polls_ < kFinalPolls) return false;

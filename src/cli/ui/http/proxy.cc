@@ -54,6 +54,7 @@ static std::string daemon_request_head(const HttpRequest& request, const std::st
 static std::string extra_response_headers(const HttpRequest& request) {
   std::string out;
   for (const auto& [name, value] : kSecurityHeaders) out += std::string(name) + ": " + value + "\r\n";
+  // The browser sent its token as a subprotocol next to "panal", and expects the server to select one.
   if (is_websocket(request)) out += "Sec-WebSocket-Protocol: panal\r\n";
   return out;
 }
@@ -77,6 +78,7 @@ class Tunnel {
     if (!responded) co_await on_error(responded.error());
     response_done_ = true;
     client_.close_write();
+    // If the client is still sending, the close waits for it, up to the timeout; see copy_to_daemon().
     if (request_done_) client_.close();
     const TimerId timeout = loop_.call_after(kCloseTimeout, [this] { client_.close(); });
     daemon_.close();
@@ -172,6 +174,7 @@ static Task<void> copy_response(HttpExchange& http, panal::Stream& daemon, std::
     const auto consumed = parser.feed(buffer, on_body);
     if (!consumed) break;
     buffer.erase(0, *consumed);
+    // An error response is collected and sent whole below, so that the client gets its status and message.
     if (!parser.header_done() || parser.head().status >= 400) continue;
     if (!http.has_started()) sent = co_await http.begin_chunked(parser.head().status, "");
     std::string chunk = std::exchange(body, {});
@@ -213,6 +216,8 @@ Task<void> proxy_request(AsioLoop& loop, HttpExchange& http, client::Address dae
   if (!connection) co_return;
   FdStream& stream = *connection;
   const HttpRequest& request = http.request();
+  // There are two cases. If the browser wants an ordinary response over a WebSocket, `http` wraps it in
+  // frames, and the daemon sees a plain request. Everything else, including real upgrades, is tunneled.
   if (wants_websocket_response(request))
     co_return co_await copy_response(http, stream,
                                      daemon_request_head(request, target, extra_headers, /*upgrades=*/false));

@@ -88,6 +88,7 @@ JsonObject keep_allowed(const JsonObject& object, std::span<const AllowedField> 
     if (Json kept = found ? keep_allowed(*found, field) : Json(); !kept.is_null())
       out[field.name] = std::move(kept);
   }
+  // The address of `fields` identifies the kind of object. Two kinds have text that is only partly public.
   if (fields.data() == kObstacle) hide_requirement(out);
   const Json* error = fields.data() == kTask ? object.if_contains("error") : nullptr;
   const std::string error_text(public_error(error ? str(*error) : ""));

@@ -32,6 +32,7 @@ Result<ViewerRequest> authorize_viewer(const HttpRequest& request, const ViewerA
   ViewerRequest allowed =
       request.method == "GET" && !request.has_body ? match_viewer_route(request) : ViewerRequest{};
   if (allowed.file.empty() && allowed.target.empty()) return fail(Code::kForbidden, "this view is read-only");
+  // Static files need no key: it is in the URL's fragment, which only the loaded script can send.
   if (allowed.file.empty() && !secrets_match(access.key, session_token(request)))
     return fail(Code::kUnauthorized,
                 "the key is missing or wrong: open the complete URL that panal ui --show printed");

@@ -113,6 +113,7 @@ Task<void> ViewerServer::handle(HttpExchange& http) {
   const bool lacks_key = !allowed && allowed.error().code == Code::kUnauthorized;
   if (!allowed && !lacks_key) co_return co_await reply_error(http, allowed.error());
   if (allowed && !allowed->file.empty()) co_return co_await send_file(http, allowed->file);
+  // Only stream requests remain. They are WebSockets that send the key as a subprotocol next to "panal".
   http.add_header("Sec-WebSocket-Protocol", "panal");
   WebSocketExchange socket(loop_, http);
   if (lacks_key)
