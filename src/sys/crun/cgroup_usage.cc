@@ -140,6 +140,7 @@ Result<CgroupStats> CrunRuntime::usage(const std::string& cgroup) {
   uint64_t host_memory = 0;
   for (const auto& line : split(read_text("/proc/meminfo"), '\n'))
     if (line.starts_with("MemTotal:")) host_memory = std::strtoull(line.c_str() + 9, nullptr, 10) * 1024;
+  // A container without a limit reports the host's memory. Such a limit reads as 0 in v2, and is huge in v1.
   if (usage.memory_limit_bytes == 0 || usage.memory_limit_bytes > host_memory)
     usage.memory_limit_bytes = host_memory;
   usage.online_cpus = static_cast<int>(::sysconf(_SC_NPROCESSORS_ONLN));

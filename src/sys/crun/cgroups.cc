@@ -19,6 +19,7 @@ void prepare_cgroup_migration() {
     const auto fields = split(line, ':');  // 4:memory:/path, 1:name=systemd:/path, 0::/path
     if (fields.size() != 3) continue;
     const std::string name = fields[1].starts_with("name=") ? fields[1].substr(5) : fields[1];
+    // PID 0 means the writer itself. A move in any one hierarchy is enough.
     if (write_file("/sys/fs/cgroup/" + name + fields[2] + "/cgroup.procs", "0")) return;
   }
 }
@@ -95,6 +96,7 @@ bool is_cgroup_frozen(const std::string& cgroup, const std::string& cgroup_root)
 void remove_empty_cgroups(const std::string& cgroup, const std::string& cgroup_root) {
   if (cgroup.size() < 2 || cgroup[0] != '/' || cgroup.find("/..") != std::string::npos) return;
   (void)remove_dir(cgroup_root + cgroup);
+  // With cgroup v1, each controller has its own hierarchy below the root.
   for (const auto& name : list_dir(cgroup_root)) (void)remove_dir(cgroup_root + "/" + name + cgroup);
 }
 
@@ -114,6 +116,7 @@ bool remove_exited_container(const std::string& state, const std::string& cgroup
   if (!status) return false;
   const auto *group = status->if_contains("cgroup-path"), *by_systemd = status->if_contains("systemd-cgroup"),
              *pid = status->if_contains("pid"), *started = status->if_contains("process-start-time");
+  // A cgroup that systemd manages must be removed through systemd, which is left to the runtime.
   if (!group || !by_systemd || !pid || !started || *by_systemd != Json(false) || !pid->is_int64() ||
       !started->is_int64())
     return false;

@@ -25,8 +25,9 @@ bool is_cgroup_frozen(const std::string& cgroup, const std::string& cgroup_root 
 void remove_empty_cgroups(const std::string& cgroup, const std::string& cgroup_root = "/sys/fs/cgroup");
 
 // Does what `crun delete` does for a container whose processes have all exited. `state` is crun's state
-// directory for it. Returns false if a process remains or another runtime wrote the state; the runtime must
-// then remove the rest.
+// directory for it. Returns false if the runtime must remove the rest: when a process remains, systemd
+// manages the cgroup, the container has poststop hooks, the state is not in crun's format, or a removal
+// fails.
 bool remove_exited_container(const std::string& state, const std::string& cgroup_root = "/sys/fs/cgroup");
 
 }  // namespace panal

@@ -101,6 +101,7 @@ SpawnOptions CrunRuntime::container_command(const ConmonOptions& spec) {
   // conmon's -t allocates a terminal, and -i opens the standard input.
   if (spec.tty) command.argv.push_back("-t");
   if (spec.open_stdin) command.argv.push_back("-i");
+  // Without this flag, conmon closes the container's input when an attached client disconnects.
   if (spec.tty || (spec.open_stdin && !spec.stdin_once)) command.argv.push_back("--leave-stdin-open");
   return command;
 }
@@ -145,7 +146,7 @@ Result<> CrunRuntime::serve_config_from_memory(Launch& pending, const std::strin
 // The spawn runs on the thread pool, because the kernel blocks the caller until the program is loaded.
 Task<void> CrunRuntime::launch(std::shared_ptr<Launch> pending, SpawnOptions command,
                                std::vector<Fd> child_fds) {
-  // an earlier conmon of this ID
+  // An abandoned conmon of the same ID uses the same files, so it must exit first.
   while (abandoned_.contains(pending->id) && !pending->abandoned) co_await abandoned_changed_.wait(loop_);
   if (pending->abandoned)
     pending->child = fail(Code::kCancelled, "the container monitor is no longer needed");
@@ -185,6 +186,7 @@ Result<int> CrunRuntime::prepare_bundle(Launch& pending) {
     TRYV(written);
     return 0;
   }
+  // Without a configuration yet, config.json leads to the pipe on which the runtime will wait.
   if (::symlink(config_path().c_str(), file.c_str()) != 0) return fail(sys_error(errno, "symlink", file));
   return 0;
 }
@@ -278,6 +280,7 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
   auto line = co_await reader.read_line();
   loop_.cancel(deadline);
   if (uses_crun) drain_pipe(pending->config_reader);
+  // The symlink to the memfd is replaced by a file that has the configuration without its secrets.
   if (pending->has_secrets) CO_TRYV(write_config(pending->bundle, spec.config_json));
   if (!line)
     co_return fail(Code::kTimeout, "the container monitor (conmon) did not respond: " + line.error().message);
@@ -351,6 +354,8 @@ Task<Result<std::unique_ptr<RunningExec>>> CrunRuntime::exec(std::unique_ptr<Con
   const auto pending = prestarted.launch();
   while (!pending->done) co_await pending->ready.wait(loop_);
   if (!pending->child) co_return std::unexpected(pending->child.error());
+  // The runtime waits for the process spec, so attaching before it is sent loses no output. If attaching
+  // fails, the exec continues without an attachment.
   std::unique_ptr<ConmonAttachment> attachment;
   if (spec.attach) {
     LineReader ready(loop_, std::move(pending->attach));

@@ -64,7 +64,9 @@ SpawnOptions CrunRuntime::conmon_command(const std::string& container, const std
   SpawnOptions command;
   command.cwd = dir;
   const auto custom = custom_runtimes_.find(container);
+  // crun runs from a read-only mount, passed as descriptor 6, so that it need not re-execute itself.
   const std::string program = custom ? custom->path : program_.add_to(command, 6);
+  // --api-version is a flag without a value.
   command.argv = {paths_.conmon,
                   "--api-version",
                   "-c",
@@ -81,7 +83,9 @@ SpawnOptions CrunRuntime::conmon_command(const std::string& container, const std
   add_runtime_script(command.argv, wrapper, program);
   for (const std::string& arg : custom ? custom->args : crun_arguments())
     command.argv.insert(command.argv.end(), {"--runtime-arg", arg});
+  // conmon reports its results on descriptor 3, which the caller must pass.
   command.env = {"_OCI_SYNCPIPE=3", kLocale, kTmpDir};
+  // The runtime inherits this preloaded library, which is probed only with conmon and crun.
   if (!custom) slim_.add_to(command);
   return command;
 }
@@ -93,6 +97,8 @@ Result<> CrunRuntime::watch_exits() {
   return {};
 }
 
+// Moving a process into a cgroup is slow unless another one has just been moved, so this performs such a move
+// in the background. One at a time is enough.
 void CrunRuntime::prepare_for_start() {
   if (std::exchange(preparing_cgroups_, true)) return;
   loop_.offload(prepare_cgroup_migration, [this] { preparing_cgroups_ = false; });
@@ -102,6 +108,7 @@ void CrunRuntime::prepare_for_start() {
 // order matters: an init that has seen a writer close without a byte fails on the next writer, and one whose
 // FIFO is gone never starts.
 Task<Result<>> CrunRuntime::start(std::string id) {
+  // Only crun's FIFO protocol is known, so any other runtime gets the standard command.
   if (custom_runtimes_.find(id)) co_return co_await run_command(id, {"start"});
   const std::string fifo = paths_.state + "/" + id + "/exec.fifo";
   Fd fd(::open(fifo.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
@@ -124,6 +131,7 @@ static Task<void> wait_until_accepted(Loop& loop, std::string bundle) {
 
 Task<Result<std::unique_ptr<AttachStream>>> CrunRuntime::attach(const std::string& bundle, bool want_stdin) {
   CO_TRY(Fd fd, co_await connect_attach(loop_, bundle + "/attach"));
+  // The bundle is named after the container's ID, and exec.fifo exists until start().
   const bool awaits_start = exists(paths_.state + bundle.substr(bundle.rfind('/')) + "/exec.fifo");
   if (awaits_start) co_await wait_until_accepted(loop_, bundle);
   co_return std::unique_ptr<AttachStream>(new ConmonAttachment(loop_, std::move(fd), want_stdin));
@@ -158,6 +166,7 @@ Task<Result<>> CrunRuntime::resume(const std::string& id) { return run_command(i
 Task<Result<>> CrunRuntime::update(Update update) {
   const std::string file = update.bundle + "/resources.json";
   CO_TRYV(write_file(file, update.resources_json, 0600));
+  // The OCI format cannot express the removal of a limit, so removals are written to the cgroup afterwards.
   CO_TRYV(co_await run_command(update.id, {"update", "--resources=" + file}));
   CO_TRYV(remove_device_limits(update.cgroup, update.removed_device_limits));
   co_return remove_limits(update.cgroup, update.no_pids_limit, update.no_cpu_quota);
@@ -165,6 +174,8 @@ Task<Result<>> CrunRuntime::update(Update update) {
 
 Task<Result<>> CrunRuntime::remove(const std::string& id, const std::string& cgroup) {
   clear_exit(id);
+  // A conmon that was abandoned unused may still be exiting, and one that has just started may not have
+  // written conmon.pid yet. Either could create files during the removal.
   co_await wait_for_conmon_exit(id);
   if (custom_runtimes_.find(id)) co_return co_await remove_with_custom_runtime(id, cgroup);
   const std::string state = paths_.state + "/" + id;
@@ -172,6 +183,9 @@ Task<Result<>> CrunRuntime::remove(const std::string& id, const std::string& cgr
     remove_empty_cgroups(cgroup);
     co_return Result<>{};
   }
+  // The daemon removes an exited container's state and cgroups itself, which saves running crun. crun is
+  // needed if a process remains, systemd manages the cgroup, there are poststop hooks or the state is
+  // unreadable.
   auto work = [state] { return remove_exited_container(state); };
   if (co_await blocking(loop_, work)) co_return Result<>{};
   co_return co_await run_command(id, {"delete", "--force"});
@@ -185,6 +199,7 @@ Task<Result<>> CrunRuntime::remove_with_custom_runtime(std::string id, std::stri
   co_return custom_runtimes_.remove(id);
 }
 
+// conmon creates the file `oom` in the bundle when it sees an OOM kill.
 bool CrunRuntime::was_oom_killed(const std::string& bundle) { return exists(bundle + "/oom"); }
 
 }  // namespace panal

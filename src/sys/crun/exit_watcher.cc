@@ -11,7 +11,8 @@
 
 namespace panal {
 
-// See engine/logs/log_files.h.
+// conmon rotates a log by renaming a new file over the active one. Releases up to 0.5.0 named that file
+// container.log.
 static bool is_log_name(const std::string& name) { return name == "output" || name == "container.log"; }
 
 Result<> ExitWatcher::start() {
@@ -35,6 +36,8 @@ Task<void> ExitWatcher::event_loop() {
   }
 }
 
+// The events are of three kinds: an exit file, a change of memory.events, and a new file in a bundle. The
+// last is either a rotated log or the file `oom`, which conmon creates after an OOM kill.
 void ExitWatcher::read_events(std::string_view events) {
   std::set<std::string> exited, rotated;
   while (!events.empty()) {

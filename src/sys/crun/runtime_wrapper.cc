@@ -23,6 +23,7 @@ static std::string set_oom_score(int score) {
 RuntimeWrapper make_runtime_wrapper(const ConmonOptions& spec, DaemonOomScore daemon) {
   RuntimeWrapper wrapper;
   if (daemon == DaemonOomScore::kAdjusted) wrapper.before = set_oom_score(0);
+  // With a terminal, the runtime's standard output is /dev/null too, so it is redirected to standard error.
   if (spec.has_user_namespace && (!spec.open_stdin || spec.tty))
     wrapper.after = std::string(spec.tty ? " >&2" : "") + kEmptyPipe;
   return wrapper;

@@ -148,6 +148,7 @@ std::unique_ptr<NetworkProbes> make_socket_probes(AsioLoop& loop) {
 
 Task<DnsProbe> probe_dns_server(AsioLoop& loop, std::string address) {
   constexpr int kAttempts = 2;
+  // A DNS header with the ID "PD", recursion desired and one question, followed by the question ". IN NS".
   constexpr std::string_view kRootQuery{"PD\1\0\0\1\0\0\0\0\0\0\0\0\2\0\1", 17};
   const auto server = numeric_address({address, 53});
   if (!server) co_return DnsProbe::kSilent;

@@ -48,6 +48,7 @@ Result<> set_directory_quota(const std::string& path, int64_t size_bytes) {
   fsxattr attributes{};
   if (::ioctl(dir.get(), FS_IOC_FSGETXATTR, &attributes) != 0)
     return fail(sys_error(errno, "read the quota project ID of", path));
+  // A size of 0 means no limit, which needs no project ID.
   if (attributes.fsx_projid == 0) {
     if (size_bytes == 0) return {};
     TRY(attributes.fsx_projid, find_free_project_id(dir, path));

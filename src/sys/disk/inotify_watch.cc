@@ -20,6 +20,7 @@ class InotifyWatch final : public FileWatch {
   Task<void> wait_for_change(Event& interrupt) override {
     // A change since the last call counts. Otherwise, wait on `interrupt`, which read_events() also notifies.
     if (std::exchange(state_->dirty, false)) co_return;
+    // The descriptor is closed if inotify was unavailable, and the short timeout then polls the file.
     state_->interrupt = &interrupt;
     (void)co_await interrupt.wait(
         loop_, state_->fd.is_closed() ? 500ms : 5s);  // A lost wakeup only delays the reader.

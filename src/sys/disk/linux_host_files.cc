@@ -58,6 +58,7 @@ std::string LinuxHostFiles::read_link_in_root(const std::string& root, const std
 
 Result<bool> LinuxHostFiles::escapes_root(const std::string& root, const std::string& path) {
   TRY(const Fd dir, open_root(root));
+  // With RESOLVE_BENEATH, EXDEV means that the path leaves the root. Other errors do not count.
   return !open_resolved(dir.get(), path, O_PATH, RESOLVE_BENEATH) && errno == EXDEV;
 }
 
@@ -116,6 +117,8 @@ static void hold_small_entries(int directory, std::vector<Fd>& held) {
   }
 }
 
+// Keeps the topmost entries of a tree open while the result lives. Their blocks are freed only then, which
+// postpones the slow part of removing them.
 std::shared_ptr<void> LinuxHostFiles::hold_small_files(const std::string& path) {
   const auto held = std::make_shared<std::vector<Fd>>();
   if (Fd top(::open(path.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)); top)

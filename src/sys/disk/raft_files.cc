@@ -69,6 +69,8 @@ class RaftFiles final : public raft::Disk {
     return snapshots_.create_writer(metadata);
   }
 
+  // The state is either an already written `snapshot.file` or `snapshot.data`. With `reset`, the log is
+  // discarded and restarts after the snapshot.
   Result<std::shared_ptr<const raft::SnapshotFile>> save_snapshot(const raft::Snapshot& snapshot,
                                                                   bool reset) override {
     auto file = snapshot.file;
@@ -81,6 +83,7 @@ class RaftFiles final : public raft::Disk {
     // The key may have changed while the file was written.
     if (snapshots_.needs_reencryption(*file)) key_rotation_.schedule();
     if (!reset) {
+      // Compaction deletes only whole segments, and never the open one.
       log_.request_new_segment();
       return file;
     }

@@ -24,6 +24,7 @@ void RaftKeyRotation::watch_vault() {
 }
 
 void RaftKeyRotation::schedule() {
+  // flush() calls run_pending_steps() once no write is in progress.
   start_pending_ = true;
   loop_.call_after(0s, [this, alive = std::weak_ptr<char>(alive_)] {
     if (!alive.expired()) log_.flush();
@@ -121,7 +122,9 @@ bool RaftKeyRotation::start_reencrypting_snapshot() {
 // Old keys are removed only when no write is in progress, because that write may still use one.
 void RaftKeyRotation::remove_old_keys() {
   key_removal_pending_ = log_.is_writing();
+  // A snapshot that is being written may use an old key too. Saving it schedules another rotation.
   if (snapshots_.has_writers() || log_.is_writing() || start_pending_) return;
+  // The vault keeps every key that a file names, so the compacted segments are deleted first.
   if (log_.finish_removals()) vault_->remove_unused_keys();
 }
 

@@ -126,6 +126,7 @@ void RaftLog::append(raft::Index from, const std::vector<raft::Entry>& entries, 
   buffer_ += raft::encode_write(from, entries);
   callbacks_.push_back(std::move(on_done));
   if (mode == raft::Disk::WriteMode::kAsync) return flush();
+  // A synchronous append blocks and is not retried. It is used only while a replica starts.
   auto callbacks = std::exchange(callbacks_, {});
   const std::string body = std::exchange(buffer_, {});
   Result<> written = file_ ? Result<>() : open_segment(from);
@@ -137,6 +138,7 @@ void RaftLog::append(raft::Index from, const std::vector<raft::Entry>& entries, 
 // After a failed write, the tail of the last segment is undefined, so the next segment records how many of
 // its bytes are valid. A segment that is still empty is recreated instead.
 Result<> RaftLog::open_segment(raft::Index from) {
+  // A segment is named after its first index, but the numbers must also ascend after a truncation.
   raft::Index number = segments_.empty() ? from : std::max(from, segments_.back() + 1);
   if (write_error_ && size_ > 0) previous_bytes_ = size_;
   if (size_ == 0 && !segments_.empty()) number = segments_.back();
@@ -219,12 +221,15 @@ void RaftLog::retry_write(const Error& error) {
   });
 }
 
+// A segment has one key, which its first record names. An empty segment can therefore change its key, whereas
+// one with records must be closed.
 std::vector<raft::Index> RaftLog::switch_to_newest_key() {
   if (file_ && size_ == 0)
     seal_ = create_seal(vault_);
   else if (file_ && !open_segment(next_index_))
     needs_new_segment_ = true;  // Retry at the next write.
   std::vector<raft::Index> closed = segments_;
+  // The last segment is either open or, if it is empty, about to be recreated by open_segment().
   const bool is_last_in_use = size_ == 0 || file_;
   if (is_last_in_use && !closed.empty()) closed.pop_back();
   return closed;
@@ -232,6 +237,8 @@ std::vector<raft::Index> RaftLog::switch_to_newest_key() {
 
 // ---- Deleting
 
+// Deletes the segments whose entries are all at or below `index`. All entries of a segment precede the number
+// of the next one.
 void RaftLog::drop_prefix(raft::Index index) {
   for (; segments_.size() > 1 && segments_[1] <= index + 1; segments_.erase(segments_.begin()))
     remover_.add(segment_path(segments_.front()));

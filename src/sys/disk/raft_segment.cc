@@ -24,6 +24,7 @@ Result<std::optional<uint64_t>> valid_bytes_of_previous_segment(DurableFiles& fi
     offset += record.size();
     return record;
   };
+  // The size is in the first record that has entries. In an encrypted file, the seal's name precedes it.
   TRY(std::string record, next());
   size_t at = 0;
   TRY(const SealPtr seal, find_seal(vault, record, at));

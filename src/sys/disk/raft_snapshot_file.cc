@@ -52,6 +52,7 @@ Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshotFile::open(std::shar
   TRY(state->seal_, find_seal(vault, first_record, name_end));
   if (state->seal_) {
     locations.erase(locations.begin());
+    // Record numbers are authenticated by the encryption, and do not count the seal's name.
     for (auto& location : locations) --location.number;
     if (locations.empty()) return corrupt_snapshot_error();
   }
@@ -60,6 +61,7 @@ Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshotFile::open(std::shar
   state->is_single_record_ = !std::exchange(metadata.is_chunked, false);
   metadata.data.clear();
   if (!state->is_single_record_) {
+    // The last record must be the end marker. If it has data, the file is truncated.
     TRY(const std::string last, state->read_record(locations.back()));
     TRY(const auto extra_chunk, raft::decode_chunk(locations.size() - 1, last));
     if (extra_chunk) return corrupt_snapshot_error();
@@ -117,6 +119,7 @@ class RaftSnapshotWriter final : public raft::SnapshotWriter {
     const std::string record = seal_record(seal, records_, body);
     TRYV(write_all(*file_, record));
     const size_t size = body.size() + (seal ? kSealOverheadBytes : 0);
+    // In an encrypted file, the first `record` is preceded by the seal's name, so this counts from the end.
     const uint64_t offset = state_->bytes_ + record.size() - size - kRecordHeaderBytes;
     state_->chunks_.push_back({offset, static_cast<uint32_t>(size), records_++});
     state_->bytes_ += record.size();

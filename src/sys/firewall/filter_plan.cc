@@ -52,6 +52,7 @@ size_t first_catch_all(const FilterTable& table, const Rules& rules) {
 size_t start_of_default(const FilterTable& table, const Rules& rules) {
   size_t index = first_catch_all(table, rules);
   for (size_t i = 0; i < index; ++i)
+    // ufw's "after" chains follow the administrator's rules.
     if (is_ufw_chain(rules[i].target) && rules[i].target.contains("-after-")) return i;
   while (index > 0 && rules[index - 1].target == "LOG") --index;
   return index;
@@ -69,6 +70,7 @@ size_t drop_slot(const FilterTable& table, const Rules& rules) {
 std::set<std::string> protected_bridges(const FilterTable& table, const FilterSpec& spec) {
   std::set<std::string> out;
   for (const auto& [name, chain] : table) {
+    // Docker and libvirt name their bridges as the output interface in these chains, or in a jump to DOCKER.
     const bool protects = (name.starts_with("DOCKER") && name != kUserChain) || name == "LIBVIRT_FWI";
     for (const auto& rule : chain.rules)
       if ((protects || rule.target == "DOCKER") && !rule.out.empty() && !spec.interfaces.contains(rule.out))
@@ -123,6 +125,7 @@ std::set<std::pair<uint8_t, uint16_t>> accepted_ports(const FilterTable& table) 
 Rules input_rules(const FilterTable& table, const FilterSpec& spec) {
   Rules out;
   const auto accepted = accepted_ports(table);
+  // A port that the administrator accepts is left alone, so that a restriction to some addresses holds.
   const auto open = [&](uint8_t protocol, uint16_t port) {
     if (!accepted.contains({protocol, port}))
       out.push_back({.protocol = protocol, .ports = {port}, .target = "ACCEPT"});
@@ -222,6 +225,7 @@ void reconcile_forward(const FilterTable& table, const FilterSpec& spec, Edits& 
   Jumps jumps(table, "FORWARD", true);
   const size_t accept = accept_slot(table, jumps, kForwardChain);
   const size_t drop = spec.drop_others ? drop_slot(table, jumps.others()) : accept;
+  // DOCKER-USER keeps its place, unless it must move up to see packets before Panal's chains do.
   jumps.place(kUserChain, std::min({jumps.current_slot(kUserChain), accept, drop}));
   jumps.place(kForwardChain, accept);
   if (spec.drop_others) jumps.place(kDropChain, drop);

@@ -126,6 +126,8 @@ Task<void> HostFirewall::run_iptables() {
   while (!stopped_) {
     const uint64_t declared = declared_;
     iptables_reconciler_.needs_recheck = false;
+    // The legacy backend sends no notifications, so its fingerprint is polled. There is none if that backend
+    // is not installed.
     const auto fingerprint = legacy_fingerprint();
     FirewallStatus status;
     const bool succeeded = co_await reconcile_filters(status);
@@ -192,6 +194,8 @@ Task<Result<>> HostFirewall::reconcile_version(IpVersion version, FirewallStatus
   const Result<> saved = co_await save();
 
   FilterSpec spec = filter_spec(version);
+  // Other forwarded traffic is dropped only if Panal enabled forwarding, because only then did the host not
+  // route before. `hand_over_to_docker` leaves Docker a DROP policy when Panal stops dropping.
   spec.hand_over_to_docker = spec.enabled && !options_.ip_forward_no_drop;
   spec.drop_others = spec.hand_over_to_docker && state_.enabled_forwarding(version);
   if (spec.drop_others) {
@@ -216,6 +220,7 @@ Task<Result<>> HostFirewall::reconcile_firewalld(FirewallStatus& status) {
   if (!options_.iptables) co_return co_await firewalld_.uninstall();
   const FilterSpec filter = filter_spec(IpVersion::k4);
   Firewalld::Spec spec;
+  // Shared bridges are left out, because they keep their zone.
   spec.interfaces.insert(state_.interfaces.begin(), state_.interfaces.end());
   for (const uint16_t port : filter.tcp_ports) spec.ports.insert(std::to_string(port) + "/tcp");
   for (const uint16_t port : filter.udp_ports) spec.ports.insert(std::to_string(port) + "/udp");
@@ -238,6 +243,7 @@ Task<bool> HostFirewall::reconcile_filters(FirewallStatus& status) {
              done.error());
   }
 
+  // A forward chain that drops by default is a problem only in a firewall in which Panal keeps no rules.
   const auto is_managed = [this](const nft::ClosedChain& chain) {
     const auto& [family, table] = chain.table;
     if (chain.is_iptables) return manages(family == nft::Family::kIp ? IpVersion::k4 : IpVersion::k6);

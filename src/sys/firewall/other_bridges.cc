@@ -10,6 +10,7 @@
 
 namespace panal::firewall {
 
+// All of Panal's bridges on the host are in one interface group.
 static bool is_other_bridge(const LinkInfo& link) {
   return link.kind == "bridge" && link.group != nft::kBridgeGroup;
 }
@@ -51,6 +52,7 @@ bool OtherBridges::read_notifications() {
   alignas(8) std::array<char, 16384> buffer;
   for (;;) {
     int left = static_cast<int>(::recv(notifications_->get(), buffer.data(), buffer.size(), MSG_DONTWAIT));
+    // ENOBUFS means that the kernel has dropped notifications.
     if (left < 0 && errno == ENOBUFS)
       changed = true;
     else if (left <= 0)

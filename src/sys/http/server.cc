@@ -240,6 +240,7 @@ class Exchange final : public HttpExchange {
     co_return hijacked_stream_.get();
   }
 
+  // Returns the raw connection without responding. reply() still works until the first write to it.
   Stream* take_connection() override {
     CHECK(!started_);
     hijacked_ = true;
@@ -247,6 +248,7 @@ class Exchange final : public HttpExchange {
     return hijacked_stream_.get();
   }
 
+  // Calls `fn` when the client disconnects. Watching consumes input, so the connection cannot be reused.
   void on_close(std::function<void()> fn) override {
     CHECK(!started_);  // The header must announce that the connection will close.
     on_close_ = std::move(fn);
@@ -447,6 +449,7 @@ Task<void> HttpServer::serve_connection(Listener& listener, Fd fd, std::string p
 
 Task<void> HttpServer::serve_tls_connection(Listener& listener, Fd fd, std::string peer) {
   TlsStream stream(loop_, std::move(fd), listener.tls, TlsStream::Side::kWebServer);
+  // As on a plain connection, a write waits without a limit for a client that does not read.
   stream.set_write_timeout(std::nullopt);
   handshakes_.push_back(&stream);
   if (handshakes_.size() > kMaxHandshakes) {

@@ -239,6 +239,7 @@ Result<std::map<Policy, InstalledPolicy>> list_policies(Xfrm& xfrm, uint16_t por
 // Returns the policies that must exist, each with the SPI for outgoing packets.
 std::map<Policy, uint32_t> desired_policies(const OverlayEncryption& encryption) {
   std::map<Policy, uint32_t> out;
+  // The policies without a peer block the port for all hosts, and those of each peer take precedence.
   for (const uint16_t family : {AF_INET, AF_INET6})
     for (const uint8_t direction : {XFRM_POLICY_IN, XFRM_POLICY_OUT}) out[{direction, "", family}] = 0;
   for (const auto& peer : encryption.peers) {
@@ -271,6 +272,7 @@ Result<bool> reconcile(const OverlayEncryption& encryption) {
     return fail(Code::kUnsupported, "this node's kernel does not support IPsec: " + opened.error().message);
   Xfrm& xfrm = *opened;
   TRY(const auto policies_before, list_policies(xfrm, encryption.port));
+  // A new network may have no peers and thus no associations, but must still fail if it cannot be encrypted.
   if (policies_before.empty()) TRYV(probe_cipher(xfrm, encryption.port));
   TRY(auto before, list_associations(xfrm, encryption.port));
   bool changed = false;

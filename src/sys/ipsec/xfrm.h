@@ -6,8 +6,8 @@
 
 namespace panal::ipsec {
 
-// Makes the kernel's associations and policies match `encryption`, and returns true if it changed anything.
-// Without peers, it blocks all packets to the port.
+// Makes the kernel's associations and policies match `encryption`, and returns true if it added or replaced
+// any. Without peers, it blocks all packets to the port.
 Result<bool> reconcile(const OverlayEncryption& encryption);
 Result<> remove_all(uint16_t port);
 

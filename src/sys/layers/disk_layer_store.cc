@@ -34,6 +34,7 @@ Result<> DiskLayerStore::open() {
   const std::string ingest = root_ + "/ingest";
   std::vector<std::string> leftovers;
   for (const auto& name : list_dir(ingest)) leftovers.push_back(ingest + "/" + name);
+  // Earlier versions renamed the ingest directory to "ingest-ID" before they removed it.
   for (const auto& name : list_dir(root_))
     if (name.starts_with("ingest-")) leftovers.push_back(root_ + "/" + name);
   for (const auto& old : leftovers) loop_.offload([old] { (void)remove_tree(old); }, [] {}, Lane::kLong);
@@ -128,6 +129,7 @@ Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::str
 Task<Result<UnpackedLayer>> DiskLayerStore::unpack(std::string blob_file, std::string digest,
                                                    BlobVerification verification, int64_t number,
                                                    std::function<void(int64_t)> progress) {
+  // "hashed-layer" skips the digest check, for a blob that the same operation has just hashed.
   const char* command = verification == BlobVerification::kVerify ? "layer" : "hashed-layer";
   CO_TRY(auto done, co_await unpack_into_layer({command, std::move(blob_file), std::move(digest)}, number, {},
                                                std::move(progress)));
@@ -249,6 +251,8 @@ Task<Result<>> DiskLayerStore::mount_rootfs(std::string dir, std::vector<int64_t
   const auto visible_path = [&](const std::string& path) {
     return mapping == IdMapping::kMapped ? mapped_path(path) : path;
   };
+  // `init` links to the layer with /.dockerenv and mount points such as /etc/hosts, which lies above the
+  // image. overlayfs lists the topmost layer first.
   std::string lower = exists(dir + "/init") ? visible_path(dir + "/init") : "";
   for (auto it = layers.rbegin(); it != layers.rend(); ++it)
     lower += (lower.empty() ? "" : ":") + visible_path(layer_dir(*it));
@@ -304,6 +308,7 @@ static Result<std::string> path_of(const Fd& fd) {
 Result<std::string> DiskLayerStore::make_dir_in_root(const std::string& root, const std::string& path,
                                                      IdMapping mapping) {
   TRY(const Fd root_fd, open_root(root));
+  // With userns-remap, new directories must belong to the container's root.
   const ScopedFsUser as_root(id_map_for(mapping).root_uid(), id_map_for(mapping).root_gid());
   TRY(const Fd fd, make_dirs_in_root(root_fd.get(), path));
   return path_of(fd);

@@ -43,7 +43,8 @@ static Result<> mount_with_options(const OverlayMount& mount, const std::string&
 }
 
 Result<> mount_overlay(const OverlayMount& mount) {
-  // With index=on, the default of some kernels, the topmost lower layer may not change between two mounts.
+  // With index=on, the default of some kernels, the topmost lower layer may not change between two mounts. In
+  // a user namespace, overlayfs cannot write trusted.* attributes and needs userxattr.
   const std::string upper = ",index=off,upperdir=" + mount.visible_dir +
                             "/diff,workdir=" + mount.visible_dir + "/work" +
                             (in_user_namespace() ? ",userxattr" : "");

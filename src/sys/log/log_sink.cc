@@ -69,6 +69,8 @@ class TlsSink final : public LogSink {
   TlsSink(AsioLoop& loop, std::unique_ptr<TlsStream> stream, LogAddress address)
       : loop_(loop), stream_(std::move(stream)), address_(std::move(address)) {}
   Task<Result<>> send(std::string_view entry, std::string_view expected_ack) override {
+    // A write to a closed connection appears to succeed. Without an acknowledgment, the loss would go
+    // unnoticed.
     if (expected_ack.empty() && stream_->has_peer_closed())
       co_return fail(Code::kUnavailable, "send: the log server closed the connection");
     std::string data(entry);
@@ -125,6 +127,7 @@ Task<Result<Fd>> connect_by_name(AsioLoop& loop, std::string host, uint16_t port
 Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress address) {
   const std::string &scheme = address.scheme, &target = address.target;
   if (scheme == "unix" || scheme == "unixgram") {
+    // A socket such as /dev/log may be of either type, so "unix" tries datagrams and then a stream.
     bool stream = false;
     auto fd = connect_unix(target, SOCK_DGRAM | SOCK_NONBLOCK);
     if (!fd && scheme == "unix") {

@@ -94,6 +94,7 @@ TimerId AsioLoop::call_at(MonoTime when, std::function<void()> fn) {
   const TimerId id = state_->next_timer++;
   auto timer = std::make_unique<asio::steady_timer>(state_->context.io, when);
   timer->async_wait([this, id, fn = std::move(fn)](const boost::system::error_code& error) {
+    // A timer that is cancelled after it has expired still completes without an error.
     if (error || !state_->timers.contains(id)) return;
     state_->timers.erase(id);
     fn();

@@ -281,6 +281,7 @@ Result<> Rtnl::add_address(const std::string& name, const std::string& cidr) {
   body->ifa_family = static_cast<uint8_t>(a.family);
   body->ifa_prefixlen = static_cast<uint8_t>(a.prefix);
   body->ifa_index = static_cast<uint32_t>(index(name));
+  // Without duplicate address detection, the address is usable at once.
   if (a.family == AF_INET6) body->ifa_flags = IFA_F_NODAD;
   mnl_attr_put(message.header, IFA_LOCAL, a.size(), a.bytes.data());
   mnl_attr_put(message.header, IFA_ADDRESS, a.size(), a.bytes.data());
@@ -387,6 +388,7 @@ Result<> Rtnl::add_rule(const PolicyRule& rule) {
     mnl_attr_put_u32(message.header, FRA_FWMASK, rule.mark);
   }
   mnl_attr_put_u32(message.header, FRA_TABLE, rule.table);
+  // Priority 100 puts the rule before the lookup in the main table, which has 32766.
   mnl_attr_put_u32(message.header, FRA_PRIORITY, 100);
   return request(message.header, "add rule", std::to_string(rule.table), {EEXIST});
 }

@@ -5,6 +5,7 @@
 namespace panal {
 
 Result<> configure_bridge_port(Rtnl& rtnl, const AttachPlan& plan, PortIsolation isolation) {
+  // Hairpin mode lets a container reach itself through its published port.
   if (plan.publishes_ports) TRYV(rtnl.set_hairpin(plan.host_name));
   if (!plan.isolated) return {};
   TRYV(rtnl.set_group(plan.host_name, nft::kIsolatedGroup));

@@ -36,6 +36,7 @@ static Result<> pin_mac_address(Rtnl& rtnl, const std::string& bridge) {
 static Result<> configure_bridge(const BridgePlan& plan, bool has_ipv6_gateway) {
   TRY(auto rtnl, Rtnl::open());
   if (plan.is_external && rtnl.index(plan.name) != 0) {
+    // The user's own bridge keeps its settings. It only joins the group that Panal's nftables rules match.
     TRYV(rtnl.set_group(plan.name, nft::kBridgeGroup));
   } else {
     TRYV(netlink::add_bridge(rtnl, plan.name, nft::kBridgeGroup, plan.mtu));

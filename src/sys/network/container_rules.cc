@@ -62,6 +62,7 @@ Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) 
   const bool known = programmed->has_value();
   if (known && **programmed == table) co_return Result<>{};
 
+  // conntrack would keep sending UDP flows and unanswered connections to endpoints that were removed.
   std::set<std::string> removed;
   if (known) removed = endpoints_of(**programmed);
   for (const auto& address : endpoints_of(table)) removed.erase(address);
@@ -73,6 +74,7 @@ Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) 
     return nft::generation();
   };
   CO_TRY(const uint32_t generation, co_await blocking(loop_, work));
+  // forget() may have been called meanwhile.
   if (vips_.contains(ns_path)) rules_[ns_path].generation = generation;
   *programmed = std::move(table);
   if (!removed.empty()) scope_.spawn(purge_conntrack_later(loop_, ns_path, removed));

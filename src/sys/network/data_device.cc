@@ -22,6 +22,7 @@ Result<DataDevice> find_data_device(const std::string& address) {
   TRY(const auto links, rtnl.list_links());
   for (const LinkInfo& link : links) {
     if (link.name != name) continue;
+    // Panal's own WireGuard device, which has a tunnel address, does not count as a VPN.
     const bool is_tunnel = link.kind == "wireguard" || link.kind == "tun";
     return DataDevice{.name = name, .mtu = link.mtu, .is_vpn = is_tunnel && !is_tunnel_address(address)};
   }

@@ -11,6 +11,7 @@ using nft::Bytes;
 EngineElements bridge_elements(const BridgePlan& plan) {
   EngineElements out;
   const std::string name = Bytes().ifname(plan.name).data();
+  // The key is a pair of input and output interface, which matches traffic that stays on this bridge.
   out[{"hairpin", name + name}] = "";
   if (plan.internal) out[{"internal", name}] = "";
   if (!plan.masquerade4) out[{"nonat4", name}] = "";
@@ -38,6 +39,7 @@ EngineElements port_elements(const std::vector<PublishedPort>& ports) {
   for (const auto& port : ports) {
     const bool ipv6 = is_ipv6_address(port.container_ip);
     const char* family = ipv6 ? "6" : "4";
+    // A routed port is not translated. It is only opened at the container's own address.
     if (port.routed) {
       out[{std::string("open") + family,
            Bytes().ip(port.container_ip).protocol(port.protocol).pad().port(port.port).pad().data()}] = "";

@@ -67,6 +67,7 @@ Task<Result<>> HostRules::start() {
   if (!co_await blocking(loop_, is_current)) CO_TRYV(co_await load_engine_rules());
   lock.release();
 
+  // Running containers on networks with icc=false may rely on the bridge table for their isolation.
   CO_TRY(const bool needs_isolation_rules, co_await blocking(loop_, adopt_isolated_ports));
   if (needs_isolation_rules) co_await ensure_isolation_rules();  // It logs a failure.
   co_return Result<>{};
@@ -153,6 +154,7 @@ Task<Result<>> HostRules::remove_bridge(std::string name) {
 
 Task<Result<>> HostRules::publish(std::vector<PublishedPort> ports) {
   CO_TRYV(co_await change_elements(port_elements(ports), {}));
+  // A client that sent datagrams before the port was published has a conntrack entry that bypasses NAT.
   std::set<uint16_t> udp;
   for (const auto& port : ports)
     if (port.protocol == "udp" && !port.routed) udp.insert(port.host_port);
@@ -163,6 +165,7 @@ Task<Result<>> HostRules::publish(std::vector<PublishedPort> ports) {
 
 Task<Result<>> HostRules::unpublish(std::vector<PublishedPort> ports) {
   CO_TRYV(co_await change_elements({}, element_names(port_elements(ports))));
+  // conntrack would keep translating active UDP flows to the container's address.
   auto work = [ports]() -> Result<> {
     std::set<std::string> addresses;
     for (const auto& port : ports)
@@ -178,6 +181,8 @@ Task<Result<>> HostRules::set_vxlan_peers(VxlanPeers peers) {
 
   EngineElements wanted = vxlan_elements(peers);
   std::set<ElementName> stale;
+  // A list that may be outdated only adds addresses. A current one also removes the others, including those
+  // of an earlier daemon.
   if (peers.is_current) {
     for (auto& name : co_await blocking(loop_, installed_vxlan_elements)) stale.insert(std::move(name));
     for (const auto& [name, data] : elements_)

@@ -80,6 +80,7 @@ Result<> limit_routes(Rtnl& rtnl, const LinkInfo& link, int mtu) {
 
   for (const ListedRoute& route : routes) {
     if (route.device != link.index || !is_limitable(route)) continue;
+    // IPv6 routes get at least 1280 bytes. An MTU of 0 removes the limit, which leaves the link's MTU.
     const int limit = route.header.rtm_family == AF_INET6 ? ipv6_route_mtu(mtu) : mtu;
     const uint32_t wanted = limit < link.mtu ? static_cast<uint32_t>(limit) : 0;
     if (route.mtu != wanted) TRYV(replace_route(rtnl, route, wanted, link.name));

@@ -72,6 +72,7 @@ static Result<> configure_interface(const AttachPlan& plan) {
   for (const auto& subnet : plan.on_link)
     TRYV(rtnl.add_route({.destination = subnet, .device = plan.name, .link_scope = true}));
   for (const auto& gateway : plan.gateways) TRYV(rtnl.add_route(default_route(gateway, plan.name)));
+  // Packets from `reply_address` leave through this interface, even if the default route uses another one.
   if (plan.reply_gateway.empty()) return {};
   const uint32_t table = kFirstReplyTable + static_cast<uint32_t>(rtnl.index(plan.name));
   TRYV(rtnl.add_route({.via = plan.reply_gateway, .device = plan.name, .table = table}));
@@ -81,6 +82,7 @@ static Result<> configure_interface(const AttachPlan& plan) {
 Result<> attach_interface(const AttachPlan& plan, PortIsolation isolation) {
   Fd container_ns(::open(plan.ns_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!container_ns) return fail(sys_error(errno, "open", plan.ns_path));
+  // Only macvlan and ipvlan networks have a parent interface.
   TRYV(plan.parent.kind.empty() ? attach_to_bridge(plan, container_ns.get(), isolation)
                                 : attach_to_parent(plan, container_ns.get()));
   TRY(auto ns, NamespaceGuard::enter(plan.ns_path));

@@ -24,6 +24,7 @@ struct LanLink {
 };
 
 bool is_container_bridge(const std::string& name) {
+  // The bridge of a user-defined network is named "br-" plus 12 digits of its ID.
   const bool is_named_by_id = name.starts_with("br-") && name.size() == IFNAMSIZ - 1;
   return is_named_by_id || name.starts_with("panal") || name.starts_with("docker") ||
          firewall::is_managed_bridge(name);

@@ -34,6 +34,7 @@ void LinuxNetwork::stop() {
   dns_servers_.stop_all();
   host_ports_.stop();
   firewall_.stop();
+  // The name docker0 is released, because a dockerd that starts later would adopt the bridge.
   docker0_.assign("");
   host_rules_.stop();
   mesh_.stop();
@@ -58,6 +59,9 @@ Task<Result<>> LinuxNetwork::remove_namespace(std::string path) {
 
 Task<Result<>> LinuxNetwork::attach(AttachPlan plan) {
   co_await firewall_.sync();
+  // With br_netfilter, the kernel's isolation flag would also block connections to a container's published
+  // ports from the same bridge. Such a container is isolated by nftables rules instead, if they can be
+  // loaded.
   PortIsolation isolation = PortIsolation::kFlag;
   if (plan.isolated && plan.publishes_ports && co_await host_rules_.ensure_isolation_rules())
     isolation = PortIsolation::kRules;
@@ -115,6 +119,8 @@ std::vector<std::string> LinuxNetwork::warnings() {
 
 // ---- Overlay networks, the routing mesh and DNS
 
+// In these functions, prepare() readies the namespace of the VXLAN socket, which is the host's or the
+// WireGuard tunnel's. The drift monitor sleeps while it has nothing to check, so new state must wake it.
 Task<Result<bool>> LinuxNetwork::ensure_overlay(OverlayPlan plan) {
   CO_TRYV(co_await underlays_.prepare(plan.underlay_address));
   auto existed = co_await overlays_.ensure(std::move(plan));

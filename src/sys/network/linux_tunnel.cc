@@ -42,6 +42,7 @@ Task<Result<>> LinuxTunnel::open(TunnelOptions options) {
   const bool was_open = is_open();
   options_ = options;
   routes_.address = options.address;
+  // The first open() adopts the peers of a device that an earlier daemon process left running.
   const auto restored = co_await restore(was_open ? ExistingPeers::kReplace : ExistingPeers::kAdopt);
   if (!restored) {
     if (!was_open) options_.reset();
@@ -66,6 +67,7 @@ Task<Result<>> LinuxTunnel::close() {
   firewall_.set_tunnel_port(0);
   if (!exists(sandbox_.path())) co_return Result<>{};
 
+  // An earlier daemon process may have used either implementation.
   CO_TRYV(co_await wireguard_go_.remove());
   CO_TRYV(co_await kernel_.remove());
   co_return co_await sandbox_.remove();
@@ -90,6 +92,7 @@ Task<Result<>> LinuxTunnel::restore(ExistingPeers existing_peers) {
   std::optional<WireguardState> state;
   if (link)
     if (auto read = co_await device_->read()) state = std::move(*read);
+  // A device that responds is reconfigured in place and keeps its sessions. Otherwise it is replaced.
   if (state) {
     if (existing_peers == ExistingPeers::kAdopt) peers_ = TunnelPeerTable::adopt(state->peers);
     peers_.note_endpoints(state->peers);
@@ -193,6 +196,7 @@ Task<Result<>> LinuxTunnel::send_keepalives(std::vector<std::string> public_keys
   const auto lock = co_await mutex_.lock(loop_);
   if (!is_open()) co_return not_open();
   CO_TRY(const WireguardState state, co_await device_->read());
+  // Peers may have roamed, and a replacement device should start with their latest endpoints.
   peers_.note_endpoints(state.peers);
   co_return co_await device_->edit_peers(peers_.keepalive_edits(public_keys));
 }
@@ -211,6 +215,7 @@ Task<Result<>> LinuxTunnel::set_path_mtu(std::string address, int mtu) {
     co_return fail(Code::kInvalid, fmt::format("invalid path MTU {} for {}", mtu, address));
   const auto lock = co_await mutex_.lock(loop_);
   if (!is_open()) co_return not_open();
+  // Only a path that is narrower than the device needs a route of its own.
   if (mtu < kTunnelMtu)
     routes_.path_mtus[address] = mtu;
   else

@@ -10,6 +10,8 @@
 
 namespace panal::mesh6 {
 
+// In the sandbox, replies to other nodes have this mark and use kSteeringTable. kReplyTable is in a task's
+// namespace, and routes its replies into the mesh.
 static constexpr uint32_t kSteeringMark = 0x10000;
 static constexpr uint32_t kSteeringTable = 100;
 static constexpr uint32_t kReplyTable = 100;
@@ -56,6 +58,7 @@ Result<> configure_sandbox(Rtnl& rtnl, const MeshTable& table, const std::string
   TRYV(netlink::set_neighbor(rtnl, "mesh0", ipv6_of(hop), mac));
   TRYV(rtnl.add_rule({.source = "::/0", .mark = kSteeringMark, .table = kSteeringTable}));
   TRYV(rtnl.add_route({.via = ipv6_of(hop), .device = "mesh0", .table = kSteeringTable, .onlink = true}));
+  // These fallbacks keep marked replies and unrouted mesh addresses off the default route to the host.
   TRYV(rtnl.add_route({.destination = "::/0", .table = kSteeringTable, .metric = 4000, .unreachable = true}));
   return rtnl.add_route(
       {.destination = std::string(nft::kMeshPrefix) + "/96", .metric = 4000, .unreachable = true});

@@ -40,6 +40,7 @@ std::string mesh_host_ruleset(const MeshTable& table) {
 std::string mesh_host_elements(const MeshTable& table) {
   std::string out;
   for (const MeshPort& port : table.ports) {
+    // The protocol becomes part of nft's input, so only known names may pass.
     if (port.protocol != "tcp" && port.protocol != "udp" && port.protocol != "sctp") continue;
     const std::string element = " { " + port.protocol + " . " + std::to_string(port.published) + " }\n";
     out += "add element inet mesh pub" + element;
@@ -64,6 +65,7 @@ VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table) {
           .mac = mesh_mac(table.self.mesh_address)};
 }
 
+// In the WireGuard tunnel, a VXLAN packet must also fit the tunnel's MTU.
 static int mesh_device_mtu(const MeshTable& table) {
   return is_tunnel_address(table.self.node_address) ? std::min(table.mtu, kTunnelOverlayMtu) : table.mtu;
 }
@@ -71,6 +73,7 @@ static int mesh_device_mtu(const MeshTable& table) {
 // Configures the sandbox's two interfaces and their routes. Call it in the sandbox.
 static Result<> configure_sandbox(const MeshTable& table) {
   TRY(auto rtnl, Rtnl::open());
+  // Packets keep the client's source address, so those from other nodes would fail the reverse path check.
   for (const char* name : {"gw0", "mesh0"})
     TRYV(sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0"));
   TRYV(rtnl.add_address("gw0", std::string(kSandboxSide) + "/30"));
@@ -113,11 +116,13 @@ Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& tabl
     TRYV(netlink::add_veth(node, kMeshGatewayInterface, "gw0", sandbox_fd.get(), "", 1500, ""));
     TRYV(node.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
     TRYV(node.add_address(kMeshGatewayInterface, std::string(kGateway) + "/30"));
+    // This lets connections to published ports on 127.0.0.1 be routed into the sandbox.
     TRYV(sysctl("net/ipv4/conf/panal-gw/route_localnet", "1"));
   }
   TRYV(mesh6::configure_node(node));
   TRY(const bool has_mesh, ensure_vxlan(mesh_device(sandbox, table)));
 
+  // A table's comment is a hash of its rules, so a table of another version counts as missing.
   const bool node_rules = nft::table_comment(kMeshTable) == nft::version_comment_of(mesh_host_ruleset(table));
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRYV(configure_sandbox(table));
@@ -168,6 +173,8 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
                           "ep6tcp", "ep6udp", "ep6sctp", "live6", "refusing6", "vips4", "overlays4"})
     transaction.flush(Family::kInet, "mesh", set);
   transaction.flush(Family::kNetdev, "steer", "mac");
+  // The source MAC address identifies a connection's ingress node. It selects a conntrack zone and a mark,
+  // and the steering table maps the mark of a reply back to that address.
   for (const auto& node : table.nodes) {
     const std::string mac = Bytes().mac(mesh_mac(node.mesh_address)).data();
     transaction.add(Family::kInet, "mesh", "zone", mac,
@@ -175,6 +182,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
     transaction.add(Family::kInet, "mesh", "node", mac, Bytes().u32(kMarkBase + node.index).data());
     transaction.add(Family::kNetdev, "steer", "mac", Bytes().u32(kMarkBase + node.index).data(), mac);
   }
+  // Packets for a mesh address that is not in these sets are rejected.
   for (const auto& task : table.tasks) {
     transaction.add(Family::kInet, "mesh", "live4", Bytes().ip4(task.address).data());
     transaction.add(Family::kInet, "mesh", "live6", Bytes().ip(mesh6::ipv6_of(task.address)).data());
@@ -183,6 +191,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
   add_overlay_subnets(transaction, table.overlay_subnets);
   for (const auto& port : table.ports) {
     if (port.targets.empty()) continue;
+    // The chain "n<slots>" picks a slot at random, and the targets repeat to fill all slots.
     const int slots = nft::slots_for(port.targets.size());
     // The destination port of a packet is the published one; the map is keyed by it.
     for (int slot = 0; slot < slots; ++slot) {
@@ -284,6 +293,7 @@ StaleMeshFlows stale_mesh_flows(const MeshTable& before, const MeshTable& after)
 
 // A failed purge is harmless, because conntrack entries also expire.
 Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const StaleMeshFlows& stale) {
+  // The host and the sandbox each have their own conntrack table, so both are purged.
   TRYV(program_node_ports(table));
   (void)nft::purge_udp_ports(stale.new_udp_ports);
 

@@ -45,6 +45,7 @@ Result<Fd> open_sender(const ProbePlan& plan) {
   TRY(const SocketAddress source, SocketAddress::parse({plan.data_address, 0}));
   Fd socket(::socket(source.family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!socket) return fail(sys_error(errno, "open a UDP socket"));
+  // Without peers, the socket is used only to read the device's MTU.
   if (!plan.has_peers()) return socket;
 
   if (source.family() == AF_INET6) {
@@ -162,6 +163,7 @@ Task<Result<>> LinuxPathProber::configure(ProbePlan plan) {
     CO_TRYV(co_await set_rules(old_ns, ""));
   plan_ = plan;
   CO_TRYV(co_await open_underlay(plan));
+  // The table records which nodes receive traffic. On a VPN, it also drops VXLAN packets from other devices.
   const std::string vpn_device = device_.is_vpn ? device_.name : "";
   CO_TRYV(co_await set_rules(ns_path, plan.has_peers() ? nft::paths_table(plan.port, vpn_device) : ""));
   CO_TRYV(co_await open_receivers(plan));

@@ -1,6 +1,10 @@
 // Implements PathProber. Probes leave through a UDP socket in the underlay's namespace, which is the host's
 // or the tunnel's, and responses are read from the VXLAN devices. The class owns these sockets, the sandbox
 // of the spare VXLAN device, and the nftables table "inet paths" in the underlay's namespace.
+//
+// A probe is an ARP request inside VXLAN, to which the other node's kernel responds. The routing mesh's
+// device normally does that. The spare device takes its place for nodes without an address in the ingress
+// network.
 #pragma once
 #include "io/path_prober.h"
 #include "sys/network/host_rules.h"

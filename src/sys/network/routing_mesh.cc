@@ -62,6 +62,7 @@ Task<Result<>> RoutingMesh::set_table(MeshTable table) {
   // Each change would cost an RCU grace period.
   if (is_programmed_ && table_ == table) co_return Result<>{};
   const StaleMeshFlows stale = stale_mesh_flows(table_, table);
+  // The host forwards IPv6 only once a port needs it and the host has a global address for clients to reach.
   if (std::ranges::any_of(table.ports, &MeshPort::ipv6) && mesh6::has_global_address())
     firewall_.require_forwarding(firewall::IpVersion::k6);
   co_await firewall_.sync();

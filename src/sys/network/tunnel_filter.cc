@@ -86,6 +86,8 @@ void TunnelFilter::reset() {
 
 // ---- Permitted nodes
 
+// A member is permitted only if its carrier, the node itself or the relay that decrypts its packets, is a
+// member too.
 TunnelFilter::Keys TunnelFilter::permitted_keys(const TunnelPeerTable& peers) const {
   Keys keys;
   for (const auto& [port, members] : networks_)

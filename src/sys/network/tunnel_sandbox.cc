@@ -66,6 +66,7 @@ struct LocalSubnet {
   std::string subnet, address;
 };
 
+// Besides its tunnel address, a node has a link address that no relay forwards, for testing direct paths.
 std::vector<LocalSubnet> local_subnets(const std::string& self) {
   return {{kTunnelSubnet, self}, {kLinkSubnet, link_address(tunnel_index(self).value_or(0))}};
 }

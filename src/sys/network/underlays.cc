@@ -9,6 +9,7 @@ namespace panal {
 Task<Result<>> Underlays::enter_tunnel() {
   is_in_tunnel_ = true;
   if (has_left_host_) co_return Result<>{};
+  // The repair would otherwise recreate the devices that are removed next.
   co_await deps_.overlays.stop_repairing(Underlay::kHost);
   CO_TRYV(co_await deps_.mesh.stop_repairing(Underlay::kHost));
   auto work = [dir = deps_.namespaces_dir] { return remove_vxlan_devices(dir, Underlay::kHost); };
@@ -28,6 +29,7 @@ Task<Result<>> Underlays::prepare(std::string local_address) {
 }
 
 Task<Result<>> Underlays::set_vxlan_peers(VxlanPeers peers) {
+  // If all peers are in the tunnel, the host needs no VXLAN port, and an empty list closes it.
   if (!peers.addresses.empty() && std::ranges::all_of(peers.addresses, is_tunnel_address)) {
     CO_TRYV(co_await enter_tunnel());
     peers = {};

@@ -50,6 +50,7 @@ Result<bool> ensure_vxlan(const VxlanDevice& device) {
   const Fd sandbox(::open(device.sandbox.c_str(), O_RDONLY | O_CLOEXEC));
   if (!sandbox) return fail(sys_error(errno, "open", device.sandbox));
   const std::string namespaces_dir = std::filesystem::path(device.sandbox).parent_path();
+  // The device is created in its underlay, where its socket stays when the device moves into the sandbox.
   TRY(auto ns, NamespaceGuard::enter(underlay_namespace(namespaces_dir, device.local_address)));
   TRY(auto rtnl, Rtnl::open());
   // Short enough for an interface name.

@@ -117,6 +117,8 @@ Result<> purge_conntrack(const std::set<std::string>& addresses) {
       return fail(Code::kInvalid, "invalid address: " + address);
     (is_ipv6 ? ipv6 : ipv4).insert(std::move(bytes));
   }
+  // The source of the reply tuple is the address after DNAT. Answered TCP connections are kept, so that they
+  // can finish.
   const auto purge_from = [](Family family, const std::set<std::string>& wanted) -> Result<> {
     if (wanted.empty()) return {};
     return purge(family, [&](const Flow& f) {

@@ -70,6 +70,7 @@ class IptablesRule : public Rule {
     });
     end();
 
+    // The xtables extensions check the rule's protocol, which the kernel takes from this attribute.
     nlattr* compat = mnl_attr_nest_start(message_, NFTA_RULE_COMPAT);
     u32(NFTA_RULE_COMPAT_PROTO, protocol);
     u32(NFTA_RULE_COMPAT_FLAGS, 0);

@@ -202,6 +202,8 @@ static std::string mesh_endpoint_rules(int slots) {
         "dport . meta mark map @ep{0}tcp\n",
         family, *family == '6' ? "6" : "");
   std::string out;
+  // One random attempt comes first. With many endpoints a second one follows, and with few each is tried in
+  // turn. An attempt is skipped if its endpoint has recently refused a connection.
   if (slots > 1) out += random_slot + unless_refusing;
   if (slots > kMaxExhaustiveSlots) out += random_slot + unless_refusing;
   for (int slot = 0; slots > 1 && slots <= kMaxExhaustiveSlots && slot < slots; ++slot)

@@ -83,6 +83,7 @@ Task<Result<>> GitCli::checkout(GitCheckoutOptions options) {
   };
   CO_TRYV(co_await run({"init", "-q"}));
   auto fetched = co_await run({"fetch", "-q", "--depth", "1", "--no-tags", options.url, ref});
+  // If the shallow fetch fails, a full one is tried. Assigning "" to `fetched` marks it as successful.
   std::string revision = "FETCH_HEAD";
   if (!fetched && options.ref.empty()) {  // The dumb HTTP protocol has no shallow clones.
     if (co_await run({"fetch", "-q", "--no-tags", options.url, ref})) fetched = "";
@@ -103,6 +104,7 @@ Task<Result<>> GitCli::checkout(GitCheckoutOptions options) {
       co_return fail(Code::kInvalid, "expected checksum to match " + options.commit + ", got " + commit);
   }
   if (options.submodules && exists(options.dir + "/.gitmodules")) {
+    // git resolves relative submodule URLs against the remote "origin".
     CO_TRYV(co_await run({"remote", "add", "origin", options.url}));
     CO_TRYV(co_await run({"submodule", "update", "-q", "--init", "--recursive", "--depth", "1"}));
   }

@@ -51,6 +51,7 @@ void Systemd::notify(std::string_view state) const {
   address.sun_family = AF_UNIX;
   if (notify_path_.empty() || notify_path_.size() >= sizeof address.sun_path) return;
   std::memcpy(address.sun_path, notify_path_.data(), notify_path_.size());
+  // A leading "@" denotes the abstract socket namespace.
   if (address.sun_path[0] == '@') address.sun_path[0] = '\0';
   const Fd fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   // The next ping replaces a dropped one, whereas waiting for a full queue would block the event loop.

@@ -90,6 +90,7 @@ Result<> create_user_namespace(const IdMap& ids, const std::string& joined, cons
   }
   TRYV(child.resume());
   TRYV(child.wait_for_step("create a network namespace"));
+  // The child now waits for a byte that never comes, which keeps its namespaces alive until they are pinned.
   TRYV(pin_namespace(child.proc() + "/ns/user", user_path));
   return net_path.empty() ? Result<>{} : pin_namespace(child.proc() + "/ns/net", net_path);
 }

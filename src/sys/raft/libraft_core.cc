@@ -68,6 +68,7 @@ class LibraftCore final : public Core {
       configuration = std::move(*encoded);
       flat.snapshot = {m.snapshot.index, m.snapshot.term, m.snapshot.configuration_index,
                        configuration.data(), configuration.size()};
+      // on_install() takes the snapshot from here, because libraft receives only its metadata.
       incoming_ = &m.snapshot;
     }
     const auto entries = flatten(m.entries);
@@ -235,6 +236,7 @@ class LibraftCore final : public Core {
     out.disrupt = m->disrupt;
     out.snapshot.index = m->snapshot.index;
     out.snapshot.term = m->snapshot.term;
+    // libraft does not keep the data of entries, so the replica fills them in from this count.
     if (m->n_entries > 0) self->out_->append_counts.emplace_back(self->out_->messages.size(), m->n_entries);
     self->out_->messages.push_back(std::move(out));
   }

@@ -150,6 +150,7 @@ void GrpcTransport::recheck_peers() {
   if (!roster_) return;
   for (const auto& weak : accepted_) {
     const auto connection = weak.lock();
+    // An anonymous peer has no role, and the roster returns none for a node that it does not list.
     if (!connection || connection->peer.role.empty() || !roster_->role_of(connection->peer, "").empty())
       continue;
     loop_.call_after(kRemovedNodeGracePeriod, [weak, roster = roster_] {
@@ -251,6 +252,7 @@ Task<void> GrpcTransport::accept_loop(std::shared_ptr<AsyncFd> listener) {
       co_await loop_.sleep(100ms);
       continue;
     }
+    // Without a certificate, the node closes the connection.
     if (context_) scope_.spawn(serve_connection(std::move(*fd), std::move(address)));
   }
 }
@@ -305,6 +307,7 @@ Task<void> GrpcTransport::serve_call(std::shared_ptr<H2Connection> connection,
 Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string address, TlsContext context,
                                                                    std::string pin) {
   Result<Fd> dialed = fail(Code::kUnavailable, "this node has no swarm certificate yet");
+  // This node's own manager is reached without the network, because the host may have lost that address.
   if (address != local_address_)
     dialed = co_await dial(loop_, address, tunnel_namespace_);
   else if (context_)
@@ -396,6 +399,8 @@ Task<Result<std::string>> GrpcTransport::call(std::string address, std::string m
                            deadline - loop_.now());
 }
 
+// A joining node has neither a certificate nor the CA, so it uses a separate connection that only `pin`
+// authenticates. An empty `pin` accepts any server.
 Task<Result<std::string>> GrpcTransport::call_pinned(std::string address, std::string method,
                                                      std::string request, std::string pin, Duration timeout) {
   if (!anonymous_context_) {

@@ -449,6 +449,7 @@ Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> stream, std::string
   // The gRPC prefix is a compression flag and the big-endian length.
   const std::array<char, 5> prefix = {0, static_cast<char>(n >> 24), static_cast<char>(n >> 16),
                                       static_cast<char>(n >> 8), static_cast<char>(n)};
+  // The sent part of the buffer is dropped only once it is the larger half, which keeps the copying linear.
   if (stream->out_offset > stream->out.size() / 2) stream->out.erase(0, std::exchange(stream->out_offset, 0));
   stream->out.append(prefix.data(), prefix.size());
   stream->out += message;

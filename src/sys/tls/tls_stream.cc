@@ -191,6 +191,7 @@ TlsStream::~TlsStream() { SSL_free(ssl_); }
 void TlsStream::expect_host(const std::string& host) {
   host_ = host;
   X509_VERIFY_PARAM* parameters = SSL_get0_param(ssl_);
+  // A host that is not an IP address is a name, which is also sent with SNI.
   if (X509_VERIFY_PARAM_set1_ip_asc(parameters, host.c_str()) != 1) {
     X509_VERIFY_PARAM_set1_host(parameters, host.c_str(), 0);
     SSL_set_tlsext_host_name(ssl_, host.c_str());
