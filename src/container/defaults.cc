@@ -6,6 +6,7 @@ namespace panal {
 
 void apply_defaults(HostConfig& host, const ContainerDefaults& defaults, const std::string& runtime) {
   if (host.log_config.type.empty()) host.log_config.type = defaults.log.type;
+  // The default options belong to the default driver, so a container with another driver gets none of them.
   if (host.log_config.type == defaults.log.type)
     host.log_config.config.insert(defaults.log.config.begin(), defaults.log.config.end());
   for (const auto& [name, limit] : defaults.ulimits)

@@ -59,6 +59,7 @@ std::vector<std::string> link_variables(const std::string& name, const std::stri
   out.push_back(env_prefix + "_NAME=/" + name + "/" + alias);
   for (const auto& e : target.env) {
     const size_t equals = e.find('=');
+    // As in Docker, the target's PATH and HOME are not passed on. An entry without "=" has no value.
     if (equals == std::string::npos || e.starts_with("PATH=") || e.starts_with("HOME=")) continue;
     out.push_back(env_prefix + "_ENV_" + e);
   }

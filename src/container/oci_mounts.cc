@@ -51,6 +51,8 @@ static Json mount_point_json(const MountPoint& m, const OciInputs& inputs) {
   std::vector<std::string> options = {m.recursive ? "rbind" : "bind", propagation};
   bool rw = m.rw;
   if (const auto flags = inputs.source_flags.find(m.destination); flags != inputs.source_flags.end())
+    // The bind mount repeats the flags of the host mount that holds its source, because crun sets only the
+    // listed ones. A source that is read-only on the host therefore stays read-only.
     for (const auto& flag : flags->second) {
       if (flag != "ro") options.push_back(flag);
       rw &= flag != "ro";
@@ -75,6 +77,7 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
                       {writable_cgroup ? "rw" : "ro", "nosuid", "noexec", "nodev"}));
   if (inputs.mount_mqueue)
     out.push_back(mount("/dev/mqueue", "mqueue", "mqueue", {"nosuid", "noexec", "nodev"}));
+  // A container that shares an IPC namespace gets that namespace's /dev/shm instead of a new one.
   if (!inputs.shm_source.empty()) {
     out.push_back(bind("/dev/shm", inputs.shm_source, {"rbind", "rprivate", "nosuid", "noexec", "nodev"}));
   } else if (c.host.ipc_mode != "none") {

@@ -102,6 +102,7 @@ static Json user_json(const ResolvedUser& user, const std::vector<uint32_t>& ext
     if (std::ranges::find(all, g) == all.end()) all.push_back(g);
   };
   std::ranges::for_each(user.groups, add);
+  // The extra groups come from CDI specs, and the CDI specification says to ignore GID 0.
   for (const uint32_t g : extra_groups)
     if (g != 0) add(g);
   const JsonArray groups(all.begin(), all.end());
@@ -168,6 +169,7 @@ static JsonArray namespaces_json(const Container& c, const OciInputs& inputs) {
   add("ipc", inputs.ipc_ns);
   add("uts", inputs.uts_ns);
   if (!inputs.user_ns.empty()) add("user", inputs.user_ns);
+  // As in Docker, an unset mode means "private" on cgroup v2 and "host" on cgroup v1.
   if (c.host.cgroupns_mode == "private" || (inputs.cgroup_v2 && c.host.cgroupns_mode.empty()))
     add("cgroup", "");
   return out;

@@ -13,6 +13,7 @@ std::optional<std::set<int>> parse_cpu_list(const std::string& text) {
     const size_t dash = part.find('-');
     const auto first = parse_int(part.substr(0, dash)),
                last = dash == std::string::npos ? first : parse_int(part.substr(dash + 1));
+    // Linux supports at most 8192 CPUs, and the limit keeps a huge range from exhausting memory.
     if (!first || !last || *first < 0 || *last < *first || *last > 8191) return std::nullopt;
     for (int64_t n = *first; n <= *last; ++n) out.insert(static_cast<int>(n));
   }

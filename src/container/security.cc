@@ -48,6 +48,7 @@ Result<SecurityOptions> parse_security_options(const std::vector<std::string>& o
     if (key == "no-new-privileges" || key == "writable-cgroups") {
       if (value && !parse_bool(*value)) return fail(Code::kInvalid, "invalid --security-opt 2" + quoted);
     } else if (key == "seccomp" && value) {
+      // Any other value is a profile in JSON, which is translated here only to validate it.
       if (*value != "unconfined" && *value != "builtin") TRYV(seccomp_config(*value, {}, {}));
       out.seccomp = *value;
     } else if (key == "apparmor" && value) {
@@ -77,6 +78,7 @@ Result<std::string> SeccompProfiles::config(const SecurityOptions& options, bool
                               : privileged             ? "unconfined"
                                                        : setting_;
   if (profile == "unconfined") return std::string();
+  // A container's own profile is not cached. Only the built-in one and the daemon's file are.
   if (!options.seccomp.empty() && profile != "builtin")
     return seccomp_config(options.seccomp, capabilities, machine_);
   const bool builtin = profile == "builtin";

@@ -22,6 +22,8 @@ Result<std::vector<std::string>> parse_ps_args(const std::string& ps_args) {
   std::vector<std::string> args = split_fields(ps_args);
   if (args.empty()) args.push_back("-ef");
   for (size_t i = 0; i < args.size(); ++i) {
+    // ps renames a column with "-o COLUMN=TITLE". parse_ps() selects the rows by the column titled PID, so
+    // another column with that title would show processes outside the container.
     const size_t equals = args[i].find('=');
     if (i == 0 || equals == std::string::npos) continue;
     const std::string column = args[i].substr(0, equals);

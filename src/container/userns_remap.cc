@@ -75,6 +75,7 @@ Result<RemapUser> resolve_remap_user(const std::string& setting, const std::stri
                 "create it first");
   if (!user) return fail(Code::kInvalid, "Error during uid lookup for \"" + wanted + "\": no such user");
   RemapUser out{user->name, "", user->id};
+  // Without an explicit group, the user's name or ID is also used as the group's.
   TRY(out.group, resolve_group_name(group, parts.size() == 2 ? parts[1] : uid ? parts[0] : wanted));
   return out;
 }

@@ -195,6 +195,7 @@ std::string_view required_version(const SpecFile& f, std::string_view device_cla
 }
 
 Result<> check_version(const SpecFile& f, std::string_view device_class) {
+  // kVersions is in ascending order, so positions in it compare like versions.
   const auto at = [](std::string_view version) { return std::ranges::find(kVersions, version); };
   const auto declared = at(f.version.starts_with('v') ? f.version.substr(1) : f.version);
   if (declared == std::end(kVersions)) return invalid("invalid version \"" + f.version.substr(0, 64) + "\"");

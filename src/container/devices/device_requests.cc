@@ -80,8 +80,10 @@ std::string format_capabilities(const std::vector<Strings>& capabilities) {
 
 Result<OciEdits> resolve_device_requests(const std::vector<DeviceRequest>& requests,
                                          const DeviceDrivers& drivers, const CdiDevices& cdi) {
+  // A host with both vendors' tools uses only NVIDIA's.
   const bool nvidia = !drivers.nvidia_hook.empty() || drivers.nvidia_cdi, amd = drivers.amd && !nvidia;
   OciEdits out;
+  // The CDI devices of all requests are resolved together, so that each spec's common edits apply once.
   Strings names;
   for (const auto& request : requests) {
     const auto allows_driver = [&](const char* driver) {

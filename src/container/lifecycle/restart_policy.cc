@@ -24,6 +24,7 @@ bool should_restart(const Container& c, Trigger trigger) {
   if (policy.name == "unless-stopped") return desired_running;
   if (policy.name != "on-failure") return false;
   const bool failed = c.state.exit_code != 0 || c.state.interrupted;
+  // A maximum of 0 means no limit.
   const bool retries_left = policy.maximum_retry_count == 0 || c.restart_count < policy.maximum_retry_count;
   return desired_running && failed && retries_left;
 }
@@ -32,6 +33,8 @@ void apply_restart_policy(Container& c, Trigger trigger) {
   const bool restarts = should_restart(c, trigger);
   c.state.phase = restarts ? Phase::kRestarting : Phase::kExited;
   if (!restarts) return;
+  // With any other desired state, the daemon's startup completes a `docker restart` or applies "always" to a
+  // stopped container. Neither counts as a restart.
   if (c.desired_state == DesiredState::kRunning && !c.state.interrupted) ++c.restart_count;
   c.desired_state = DesiredState::kRunning;
 }

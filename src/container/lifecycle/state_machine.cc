@@ -207,9 +207,11 @@ Result<> Step::on(const StopRequested& input) {
   // container if this one dies.
   std::optional<DesiredState> desired;
   if (input.cause == StopCause::kRestartCommand) desired = DesiredState::kRestart;
+  // A shutdown keeps the desired state, so that the next daemon applies the restart policy.
   if (input.cause == StopCause::kStopCommand && !context_.stopping_containers)
     desired = DesiredState::kStopped;
 
+  // A container that waits for its restart has no process, so a command only cancels that restart.
   if (state() == State::kRestarting && input.cause != StopCause::kInterruption) {
     edit().state.phase = Phase::kExited;
     edit().desired_state = desired.value_or(stored_.desired_state);
@@ -224,6 +226,7 @@ Result<> Step::on(const StopRequested& input) {
   if (desired) set_desired_state(*desired);
   memory().stopping = true;
   memory().interrupted |= input.cause == StopCause::kInterruption;
+  // A frozen process cannot handle the signal, and neither can one that has only just started.
   if (phase() == Phase::kPaused) then(Unfreeze{});
   if (const Duration grace = startup_grace_left(stored_, context_.now); grace > Duration{0})
     then(Sleep{grace});
@@ -257,6 +260,7 @@ Result<> Step::on(const KillRequested& input) {
   if (!is_up(phase()))
     return fail(wrap("cannot kill container: " + stored_.name, not_running_error(stored_)));
 
+  // SIGKILL and the stop signal count as a manual stop, so the restart policy does not undo them.
   if (terminates) set_desired_state(DesiredState::kStopped);
   // The signal must be delivered: unlike a stop, a kill reports a failure to the client.
   send_signal({signal, true});
@@ -322,6 +326,7 @@ Result<> Step::on(const Exited& input) {
   c.state.oom_killed |= input.oom_killed;
   c.state.pid = 0;
   c.state.pid_start = 0;
+  // As in Docker, a stopped container with a health check is shown as unhealthy.
   if (!c.state.health.empty()) c.state.health = "unhealthy";
   c.state.phase = Phase::kExited;
   if (!context_.stopping_containers) apply_restart_policy(c, input.trigger);
@@ -342,6 +347,7 @@ Result<> Step::on(const TornDown& input) {
   memory().activity = Activity::kNone;
   ++memory().exit_count;
   then(NotifyWaiters{});
+  // The next daemon performs the restart or the --rm removal; see on(FoundStopped).
   if (context_.exiting) return {};
   if (was_stable_run(stored_)) memory().backoff = Duration{0};
   if (phase() == Phase::kRestarting)
@@ -428,6 +434,7 @@ Result<> Step::on(const FoundRunning& input) {
   return {};
 }
 
+// Resumes the restart or the --rm removal that is due for a container without a process.
 Result<> Step::on(const FoundStopped&) {
   if (phase() != Phase::kRestarting && should_restart(stored_, Trigger::kDaemonStart))
     apply_restart_policy(edit(), Trigger::kDaemonStart);

@@ -98,6 +98,7 @@ std::string syslog_record(const SyslogOptions& options, const LogEntry& entry) {
     return head + "1 " + format_time("%Y-%m-%dT%H:%M:%S") + micro + zone + " " + options.hostname + " " +
            options.tag + " " + pid + " " + options.tag + " - " + entry.text;
   }
+  // The default format is that of the local syslog socket, which is RFC 3164 without the hostname.
   const std::string host = options.format == "rfc3164" ? " " + options.hostname : "";
   return head + format_time("%b %e %H:%M:%S") + host + " " + options.tag + "[" + pid + "]: " + entry.text;
 }

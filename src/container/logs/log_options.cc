@@ -105,6 +105,7 @@ Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::st
   if (driver == "json-file") limits = {0, 1, false};
   limits.compress = driver != "json-file";
   const std::string key_prefix = prefix;
+  // A max-size of -1 means unlimited. Such a log never rotates, so it has nothing to compress.
   if (const auto* text = find_option(options, key_prefix + "max-size"); text && *text != "-1") {
     TRY(limits.max_size_bytes, parse_size(*text));
     if (limits.max_size_bytes <= 0) return fail(Code::kInvalid, "max-size must be a positive number");
@@ -138,6 +139,7 @@ Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::st
 // two files always survive that.
 LogLimits raw_log_limits(const LogLimits& json) {
   constexpr int64_t kMinRawBytes = 64'000'000;
+  // The fields are the size per file (0 for unlimited), the number of files and the compression.
   if (json.max_size_bytes == 0) return {0, kMaxRawFiles, false};
   const int64_t total_bytes =
       json.max_size_bytes > INT64_MAX / json.max_files ? INT64_MAX : json.max_size_bytes * json.max_files;

@@ -44,6 +44,7 @@ Task<void> ContainerAdopter::adopt(LivePtr live) {
   co_await deps_.logs.rename_legacy_files(live);
   if (c.state.phase == Phase::kDead) co_return;  // it waits for another `docker rm`
 
+  // The default is for Phase::kRemoving, and resumes the removal that the previous daemon began.
   lifecycle::Input input = lifecycle::RemovalStarted{c.remove_volumes};
   if (is_up(c.state.phase))
     input = co_await inspect_recorded_run(live);

@@ -16,6 +16,7 @@ static RuntimeCreateOptions make_create_options(const Container& c, OciInputs in
                                                 const std::vector<std::string>& secret_env) {
   RuntimeCreateOptions options;
   options.config_json = oci_config(c, inputs);
+  // The secrets are passed in `link_env`, which adds variables that are not in the container's record.
   if (!secret_env.empty()) {
     inputs.link_env.insert(inputs.link_env.end(), secret_env.begin(), secret_env.end());
     options.secret_json = oci_config(c, inputs);
@@ -38,6 +39,7 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
          conmon_kind(draft, deps_.namespaces.uses_user_namespace(draft), *settings.runtimes));
   CO_TRY(auto conmon, deps_.conmon_pool.acquire(draft.id, kind));
 
+  // The writable layer of an --rm container is discarded after a host crash, so it skips all syncs.
   using Durability = LayerStore::Durability;
   CO_TRYV(co_await deps_.mounts.mount_rootfs(
       live, draft.host.auto_remove ? Durability::kVolatile : Durability::kDurable));
@@ -70,6 +72,7 @@ Result<> Bundles::adapt_to_host(Container& draft) {
   const ContainerSettings& settings = deps_.settings;
   const bool mapped = deps_.namespaces.uses_user_namespace(draft);
   if (mapped) TRYV(check_user_namespace_options(draft.host, settings.ids));
+  // `root_uid` still describes the previous run here, and is 0 if that run had no user namespace.
   if (draft.state.root_uid && !mapped)
     deps_.etc_files.remove(draft);  // they belong to the previous mapped root
   draft.state.cgroup = cgroup_path(draft.host.cgroup_parent, draft.id);
@@ -89,6 +92,7 @@ Task<Result<>> Bundles::set_up_files(LivePtr live, const Container& draft, OciIn
   CO_TRYV(co_await deps_.mounts.set_up(live));
   if (const std::string& dir = draft.config.working_dir; !dir.empty())
     CO_TRYV(deps_.layers.make_dir_in_root(inputs.rootfs, dir, deps_.namespaces.id_mapping(draft)));
+  // With --network container:X, the container mounts the generated files of X.
   if (!draft.config.network_disabled) {
     const std::string dir = deps_.paths.dir(deps_.records.network_owner(draft));
     inputs.hosts_file = dir + "/hosts";
@@ -189,6 +193,7 @@ Task<lifecycle::Leftovers> Bundles::release(LivePtr live, Container& draft) {
   co_await deps_.networking.tear_down(draft);
   co_await unmount.join();
   deps_.namespaces.unmount_shm(draft);
+  // A lease means that a file operation such as `docker cp` still uses the root file system.
   if (!live->leases.empty()) co_return Leftovers::kUnknown;  // the last lease unmounts
   const bool unmounted = co_await deps_.mounts.tear_down(draft);
   co_return removed&& unmounted ? Leftovers::kFilesOnly : Leftovers::kUnknown;

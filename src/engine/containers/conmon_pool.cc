@@ -35,6 +35,7 @@ Result<std::unique_ptr<Conmon>> ConmonPool::launch(const std::string& id, const 
 std::string ConmonPool::new_container_id(const ConmonKind& kind) {
   if (!spare_ || spare_->kind != kind) return entropy_.hex_id();
   const std::string id = std::exchange(spare_, std::nullopt)->id;
+  // The spare now belongs to the new container, and on_container_created() sets its next timeout.
   loop_.cancel(idle_.at(id).expiry);
   return id;
 }
@@ -75,6 +76,7 @@ void ConmonPool::remove_dir(const std::string& path) {
 void ConmonPool::on_container_started(const ConmonKind& kind) {
   if (stopping_ || kind.program) return;  // custom runtimes are not started in advance
   if (spare_timer_) loop_.cancel(*spare_timer_);
+  // Each start resets the timer, so a burst of starts launches only one spare.
   spare_timer_ = loop_.call_after(kSpareDelay, [this, kind] {
     spare_timer_.reset();
     launch_spare(kind);

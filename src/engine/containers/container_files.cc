@@ -103,6 +103,8 @@ Task<Result<>> ContainerFiles::list_changes(LivePtr live, Sink sink) {
   const std::string upper = deps_.paths.writable_layer(c);
   if (!deps_.files.exists(upper)) co_return co_await sink("null\n");  // it has never started
   CO_TRY(auto layers, deps_.mounts.image_layer_dirs(c));
+  // The init layer holds the files that the engine adds, such as /.dockerenv. They count as part of the
+  // image, so that they are not listed as changes.
   if (const std::string init = init_layer_link(deps_.paths.rootfs(c)); deps_.files.exists(init))
     layers.push_back(init);
   co_return co_await deps_.rootfs_files.list_changes(upper, std::move(layers), std::move(sink));

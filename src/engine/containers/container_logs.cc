@@ -11,6 +11,8 @@ namespace panal {
 void ContainerLogs::on_rotated(const LivePtr& live) {
   const auto plan = make_log_plan(live->record.host.log_config);
   if (!plan || !plan->stored) return;
+  // With json-file, older raw files may hold lines that are not converted yet, so they must stay. Otherwise
+  // `docker logs` reads the raw files directly, and dropping the older ones keeps a gap out of its output.
   handle_log_rotation(path(live->record), plan->limits, plan->json ? OnGap::kKeepOlder : OnGap::kDropOlder);
   live->log.has_grown = true;
   live->changed.notify(loop_);  // readers continue in the next file
@@ -42,6 +44,7 @@ void ContainerLogs::adopt(const LivePtr& live) {
 void ContainerLogs::finish(const LivePtr& live) {
   if (live->record.host.log_config.type == "none") return;
   const auto log = json_log(live);
+  // Only a log with a checkpoint was being converted or forwarded, and may have lines left.
   if (log ? log->has_checkpoint() : exists(forward_checkpoint(live->record))) start(live);
 }
 
@@ -155,6 +158,7 @@ Task<void> ContainerLogs::convert_loop(LivePtr live) {
     }
     backoff = 1s;
     live->changed.notify(loop_);  // wakes the readers
+    // The log is complete only after a pass that began after the exit.
     if (!was_active && !is_active()) break;
     while (!live->log.has_grown && is_active() == was_active && !should_stop(live))
       co_await live->changed.wait(loop_);
@@ -182,6 +186,7 @@ Task<void> ContainerLogs::forward(LivePtr live, std::string driver) {
   const auto is_active = [&] { return is_running(live->record.state.phase) && !should_stop(live); };
   std::optional<MonoTime> drain_deadline;
   const auto is_finished = [&] {
+    // A removal leaves ten seconds to send the remaining lines. A shutdown ends the work at once.
     if (should_stop(live) && !drain_deadline) drain_deadline = loop_.now() + 10s;
     return stopping_ || (drain_deadline && loop_.now() > *drain_deadline);
   };

@@ -36,6 +36,7 @@ Task<Result<>> ContainerMounts::mount_rootfs(LivePtr live, LayerStore::Durabilit
   const Container& c = live->record;
   const std::string rootfs = deps_.paths.rootfs(c);
   CO_TRY(auto numbers, layer_numbers(c.layers));
+  // The init layer adds Docker's files, such as /.dockerenv, above the image. BuildKit's steps have none.
   if (live->init_layer) {
     CO_TRY(const auto dirs, image_layer_dirs(c));
     CO_TRYV(link_init_layer(deps_.files, deps_.settings.init_layers_dir, dirs, rootfs));
@@ -72,6 +73,7 @@ Task<Result<>> ContainerMounts::mount_image(const Container& c, const MountPoint
 Task<Result<>> ContainerMounts::mount_volume(const Container& c, const MountPoint& mount) {
   volume_users_[mount.name].insert(c.id);
   CO_TRYV(co_await deps_.volumes.mount(mount.name));
+  // Both a start and a file operation set up the mounts, but the event is published once until the unmount.
   if (announced_.insert(c.id + mount.destination).second)
     deps_.events.publish("volume", "mount", mount.name,
                          {{"container", c.id},
@@ -97,6 +99,7 @@ Result<> ContainerMounts::bind_subpath(const Container& c, const MountPoint& mou
 
 Task<Result<>> ContainerMounts::populate_volumes(LivePtr live) {
   const Container& c = live->record;
+  // `copy_up` marks a volume that receives the image's files at its mount point. That happens only once.
   if (std::ranges::none_of(c.mounts, &MountPoint::copy_up)) co_return Result<>{};
   for (const auto& mount : c.mounts)
     if (mount.copy_up)
@@ -136,6 +139,7 @@ Task<Result<>> ContainerMounts::prepare_mount_points(const Container& c, OciInpu
 }
 
 Task<bool> ContainerMounts::tear_down(const Container& c) {
+  // A run in a user namespace (a root UID other than 0) has a second mount of its root file system.
   if (c.state.root_uid) deps_.namespaces.remove_mapped_root(c.id);
   for (const auto& mount : c.mounts) {
     // Despite its name, unmount_shm() here removes the bind mount of the subpath.

@@ -46,6 +46,7 @@ Result<> ContainerNamespaces::set_up(const Container& c, OciInputs& inputs) {
   TRY(inputs.pid_ns, namespace_for(c, c.host.pid_mode, "pid"));
   TRYV(set_up_ipc(c, inputs));
   TRY(inputs.uts_ns, namespace_for(c, c.host.uts_mode, "uts"));
+  // A container on the host network that has no recorded hostname uses the host's.
   if (network_mode(c) == "host" && c.host.uts_mode.empty() && c.hostname.empty()) inputs.uts_ns = "host";
   return uses_user_namespace(c) ? set_up_user_namespace(c, inputs) : Result<>{};
 }
@@ -87,6 +88,7 @@ void ContainerNamespaces::unmount_shm(const Container& c) {
 }
 
 bool ContainerNamespaces::uses_user_namespace(const Container& c) const {
+  // A running container keeps the mapping that it started with, even if userns-remap has changed since.
   if (is_up(c.state.phase)) return c.state.root_uid != 0;
   return !deps_.settings.ids.empty() && c.host.userns_mode != "host";
 }
@@ -117,6 +119,7 @@ Result<std::optional<NamespaceOwner>> ContainerNamespaces::network_namespace_own
 }
 
 Result<> ContainerNamespaces::set_up_user_namespace(const Container& c, OciInputs& inputs) {
+  // In a user namespace, crun omits the submounts of a bind mount, so each becomes a mount of its own.
   inputs.submounts = find_submounts(deps_.files, c, deps_.settings.mapped_roots_dir);
   if (inputs.ipc_ns == "host") {  // only the host's root could mount its message queues
     inputs.mount_mqueue = false;
@@ -124,6 +127,7 @@ Result<> ContainerNamespaces::set_up_user_namespace(const Container& c, OciInput
       inputs.submounts.push_back({.type = "bind", .source = "/dev/mqueue", .destination = "/dev/mqueue"});
   }
   inputs.ids = deps_.settings.ids;
+  // The user namespace was created with the network namespace, or belongs to the container that owns it.
   inputs.user_ns = user_namespace_of(deps_.networks.namespace_path(c.id));
   if (joins_network(c)) {
     TRY(inputs.user_ns, joined_user_namespace(c));
@@ -143,6 +147,7 @@ void ContainerNamespaces::remove_mapped_root(const std::string& id) {
 void ContainerNamespaces::set_user_namespace(const Container& c, RootfsView& view) const {
   if (!uses_user_namespace(c)) return;
   const bool has_process = is_up(c.state.phase);
+  // A stopped container has no user namespace, so the operation enters the daemon's one with the same map.
   view.user_ns = has_process ? proc_namespace(c, "user") : deps_.settings.mapped_namespace;
   view.root_uid = has_process ? c.state.root_uid : deps_.settings.ids.root_uid();
   view.root_gid = has_process ? c.state.root_gid : deps_.settings.ids.root_gid();

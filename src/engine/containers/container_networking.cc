@@ -59,6 +59,7 @@ std::set<std::pair<std::string, uint16_t>> ContainerNetworking::static_ports() c
 
 Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
   Networks& networks = deps_.networks;
+  // The networks host and none have no interface, but API clients still see an endpoint and an event.
   networks.endpoints().connect_builtin(draft);
   if (has_own_network_namespace(draft)) {
     CO_TRY(auto owner, deps_.namespaces.network_namespace_owner(draft));
@@ -89,6 +90,7 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
     if (!default_gateway_of(*network, endpoint, true).empty()) missing_routes.ipv6 = false;
     needs_egress |= network->driver == "overlay" && !network->internal;
   }
+  // The egress bridge (docker_gwbridge) provides the default route that no other network has provided.
   if (needs_egress && missing_routes.ipv4 && !draft.networks.contains(kEgressBridge)) {
     CO_TRYV(co_await networks.ensure_egress_bridge());
     Endpoint egress;
@@ -103,6 +105,7 @@ Task<Result<>> ContainerNetworking::publish_ports(LivePtr live, Container& draft
   const auto target = deps_.networks.ports().target_of(draft);
   if (requests.empty() || !target.has_address()) co_return Result<>{};
   CO_TRY(draft.ports, deps_.networks.ports().reserve(draft, target, requests));
+  // A start or a connect fails if the ports cannot be stored. Other callers cannot undo their change.
   if (write == Records::Write::kRequired) {
     CO_TRYV(deps_.records.update(live, [&draft](Container& record) { copy_network_state(record, draft); }));
   } else {
@@ -117,8 +120,10 @@ Task<void> ContainerNetworking::tear_down(Container& draft) {
   if (!has_own_network_namespace(draft)) co_return;
   co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
   int index = 0;
+  // The argument `true` says that the namespace is about to be removed.
   for (auto& [name, endpoint] : draft.networks)  // removing the namespace removes any interface that remains
     (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index++, true);
+  // The start added the egress bridge for a default route, and the next start adds it again if needed.
   if (!draft.managed_by_swarm && draft.host.network_mode != kEgressBridge)
     draft.networks.erase(kEgressBridge);
   if (auto removed = co_await networks.kernel().remove_namespace(networks.namespace_path(draft.id)); !removed)
@@ -140,6 +145,8 @@ Task<Result<>> ContainerNetworking::reconcile(LivePtr live, Container& draft, Re
   const auto is_current = [&](const PublishedPort& port) {
     return port.container_ip == target.ipv4 || port.container_ip == target.ipv6;
   };
+  // The ports are published again if their target address has changed. A container has none if it had no
+  // network to publish them on, so its configured requests are tried then.
   if (draft.ports.empty() || !std::ranges::all_of(draft.ports, is_current)) {
     std::vector<PortRequest> requests;
     requests.reserve(draft.ports.size());
@@ -192,6 +199,7 @@ Task<Result<>> ContainerNetworking::connect(LivePtr live, std::string network, E
   CO_TRYV(check_networks_can_change(*live));
   CO_TRYV(normalize_endpoint(endpoint));
   const auto found = deps_.networks.find(network);
+  // In a swarm, an unknown name may be a network that this node receives only when a container attaches.
   if (!found && !deps_.networks.is_in_swarm()) co_return fail(found.error());
   if (found) CO_TRYV(check_endpoint_on(**found, endpoint));
   const std::string name = found ? (*found)->name : network;
@@ -220,6 +228,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   draft.networks[name] = endpoint;
 
   const auto complete = [&]() -> Task<Result<>> {
+    // Every network except the default bridge has DNS names, which need the embedded resolver.
     if (name != "bridge") CO_TRYV(co_await networks.resolver().start(draft));
     CO_TRYV(co_await networks.wait_for_swarm_connectivity(draft));
     CO_TRYV(co_await reconcile(live, draft, Records::Write::kRequired));

@@ -47,6 +47,7 @@ Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerC
   CO_TRYV(choose_networks(c, std::move(endpoints)));
   CO_TRY(const ConmonKind kind,
          conmon_kind(c, deps_.namespaces.uses_user_namespace(c), *deps_.settings.runtimes));
+  // A spare conmon was started with an ID of its own, which the container takes if that conmon suits it.
   c.id = deps_.conmon_pool.new_container_id(kind);
   choose_hostname(c);
   records.reserve_name(c);
@@ -71,6 +72,7 @@ Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlat
   TRYV(check_image_specified(c.config));
   const std::string& reference = c.config.image;
   const ImageCatalog& catalog = deps_.images.catalog();
+  // A task's image is also found by its digest alone, because the tag may have moved to another image.
   TRY(NamedImage named, c.managed_by_swarm ? catalog.resolve_content(reference) : catalog.resolve(reference));
   if (platform) named = catalog.select_platform(named, *platform).value_or(named);
   const Image* image = named.image;

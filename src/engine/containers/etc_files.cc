@@ -114,6 +114,7 @@ Result<> EtcFiles::update_hosts(const Container& c, const Container& stored) {
   HostFiles& files = deps_.files;
   const std::string path = deps_.paths.dir(c) + "/hosts";
   auto before = files.read_file(path + kGeneratedSuffix);
+  // A container from an older release has no copy, so the generated lines are picked out of its file.
   if (!before)
     before = generated_lines(files.read_file(path, kMaxHostsBytes).value_or(""), hosts_text(stored));
   const std::string after = hosts_text(c);
@@ -137,6 +138,7 @@ Result<> EtcFiles::update_resolv_conf(const Container& c, const Container& store
 // The file is bind-mounted into the container, which would not see a replacement.
 Result<> EtcFiles::write_in_place(const Container& c, const std::string& path, const std::string& text) {
   TRYV(deps_.files.write_file(path, text, 0644));
+  // In a user namespace, the container's root must own the file in order to edit it.
   return c.state.root_uid ? deps_.files.chown(path, c.state.root_uid, c.state.root_gid) : Result<>{};
 }
 

@@ -37,6 +37,7 @@ Result<ExecPtr> Execs::create(const LivePtr& live, ExecConfig config, Attach att
 
   deps_.runtime.prepare_for_start();
   auto exec = std::make_shared<ExecSession>();
+  // A spare conmon was started with an exec ID of its own, which this exec takes if the streams match.
   exec->id =
       deps_.conmon_pool.new_exec_id(c.id, config.tty, attach.in, attach.in || attach.out || attach.err);
   exec->container_id = c.id;
@@ -113,6 +114,7 @@ Task<Result<std::shared_ptr<RunningExec>>> Execs::launch(LivePtr live, ExecPtr e
                                      exec->columns, deps_.links.environment(c), apparmor);
   auto running = co_await deps_.runtime.exec(std::move(conmon), std::move(options));
   if (!running) {
+    // The caller removes the exec's directory, which conmon uses until it exits.
     co_await deps_.runtime.wait_for_conmon_exit(exec->id);
     running.error().code = Code::kInvalid;
     co_return fail(std::move(running.error()));
@@ -124,6 +126,7 @@ Task<Result<std::shared_ptr<RunningExec>>> Execs::launch(LivePtr live, ExecPtr e
   exec->running = true;
   if (exec->rows > 0)
     process->resize(exec->rows, exec->columns);  // the size may have changed during the start
+  // This starts a spare conmon for the user's next exec, unless the run has ended or was paused meanwhile.
   if (!exec->is_health_check && live->exit_count == run && c.state.phase == Phase::kRunning)
     deps_.conmon_pool.on_exec_started(conmon_options);
   scope_.spawn(wait_for_exit(live, exec));

@@ -5,6 +5,7 @@
 namespace panal {
 
 Task<void> HealthChecks::probe_loop(LivePtr live, Report report) {
+  // The exit count identifies the run: it changes when the run ends, and the next run has its own loop.
   const uint64_t run = live->exit_count;
   const auto is_current = [&] { return live->exit_count == run && !live->removed && !stopping_; };
   while (is_current()) {

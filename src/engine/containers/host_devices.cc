@@ -133,6 +133,7 @@ CdiDevices read_cdi_devices(HostFiles& files, const std::vector<std::string>& di
                                           " CDI spec files: the rest are ignored");
         break;
       }
+      // The directory's position is the spec's priority, so a later directory overrides an earlier one.
       devices.add(path, static_cast<int>(i), files.read_file(path, kMaxCdiFileBytes));
     }
   }

@@ -26,6 +26,7 @@ Task<Result<>> Lifecycle::stop(LivePtr live, std::optional<int> timeout_seconds,
 
 Task<Result<>> Lifecycle::restart(LivePtr live, std::optional<int> timeout_seconds, std::string signal) {
   CO_TRYV(check_not_finished_task(live->record));
+  // Inspect waits while a restart is pending, so that clients do not see the container between its two runs.
   ++live->pending_restarts;
   auto result = co_await stop_and_start(
       live, {lifecycle::StopCause::kRestartCommand, timeout_seconds, std::move(signal)});
@@ -46,6 +47,7 @@ Task<Result<>> Lifecycle::stop_and_start(LivePtr live, lifecycle::StopRequested 
 }
 
 Task<Result<>> Lifecycle::kill(LivePtr live, std::string signal) {
+  // handle_now() does not wait for the container's mutex, so a kill works while another command is blocked.
   return deps_.driver.handle_now(std::move(live), lifecycle::KillRequested{std::move(signal)});
 }
 
@@ -73,6 +75,7 @@ Task<Result<>> Lifecycle::remove(LivePtr live, bool force, bool volumes) {
 }
 
 Task<Result<int>> Lifecycle::wait(LivePtr live, WaitUntil condition, std::function<bool()> is_cancelled) {
+  // The exit count increases once a run has exited and its resources are released.
   const uint64_t run = live->exit_count;
   const auto is_met = [&] {
     if (live->removed || condition == WaitUntil::kRemoved) return live->removed;

@@ -93,6 +93,7 @@ Task<Result<>> LifecycleDriver::perform(Operation& operation, const lifecycle::A
 }
 
 Task<Result<>> LifecycleDriver::set_up(Operation& operation) {
+  // The setup fills in a copy of the record. Its networks and ports are stored with the result of the start.
   Container draft = operation.live->record;
   const auto store_network = [&draft](Container& record) { copy_network_state(record, draft); };
   const auto store_run = [&](Container& record) {
@@ -117,6 +118,8 @@ Task<Result<>> LifecycleDriver::start_process(Operation& operation) {
 
 void LifecycleDriver::announce_start(const LivePtr& live) {
   deps_.bundles.after_start(live);
+  // Running containers that joined a namespace of the previous run are still in that old namespace. They are
+  // stopped, so that their restart policies move them to the new one.
   const auto is_started = [&](const std::string& reference) {
     return deps_.records.find(reference).value_or(nullptr) == live;
   };

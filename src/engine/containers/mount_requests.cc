@@ -97,6 +97,7 @@ Result<std::vector<MountRequest>> mount_requests(const Container& c) {
     TRY(Mount mount, parse_bind(text));
     out.push_back({std::move(mount)});
   }
+  // The value `true` sets `from_mount_api`.
   for (const auto& mount : c.host.mounts) out.push_back({mount, true});
   for (const auto& [target, options] : c.host.tmpfs) {
     Mount mount;

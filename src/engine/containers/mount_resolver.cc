@@ -12,6 +12,7 @@ static bool has_mount_at(const Container& c, const std::string& destination) {
 
 static void resolve_tmpfs(const MountRequest& request, MountPoint& point) {
   const Mount& mount = request.mount;
+  // For --tmpfs, `consistency` holds the option string.
   if (!request.from_mount_api) point.mode = mount.consistency;  // with --mount, it has no effect on Linux
   for (const auto& option : mount.tmpfs_options)
     point.mode += (point.mode.empty() ? "" : ",") + join(option, "=");
@@ -58,6 +59,7 @@ Result<> MountResolver::inherit(Container& c, const std::vector<MountRequest>& r
       const bool is_private = point.type == "tmpfs" || point.type == "image";
       if (is_private || explicit_targets.contains(point.destination)) continue;
       point.rw = point.rw && !from.read_only;
+      // The source container is the one that fills a new volume from its image.
       point.copy_up = false;
       point.mode.clear();  // as in Docker
       std::erase_if(c.mounts,
@@ -84,6 +86,7 @@ Result<> MountResolver::resolve_bind(const MountRequest& request, MountPoint& po
   // crun 1.8 supports recursive read-only mounts only for directories.
   point.ro_recursive = mount.read_only && !mount.ro_non_recursive && has_recursive_read_only &&
                        deps_.files.is_directory(mount.source);
+  // For -v, `consistency` holds the mode string, such as "ro,z", which inspect shows.
   if (!request.from_mount_api) point.mode = mount.consistency;
   return {};
 }

@@ -227,6 +227,8 @@ void Records::schedule_write(const std::string& id) {
 void Records::write_pending() {
   timer_.reset();
   for (const auto& id : std::exchange(pending_, {}))
+    // These late writes schedule no sync (kVolatile), because no client waits for them. A failed one is
+    // retried.
     if (const LivePtr live = get(id); live && !put_row(db_, live->record, Database::Durability::kVolatile))
       schedule_write(id);
 }

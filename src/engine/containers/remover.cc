@@ -12,6 +12,7 @@ static constexpr size_t kMaxBackgroundDeletions = 8;
 Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers leftovers) {
   const Container& c = live->record;
   const bool only_files = leftovers == lifecycle::Leftovers::kFilesOnly;
+  // Mounts or network resources may remain, and a file operation such as `docker cp` may still be running.
   if (!only_files) {
     co_await deps_.leases.revoke_all(live);
     co_await deps_.bundles.tear_down(live, Records::Write::kDelayed);
@@ -24,6 +25,7 @@ Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers lefto
   const bool in_background = only_files && deleting_.size() < kMaxBackgroundDeletions;
   if (!in_background) CO_TRYV(co_await remove_files_for_client(c.id));
   deps_.runtime.clear_exit(c.id);
+  // Anonymous volumes that stay must lose their owner, or the next daemon would remove them as orphans.
   if (!c.remove_volumes)
     for (const auto& mount : c.mounts)
       if (mount.type == "volume") deps_.volumes.detach_from_container(mount.name);
@@ -63,6 +65,7 @@ Task<Result<>> ContainerRemover::remove_files(std::string id) {
 Task<Result<>> ContainerRemover::remove_files_for_client(std::string id) {
   if (holding_count_ >= kMaxBackgroundDeletions) co_return co_await remove_files(std::move(id));
   ++holding_count_;
+  // While the small files are held open, deleting them removes only their names and frees no blocks.
   const auto hold = [this, dir = deps_.paths.dir(id)] { return deps_.files.hold_small_files(dir); };
   auto held = co_await blocking(deps_.loop, hold);
   const auto removed = co_await remove_files(std::move(id));

@@ -201,6 +201,7 @@ Result<> check_endpoint_on(const Network& network, const Endpoint& endpoint) {
   if (network.name != "bridge" && !network.pools.empty()) return {};
   if (!endpoint.ipam.ipv4_address.empty() || !endpoint.ipam.ipv6_address.empty())
     return fail(Code::kInvalid, "user specified IP address is supported on user defined networks only");
+  // Only the default bridge rejects aliases. The networks host and none ignore them.
   if (!endpoint.aliases.empty() && !network.pools.empty())
     return fail(Code::kInvalid,
                 "network-scoped alias is supported only for containers in user defined networks");
@@ -208,6 +209,7 @@ Result<> check_endpoint_on(const Network& network, const Endpoint& endpoint) {
 }
 
 Result<> check_user_namespace_options(const HostConfig& host, const IdMap& ids) {
+  // `ids` is empty without userns-remap. The option conflicts whenever it is set, even to false.
   if (!ids.empty() && writable_cgroups(host.security_opt))
     return fail(Code::kInvalid, "option WritableCgroups conflicts with user namespaces and rootless mode");
   if (ids.empty() || host.userns_mode == "host") return {};

@@ -54,6 +54,7 @@ Task<std::optional<std::string>> DiskUsage::warning() {
   if (!measuring_ && (changed || deps_.loop.now() - measured_at_ > kMeasurementLifetime)) {
     measuring_ = true;
     scope_.spawn(measure(space->used_bytes));
+    // spawn() runs the measurement until its first suspension, so it may have finished already.
     if (measuring_) (void)co_await measured_.wait(deps_.loop, kMeasurementWait);  // or use the last result
   }
   co_return disk_warning(deps_.data_root, *space, consumers_);
@@ -108,6 +109,7 @@ Task<void> DiskUsage::measure_volumes(std::vector<DiskConsumer>& consumers) {
                        "List them with docker system df -v, and delete the data that you do not need."};
   std::vector<Volume> local;
   for (const auto& [name, volume] : deps_.volumes.all())
+    // A volume with the option "device" mounts storage from elsewhere.
     if (!volume.options.contains("device")) local.push_back(volume);
   for (const Volume& volume : local) {
     if (!is_on_same_disk(volume.mountpoint, deps_.data_root)) continue;

@@ -75,6 +75,7 @@ Result<std::optional<NamedImage>> ImageCatalog::find_by_id_prefix(const std::str
   const bool include_steps = prefix.size() - 7 >= kShortIdDigits;
   std::vector<std::string> ids;
   for (auto it = images_.lower_bound(prefix); it != images_.end() && it->first.starts_with(prefix); ++it)
+    // A hidden image is an untagged build step.
     if (include_steps || !it->second.is_hidden()) ids.push_back(it->first);
   for (const auto& [id, multi] : multi_platform_)
     if (id.starts_with(prefix)) ids.push_back(id);

@@ -193,6 +193,7 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
     co_return co_await images_.add(std::move(image), std::move(new_files), tags);
   };
 
+  // The producer runs concurrently. If the image fails early, abandon() keeps it from blocking forever.
   Scope scope;
   scope.spawn(produce());
   auto id = co_await create_image();

@@ -33,6 +33,7 @@ static void merge_previous_record(Image& image, const Image& previous) {
   image.repo_digests = sorted_union(image.repo_digests, previous.repo_digests);
   image.created_at = previous.created_at;
   image.tagged_at = std::max(image.tagged_at, previous.tagged_at);
+  // Each of these flags means that no user has asked for the image here, so it stays only if both have it.
   image.from_peer = image.from_peer && previous.from_peer;
   image.pulled_for_tasks = image.pulled_for_tasks && previous.pulled_for_tasks;
   image.build_step = image.build_step && previous.build_step;
@@ -83,6 +84,7 @@ static Task<void> recover_multi_platform(Images& images, LayerStore& files, Mult
   bool changed = false;
   for (ImageVariant& variant : std::exchange(record.variants, {})) {
     const auto image = std::ranges::find(suspect, variant.image_id, &Image::id);
+    // If the variant has the same blobs as its image, recover() verifies them with the image.
     const bool needs_check = image != suspect.end() && image->layer_digests != variant.layer_digests;
     if (needs_check) {
       if (const bool intact = co_await verify_blobs(files, variant.layer_digests); !intact) {
@@ -181,6 +183,7 @@ Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<s
                    "invalid image: the config lists " + std::to_string(image.diff_ids.size()) +
                        " layers, but the manifest lists " + std::to_string(image.layer_digests.size()));
   const LayerWork unpack = [this, &image, &new_blobs](size_t index) {
+    // A new blob has just been hashed. One that was in the store already is verified while it is unpacked.
     const bool is_new = new_blobs.contains(image.layer_digests[index]);
     return layers_.unpack(image, index, is_new ? BlobVerification::kSkip : BlobVerification::kVerify);
   };
@@ -200,6 +203,7 @@ Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<s
   }
   if (image.created_at == WallTime{})
     image.created_at = parse_rfc3339(image.created).value_or(loop_.wall_now());
+  // The boot ID marks the files as not synced yet, so that they are verified after a host crash.
   image.boot_id = sync_.boot_id();
 
   const std::string id = image.id;
@@ -281,6 +285,7 @@ Result<> Images::tag(const std::string& name, const std::string& target, TaggedB
   const auto with_tag = [&](auto record) {
     record.tags = sorted_union(record.tags, {new_tag});
     record.tagged_at = loop_.wall_now();
+    // A tag that is set on this node makes the image more than a copy from another node.
     record.from_peer = false;
     return record;
   };
@@ -321,6 +326,7 @@ int64_t Images::shared_size(const NamedImage& image) const {
   int64_t shared = 0;
   for (const NamedImage& variant : variants) {
     const std::vector<std::string>& chain_ids = variant.image->chain_ids;
+    // If the variant also belongs to another multi-platform image or has its own tags, it shares all layers.
     const bool has_other_name = catalog_.containing(variant.image->id).size() > (image.multi ? 1 : 0) ||
                                 (image.multi && !variant.image->tags.empty());
     for (size_t i = 0; i < chain_ids.size(); ++i) {
@@ -381,6 +387,7 @@ Task<Result<std::vector<std::string>>> Images::erase_with_parents(std::string id
   while (parents == Parents::kRemove) {
     const Image* step = catalog_.get(parent_id);
     bool running = false;
+    // A hidden image is an untagged build step. The first parent that anything else needs ends the removal.
     if (!step || !step->is_hidden() || catalog_.has_children(parent_id) || is_pinned(parent_id) ||
         !in_use(parent_id, running).empty())
       break;

@@ -35,6 +35,7 @@ Result<> LayerTable::store(const Layer& record) {
   return db_.put("layer", record.chain_id, encode_json(record));
 }
 
+// Stores a new record. Its boot ID marks the files as not synced, until schedule_sync() clears it.
 Result<> LayerTable::add(const Layer& record) {
   TRYV(store(record));
   layers_[record.chain_id] = record;
@@ -196,6 +197,8 @@ Task<std::set<std::string>> LayerTable::recover() {
   const auto dirs = scan_dirs();
   std::vector<Layer> suspect;
   for (const auto& [chain_id, layer] : layers_) {
+    // A record has a boot ID until its files are synced. After a reboot, those files may be corrupted. Within
+    // the same boot, only the sync is still due.
     if (sync_.is_unverified(layer.boot_id) || std::ranges::find(dirs, layer.number) == dirs.end())
       suspect.push_back(layer);
     else if (!layer.boot_id.empty())

@@ -20,9 +20,11 @@ class ArchiveLoader {
 
   Task<Result<std::vector<std::string>>> load(std::vector<ArchiveFile> files) {
     CO_TRY(const std::vector<ArchiveImage> found, images_in_archive(files, platforms_));
+    // With a single platform, each image is checked against it anyway.
     if (platforms_.size() > 1) CO_TRYV(check_all_requested(found));
     std::vector<std::string> lines;
     for (auto first = found.begin(); first != found.end();) {
+      // Consecutive images with the same index are the variants of one multi-platform image.
       const auto end = std::find_if(first + 1, found.end(), [&first](const ArchiveImage& next) {
         return next.index.empty() || next.index != first->index;
       });
@@ -88,6 +90,7 @@ class ArchiveLoader {
     std::vector<LayerBlob> blobs;
     for (const auto& file : archived.layers) {
       image.layer_digests.push_back(file.digest);
+      // An earlier image of the archive may have moved the file into the content store.
       blobs.push_back(describe_layer_blob(exists(file.file) ? file.file : layers_.blob_path(file.digest),
                                           file.digest, file.size_bytes));
     }
@@ -113,6 +116,7 @@ class ArchiveLoader {
       CO_TRY(const std::string image_id, co_await load_image(variant, {}));
       const bool is_last = &variant == &variants.back();
       CO_TRY(id, is_last ? store_.assign_names(tagged, image_id) : store_.add_variant(untagged, image_id));
+      // The IDs are equal if the image was stored as a single-platform one, which has no attestations.
       if (id != image_id) CO_TRYV(add_attestations(id, variant));
     }
     co_return id;

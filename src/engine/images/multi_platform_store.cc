@@ -121,6 +121,7 @@ Result<> MultiPlatformStore::store(MultiPlatformImage record, bool for_tasks) {
 
 Result<std::string> MultiPlatformStore::add_variant(const Source& source, const std::string& image_id) {
   TRY(const Image* image, images_.find(image_id));
+  // A new record starts with `from_peer` set, which stays only while every source is another node.
   const MultiPlatformImage* existing = find_record(source, image_id);
   MultiPlatformImage record =
       existing
@@ -131,6 +132,7 @@ Result<std::string> MultiPlatformStore::add_variant(const Source& source, const 
   if (digest.empty())
     return fail(Code::kInvalid, "the image index " + record.id + " does not list the image " + image_id);
 
+  // Images that already have one of the names become variants, too, if the index lists them.
   for (const NamedImage& named : images_named_by(source)) {
     const bool is_listed = !insert_variant(record, entries, stored_content(named, layers_)).empty();
     if (is_listed && !named.multi) take_names(record, *named.image);
@@ -138,6 +140,7 @@ Result<std::string> MultiPlatformStore::add_variant(const Source& source, const 
   add_names(record.tags, source.tags);
   add_names(record.repo_digests, source.repo_digests);
   record.from_peer = record.from_peer && source.from_peer;
+  // Inspect shows the variant that a user has pulled last. A pull for a task does not change that.
   if (!source.for_tasks) record.last_pulled = source.selects_variant ? digest : "";
   std::string id = record.id;
   TRYV(store(std::move(record), source.for_tasks));
@@ -211,6 +214,8 @@ Task<Result<ImageRemoval>> MultiPlatformStore::shrink(MultiPlatformImage remaini
   CO_TRYV(images_.catalog().put(std::move(remaining)));
 
   for (const ImageVariant& variant : before.variants) {
+    // A variant's image stays if a container runs it, or if it has a name or another owner. The empty owner
+    // ID matches no record, so a variant that `remaining` still lists stays, too.
     bool running = false;
     options.in_use(variant.image_id, running);
     if (running || !is_exclusive(variant.image_id, "")) continue;
@@ -237,6 +242,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::remove(std::string id, std::strin
   for (const ImageVariant& variant : record.variants)
     if (is_exclusive(variant.image_id, id)) add_user(user, options.in_use, variant.image_id);
 
+  // plan_image_removal() takes an Image, of which it reads only the ID and the names.
   Image names;
   names.id = id;
   names.tags = record.tags;

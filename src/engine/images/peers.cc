@@ -176,6 +176,7 @@ std::string ImagePeers::warning_for(const std::string& reference) const {
 Task<Result<ImagePeers::Location>> ImagePeers::ask_peer(std::string address, std::string reference) {
   const std::string request = encode_request({reference, best_host_platform().text()});
   auto response = co_await transport_.call(address, kFindVariantMethod, request, kFindTimeout);
+  // The peer runs an older release, which has only the method without a platform.
   if (!response && response.error().code == Code::kUnsupported)
     response = co_await transport_.call(address, kFindMethod, reference, kFindTimeout);
   if (!response) co_return std::unexpected(response.error());
@@ -270,6 +271,7 @@ Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector
                                        std::shared_ptr<CancelToken> cancel) {
   log::info("fetching image from a peer",
             {{"image", ref.familiar()}, {"peer", found.address}, {"layers", layers.size()}});
+  // A blob is verified by its digest, so any other node may supply it if the first one fails.
   std::vector<std::string> addresses = {found.address};
   for (const auto& p : peers_)
     if (p != found.address) addresses.push_back(p);

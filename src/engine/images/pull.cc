@@ -97,6 +97,7 @@ Task<Result<std::string>> ImagePuller::fetch_config(RegistrySession& session,
 // Follows the reference through any indexes to the manifest for the job's platform, and stores it in `job`.
 Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job) {
   const std::string reference = job.reference();
+  // The error of a mirror needs no conversion to Docker's text, because the next endpoint is tried.
   auto top = co_await fetch_manifest(session, reference);
   if (!top)
     co_return std::unexpected(
@@ -209,6 +210,8 @@ Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
   job.existed.assign(count, false);
   job.result = {};
   job.cancel = std::make_shared<CancelToken>();
+  // The layers get their own token: a failed layer cancels the others, but not the pull from the next
+  // endpoint.
   const auto caller_cancel = job.options.cancel;
   caller_cancel->on_cancel(job.cancel.get(), [layers_cancel = job.cancel] { layers_cancel->cancel(); });
   session.cancel = job.cancel;
@@ -261,6 +264,7 @@ Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t l
   while (!layers_.has_blob(digest) && job.is_active()) {
     if (auto other = fetching_.find(digest); other != fetching_.end()) {
       const auto event = other->second;
+      // The timeout lets the loop notice that this pull was cancelled.
       (void)co_await event->wait(loop_, 1s);
       continue;
     }
@@ -311,6 +315,7 @@ Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& 
     log::debug("downloading a layer", {{"digest", digest}, {"offset", size_before}, {"size", size}});
     // The client makes one attempt, because this loop does the retries.
     auto response = co_await client_.call(session, request, 1);
+    // Status 206 continues a partial file. Server errors, 429 and connection failures are retried below.
     if (response && (response->status == 200 || response->status == 206)) {
       job.report_status(id, "Verifying Checksum");
       if (response->digest == digest) co_return layers_.adopt_blob(file, digest);
@@ -373,6 +378,7 @@ Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, Progress
     CO_TRY(tags, co_await client_.list_tags(session));
     co_return Result<>{};
   };
+  // The argument `false` requests pull access rather than push access.
   auto listed = co_await client_.try_endpoints(ref, false, options.auth, options.cancel, work);
   if (!listed) co_return std::unexpected(to_pull_error(ref, listed.error(), options.auth));
   bool newer = false;
@@ -464,6 +470,7 @@ Task<Result<std::vector<Image>>> ImagePuller::fetch_configs(ImageRef ref, Regist
     }
     co_return Result<>{};
   };
+  // The argument `false` requests pull access. `work` runs again for each endpoint that is tried.
   CO_TRYV(co_await client_.try_endpoints(ref, false, auth, cancel, work));
   co_return out;
 }
@@ -488,6 +495,7 @@ Task<Result<DistributionInfo>> ImagePuller::describe(ImageRef ref, RegistryAuth 
     out.platforms.push_back(platform_of(image));
     co_return Result<>{};
   };
+  // The argument `false` requests pull access rather than push access.
   auto result = co_await client_.try_endpoints(ref, false, auth, cancel, work);
   if (!result) co_return std::unexpected(result.error());
   co_return out;

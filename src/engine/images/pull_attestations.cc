@@ -37,12 +37,14 @@ static Task<Result<>> pull_attestation(RegistryClient& client, RegistrySession& 
     const Images::Pin pin(images, blobs);
     for (size_t i = 0; result && i < blobs.size(); ++i) {
       if (layers.has_blob(blobs[i])) continue;
+      // fetch_config() downloads and verifies any small blob, so it also serves for the statements.
       const auto text = co_await client.fetch_config(session, blobs[i], info.layer_sizes[i]);
       result = text ? layers.write_blob(blobs[i], *text) : Result<>(fail(text.error()));
     }
     MultiPlatformStore store(images, layers);
     if (result) result = store.add_attestation(id, {entry.digest, manifest.text, entry.subject, blobs});
   }
+  // After a success, the record refers to the blobs, so this removes them only after a failure.
   co_await images.discard({}, std::move(blobs));
   co_return result;
 }

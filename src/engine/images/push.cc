@@ -72,6 +72,8 @@ Result<> ImagePusher::prepare(Job& job) const {
     std::error_code error;
     const auto size = static_cast<int64_t>(std::filesystem::file_size(file, error));
     BlobUpload upload{.blob = describe_layer_blob(file, layer.blob, size), .file = file, .file_bytes = size};
+    // The layer is compressed during the upload. If an earlier push has recorded the resulting digest, the
+    // uploader can check for the blob or mount it without compressing anything.
     if (upload.blob.compression.empty() && !job.content.as_stored) {
       upload.blob = images_.layers().find_pushed(layer.diff_id);
       upload.gzip_of = layer.diff_id;
@@ -140,6 +142,7 @@ Task<Result<>> ImagePusher::send(RegistrySession& session, Job& job) {
   CO_TRYV(co_await probe_registry(session, job));
   job.result = {};
   job.sent.assign(job.uploads.size(), {});
+  // The layers get their own token: a failed layer cancels the others, but not the caller's operation.
   const auto layers_cancel = std::make_shared<CancelToken>();
   job.cancel->on_cancel(layers_cancel.get(), [layers_cancel] { layers_cancel->cancel(); });
   session.cancel = layers_cancel;
@@ -173,10 +176,12 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
   for (const auto& layer : job.content.layers) blobs.push_back(layer.blob);
   const Images::Pin pin(images_, blobs);
   CO_TRYV(prepare(job));
+  // Docker lists the layers from the top down.
   for (size_t i = job.content.layers.size(); i-- > 0;) job.report_layer(i, {.status = "Preparing"});
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return send(session, job);
   };
+  // The argument `true` requests push access, for which mirrors are not tried.
   CO_TRYV(co_await client_.try_endpoints(ref, true, std::move(auth), cancel, work));
   co_return std::move(job.manifest);
 }

@@ -100,6 +100,7 @@ Result<> JsonLog::rotate() {
     if (::rename(file.path.c_str(), name(free_number, file.compressed).c_str()) != 0)
       return fail(sys_error(errno, "rename", file.path));
   }
+  // With max-file=1, no rotated file is kept.
   const int done = limit == 0 ? ::unlink(path_.c_str()) : ::rename(path_.c_str(), name(1, false).c_str());
   if (done != 0 && errno != ENOENT) return fail(sys_error(errno, "rename", path_));
   ++rotations_;
@@ -158,6 +159,8 @@ Result<> JsonLog::resume_by_timestamp(int file, Checkpoint checkpoint) {
     checkpoint.number = segment.number;
     const off_t data = ::lseek(text.get(), 0, SEEK_DATA);  // skips the freed data
     TRY(checkpoint.offset, size_of(text.get()));
+    // ENXIO means that the whole file is freed. Otherwise the loop below looks for the first raw line that is
+    // newer than the last JSON line. Freed data reads as null bytes.
     if (data < 0 && errno == ENXIO) continue;
     checkpoint.offset = static_cast<size_t>(std::max<off_t>(data, 0));
     for (std::string block; !(block = read_at(text.get(), checkpoint.offset, kMaxBatchBytes)).empty();) {
@@ -205,18 +208,23 @@ Result<JsonLog::StepResult> JsonLog::step(const std::string& attributes, bool ex
   if (!file) return fail(sys_error(errno, "open", path_));
   if (!checkpoint_) TRYV(load_checkpoint(file.get()));
   TRYV(count_unrecorded_lines(file.get()));
+  // After a missed rotation, conmon's active file has only a provisional number, which a checkpoint must not
+  // record.
   if (all.size() > 1 && all.back().path == raw_path_) return StepResult::kNumberRawFile;
   auto from = std::ranges::find_if(all, [this](const auto& s) { return s.number >= checkpoint_->number; });
   if (from == all.end()) from = all.begin();  // conmon's files were deleted
   TRY(const Fd text, open_segment(*from));
   TRY(const size_t size, size_of(text.get()));
+  // The checkpoint's raw file is gone or was truncated, so the conversion starts at the beginning of `from`.
   if (from->number != checkpoint_->number || size < checkpoint_->offset)
     TRYV(save_checkpoint({.number = from->number, .json_size = checkpoint_->json_size}));
   const bool last = std::next(from) == all.end();
   for (;;) {
     TRY(const StepResult next, convert_batch(*from, text.get(), file.get(), attributes, last, exited));
+    // Opening a compressed file decompresses all of it, so its batches are converted in one step.
     if (next == StepResult::kMore && from->compressed) continue;
     if (next != StepResult::kDone || last) return next;
+    // An older raw file is completely converted, so the checkpoint moves on and the file is deleted.
     TRYV(save_checkpoint({.number = std::next(from)->number, .json_size = checkpoint_->json_size}));
     ::unlink(from->path.c_str());
     return StepResult::kMore;
@@ -239,10 +247,12 @@ Result<JsonLog::StepResult> JsonLog::convert_batch(const LogSegment& from, int t
 // `text` is the raw file, and `last` means that it is the newest one.
 Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attributes, bool last, bool exited) {
   const Checkpoint& checkpoint = *checkpoint_;
+  // The batch shrinks with max-size, because the lines that do not fit in the file are converted again.
   const size_t batch_bytes =
       limits_.max_size_bytes > 0
           ? std::clamp(static_cast<size_t>(limits_.max_size_bytes) * 2, kMinBatchBytes, kMaxBatchBytes)
           : kMaxBatchBytes;
+  // If an earlier attempt has flushed unfinished lines, the batch ends at the same position.
   const size_t until_flush =
       checkpoint.flush_offset > checkpoint.offset ? checkpoint.flush_offset - checkpoint.offset : SIZE_MAX;
   const std::string block = read_at(text, checkpoint.offset, std::min(batch_bytes, until_flush));
@@ -277,6 +287,7 @@ Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attribut
     TRYV(save_checkpoint(out.next));
   }
   if (reached == out.next.flush_offset || (!last && out.reached_end)) joiner.flush();
+  // The next step starts at the oldest unfinished line, and skips the lines that were written since then.
   const auto mark = joiner.resume_point().value_or(Joiner::ResumePoint{reached, 0});
   out.next.offset = mark.offset;
   out.next.emitted = mark.emitted + (out.reached_end ? 0 : to_skip);
@@ -306,6 +317,7 @@ Result<bool> JsonLog::write_batch(int file, Batch& batch) {
     return std::unexpected(written.error());
   }
   Checkpoint next = batch.next;
+  // After a partial write, the raw position stays, and the next step skips the lines that are written.
   if (fits < batch.lines.size()) {
     next = *checkpoint_;
     next.emitted +=
@@ -321,6 +333,7 @@ void JsonLog::free_raw_data(const LogSegment& from, bool all) {
   if (freed_number_ != from.number) freed_ = 0;
   freed_number_ = from.number;
   const size_t converted = checkpoint_->offset;
+  // Unless `all` is set, the data is freed only in steps of kFreeThreshold.
   if (from.compressed || converted <= freed_ || (!all && converted < freed_ + kFreeThreshold)) return;
   const Fd file(::open(from.path.c_str(), O_WRONLY | O_CLOEXEC));
   if (file)

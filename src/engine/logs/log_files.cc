@@ -129,6 +129,7 @@ Result<> prepare_log(const std::string& path, const LogLimits& limits) {
   if (limits.max_size_bytes == 0) return {};
   const auto all = log_segments(path);
   uint64_t number = all.empty() ? 1 : all.back().number + 1;
+  // An existing active file gets a number if it has none. conmon appends to it unless it is half full.
   if (const auto active = status_of(path)) {
     --number;
     if (all.back().path == path && ::link(path.c_str(), numbered(path, number).c_str()) != 0)
@@ -153,6 +154,7 @@ void handle_log_rotation(const std::string& path, const LogLimits& limits, OnGap
     if (all.empty() || !all.back().active) return;
     const LogSegment active = all.back();
     const bool plain = active.path == path;
+    // conmon has rotated without a prepared symlink, so the file needs a number and lines may be missing.
     if (plain) {
       if (::link(path.c_str(), numbered(path, active.number).c_str()) != 0) {
         log::warn("failed to rotate the log file",

@@ -96,6 +96,7 @@ Task<void> LogForwarder::send_all(bool exited) {
     const auto position = reader_.position();
     const auto line = reader_.next();
     if (!line && co_await reader_.advance(loop_)) continue;
+    // At the end of the log, an unfinished line waits for its rest unless the container has exited.
     if (!line && !exited) break;
     if (line) {
       const bool complete = line->text.ends_with('\n');
@@ -129,6 +130,7 @@ void LogForwarder::trim_positions() {
 // Saves where the next daemon resumes. The write is atomic, because a truncated checkpoint would cause the
 // whole log to be sent again. If it fails, the previous checkpoint remains, and some entries are sent twice.
 void LogForwarder::save_checkpoint() {
+  // After a stop, the reader may be ahead of the entries that were sent. A removal deletes the directory.
   if (options_.should_stop() || container_.state.phase == Phase::kRemoving) return;
   const auto resume_point = joiner_.resume_point();
   const auto position = resume_point ? positions_.front().second : reader_.position();

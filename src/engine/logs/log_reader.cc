@@ -53,6 +53,7 @@ Task<bool> LogReader::open(Loop& loop, LogSegment segment, size_t offset) {
   if (!opened || ::fstat(opened->get(), &s) != 0) co_return false;  // deleted in the meantime
   fd_ = std::move(*opened);
   number_ = segment.number;
+  // A compressed file is read from a temporary copy and is never the active file, which inode 0 stands for.
   inode_ = segment.compressed ? 0 : s.st_ino;
   offset_ = offset;
   buffer_.clear();
@@ -132,6 +133,7 @@ Task<void> LogReader::seek_time(Loop& loop, WallTime time) {
     struct stat now{};
     const bool known = ::stat(s.path.c_str(), &now) == 0;
     const WallTime written(std::chrono::seconds(now.st_mtim.tv_sec));
+    // A rotated file that was last written before that time has no later lines.
     if (known && !s.active && written < time - kClockStep) continue;
     if (!co_await open(loop, s, 0)) continue;
     const auto work = [fd = fd_.get(), time] { return find_time(fd, time - kClockStep); };

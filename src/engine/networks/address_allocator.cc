@@ -27,6 +27,7 @@ std::set<IpAddress> AddressAllocator::used_addresses(const Network& network) con
     mark_used(member.address_cidr);
     mark_used(member.address6_cidr);
   }
+  // A bridge that the user has created may have host addresses in addition to the gateway.
   if (network.driver == "bridge" && network.interface_preexists)
     for (const auto& assigned : kernel_.bridge_addresses(network.bridge).value_or(std::vector<std::string>{}))
       mark_used(assigned);
@@ -85,6 +86,8 @@ static bool has_ipv6_disabled(const Container& container, const Endpoint& endpoi
 
 Result<> AddressAllocator::assign(const Container& container, const Network& network, Endpoint& endpoint,
                                   const std::string& requested) const {
+  // A macvlan or ipvlan network has a gateway unless it is isolated or routed (ipvlan's L3 modes). An overlay
+  // network has none.
   const bool has_gateway = uses_parent_interface(network.driver)
                                ? !is_isolated(network) && !parent_options_of(network).is_routed()
                                : network.driver == "bridge" && !network.internal;
@@ -116,6 +119,8 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
     if (has_gateway) endpoint.gateway6 = ipv6.pool->gateway;
   }
 
+  // A disconnect clears `mac_address`, so one that is set here was requested. It is kept for later runs.
+  // Without one, and always on an overlay network, the MAC address is derived from the IP address.
   if (endpoint.requested_mac.empty() && !endpoint.mac_address.empty())
     endpoint.requested_mac = endpoint.mac_address;
   endpoint.mac_address = endpoint.requested_mac.empty() || network.driver == "overlay"

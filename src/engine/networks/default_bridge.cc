@@ -29,6 +29,7 @@ Result<IpamPool> DefaultBridge::desired_ipv4_pool(const Network& network) const 
                       ": it must be an IPv4 address with a prefix length, such as 172.17.0.1/16");
     wanted = {.subnet = format_subnet(*bip), .gateway = format_ip(bip->base)};
   }
+  // Without bip, fixed-cidr becomes the subnet unless the current subnet already contains it.
   if (const auto fixed = parse_subnet(defaults.fixed_cidr); fixed && defaults.bip.empty())
     if (const auto subnet = parse_subnet(wanted.subnet); !subnet || !subnet->contains(*fixed))
       wanted = {.subnet = format_subnet(*fixed)};

@@ -33,6 +33,8 @@ Task<Result<>> EmbeddedResolver::start(const Container& container) {
   auto handler = [this, id](std::string query, KernelNetwork::DnsTransport transport) {
     return handle_query(id, std::move(query), transport);
   };
+  // Programs that may change the container's firewall can expect Docker's iptables rules for the resolver and
+  // rewrite them. kVisible installs such rules.
   using enum KernelNetwork::DnsIptables;
   return kernel_.serve_dns(paths_.container(id), handler,
                            may_change_firewall(container.host) ? kVisible : kNone);
@@ -85,6 +87,7 @@ std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::str
   if (network_ids.empty()) return std::nullopt;
   auto linked = hooks_.links ? hooks_.links->linked_addresses(container_id, name) : std::set<std::string>{};
   if (!linked.empty()) {
+    // The empty string stands for an address that a linked container does not have.
     linked.erase("");
     return std::vector(linked.begin(), linked.end());
   }
@@ -93,6 +96,7 @@ std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::str
   for (const auto& id : network_ids) {
     const Network* network = registry_.find_by_id(id);
     const auto self = registry_.members(id).find(container_id);
+    // A member has no names on the default bridge and on the ingress and egress networks, which have no DNS.
     if (network && self != registry_.members(id).end() && !self->second.names.empty())
       memberships.emplace_back(network, &self->second);
   }
@@ -115,6 +119,7 @@ std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::str
       if (!found && (stack.empty() || network->driver != "overlay"))
         found = resolve_member(*network, registry_.members(network->id), query);
       if (found) result = std::move(found);
+      // An empty list means that the name exists without an address, so a later network may still supply one.
       if (result && !result->empty()) break;
     }
     return result;

@@ -48,6 +48,7 @@ Task<Result<>> NetworkEndpoints::attach_to_swarm(const Container& container, con
   endpoint.attachment.clear();
   const auto known = deps_.registry.find(network_name);
   const bool is_local = known && (*known)->driver != "overlay" && (*known)->scope != "swarm";
+  // A task needs no attachment, because its assignment already contains its networks and addresses.
   if (container.managed_by_swarm || !deps_.hooks.swarm || is_local) co_return Result<>{};
   endpoint.attachment = deps_.entropy.swarm_id();
   auto attachment = co_await deps_.hooks.swarm->attach(container, network_name, endpoint);
@@ -104,6 +105,7 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
   }
 
   if (network.driver == "overlay") {
+    // Each overlay network has its own namespace, in which the bridge is called br0.
     plan.bridge = "br0";
     plan.bridge_ns = deps_.paths.overlay(network.id);
     plan.mtu = parse_overlay_options(network.options).value_or(OverlayOptions{}).mtu;
@@ -134,6 +136,7 @@ Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, con
   const Network network = *found;
   if (network.config_only)
     co_return fail(Code::kForbidden, "cannot create endpoint on configuration-only network " + network.name);
+  // Only the networks host and none have no pools.
   if (network.pools.empty())
     co_return fail(Code::kForbidden, "container cannot be connected to network " + network.name);
 
@@ -266,6 +269,8 @@ Task<Result<bool>> NetworkEndpoints::restore(const Container& container, const s
   auto found = deps_.registry.find(network_name);
   if (!found || endpoint.index < 0) co_return false;
   const Network network = **found;
+  // A macvlan or ipvlan interface is visible only in the container, and a bridge network's veth also on the
+  // host. Interfaces on other kinds of network are not recreated.
   if (uses_parent_interface(network.driver)) {
     CO_TRY(const auto interfaces,
            co_await deps_.kernel.list_subinterfaces(deps_.paths.container(container.id)));

@@ -163,6 +163,7 @@ Task<Result<std::string>> Networks::create(Network network) {
   if (network.id.empty()) network.id = entropy_.hex_id();
   network.created = loop_.wall_now();
   if (!network.config_from.empty()) CO_TRYV(apply_config_from(network));
+  // A configuration-only network is a template for others, so it has no interface and allocates no subnet.
   if (network.config_only) {
     network.driver = "null";
     for (const auto& pool : network.pools)
@@ -241,6 +242,7 @@ Task<Result<>> Networks::ensure_egress_bridge() {
 Task<Result<>> Networks::adopt_cluster_network(Network network) {
   const std::string id = network.id;
   for (const auto& [other_id, other] : all())
+    // An older overlay network may still have the name. It is renamed to its ID and keeps its containers.
     if (other_id != id && other.driver == "overlay" && other.name == network.name) registry_.retire(other_id);
   const bool known = all().contains(id);
   registry_.put(network);

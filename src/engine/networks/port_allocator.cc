@@ -67,6 +67,7 @@ Result<> PortAllocator::acquire(const PublishedPort& port) {
 }
 
 void PortAllocator::release(const PublishedPort& port) {
+  // A routed port is reached directly at the container's address and has no host port.
   if (port.routed) return;
   kernel_.release_host_port(port);
   reserved_.erase({port.protocol, port.host_port, port.host_ip});
@@ -110,6 +111,8 @@ Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& re
   std::vector<PublishedPort> routed_ports, bindings;
   const auto add_binding = [&](const std::string& host_ip) {
     const bool ipv6 = is_ipv6_address(host_ip);
+    // In the gateway mode "routed", clients reach the container's address directly, so no host port is
+    // needed.
     const bool routed = ipv6 ? target.routed6 : target.routed4;
     PublishedPort port;
     port.protocol = request.protocol;
@@ -181,6 +184,7 @@ Task<void> PortAllocator::unpublish(std::vector<PublishedPort> ports) {
 
 void PortAllocator::adopt(const std::vector<PublishedPort>& ports) {
   for (const auto& port : ports) {
+    // A routed port is reached directly at the container's address and has no host port.
     if (port.routed) continue;
     reserved_.insert({port.protocol, port.host_port, port.host_ip});
     if (auto bound = kernel_.bind_host_port(port); !bound)

@@ -24,6 +24,7 @@ EndpointOptions endpoint_options_of(const Endpoint& endpoint) {
 }
 
 bool is_isolated(const Network& network) {
+  // A macvlan or ipvlan network without a parent uses a dummy interface, which leads nowhere.
   return network.internal ||
          (uses_parent_interface(network.driver) && parent_options_of(network).parent.empty());
 }
@@ -32,6 +33,7 @@ std::string default_gateway_of(const Network& network, const Endpoint& endpoint,
   const std::string& gateway = ipv6 ? endpoint.gateway6 : endpoint.gateway;
   const std::string& address = ipv6 ? endpoint.ip6_address : endpoint.ip_address;
   if (!gateway.empty() || address.empty() || !uses_parent_interface(network.driver)) return gateway;
+  // In ipvlan's L3 modes, the default route names only the interface.
   if (is_isolated(network) || !parent_options_of(network).is_routed()) return "";
   return ipv6 ? "::" : "0.0.0.0";
 }

@@ -73,6 +73,8 @@ Task<void> Volumes::remove_orphans() {
     }
     being_removed.push_back(dir_ + "/" + name);
     const auto it = volumes_.find(volume_name_of_removal(name));
+    // A record without its directory is a removal that was interrupted after the rename. If the directory
+    // exists, the record belongs to a new volume of the same name.
     if (it == volumes_.end() || files_.exists(it->second.mountpoint)) continue;
     half_removed.push_back(it->first);
     volumes_.erase(it);

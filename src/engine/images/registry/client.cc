@@ -32,6 +32,7 @@ Task<Result<>> RegistryClient::try_endpoints(ImageRef ref, bool push, RegistryAu
   const auto endpoints = co_await list_endpoints(ref.domain, !push);
   Result<> last = fail(Code::kInternal, "no endpoint for " + ref.domain);
   for (const auto& endpoint : endpoints) {
+    // The credentials are for the registry, so a mirror does not receive them.
     RegistrySession session{
         endpoint, ref.path, {repository_scope(ref.path, push)}, endpoint.mirror ? RegistryAuth{} : auth,
         cancel,   ""};
@@ -39,6 +40,7 @@ Task<Result<>> RegistryClient::try_endpoints(ImageRef ref, bool push, RegistryAu
     if (result || cancel->is_cancelled()) co_return result;
     log::debug("request to registry endpoint failed",
                {{"url", endpoint.url}, {"image", ref.familiar()}, {"error", result.error().message}});
+    // A registry's own response is final. Its next endpoint is tried only if this one was unreachable.
     const bool responded = session.responded || result.error().code != Code::kUnavailable;
     last = std::move(result);
     if (responded && !endpoint.mirror) break;
@@ -179,6 +181,7 @@ Task<Result<std::vector<std::string>>> RegistryClient::list_tags(RegistrySession
         url, next ? resolve_location(response.url, link.substr(begin + 1, end - begin - 1)) : "");
     const bool same_registry =
         origin_of(url) == origin_of(session.endpoint.url) || origin_of(url) == origin_of(response.url);
+    // The listing ends if a link makes no progress or leads away from the registry.
     if (page.empty() || url == previous_url || !same_registry) break;
   }
   co_return out;
@@ -186,6 +189,7 @@ Task<Result<std::vector<std::string>>> RegistryClient::list_tags(RegistrySession
 
 Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int limit, RegistryAuth auth,
                                                             std::shared_ptr<CancelToken> cancel) {
+  // Mirrors are not searched, and Docker Hub serves its search on another host than its registry.
   auto endpoints = co_await list_endpoints(term.index, false);
   if (term.index == "docker.io") endpoints = {{"https://index.docker.io"}};
   Result<HttpResponse> response = fail(Code::kInternal, "no endpoint for " + term.index);

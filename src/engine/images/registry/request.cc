@@ -47,6 +47,8 @@ std::string& RegistryRequest::authorization_for(const std::string& url) {
 // hosts are added.
 void RegistryRequest::set_trust(HttpClientRequest& call) const {
   const RegistryEndpoint& endpoint = session_.endpoint;
+  // A registry on plain HTTP is an insecure one, so the HTTPS hosts that it refers to are not verified
+  // either.
   const bool plain_http = endpoint.url.starts_with("http://") && !endpoint.mirror;
   call.skip_verify = endpoint.skip_verify || plain_http;
   call.certs_dir = endpoint.certs_dir;
@@ -55,6 +57,7 @@ void RegistryRequest::set_trust(HttpClientRequest& call) const {
   const std::string authority = authority_of(call.url);
   const auto& insecure = options_.insecure_registries;
   if (std::ranges::find(insecure, authority) != insecure.end()) call.skip_verify = true;
+  // The host name comes from the registry, and ".." must not lead out of the certificate directory.
   if (!authority.starts_with('.')) call.host_certs_dir = options_.certs_dir + "/" + authority;
 }
 
@@ -127,6 +130,7 @@ Task<Result<std::string>> RegistryRequest::fetch_token(Challenge challenge, std:
 // Returns whether there is a new Authorization header to try.
 Task<Result<bool>> RegistryRequest::authorize(HttpResponse response, std::string request_text) {
   const auto repository = is_registry(response.url) ? session_.path : repository_of(response.url);
+  // A URL without a repository belongs to a blob store, whose challenge is not answered.
   if (!repository) co_return false;
   const bool trusted = co_await may_receive_credentials(response.url);
   const RegistryAuth auth = trusted ? session_.auth : RegistryAuth{};

@@ -93,6 +93,7 @@ Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, ProgressCallback o
   const auto progress = [&](int64_t current) { report_status("Pushing", std::max<int64_t>(1, current)); };
   LayerBlob sent = upload.blob;
   for (int attempt = 1;; ++attempt) {
+    // A layer that is compressed during the upload has no digest until it has been sent once.
     if (!sent.digest.empty()) {
       CO_TRY(const bool present, co_await has_blob(sent.digest));
       if (present) {
