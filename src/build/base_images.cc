@@ -23,6 +23,7 @@ Task<RegistryAuth> BaseImages::credentials_for(std::string domain) {
 Task<Result<std::string>> BaseImages::ensure(std::string name, std::optional<ImagePlatform> platform,
                                              ProgressCallback report) {
   const std::string key = name + " " + (platform ? platform->text() : "");
+  // If another stage is fetching the same image, its result is awaited and reused, even with --pull.
   while (pulling_.contains(key)) (void)co_await pull_finished_.wait(deps_.loop);
   if (const auto previous = pulled_.find(key); previous != pulled_.end())
     if (deps_.images.find(previous->second)) co_return previous->second;

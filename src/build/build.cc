@@ -105,6 +105,7 @@ Result<> Build::parse_and_plan(const std::string& text) {
   file_ = std::move(*parsed);
 
   TRYV(arguments_.resolve_globals(file_, request_.platform.value_or(host_platform()), request_.target));
+  // BuildKit builds only what the target needs. The classic builder also builds the earlier unnamed stages.
   const StageSelection selection = client_ ? StageSelection::kNeeded : StageSelection::kAlsoUnnamed;
   auto plan = plan_build(file_, request_.target, arguments_.globals(), source, selection);
   if (!plan) return record_failure(plan.error(), false);
@@ -147,6 +148,8 @@ Task<Result<std::string>> Build::open_remote_files(std::string url) {
 
 Task<std::optional<BuildFailure>> Build::run_stages(BuildReporter& reporter) {
   std::vector<CacheImage> cache_images;
+  // A BuildKit client's caches may be remote. A classic build uses only the --cache-from images that are
+  // local.
   if (client_) {
     cache_images = co_await client_->import_caches();
   } else {
@@ -197,6 +200,7 @@ Task<Result<std::string>> Build::run(BuildReporter& reporter) {
   if (request_.squash) {
     CO_TRY(id, co_await squash(target));
   }
+  // The last step's image is hidden, like every step image, until it is promoted to a regular image.
   if (request_.keep_image) CO_TRYV(StepCache(deps_.loop, deps_.images).promote(id));
   for (const auto& tag : request_.tags) CO_TRYV(deps_.images.tag(id, tag));
   log::debug("build finished", {{"image", id}, {"tags", join(request_.tags, ",")}});

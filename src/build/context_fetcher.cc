@@ -73,6 +73,7 @@ Task<Result<std::string>> ContextFetcher::check_out(std::string remote, bool kee
     CO_TRYV(co_await deps_.repositories.checkout(std::move(options)));
   }
   if (reference.subdir.empty()) co_return dir;
+  // The subdirectory is resolved inside the checkout and bind-mounted, so that a symlink cannot lead outside.
   const std::string subdir_mount = workspace_.new_path("bind");
   CO_TRYV(deps_.layers.bind_in_root(dir, reference.subdir, subdir_mount));
   co_return subdir_mount;
@@ -125,6 +126,7 @@ Task<Result<BuildContext>> ContextFetcher::read_body(Source body) {
     std::string head;
     CO_TRYV(co_await read_at_least(body, kArchiveMagicBytes, head));
     if (!is_archive(head)) {
+      // A shorter head means that the body has already ended.
       if (head.size() >= kArchiveMagicBytes) CO_TRYV(co_await read_at_least(body, kMaxDockerfileBytes, head));
       if (head.size() >= kMaxDockerfileBytes)
         co_return fail(Code::kTooLarge, "the build context is neither a tar archive nor a Dockerfile");

@@ -11,6 +11,7 @@ Task<Result<BuildContext>> BuildContexts::load_main(std::optional<std::vector<st
   if (!client_) co_return main_;
   auto lock = co_await mutex_.lock(loop_);
   const State required = paths ? State::kPartial : State::kComplete;
+  // One partial transfer is enough, because each caller lists the paths of the whole plan, not of one step.
   if (main_state_ >= required) co_return main_;
 
   // A step with only here-documents or URLs reads no path, but it still needs a directory.

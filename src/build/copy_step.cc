@@ -120,6 +120,7 @@ Result<> CopyStep::parse_paths() {
   std::vector<std::string> paths;
   for (const auto& word : instruction_.args) {
     const auto heredoc = std::ranges::find(instruction_.heredocs, word, &Heredoc::token);
+    // The last argument is the destination, and is never a here-document.
     if (heredoc == instruction_.heredocs.end() || &word == &instruction_.args.back()) {
       TRY(paths.emplace_back(), stage_.expand(word));
       continue;
@@ -181,6 +182,8 @@ Task<Result<CopySource>> CopyStep::check_out(std::string remote) {
 
 // Adds the download to the request as a new tree, and returns the source that names the file.
 Task<Result<CopySource>> CopyStep::download(std::string url) {
+  // For a URL without a file name, BuildKit uses a placeholder. The classic builder needs the destination to
+  // name the file.
   std::string name = url_file_name(url);
   if (name.empty() && deps_.is_buildkit()) name = "__unnamed__";
   if (name.empty() && request_.destination.ends_with('/'))
@@ -203,6 +206,7 @@ Task<Result<CopySource>> CopyStep::download(std::string url) {
     CO_TRYV(verify_download_checksum(expected, response.digest));
   }
 
+  // As in Docker, a download has the mode 0600 and the time of its Last-Modified header.
   const timespec modified{parse_last_modified(response.headers["last-modified"]), 0};
   const timespec times[] = {modified, modified};
   if (::chmod(file.c_str(), 0600) != 0 || ::utimensat(AT_FDCWD, file.c_str(), times, 0) != 0)
@@ -279,6 +283,8 @@ Task<Result<StageImage::Step>> CopyStep::compute_step(std::string chown) {
   const auto digest = co_await compute_digest();
   if (!digest) co_return copy_error(digest.error());
 
+  // The text is also the cache key. It omits --from and --checksum, because the digest identifies the
+  // content.
   std::string text = std::string(keyword_name(instruction_.keyword)) + " ";
   if (!chown.empty()) text += "--chown=" + chown + " ";
   for (const auto& [name, value] : instruction_.flags) {
@@ -332,7 +338,8 @@ Task<Result<>> CopyStep::execute() {
   if (source_.directory)
     request_.trees.push_back({source_.directory->root, source_.directory->ignore});
   else
-    request_.trees.push_back({"", {}, true});  // mount_source() sets the root
+    request_.trees.push_back(
+        {"", {}, true});  // an image, whose owners are kept; mount_source() sets the root
   if (is_add()) CO_TRYV(co_await fetch_remote_sources());
 
   const auto result = co_await copy();

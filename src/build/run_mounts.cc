@@ -40,6 +40,7 @@ Task<Result<>> RunMounts::add_bind(const RunMount& mount) {
     cache_key_ += " bind:" + source.image_id;
   } else {
     CopyRequest request;
+    // The files are hashed as if they were copied. The owners count only if they come from an image.
     request.trees.push_back({root, {}, !source.directory});
     request.sources.push_back({0, path, false});
     request.destination = "/";
@@ -47,6 +48,8 @@ Task<Result<>> RunMounts::add_bind(const RunMount& mount) {
     cache_key_ += " bind:" + digest.digest;
   }
 
+  // With userns-remap, the container must see the files with mapped owners. An image was mounted that way
+  // above.
   if (source.directory && mount.read_only) {
     root = layers_.mapped_path(root);
   } else if (source.directory) {
@@ -102,6 +105,7 @@ Task<Result<>> RunMounts::add_cache(const RunMount& mount) {
 
   // Without `from`, `source` selects a subdirectory of the cache.
   const bool use_subdir = mount.from.empty() && !mount.source.empty();
+  // The path differs only with userns-remap, where it shows the files with the container's host IDs.
   const std::string mapped_path = layers_.mapped_path(cache.path);
   std::string host_path = cache.path;
   if (use_subdir || mapped_path != cache.path) {
@@ -134,6 +138,8 @@ static Result<> set_owner_and_mode(const std::string& file, const std::string& d
   return {};
 }
 
+// Serves the client's agent on a socket in a small tmpfs. An optional mount is skipped if the client has no
+// such agent. SSH_AUTH_SOCK names the first agent of the instruction.
 Task<Result<>> RunMounts::add_ssh_agent(const RunMount& mount) {
   const std::string dir = deps_.workspace.new_path("agent");
   const std::string file = dir + "/agent";
@@ -159,6 +165,7 @@ Task<Result<>> RunMounts::add_secret(const RunMount& mount) {
   CO_TRY(const auto data, co_await deps_.client->get_secret(id));
   if (!data && mount.required) co_return fail(Code::kNotFound, "secret " + id + ": not found");
   if (!data) co_return Result<>{};
+  // With `env`, the secret becomes a variable, and is also a file only if the mount names a target.
   if (!mount.env.empty()) {
     if (data->contains('\0'))
       co_return fail(Code::kInvalid, "secret " + id +
@@ -230,6 +237,7 @@ Task<Result<>> RunMounts::prepare(const Instruction& instruction) {
 Result<> RunMounts::add_script(const std::string& content, const std::string& target) {
   const std::string file = deps_.workspace.new_path("script");
   TRYV(write_file(file, content, 0755));
+  // The umask may have reduced the mode.
   if (::chmod(file.c_str(), 0755) != 0) return fail(sys_error(errno, "chmod", file));
   add_host_path(file, target, true);
   return {};

@@ -109,6 +109,7 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
   host.log_config.type = "none";
   if (deps_.is_buildkit()) host.extra_hosts.push_back(config.hostname + ":127.0.0.1");
 
+  // The advice is empty unless this machine probably cannot run programs of the stage's platform.
   const std::string advice = emulation_advice(stage_.image().platform());
   const auto exited = co_await run_container(std::move(step), std::move(config), std::move(host));
   if (exited && *exited == 0) co_return Result<>{};
@@ -124,6 +125,8 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
 }
 
 Task<void> RunStep::forward_output(LivePtr container) {
+  // This attaches without standard input. It waits for the container to start, and yields null if it does
+  // not.
   auto attached = co_await deps_.engine.containers.streams().attach(
       container, false, [this] { return deps_.cancel->is_cancelled(); });
   if (!attached || !*attached) co_return;
@@ -165,6 +168,7 @@ Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig 
          co_await containers.create("", std::move(config), std::move(host), {}, ContainerOrigin::kBuild));
   CO_TRY(const LivePtr container, containers.find(created.id));
   container->secret_env = mounts_.secret_environment();
+  // As in Docker, only the classic builder's steps get the init layer with /.dockerenv and /etc/mtab.
   container->init_layer = !deps_.is_buildkit();
   co_await deps_.reporter.on_container_created(stage_.index(), created.id);
 
@@ -173,6 +177,8 @@ Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig 
   for (const auto& mount : container->record.mounts) mount_targets.push_back(mount.destination);
   const auto exit_code = co_await start_and_wait(container);
   const bool succeeded = exit_code && *exit_code == 0;
+  // The empty files that served as mount points must not become part of the layer. "diff" is the upper
+  // directory.
   remove_mount_stubs(containers.rootfs(container->record) + "/diff", mount_targets);
 
   const LayerProducer write_layer = [&](Sink sink) {
@@ -187,6 +193,7 @@ Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig 
     // If this fails, the next startup removes the container as a leftover of a build.
     (void)co_await containers.updates().release_from_build(container);
   } else {
+    // The removal is forced, and includes the container's anonymous volumes.
     if (auto removed = co_await containers.lifecycle().remove(container, true, true); !removed)
       log::warn("failed to remove a build container",
                 {{"container", created.id}, {"error", removed.error().message}});

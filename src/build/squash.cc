@@ -58,6 +58,8 @@ Result<> merge_layer_dir(const std::string& from, const std::string& to, const s
     const auto existing = try_lstat(target);
     const auto in_base = try_lstat(base_path);
 
+    // Two directories are merged unless the upper one is opaque. Anything else replaces what earlier layers
+    // left.
     const bool replaces = !is_directory(info) || is_opaque(source) || (existing && !is_directory(existing));
     if (replaces && existing) TRYV(remove_tree(target));
     if (!is_directory(info)) {
@@ -95,6 +97,7 @@ Task<Result<std::string>> squash_image(BuildDeps& deps, SquashJob job) {
     commit.comment = "merge " + job.image_id + " to " + job.base_id;
     base_steps = base->history.size();
   }
+  // The merged steps stay in the history, but no longer have layers of their own.
   for (size_t i = base_steps; i < image->history.size(); ++i) {
     commit.preceding_history.push_back(image->history[i]);
     commit.preceding_history.back().empty_layer = true;

@@ -53,6 +53,7 @@ Task<std::optional<BuildFailure>> StageBuilder::run_steps() {
     co_return make_failure(executed.error(),
                            executed.error().code == Code::kCancelled ? 0 : instruction.line);
   }
+  // The stage's image must include the config steps that are still deferred.
   if (const auto flushed = co_await state_.image().flush(); !flushed)
     co_return make_failure(flushed.error(), 0);
   co_return std::nullopt;
@@ -72,6 +73,7 @@ Task<Result<>> StageBuilder::resolve_base() {
   } else if (plan.base_stage) {
     const StageResult& base = *deps_.stages.result(*plan.base_stage);
     base_id = base.image_id;
+    // In BuildKit, a stage inherits the ARGs of its base stage. In the classic builder it does not.
     if (deps_.is_buildkit()) state_.arguments() = *base.arguments;
   } else if (plan.base != "scratch") {
     CO_TRY(base_id, co_await deps_.base_images.ensure(plan.base, platform, state_.progress()));
@@ -131,6 +133,7 @@ Result<std::string> StageBuilder::apply_config_instruction(const Instruction& in
   names.reserve(instruction.pairs.size());
   for (const auto& [name, value] : instruction.pairs) names.push_back(state_.expand(name).value_or(name));
   TRYV(apply_instruction(draft, instruction, escape, variables));
+  // From here on, these variables take precedence over an earlier ARG of the same name.
   for (const auto& name : names) state_.arguments().on_env_assigned(name);
   return text;
 }
@@ -138,6 +141,7 @@ Result<std::string> StageBuilder::apply_config_instruction(const Instruction& in
 Task<Result<>> StageBuilder::execute(const Instruction& instruction) {
   const bool is_run = instruction.keyword == Keyword::kRun;
   const bool is_workdir = instruction.keyword == Keyword::kWorkdir;
+  // A step with a layer builds on the current image, so any deferred config steps are committed first.
   if (is_run || is_workdir || is_copy(instruction)) CO_TRYV(co_await state_.image().flush());
 
   if (is_run) {

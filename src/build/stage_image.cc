@@ -115,6 +115,7 @@ Task<Result<bool>> StageImage::try_imported_cache(Step step) {
 
 bool StageImage::may_be_cached(std::string_view text_suffix) const {
   if (!uses_cache()) return false;
+  // Images of --cache-from are not searched here, so any step may match one of them.
   if (!deps_.cache_images.empty()) return true;
   for (const auto& [id, image] : deps_.engine.images.all()) {
     if (image.build_key.empty() || image.parent != id_) continue;

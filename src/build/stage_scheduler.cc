@@ -9,6 +9,7 @@ Task<std::optional<BuildFailure>> StageScheduler::run() {
     else
       reporter_.on_stage_finished(i);
   }
+  // Cancellation wakes the stages that wait for their dependencies.
   cancel_->on_cancel(this, [this] { changed_.notify(loop_); });
   co_await scope_.join();
   cancel_->remove_callback(this);

@@ -64,6 +64,7 @@ Task<Result<StepSource>> StageState::resolve_source(std::string from) {
     if (!id) co_return fail(wrap("invalid from flag value " + from, id.error()));
     source.image_id = *id;
   }
+  // The pin protects the source image from garbage collection until the build ends.
   if (!source.image_id.empty()) image_.pin(source.image_id);
   co_return source;
 }

@@ -60,6 +60,7 @@ Result<> BuildArguments::resolve_globals(const Dockerfile& file, const ImagePlat
   return {};
 }
 
+// Proxy variables, SOURCE_DATE_EPOCH and BUILDKIT_* take effect without an ARG, so they are never unused.
 std::vector<std::string> BuildArguments::unused() const {
   std::vector<std::string> names;
   for (const auto& [name, value] : provided_)
@@ -69,6 +70,7 @@ std::vector<std::string> BuildArguments::unused() const {
   return names;
 }
 
+// Proxy variables are predefined, so their --build-arg values are visible without an ARG.
 std::optional<std::string> StageArguments::lookup(const std::string& name,
                                                   const std::vector<std::string>& env) const {
   if (overriding_env_.contains(name)) return values_.at(name);
@@ -80,6 +82,8 @@ std::optional<std::string> StageArguments::lookup(const std::string& name,
 Result<> StageArguments::declare(const Instruction& instruction, char escape,
                                  const std::vector<std::string>& env) {
   const Variables variables = [&](const std::string& name) { return lookup(name, env); };
+  // --build-arg takes precedence over the default. An ARG with neither keeps its earlier value in this stage,
+  // or else imports the global argument.
   for (size_t i = 0; i < instruction.pairs.size(); ++i) {
     const auto& [name, default_value] = instruction.pairs[i];
     build_->mark_declared(name);

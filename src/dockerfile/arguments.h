@@ -63,7 +63,7 @@ class StageArguments {
   BuildArguments* build_;
   Dialect dialect_;
   ArgumentValues values_;
-  std::set<std::string> overriding_env_;
+  std::set<std::string> overriding_env_;  // the ARGs that take precedence over ENV; only in BuildKit
 };
 
 }  // namespace panal

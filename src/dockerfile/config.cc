@@ -137,6 +137,7 @@ Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, ch
           instruction.rest.empty() || (instruction.exec_form && instruction.args.empty())
               ? std::vector<std::string>{}
               : command();
+      // ENTRYPOINT discards a CMD that was inherited from the base image.
       if (!draft.command_set) draft.config.cmd = std::nullopt;
       return {};
     case Keyword::kEnv:

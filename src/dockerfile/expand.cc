@@ -126,6 +126,7 @@ class Expander {
     }
     return fail(invalid("unexpected end of statement while looking for matching single-quote"));
   }
+  // Inside double quotes, the escape character protects only a quote, "$" and itself. Otherwise it is kept.
   Result<> read_double_quoted() {
     in_word_ = true;
     ++pos_;
@@ -184,6 +185,8 @@ class Expander {
     if (++depth_ > kMaxNestingDepth) return fail(invalid("variables are nested too deeply"));
     std::string out;
     while (pos_ < text_.size() && !stops.contains(text_[pos_])) {
+      // A separate expander reads the variable or quoted string, so that its result goes into the operand and
+      // not into this expander's output.
       if (text_[pos_] == '$' || text_[pos_] == '\'' || text_[pos_] == '"') {
         Expander nested(text_.substr(pos_), escape_, variables_, handle_quotes_);
         nested.depth_ = depth_;

@@ -98,6 +98,7 @@ static std::u32string decode_utf8(std::string_view text) {
   return out;
 }
 
+// A name that is not ASCII is decoded first, so that "?" and classes match characters instead of bytes.
 static bool component_matches(std::string_view pattern, std::string_view name) {
   if (std::ranges::all_of(name, [](char c) { return static_cast<uint8_t>(c) < 0x80; }))
     return characters_match(pattern, name);
@@ -168,11 +169,14 @@ Result<> PathPatterns::add_normalized(Pattern pattern) {
   const std::string before = embedded->substr(0, cut);
   std::string after = embedded->substr(cut + 2);
   auto rest = embedded + 1;
+  // In "a**/b", the next component is what follows the **. At the end of a pattern, "a**" is the same as
+  // "a*".
   if (after.empty() && rest != components.end()) after = *rest++;
   if (after.empty()) {
     *embedded = before + "*";
     return add_normalized(std::move(pattern));
   }
+  // "a**b" becomes `joined`, "ab", and `separate`, "a*/**/b". Without the "a", `separate` covers both.
   Pattern joined{{components.begin(), embedded}, pattern.exception}, separate = joined;
   joined.components.push_back(before + after);
   if (!before.empty()) separate.components.push_back(before + "*");
@@ -183,6 +187,7 @@ Result<> PathPatterns::add_normalized(Pattern pattern) {
 }
 
 Result<PathPatterns> PathPatterns::parse(std::string_view text) {
+  // This is the UTF-8 byte order mark.
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   PathPatterns out;
   for (const auto& line : split(text, '\n'))

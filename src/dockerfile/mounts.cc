@@ -157,6 +157,8 @@ static Result<MountOptions> parse_mount_options(const std::string& text, const E
 Result<RunMount> parse_run_mount(const std::string& text, const ExpandValue& expand) {
   RunMount mount;
   TRY(const MountOptions options, parse_mount_options(text, expand));
+  // The type is read first, because it decides which options are valid and whether the mount is read-only by
+  // default.
   for (const auto& [key, value] : options) {
     if (key != "type") continue;
     TRY(mount.type, parse_mount_type(lower(value)));

@@ -264,6 +264,7 @@ Parsed parse_flag(Instruction& instruction, const InstructionSyntax& syntax, con
   // Only a boolean flag may omit "=", and only the other flags may have an empty value.
   if (equals == std::string::npos ? !is_bool : is_bool && value.empty())
     return fail(invalid("missing a value on flag: " + written));
+  // Only --mount and --exclude may be repeated.
   const auto has_same_name = [&key](const auto& other) { return other.first == key; };
   if (key != "mount" && key != "exclude" && std::ranges::any_of(instruction.flags, has_same_name))
     return fail(invalid("duplicate flag specified: " + written));

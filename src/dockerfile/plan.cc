@@ -130,6 +130,8 @@ static Result<> check_stage_order(const Dockerfile& file, const Instruction& ste
   const auto index = parse_int(source);
   if (is_copy && index && (*index < 0 || static_cast<size_t>(*index) >= file.stages.size()))
     return fail(Code::kInvalid, "invalid stage index " + source);
+  // The source is an image if no stage has that name. A mount's numeric source is not rejected as a later
+  // stage.
   if (!find_stage(file, source, file.stages.size()) || (index && !is_copy)) return {};
   const std::string& stage_name = file.stages[stage_index].name;
   const std::string current_stage = stage_name.empty() ? "stage-" + std::to_string(stage_index) : stage_name;
@@ -215,6 +217,7 @@ Result<BuildPlan> plan_build(const Dockerfile& file, const std::string& target, 
     }
     pending.insert(pending.end(), plan.dependencies.begin(), plan.dependencies.end());
   }
+  // The ARGs before the first FROM count as steps, and so does each FROM.
   out.step_count = static_cast<int>(file.arguments.size());
   for (size_t i = 0; i < out.stages.size(); ++i) {
     if (!out.stages[i].needed) continue;

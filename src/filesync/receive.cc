@@ -33,6 +33,8 @@ class FileReceiver {
     EncodedFileList list;
     while (list.size() <= kMaxFileListEntries) {
       CO_TRY(const auto message, co_await stream_.read());
+      // The usual packet holds only an entry, which is stored without decoding it. Any other packet is
+      // parsed.
       if (message && list.append_packet(*message)) {
         report_progress(*message);
         continue;
@@ -66,9 +68,11 @@ class FileReceiver {
     };
     requests.spawn(send_requests());
     auto result = co_await read_files({ids.begin(), ids.end()}, on_chunk);
+    // Cancelling ends a request that is blocked in a write, so that the join can return.
     if (!result) stream_.cancel();
     co_await requests.join();
     CO_TRYV(result);
+    // END tells the sender that no more requests follow. The sender confirms it and then closes the stream.
     buildkit::Packet end;
     end.set_type(buildkit::Packet::END);
     CO_TRYV(co_await stream_.write(end.SerializeAsString()));
@@ -129,6 +133,8 @@ Result<> write_chunk(const std::string& root, const FileChunk& chunk) {
   const std::string path = root + "/" + chunk.stat->path();
   const int flags = O_WRONLY | O_CLOEXEC | O_NOFOLLOW | (chunk.first ? O_CREAT | O_EXCL : O_APPEND);
   Fd file(::open(path.c_str(), flags, 0600));
+  // The file has an older version. It is unlinked instead of overwritten, because it may be a symlink or have
+  // hard links.
   if (!file && errno == EEXIST) {
     (void)::unlink(path.c_str());
     file = Fd(::open(path.c_str(), flags, 0600));
@@ -197,6 +203,7 @@ bool has_same_metadata(const buildkit::Stat& a, const buildkit::Stat& b) {
          a.link() == b.link() && a.device_major() == b.device_major() && a.device_minor() == b.device_minor();
 }
 
+// Replaces `path` with a symlink, device or FIFO. A socket is not recreated.
 Result<> create_special_file(const std::string& path, const buildkit::Stat& info, uint32_t mode) {
   (void)::unlink(path.c_str());
   if (S_ISSOCK(mode)) return {};
@@ -220,6 +227,7 @@ Result<> remove_conflicting_entry(const std::string& path, bool for_dir) {
   struct stat existing{};
   if (::lstat(path.c_str(), &existing) != 0) return {};
   if (S_ISDIR(existing.st_mode) != for_dir) return remove_tree(path);
+  // An existing directory must be writable during the transfer. Its final mode is set afterwards.
   if (for_dir && ::chmod(path.c_str(), 0700) != 0) return fail(sys_error(errno, "chmod", path));
   return {};
 }
@@ -246,6 +254,8 @@ Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
     if (shared) TRYV(remove_conflicting_entry(path, S_ISDIR(mode)));
     const auto old = old_entries.find(entry.path());
     const bool unchanged = old != old_entries.end() && has_same_metadata(*old->second, entry);
+    // A directory stays writable until apply_links_and_times() sets its mode. That function also creates the
+    // hard links, which are the regular files that have a `link`.
     if (S_ISDIR(mode)) {
       if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return fail(sys_error(errno, "mkdir", path));
     } else if (!S_ISREG(mode)) {
@@ -278,6 +288,8 @@ Result<> apply_links_and_times(const std::string& root, const std::vector<buildk
   return {};
 }
 
+// A hard link must name an earlier regular file of the list, so that it cannot refer to a file outside the
+// root.
 Result<> validate_hard_links(const std::vector<buildkit::Stat>& entries) {
   const auto is_link = [](const buildkit::Stat& entry) {
     return S_ISREG(unix_mode(entry.mode())) && !entry.link().empty();

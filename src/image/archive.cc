@@ -50,6 +50,7 @@ class ArchiveIndex {
     for (int hops = 0; hops < 8; ++hops) {
       auto it = by_path_.find(path);
       if (it == by_path_.end()) return nullptr;
+      // An entry without a file on disk is a link.
       if (!it->second->file.empty()) return it->second;
       path = it->second->link;
     }
@@ -173,6 +174,8 @@ static Result<std::vector<ArchiveImage>> from_document(const ArchiveIndex& archi
     TRY(ArchiveImage image, from_manifest(archive, text));
     return std::vector{std::move(image)};
   }
+  // An index with several entries is loaded as a multi-platform image. If that yields no variant, or the
+  // index has one entry, the best entry is followed, which may be another index.
   if (entries->size() > 1) {
     TRY(auto variants, from_multi_platform_index(archive, text, *entries, platforms));
     if (!variants.empty()) return variants;

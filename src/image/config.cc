@@ -131,6 +131,7 @@ std::string make_manifest(const std::string& config_digest, size_t config_size,
   return encode_json(manifest);
 }
 
+// Keeps the family of the old media type. OCI appends "+gzip", and Docker appends ".gzip".
 static std::string layer_media_type(const std::string& old_media_type, const std::string& compression) {
   if (!old_media_type.starts_with("application/vnd.docker."))
     return "application/vnd.oci.image.layer.v1.tar" + compression;

@@ -24,6 +24,8 @@ std::string progress_bar(int64_t current, int64_t total) {
 std::string progress_json(const ProgressLine& line) {
   JsonObject out;
   if (!line.status.empty()) out["status"] = line.status;
+  // A line is the result of a push, the byte count of a transfer, or a plain status. As in Docker, the status
+  // of a layer has an empty progressDetail. The ID of the line that starts a pull is not a layer.
   if (!line.digest.empty()) {
     out["progressDetail"] = JsonObject{};
     out["aux"] = JsonObject{{"Tag", line.tag}, {"Digest", line.digest}, {"Size", line.size_bytes}};

@@ -122,6 +122,7 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
     add_https_and_http_endpoints(out, options, domain, is_insecure(options, domain, addresses));
     return out;
   }
+  // As in Docker, mirrors apply only to Docker Hub.
   if (with_mirrors)
     for (std::string url : options.registry_mirrors) {
       while (url.ends_with('/')) url.pop_back();
@@ -251,6 +252,7 @@ Result<RegistryToken> parse_token(std::string_view json) {
   const std::string& access = body.token.empty() ? body.access_token : body.token;
   if (access.empty())
     return fail(Code::kInvalid, "authorization server did not include a token in the response");
+  // A token is sent in an HTTP header, where a line break would inject other headers.
   if ((access + body.refresh_token).find_first_of("\r\n") != std::string::npos)
     return fail(Code::kInvalid, "authorization server sent an invalid token");
   return RegistryToken{access, body.refresh_token};
@@ -318,6 +320,7 @@ static std::optional<int64_t> parse_http_date(const std::string& text) {
 }
 
 std::optional<std::chrono::seconds> parse_retry_after(std::string_view text, WallTime now) {
+  // A delay is capped at a year, so that converting it to a finer unit cannot overflow.
   constexpr int64_t kYear = 365 * 86400;
   const std::string value(trim(text));
   if (!value.empty() && std::ranges::all_of(value, [](char c) { return c >= '0' && c <= '9'; }))
@@ -350,6 +353,7 @@ std::string origin_of(std::string_view url) {
   std::string out = lower(url.substr(0, url.find_first_of("/?#", scheme + 3)));
   if (const size_t pos = out.rfind('@'); pos != std::string::npos)
     out = out.substr(0, scheme + 3) + out.substr(pos + 1);
+  // The default port is added if the last colon belongs to the scheme or to an IPv6 address.
   const size_t colon = out.rfind(':');
   if (colon == scheme || out.find(']', colon) != std::string::npos)
     out += out.starts_with("https:") ? ":443" : ":80";

@@ -84,6 +84,7 @@ Result<std::string> redirect_target(const std::string& url, std::string_view loc
     return fail(Code::kInternal, "the server redirects to \"" + redacted_url(target).substr(0, 200) +
                                      "\", which is not an HTTP or HTTPS URL");
   const UrlParts parts = split_url(target);
+  // Credentials in the original URL follow the redirect only if they may be shared with the target.
   if (parts.userinfo.empty() && may_share_credentials(url, target))
     target.insert(parts.scheme.size(), base.userinfo);
   return target;

@@ -51,6 +51,7 @@ Result<std::string_view> ArchiveInput::read_stored() {
 }
 
 Result<std::string_view> ArchiveInput::read() {
+  // The first call reads enough to detect gzip. read_stored() then returns those bytes again.
   if (bytes_read_ == 0) {
     TRY(peeked_, read_descriptor(GzipDecoder::kMagic.size()));
     if (can_decode_gzip_ && peeked_.starts_with(GzipDecoder::kMagic))

@@ -69,6 +69,7 @@ Result<> TreeArchiver::add_whiteout(const std::string& path) {
 }
 
 Result<> TreeArchiver::add(int dir, const std::string& name, const std::string& path, int depth) {
+  // The container may be running, so an entry that disappears or changes its type is skipped.
   struct stat info;
   if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
     if (errno == ENOENT) return {};
@@ -98,6 +99,7 @@ Result<> TreeArchiver::add(int dir, const std::string& name, const std::string& 
   }
   TRYV(tar_.write_header(entry.get()));
   if (S_ISREG(info.st_mode)) return tar_.write_file_content(fd.get(), info.st_size, path);
+  // An opaque directory hides the lower layers' content. A layer marks it with this entry.
   if (S_ISDIR(info.st_mode) && mode_ == Mode::kLayer &&
       read_attribute(fd.get(), overlay_attribute("opaque").c_str()) == "y")
     TRYV(add_whiteout(path + "/.wh..wh..opq"));

@@ -100,6 +100,8 @@ Differ::LowerEntry Differ::find_lower_entry(const std::vector<size_t>& layer_ind
   for (const size_t n : layer_indexes) {
     struct stat info;
     if (::fstatat(layers_[n].get(), path.c_str() + 1, &info, AT_SYMLINK_NOFOLLOW) != 0) continue;
+    // As in overlayfs, only directories are merged. A whiteout, any other file or an opaque directory hides
+    // the layers below it.
     if (is_whiteout(info)) break;
     if (found.exists && !S_ISDIR(info.st_mode)) break;
     if (!found.exists) {
@@ -188,6 +190,7 @@ Result<> Differ::print_all() {
   LowerEntry all{.exists = true};
   for (size_t n = 0; n < layers_.size(); ++n) all.layer_indexes.push_back(n);
   TRYV(compare_directory(upper.get(), "/", all, false, 0));
+  // As in Docker, a container without changes yields null instead of an empty array.
   out_ += has_output_ ? "]\n" : "null\n";
   return flush();
 }

@@ -89,6 +89,7 @@ la_ssize_t read_plain(archive* a, void* data, const void** buffer) {
     archive_set_error(a, EINVAL, "%s", archive_error_text(source->decompress.get()));
     return -1;
   }
+  // The diff ID of an uncompressed layer is the blob's digest, so the data is not hashed twice.
   if (!source->is_plain) source->plain.add({static_cast<const char*>(*buffer), n});
   source->plain_bytes += static_cast<int64_t>(n);
   if (const auto checked = check_expansion(source->input.compression_count(), source->root.get(),
@@ -147,16 +148,19 @@ Result<std::string> LayerExtractor::ensure_directory(const std::string& director
   return *resolved;
 }
 
+// Makes room for a new entry. An existing directory is kept if the new entry is a directory too.
 Result<> LayerExtractor::remove_existing(const std::string& path, bool is_dir) {
   struct stat info;
   if (::lstat(path.c_str(), &info) != 0 || (is_dir && S_ISDIR(info.st_mode))) return {};
   if (path == ".") return fail(Code::kInvalid, "layer: the root must be a directory");
+  // The cached parent may have been resolved through the entry that is removed.
   parent_ = {};
   if (S_ISDIR(info.st_mode)) return remove_tree(path);
   if (::unlink(path.c_str()) != 0) return fail(sys_error(errno, "unlink", path));
   return {};
 }
 
+// ".wh..wh..opq" makes its directory opaque, and ".wh.NAME" becomes the character device 0:0 named NAME.
 Result<> LayerExtractor::extract_whiteout(const std::string& dir, const std::string& name) {
   const std::string dir_path = dir.empty() ? "." : dir;
   if (name == ".wh..wh..opq") {
@@ -253,6 +257,7 @@ Result<> LayerExtractor::extract_special(archive_entry* entry, const std::string
 }
 
 Result<> LayerExtractor::extract_hard_link(const std::string& target, const std::string& path) {
+  // A link to a device that a user namespace could not create is skipped too.
   if (skipped_devices_.contains(target)) return {};
   TRYV(remove_existing(path, false));
   if (::linkat(AT_FDCWD, target.c_str(), AT_FDCWD, path.c_str(), 0) != 0)
@@ -317,6 +322,7 @@ Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
     return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(source.decompress.get()));
   const int opened = archive_read_next_header(source.decompress.get(), &entry);
   source.is_plain = source.input.compression_count() == 0;
+  // A blob without content is a valid layer that has no entries.
   if (opened != ARCHIVE_EOF) {
     if (opened != ARCHIVE_OK && opened != ARCHIVE_WARN)
       return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(source.decompress.get()));
@@ -339,6 +345,7 @@ Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
       if (read_plain(reader.get(), &source, &ignored) < 0)
         return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(reader.get()));
   }
+  // The blob's digest and its copy must include any bytes after the compressed stream.
   if (const auto drained = source.input.drain(); !drained)
     return fail(Code::kInternal, "layer: " + drained.error().message);
   return extractor.finish();
@@ -379,6 +386,7 @@ Result<> store_layer(const std::string& blob, const std::string& dir) {
   TRYV(enter_sandbox({.root = dir}, XattrAccess::kTrusted));
   LayerExtractor extractor;
   auto result = extract_blob(source, extractor);
+  // A failure to store the blob also fails the extraction, where it would look like a damaged layer.
   if (source.copy_error) return fail(*source.copy_error);
   TRYV(result);
   return print_layer_result(source, source.compressed.finish(), extractor.bytes);

@@ -168,6 +168,7 @@ Result<> TreeExtractor::apply_metadata(int fd, archive_entry* entry, const std::
   const void* value;
   size_t size;
   while (archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK)
+    // An attribute that the sandbox may not set, such as trusted.*, is skipped.
     if (::fsetxattr(fd, key, value, size, 0) != 0 && errno != EPERM)
       return fail(sys_error(errno, "setxattr " + std::string(key), path));
   if (::fchmod(fd, archive_entry_perm(entry)) != 0) return fail(sys_error(errno, "chmod", path));
@@ -270,6 +271,8 @@ Result<> put_path(const TreeJob& job, const std::string& requested_path) {
     if (code == ARCHIVE_EOF) break;
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return fail(invalid_tar_error(reader.get()));
     if (n >= kMaxEntries) return fail(Code::kInvalid, "the archive has too many entries");
+    // An error such as ENOENT must not look like a missing target path, so only invalid input keeps its code.
+    // If the archive was truncated inside an entry, that is reported instead.
     if (auto extracted = extractor.extract_entry(reader.get(), entry); !extracted) {
       if (extracted.error().code != Code::kInvalid) return fail(Code::kInternal, extracted.error().message);
       const Error tar_error = invalid_tar_error(reader.get());

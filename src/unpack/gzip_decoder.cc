@@ -80,6 +80,7 @@ Result<bool> GzipDecoder::refill() {
 Result<> GzipDecoder::read_header() {
   inflate_state& stream = state_->stream;
   state_->isal.reset(&stream);
+  // With this flag, isal_inflate() expects no header but verifies the checksum in the trailer.
   stream.crc_flag = ISAL_GZIP_NO_HDR_VER;
   isal_gzip_header header{};
   int code = ISAL_END_INPUT;

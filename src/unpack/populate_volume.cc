@@ -115,6 +115,7 @@ Result<> VolumeCopier::copy_entry(int from, int to, const std::string& name, con
   struct stat info;
   if (::fstatat(from, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
     return fail(copy_error(errno, "stat", path));
+  // A user namespace cannot create devices.
   if ((S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) && in_user_namespace()) return {};
   if (!S_ISDIR(info.st_mode) && info.st_nlink > 1) {
     const auto [first, is_new] = first_links_.try_emplace({info.st_dev, info.st_ino}, path);

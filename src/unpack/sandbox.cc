@@ -105,6 +105,8 @@ Result<> change_root(const TreeJob& tree, NetworkAccess network) {
   TRY(const Fd mount_dir, open_root(mount_path));
   TRY(const Fd root, bind_mount_tree(mount_dir.get(), mount_dir.get(), false));
   {
+    // Missing mount points are created as the container's root user, which differs from the host's with
+    // userns-remap.
     const ScopedFsUser as_root_user(tree.root_uid, tree.root_gid);
     TRYV(mount_binds(root.get(), tree.binds));
   }
@@ -125,6 +127,8 @@ Result<> enter_user_namespace(const Fd& ns) {
   return {};
 }
 
+// Keeps what is needed to read and create files with any owner and mode. The trusted.* attributes of
+// overlayfs also require CAP_SYS_ADMIN.
 uint64_t capabilities_for(XattrAccess attributes) {
   uint64_t keep = attributes == XattrAccess::kTrusted ? 1ull << CAP_SYS_ADMIN : 0;
   for (const int c : {CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_FSETID, CAP_MKNOD, CAP_SETFCAP})
@@ -160,6 +164,7 @@ Result<> set_limits() {
 #if !__has_feature(address_sanitizer)
   TRYV(lower_limit(RLIMIT_DATA, 2ul << 30));  // an archive may request a dictionary of any size
 #endif
+  // A recursive walk keeps descriptors open at each level of the tree.
   TRYV(lower_limit(RLIMIT_NOFILE, 4 * kMaxDepth));
   return lower_limit(RLIMIT_CORE, 0);
 }

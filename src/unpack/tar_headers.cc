@@ -30,6 +30,7 @@ int TarHeaders::next(archive* reader, archive_entry** entry) {
     data_end_ = size >= 0 && size <= kMaxLayerBytes ? position + size : 0;
     return code;
   }
+  // libarchive fails if the stream ends inside the padding after the last entry. That counts as a normal end.
   const int64_t padded_end = (data_end_ + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
   const bool ended_in_padding = position >= data_end_ && position < padded_end;
   return code == ARCHIVE_FATAL && ended_in_padding ? ARCHIVE_EOF : code;

@@ -27,6 +27,8 @@ std::unexpected<Error> TarWriter::last_error() {
 
 Result<> TarWriter::open(int fd) {
   archive_write_set_format_pax_restricted(writer_.get());
+  // Extended attributes are written only as SCHILY.xattr records, the form that Docker reads. The output is
+  // written in large blocks, and the last one is not padded.
   archive_write_set_options(writer_.get(), "xattrheader=SCHILY");
   archive_write_set_bytes_per_block(writer_.get(), 1 << 18);
   archive_write_set_bytes_in_last_block(writer_.get(), 1);

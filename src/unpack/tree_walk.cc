@@ -46,6 +46,7 @@ Result<Fd> open_entry(int dir, const std::string& name, struct stat& info) {
   Fd fd(::openat(
       dir, name.c_str(),
       O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | (kind == S_IFDIR ? O_DIRECTORY : 0)));
+  // These errors mean that the entry has disappeared or become something else, such as a symlink or a socket.
   if (!fd && (errno == ENOENT || errno == ELOOP || errno == ENXIO || errno == ENOTDIR || errno == EISDIR))
     return fd;
   if (!fd || ::fstat(fd.get(), &info) != 0) return fail(sys_error(errno, "open", name));

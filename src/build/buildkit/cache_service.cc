@@ -38,6 +38,7 @@ Task<RpcStatus> serve_prune(BuildCache& cache, WallTime now, IncomingCall& call)
   if (!request) co_return to_rpc_error(request.error());
   const auto filter = parse_cache_filter({request->filter().begin(), request->filter().end()});
   if (!filter) co_return to_rpc_error(filter.error());
+  // The request's duration is a minimum age: only records that have been unused for that long are pruned.
   const WallTime until = now - Duration(request->keep_nanoseconds());
   const bool has_min_age = request->keep_nanoseconds() > 0;
   BuildCache::PruneOptions options{.all = request->all()};

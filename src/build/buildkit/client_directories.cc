@@ -62,6 +62,8 @@ Task<Result<>> ClientDirectories::load_ignore_patterns() {
 }
 
 Task<Result<std::optional<std::string>>> ClientDirectories::receive_dockerfile(std::string file_name) {
+  // The option names the client directory that holds the Dockerfile. The option "context" is a remote
+  // context.
   const std::string key = option("dockerfilekey");
   const std::string dir_name = key.empty() ? "dockerfile" : key;
   if (key.empty() && !option("context").empty()) co_return std::nullopt;
@@ -83,6 +85,7 @@ Task<Result<std::optional<std::string>>> ClientDirectories::receive_dockerfile(s
 // client reveals about the directory: its name and its location in a Git repository.
 Task<Result<>> ClientDirectories::acquire_copy(std::string name) {
   std::vector<std::string> ignore = ignore_;
+  // A named context has its own .dockerignore. The patterns of the main context do not apply to it.
   if (name != context_name()) {
     CO_TRY(const std::string text,
            co_await receive_ignore_file(name, "[context " + name + "] load .dockerignore"));
@@ -126,6 +129,7 @@ Task<Result<BuildContext>> ClientDirectories::sync(std::string name,
   if (!received) co_return std::unexpected(received.error());
   directory.entries = std::move(received->entries);
   if (is_first_transfer || received->changed) deps_.contexts.mark_changed(directory.copy);
+  // The context needs no ignore patterns, because the client has already left out the excluded files.
   co_return BuildContext{directory.copy.path, {}, deps_.contexts.identity(directory.copy)};
 }
 

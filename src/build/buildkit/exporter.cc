@@ -162,6 +162,7 @@ Result<ImageArchiveEntry> ResultExporter::archive_entry(const BuildOutput& outpu
   }
   if (!is_multi_platform()) return entry;
   TRY(entry.index, manifest_with_annotations(make_index(manifests), output.index_annotations));
+  // Without a fallback image for older engines, the archive is written only as an OCI layout.
   entry.fallback.reset();
   return entry;
 }

@@ -157,6 +157,7 @@ FrontendOptions with_git_inputs_as_addresses(FrontendOptions options) {
 // itself, so it accepts any release or mirror of that image.
 Result<> check_frontend(const std::string& frontend, const FrontendOptions& options) {
   if (frontend.empty() || frontend == "dockerfile.v0") return {};
+  // The frontend "gateway.v0" stands for the frontend image that the option "source" names.
   const auto source = options.find("source");
   const std::string name = frontend == "gateway.v0" && source != options.end() ? source->second : frontend;
   if (frontend == "gateway.v0" && name.contains("docker/dockerfile")) return {};

@@ -23,6 +23,7 @@ std::string BuildHistory::record_path(const std::string& ref) const {
 const std::map<std::string, buildkit::BuildRecord>& BuildHistory::records() {
   if (std::exchange(loaded_, true)) return records_;
   for (const auto& name : list_dir(dir_)) {
+    // A name with a dot is a progress file or an unfinished write.
     if (name.contains('.')) continue;
     buildkit::BuildRecord record;
     const auto text = read_file(dir_ + "/" + name, kMaxRecordBytes);
@@ -58,6 +59,7 @@ void BuildHistory::remove_expired() {
     if (i >= kMaxHistoryRecords || now + by_age[i].first > kMaxAgeSeconds) remove_files(by_age[i].second);
 }
 
+// Replaces the record's file atomically. If `progress` is empty, an existing progress file is kept.
 Task<Result<>> BuildHistory::store(buildkit::BuildRecord record, std::vector<std::string> progress) {
   const std::string file = record_path(record.ref());
   const auto work = [&]() -> Result<> {
@@ -73,6 +75,7 @@ Task<Result<>> BuildHistory::store(buildkit::BuildRecord record, std::vector<std
 }
 
 Task<void> BuildHistory::record_finished(buildkit::BuildRecord record, std::vector<std::string> progress) {
+  // The client may have pinned the record while the build was running.
   record.set_pinned(records_[record.ref()].pinned());
   records_[record.ref()] = record;
   changed_.notify(loop_);

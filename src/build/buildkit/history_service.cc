@@ -20,8 +20,10 @@ Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCa
     *cancelled = true;
     history.changed().notify(loop);
   });
+  // This holds the last event for each reference, so that only changes and deletions are sent.
   std::map<std::string, std::string> sent_events;
   do {
+    // The records are copied, because they may change while a write suspends.
     const auto records = history.records();
     for (const auto& [ref, record] : records) {
       if ((!request->ref().empty() && ref != request->ref()) ||

@@ -112,6 +112,7 @@ Result<std::vector<BuildOutput>> parse_outputs(const buildkit::SolveRequest& req
   TRYV(check_request(request));
   std::vector<BuildOutput> out;
   std::vector<buildkit::Typed> exporters(request.exporters().begin(), request.exporters().end());
+  // Older clients send their only exporter in separate fields.
   if (exporters.empty() && !request.first_exporter().empty()) {
     exporters.emplace_back().set_type(request.first_exporter());
     *exporters.back().mutable_attributes() = request.first_attributes();

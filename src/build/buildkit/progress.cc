@@ -42,6 +42,7 @@ Task<void> BuildKitProgress::close() {
   const MonoTime deadline = loop_.now() + kReaderTimeout;
   while (!reader_finished_ && loop_.now() < deadline)
     (void)co_await changed_.wait(loop_, deadline - loop_.now());
+  // Messages that the reader has not received are still recorded for the build history.
   if (pending_bytes_ > 0) (void)take_pending();
 }
 

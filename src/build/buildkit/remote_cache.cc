@@ -76,6 +76,7 @@ Task<std::vector<CacheImage>> RemoteCaches::import_all(std::vector<RemoteCacheOp
                               "unknown cache importer: " + cache.unknown_type);
       continue;
     }
+    // A registry reference that names an image in the local store is used without contacting the registry.
     const auto local_image = cache.local ? fail(Code::kNotFound, "") : deps_.images.resolve(cache.location);
     if (local_image) {
       for (const NamedImage& variant : deps_.images.catalog().variants_of(*local_image))
@@ -97,6 +98,7 @@ Task<Result<std::vector<CacheImage>>> RemoteCaches::import_from_registry(const R
       (co_await get_session_credentials(*session_, ref.domain)).value_or(RegistryAuth{});
   CO_TRY(const auto images, co_await deps_.pull.fetch_configs(ref, auth, session_->closed()));
   std::vector<CacheImage> out;
+  // Only the configs have been fetched. An image's layers are pulled, untagged, when a step first needs them.
   for (const auto& image : images) {
     ImageRef by_digest = ref;
     by_digest.tag.clear();
@@ -163,6 +165,7 @@ Task<Result<>> RemoteCaches::export_to_directory(const RemoteCacheOptions& cache
                                                  buildkit::SolveResponse& out) {
   ClientOciLayout directory = open_layout(cache);
   CO_TRY(const IndexEntry index, co_await directory.write_index(ids, {}));
+  // The daemon writes only blobs. The response tells the client which of them is the index of the cache.
   (*out.mutable_exported())["cache.manifest"] = descriptor_json(index);
   co_return Result<>{};
 }

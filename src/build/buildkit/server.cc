@@ -136,6 +136,7 @@ Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(buildkit::SolveR
   solve->request = std::move(request);
   solve->changed.notify(deps_.loop);
   solve->record = make_history_record(*solve->request);
+  // The client marks a solve as internal to keep it out of the build history.
   if (!solve->request->internal()) history_.record_started(solve->record);
   return solve;
 }
@@ -177,6 +178,7 @@ Task<RpcStatus> BuildKitServer::handle_solve(IncomingCall& call) {
 }
 
 Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, buildkit::SolveResponse& response) {
+  // The build starts when the client calls LLBBridge.Return, or when open_solve() has done so in its place.
   while (!solve->returned && !solve->is_cancelled()) (void)co_await solve->changed.wait(deps_.loop);
   RpcStatus status;
   if (solve->is_cancelled()) {
@@ -193,6 +195,7 @@ Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, buildkit::SolveRe
     if (!result) solve->outcome->error = result.error();
   }
   co_await solve->close();
+  // The Status stream must end before Control.Solve returns, or buildx reports a failure.
   co_await solve->progress.close();
   if (!solve->request->internal()) {
     buildkit::BuildRecord record = solve->record;
@@ -221,6 +224,7 @@ Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   if (const auto it = history_.records().find(request->ref());
       it != history_.records().end() && it->second.has_completed())
     co_return co_await replay_build_status(history_, call, request->ref());
+  // This call may arrive before Control.Solve.
   const SolvePtr solve = find_or_create_solve(request->ref());
   call.cancel->on_cancel(this, [solve] { solve->progress.abandon(); });
   while (auto chunk = co_await solve->progress.next())
@@ -279,6 +283,8 @@ Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
   const auto solve = co_await wait_for_solve(call);
   if (!solve) co_return to_rpc_error(solve.error());
   buildkit::FrontendResponse out;
+  // A definition describes a remote source, such as a Dockerfile URL, that the client then reads with
+  // ReadFile.
   if (request->has_definition()) {
     const auto source = co_await (*solve)->fetch_source(request->definition());
     if (!source) co_return to_rpc_error(source.error());
@@ -296,6 +302,7 @@ Task<RpcStatus> BuildKitServer::solve_frontend(IncomingCall& call) {
   call.cancel->remove_callback(this);
   if (!opened) co_return (*solve)->to_rpc_status(opened.error());
   const std::string ref = call.header("buildkit-controlapi-buildid");
+  // A subrequest, such as --check, builds nothing. Its result is an empty reference with metadata.
   if (!(*solve)->subrequest_result().empty()) {
     (void)out.mutable_result()->mutable_reference();
     for (const auto& [name, text] : (*solve)->subrequest_result())

@@ -46,6 +46,8 @@ DockerfileText BuildKitSolve::dockerfile_of(const Build& build) const {
 
 // `dockerfile` is nullopt if it is part of the remote context.
 Task<Result<>> BuildKitSolve::open_target(BuildRequest build_request, std::optional<std::string> dockerfile) {
+  // The option is set for a remote context and for one that the client uploads as an archive. Otherwise the
+  // context is a client directory, which is transferred on demand.
   const std::string url = option("context");
   if (!url.empty()) build_request.dockerfile_text = dockerfile;
 
@@ -74,6 +76,8 @@ Task<Result<>> BuildKitSolve::open_target(BuildRequest build_request, std::optio
 // Runs the client's subrequest, or else lints the Dockerfile before the build.
 Task<Result<>> BuildKitSolve::inspect_dockerfile() {
   const std::string subrequest = option("requestid");
+  // Builds and the linter need the patterns of .dockerignore. A remote context has no client directory to
+  // read them from.
   if (option("context").empty() && (subrequest.empty() || subrequest == "frontend.lint"))
     CO_TRYV(co_await directories_->load_ignore_patterns());
 
@@ -152,6 +156,7 @@ void BuildKitSolve::cancel() {
 
 Task<void> BuildKitSolve::close() {
   auto lock = co_await open_mutex_.lock(deps_.loop);
+  // Builds that wait for this one as an input must learn that it has ended without a result.
   if (!outcome->finished) {
     if (outcome->error.message.empty()) outcome->error = build_cancelled();
     finish_outcome();

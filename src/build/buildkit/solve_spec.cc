@@ -46,8 +46,11 @@ Result<SolveSpec> parse_solve_spec(const buildkit::SolveRequest& request, const 
   spec.builds = std::move(frontend.builds);
   TRYV(check_platforms(spec.outputs, spec.is_multi_platform()));
   const std::string url = frontend_option(options, "context");
+  // A single-platform build validates its own tags. These reach only the exporter, so they are checked now,
+  // before the build runs.
   if (spec.is_multi_platform())
     for (const auto& tag : image_tags(spec.outputs)) TRYV(parse_tagged_reference(tag));
+  // Each platform's build reads the context itself, and an upload can be read only once.
   if (spec.is_multi_platform() && is_upload(url))
     return fail(Code::kUnsupported,
                 "multi-platform builds with a context from standard input are not supported yet");

@@ -58,6 +58,7 @@ void BuildKitStepReporter::on_plan(const Dockerfile& file, const BuildPlan& plan
   }
 }
 
+// A warning must belong to a vertex, so it gets one of its own.
 Task<void> BuildKitStepReporter::on_warning(std::string text) {
   const std::string id = progress_.start_vertex("[internal] load build definition");
   progress_.warn(id, text);

@@ -49,6 +49,7 @@ Task<std::vector<CacheUsage>> BuildCache::list_usage() {
 int64_t BuildCache::bytes_to_keep(const PruneOptions& options, int64_t total) const {
   int64_t keep = options.max_used_bytes;
   std::error_code error;
+  // Layer 0 need not exist. Its path only locates the directory that holds all layers.
   const auto space = std::filesystem::space(std::filesystem::path(layers_.layer_dir(0)).parent_path(), error);
   const int64_t missing_bytes = error ? 0 : options.min_free_bytes - static_cast<int64_t>(space.available);
   // Only free space is requested, and there is enough of it, so nothing is removed.

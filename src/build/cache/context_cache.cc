@@ -49,6 +49,7 @@ static Result<EncodedFileList> read_context_list(const std::string& file, const 
 
 Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reusable) {
   Copy out;
+  // If another build holds the copy, this build gets a temporary one and does not wait.
   out.reusable = reusable && !in_use_.contains(key);
   out.name = out.reusable ? key : key + "." + std::to_string(++temporary_count_);
   out.path = dir_ + "/" + out.name;
@@ -81,6 +82,7 @@ std::string ContextCache::identity(const Copy& copy) {
 }
 
 Task<void> ContextCache::release(Copy copy, std::optional<EncodedFileList> entries) {
+  // The set is copied, because `work` runs on another thread.
   const auto used = in_use_;
   const auto work = [&]() -> Result<> {
     if (!copy.reusable || !entries) return remove_tree(copy.path);

@@ -6,6 +6,7 @@ namespace panal {
 
 Task<Result<CacheDirectory>> CacheMounts::acquire(std::string key, RunMount::Sharing sharing,
                                                   std::shared_ptr<CancelToken> cancel) {
+  // The loop's wait has a timeout, because cancellation does not notify `released_`.
   const bool exclusive = sharing != RunMount::Sharing::kShared;
   for (int number = 0;;) {
     if (cancel->is_cancelled()) co_return fail(Code::kCancelled, "the build was cancelled");

@@ -23,6 +23,7 @@ std::string StepCache::find(const std::string& parent, const std::string& build_
 
 Result<> StepCache::promote(const std::string& id) {
   const Image* image = images_.catalog().get(id);
+  // The image is already a regular one. Claiming it keeps it from being removed automatically.
   if (image && !image->build_step) return images_.claim_for_user(id);
   return images_.catalog().update(id, [](Image& step) { return std::exchange(step.build_step, false); });
 }

@@ -86,6 +86,7 @@ std::string StepChecks::expand(const Instruction& instruction, const std::string
   const auto expanded = is_heredoc ? expand_text(text, lookup) : expand_word(text, file_.escape, lookup);
   std::vector<std::string> known;
   for (const auto& name : missing) {
+    // An unknown base image may define the variable, and an ARG without a value is still declared.
     if (!scope_.complete || scope_.arguments.contains(name)) continue;
     if (known.empty() && warnings_.can_suggest())
       for (const auto& [other, value] : scope_.variables) known.push_back(other);
@@ -308,6 +309,7 @@ void StepChecks::read_ignore() {
 void StepChecks::check_source(const Instruction& instruction, const std::string& source) {
   if (ignore_.empty() || source.empty() || source.contains("://") || source.starts_with("git@")) return;
   const std::string path = clean_path(source);
+  // An empty path is the whole context.
   if (path.empty() ? ignores_all_ : ignore_.matches(path))
     add("CopyIgnoredFile", instruction,
         "Attempting to " + std::string(instruction.keyword == Keyword::kAdd ? "Add" : "Copy") + " file \"" +

@@ -101,6 +101,8 @@ Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& it
     return {};
   }
   if ((info.st_mode & S_IFMT) != item.kind) return {};
+  // An entry from the base keeps its metadata. A file from a stage keeps its owner unless --chown is set, and
+  // a file from a context never does.
   if (!from_base) {
     if (job_.set_owner || !job_.trees[item.source].is_stage) {
       info.st_uid = job_.uid;
@@ -111,6 +113,8 @@ Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& it
   }
   set_entry(entry_.get(), path, info);
   if (S_ISLNK(item.kind)) archive_entry_set_symlink(entry_.get(), item.link.c_str());
+  // A file from the base is in the layer only because an archive links to it, so it is tracked as a hard link
+  // even if it has only one name in the base.
   if (!S_ISDIR(item.kind) && (from_base || info.st_nlink > 1)) {
     const auto [first, is_new] = first_links_.try_emplace({item.source, info.st_dev, info.st_ino}, path);
     if (!is_new) return tar_.write_hard_link(entry_.get(), first->second);
@@ -119,6 +123,7 @@ Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& it
   return S_ISREG(item.kind) ? tar_.write_file_content(file.get(), info.st_size, source_path) : Result<>{};
 }
 
+// Writes the entry under the first of `paths`, and the other paths as hard links to it.
 Result<> CopyLayerWriter::write_archive_entry(LocalArchiveReader& reader, archive_entry* from,
                                               const std::vector<const std::string*>& paths) {
   struct stat info{};

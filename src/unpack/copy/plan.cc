@@ -91,12 +91,14 @@ Result<> CopyPlan::add_parent_dirs(const std::string& path) {
 }
 
 Result<> CopyPlan::add_item(const std::string& path, CopyItem item) {
+  // In a layer, such a name would be a whiteout that deletes another file.
   if (item.origin != Origin::kBase && path.compare(path.rfind('/') + 1, 4, ".wh.") == 0)
     return fail(Code::kInvalid, "/" + path + ": a layer cannot contain a file whose name begins with .wh.");
   // Entries mostly arrive in sorted order, so the hint saves the search.
   const size_t previous_size = items_.size();
   const auto it = items_.insert_or_assign(items_.end(), path, std::move(item));
   const bool replaced = items_.size() == previous_size;
+  // If a directory was replaced by something else, its planned content is dropped.
   if (replaced && !S_ISDIR(it->second.kind))
     items_.erase(items_.lower_bound(path + "/"), items_.lower_bound(path + "0"));  // '0' follows '/'
   return {};
@@ -115,6 +117,7 @@ Result<> CopyPlan::add_node(const ResolvedSource& source, const CopyNode& node, 
   if (node.kind == S_IFDIR && existing.kind && existing.kind != S_IFDIR) return not_a_directory_error(path);
   if (node.kind != S_IFDIR && existing.kind == S_IFDIR)
     return fail(Code::kInvalid, "cannot replace to directory /" + path + " with file");
+  // A directory that --parents only passes through does not replace the metadata of an existing one.
   if (node.implied && existing.kind) return {};
   TRYV(add_parent_dirs(path));
   CopyItem item{.origin = source.kind == ResolvedSource::Kind::kHeredoc ? Origin::kHeredoc : Origin::kTree,

@@ -164,6 +164,7 @@ Result<> SourceResolver::walk(const WalkState& state, int dir, const CopyNode& p
   for (const auto& [name, is_regular_file] : entries) {
     struct stat info{};
     CopyNode node{join_relative(parent.path, name), join_relative(parent.destination, name)};
+    // The directory listing identifies regular files, which saves a stat call for most entries.
     if (is_regular_file) {
       info.st_mode = S_IFREG;
     } else if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
@@ -228,6 +229,7 @@ Result<> SourceResolver::resolve_source(const CopyJobSource& source) {
   const std::string path = clean_path(source.pattern);
   if (!has_wildcard(path)) {
     TRY(bool resolved, resolve_path(source, path));
+    // A backslash is first taken literally. If no such file exists, it is an escape, as in "a\[1]".
     if (!resolved && path.contains('\\')) {
       TRY(resolved, resolve_path(source, unescaped(path)));
     }
@@ -337,6 +339,7 @@ Result<std::vector<ResolvedSource>> SourceResolver::resolve() {
 
 }  // namespace
 
+// O_NONBLOCK and O_NOCTTY keep the call harmless if the path is a FIFO or a terminal.
 Fd open_no_follow(int root, const std::string& path, uint64_t flags) {
   return open_resolved(root, path, flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY,
                        RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS);

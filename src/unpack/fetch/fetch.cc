@@ -74,7 +74,9 @@ struct HttpExchange {
   bool body_started = false;
   Clock::time_point last_report;
 
-  // Keeps the first failure. It always returns false, so that a callback can return the result to abort.
+  // Keeps the first failure. It always returns false, so that a callback can return the result to abort. The
+  // daemon maps `kind` to an error code: "connect", "verify" (a certificate), "broken" (a transfer), "large"
+  // or "local".
   bool record_failure(std::string kind, std::string reason) {
     if (failure.empty()) {
       failure = std::move(reason);
@@ -178,6 +180,7 @@ size_t on_send(char* buffer, size_t, size_t capacity, void* user) {
   return n < 0 ? CURL_READFUNC_ABORT : static_cast<size_t>(n);
 }
 
+// libcurl calls this to send the body again. A compressed stream can restart only from its beginning.
 int on_seek(void* user, curl_off_t offset, int whence) {
   auto* exchange = static_cast<HttpExchange*>(user);
   if (exchange->compressor)
@@ -262,6 +265,7 @@ void record_curl_error(HttpExchange& exchange, CURLcode code, const char* detail
   const std::string text = *detail ? detail : exchange.curl.easy_strerror(code);
   const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";
   const long tunnel_status = curl_info(exchange, CURLINFO_HTTP_CONNECTCODE);
+  // Without a response to CONNECT, a TLS error concerns the proxy instead of the server.
   const bool proxy_tls = exchange.job.proxy.starts_with("https:") && tunnel_status == 0;
   if (tunnel_status >= 300)
     return void(exchange.record_failure("connect", via + "the proxy " + peer.text() +
@@ -378,6 +382,7 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
     set(CURLOPT_READDATA, &exchange);
     set(CURLOPT_SEEKFUNCTION, on_seek);
     set(CURLOPT_SEEKDATA, &exchange);
+    // The compressed size is not known in advance, which -1 tells libcurl.
     set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(exchange.compressor ? -1 : exchange.send_size));
     set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
   } else if (job.method != "GET") {
@@ -410,6 +415,7 @@ Result<> fetch() {
   const auto peer = endpoint_of(exchange.job.proxy.empty() ? exchange.job.url : exchange.job.proxy);
   if (!peer) return fail(Code::kInvalid, "invalid URL " + redacted_url(exchange.job.url));
   const auto resolved = resolve_for_curl(*peer);
+  // A failed lookup is the result of the exchange, like a failed connection, so the command itself succeeds.
   if (!resolved) {
     const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";
     std::puts(

@@ -52,6 +52,7 @@ Task<Result<>> ClientContentStore::write_blob(std::string digest, int64_t size_b
 }
 
 Source ClientContentStore::read_blob(std::string digest) const {
+  // The stream is opened on the first read, and all copies of the source share it.
   const auto stream = std::make_shared<std::unique_ptr<RpcStream>>();
   return [*this, stream, digest]() -> Task<Result<std::string>> {
     if (!*stream) {

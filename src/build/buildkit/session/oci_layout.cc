@@ -34,6 +34,8 @@ Task<Result<CacheImage>> ClientOciLayout::read_image(std::string digest) const {
   co_return CacheImage{image, fetch_layers};
 }
 
+// Transfers the missing layers and adds the image to the build cache. The pin protects the blobs from garbage
+// collection until the image refers to them.
 Task<Result<>> ClientOciLayout::fetch_image(Image image) const {
   std::vector<std::string> blobs = image.layer_digests;
   blobs.push_back(image.id);

@@ -19,6 +19,7 @@ Task<Result<std::optional<std::string>>> get_session_secret(BuildKitSession& ses
 
 Task<Result<RegistryAuth>> get_session_credentials(BuildKitSession& session, std::string registry) {
   buildkit::CredentialsRequest request;
+  // BuildKit clients expect Docker Hub's API host, not the domain in image names.
   request.set_host(registry == "docker.io" ? "registry-1.docker.io" : registry);
   CO_TRY(const std::string response,
          co_await session.call("/moby.filesync.v1.Auth/Credentials", request.SerializeAsString()));

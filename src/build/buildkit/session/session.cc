@@ -21,10 +21,12 @@ Task<void> BuildKitSessions::run(Stream& stream, std::string id, std::string sha
   session_added_.notify(loop_);
   co_await caller->run();
   session->closed()->cancel();
+  // A newer session with the same ID may have replaced this one.
   if (const auto it = sessions_.find(id); it != sessions_.end() && it->second == session) sessions_.erase(it);
 }
 
 Task<Result<std::shared_ptr<BuildKitSession>>> BuildKitSessions::find(std::string id) {
+  // An empty ID means that the client has opened no session.
   if (id.empty()) co_return std::make_shared<BuildKitSession>();
   const MonoTime deadline = loop_.now() + kSessionTimeout;
   for (;;) {
