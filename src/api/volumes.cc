@@ -52,6 +52,8 @@ static Task<Result<>> create_volume(Api& api, Call& call) {
   CO_TRY(const Volume* volume, co_await api.deps().volumes.ensure(request.name, request.driver,
                                                                   request.labels, request.options, created));
   const Json response = volume_json(*volume);
+  // The volume must survive a power loss once the client has the response. The response is built first,
+  // because the volume may be removed during this wait.
   CO_TRYV(co_await api.deps().volumes.sync());
   co_await call.http.reply(201, dump(response));
   co_return Result<>{};

@@ -46,6 +46,7 @@ Result<> Daemon::run() {
 }
 
 Task<Result<>> Daemon::start_services() {
+  // The default bridge keeps its earlier subnet while containers from before the restart still run.
   const bool has_running_containers = std::ranges::any_of(
       deps_.containers.all(), [](const auto& entry) { return entry.second->record.state.pid > 0; });
   CO_TRYV(co_await deps_.networks.setup(has_running_containers));
@@ -76,6 +77,7 @@ Task<void> Daemon::start() {
 }
 
 void Daemon::reload() {
+  // systemd requires the monotonic time in this notification. READY=1 ends the reload, even a failed one.
   deps_.supervisor.notify("RELOADING=1\nMONOTONIC_USEC=" +
                           std::to_string(deps_.loop.now().time_since_epoch() / 1us));
   if (auto new_options = reread_options(deps_.options)) {
@@ -102,11 +104,14 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
   monitoring_.stop();
+  // A build cannot outlive the daemon, so its containers are killed even with live-restore.
   co_await deps_.containers.lifecycle().kill_build_containers();
   if (!deps_.options.live_restore || signal == SIGPWR)
     co_await deps_.containers.lifecycle().stop_for_shutdown(deps_.options.shutdown_timeout_seconds);
   deps_.containers.shutdown();
   deps_.swarm.shutdown();
+  // The calls above only signal their coroutines to stop, so the loop runs a little longer to let them
+  // finish.
   deps_.loop.call_after(300ms, [this] { deps_.loop.stop(); });
 }
 

@@ -118,6 +118,7 @@ void release_docker_mounts_for(const std::string& data_root) {
   if (is_in_docker_root(data_root)) unmount_views(kDefaultDataRoot);
 }
 
+// cAdvisor reads image/overlay2/layerdb/mounts/ID/mount-id below the data root, as in Docker's layout.
 void link_layer_database(const std::string& data_root) {
   const std::string directory = data_root + "/image/overlay2/layerdb";
   const std::string link = directory + "/mounts";

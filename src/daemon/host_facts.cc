@@ -170,6 +170,7 @@ Task<HostFacts> collect_host_facts(AsioLoop& loop, DaemonOptions options) {
 DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
   DaemonFacts facts{.ip_forward = read_trimmed("/proc/sys/net/ipv4/ip_forward") != "0",
                     .routes = read_routes()};
+  // panal-gw is the host's interface to the routing mesh, so its routes are Panal's own.
   std::erase_if(facts.routes, [](const HostRoute& route) { return route.interface == "panal-gw"; });
   for (const auto& host : options.hosts)
     if (host.starts_with("tcp://") && !options.tlsverify && !is_loopback_host(host))
@@ -181,6 +182,7 @@ DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto) {
   }
   facts.docker_config_ignored = !docker_config_warnings(options).empty();
   facts.lacks_apparmor_parser = apparmor_enabled() && !apparmor_parser_exists();
+  // The kernel appends this suffix to /proc/self/exe once an upgrade has replaced the file.
   facts.executable_replaced = own_executable().string().ends_with(" (deleted)");
   facts.starts_at_boot = starts_at_boot();
   return facts;
@@ -216,6 +218,7 @@ int print_host_report(const std::vector<std::string>& args) {
   std::string config_error;
   if (!options) {
     config_error = options.error().message;
+    // The host is still checked, with the default settings. The report names the file that the user passed.
     options = DaemonOptions{};
     if (const auto flag = std::ranges::find(args, "--config-file");
         flag != args.end() && flag + 1 != args.end())

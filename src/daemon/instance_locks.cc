@@ -13,9 +13,12 @@ static Result<Fd> lock_file(const std::string& path, int mode,
                             const std::function<std::string(const std::string& holder)>& conflict_message) {
   Fd fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, mode));
   if (!fd) return fail(sys_error(errno, "open", path));
+  // The daemon's umask has removed the permissions of other users from `mode`.
   TRYV(restore_masked_mode(fd.get(), path, mode));
   struct flock exclusive{.l_type = F_WRLCK, .l_whence = SEEK_SET};
   if (::fcntl(fd.get(), F_SETLK, &exclusive) == 0) return fd;
+  // The lock is taken. F_GETLK finds the holder's PID, unless it has just exited or is in another PID
+  // namespace.
   struct flock holder{.l_type = F_WRLCK, .l_whence = SEEK_SET};
   const bool is_holder_known =
       ::fcntl(fd.get(), F_GETLK, &holder) == 0 && holder.l_type != F_UNLCK && holder.l_pid > 0;

@@ -160,6 +160,7 @@ ContainerDefaults container_defaults(const DaemonOptions& options, bool cgroup_v
   defaults.cgroup_parent = options.cgroup_parent;
   if (cgroup_v2) defaults.cgroupns_mode = "private";
   if (!options.default_cgroupns_mode.empty()) defaults.cgroupns_mode = options.default_cgroupns_mode;
+  // On cgroup v1, a privileged container defaults to the host's cgroup namespace whatever the setting.
   if (cgroup_v2) defaults.privileged_cgroupns_mode = defaults.cgroupns_mode;
   defaults.init = options.init;
   defaults.no_new_privileges = options.no_new_privileges;
@@ -328,7 +329,8 @@ void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
 // daemon.
 [[noreturn]] void run_and_exit(Daemon& daemon, LinuxNetwork& kernel) {
   const auto result = daemon.run();
-  // Release the name now, because a stopped daemon cannot do so if Docker is installed later.
+  // Removes the default bridge's alternative name docker0. A stopped daemon could not release the name if
+  // Docker is installed later.
   kernel.alias_as_docker0("");
   if (!result) std::fprintf(stderr, "panald: %s\n", result.error().message.c_str());
   std::_Exit(result ? 0 : 1);

@@ -10,6 +10,8 @@ namespace panal {
 std::string resolve_data_root(const std::string& configured) {
   std::string subdirectory = configured + "/panal";
   const bool has_docker_data = exists(configured + "/image") || exists(configured + "/volumes/metadata.db");
+  // node.db marks a directory that Panal already uses. Panal creates "image" too, so that directory indicates
+  // Docker's data only where node.db is absent.
   if (!exists(subdirectory + "/node.db") && (!has_docker_data || exists(configured + "/node.db")))
     return configured;
   log::info("the data root contains Docker's data; using a subdirectory", {{"directory", subdirectory}});

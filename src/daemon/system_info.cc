@@ -90,6 +90,7 @@ std::string kernel_architecture() {
 std::string cpu_variant(const SystemInfo& info) {
   const ImagePlatform platform = best_host_platform();
   if (platform.architecture != info.architecture) return "";  // a 32-bit daemon on a 64-bit kernel
+  // The baseline amd64 level is spelled out, because an empty result means that the variant is unknown.
   return platform.architecture == "amd64" && platform.variant.empty() ? "v1" : platform.variant;
 }
 
@@ -101,6 +102,7 @@ SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy) {
   ::uname(&kernel);
   info.node_name = options.node_name.empty() ? kernel.nodename : options.node_name;
   info.kernel_version = kernel.release;
+  // PANAL_PLATFORM makes the daemon act as a machine of another platform.
   info.architecture = std::getenv("PANAL_PLATFORM") ? host_platform().architecture : kernel_architecture();
   struct sysinfo memory{};
   ::sysinfo(&memory);
@@ -137,6 +139,7 @@ DeviceDrivers find_device_drivers(const DaemonOptions& options) {
   out.nvidia_hook = find_program("nvidia-container-runtime-hook");
   out.nvidia_cdi = !out.cdi_dirs.empty() && !find_program("nvidia-cdi-hook").empty();
   out.amd = !find_program("amd-container-runtime").empty();
+  // The NVIDIA hook runs with the daemon's environment.
   if (!out.nvidia_hook.empty())
     for (char** entry = environ; *entry; ++entry) out.environment.emplace_back(*entry);
   return out;
@@ -144,6 +147,7 @@ DeviceDrivers find_device_drivers(const DaemonOptions& options) {
 
 ResolvConf host_resolver() {
   auto conf = parse_resolv_conf(read_file("/etc/resolv.conf", 1 << 20).value_or(""));
+  // This is the systemd-resolved stub, which a container cannot reach from its own network namespace.
   if (conf.servers == std::vector<std::string>{"127.0.0.53"})
     if (auto upstream = read_file("/run/systemd/resolve/resolv.conf", 1 << 20))
       conf = parse_resolv_conf(*upstream);

@@ -50,6 +50,7 @@ std::vector<std::string> commands_to_allow(const PortRule& rule, const InputFilt
   std::vector<std::string> commands;
   for (const auto& address : rule.sources.empty() ? std::vector<std::string>{""} : rule.sources) {
     const std::string source = address.empty() ? "" : shell_quote(address);
+    // ufw manages the iptables rules itself, so its command replaces the one for iptables.
     if (filters.ufw)
       commands.push_back(ufw_command(rule, source));
     else if (iptables)

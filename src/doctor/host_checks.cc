@@ -20,6 +20,7 @@ constexpr const char* kRestart = "systemctl restart panal";
 void check_kernel_modules(const HostFacts& facts, Problems& out) {
   const KernelFacts& kernel = facts.kernel;
   for (const auto& module : kernel.missing_modules) {
+    // Only a node in a swarm needs VXLAN.
     if (module == "vxlan" && facts.swarm.node_id.empty()) continue;
     Problem problem{
         "kernel",
@@ -241,6 +242,7 @@ void check_network(const HostFacts& facts, Problems& out) {
 }
 
 void check_clock(const HostFacts& facts, Problems& out) {
+  // The executable's modification time is a lower bound for the current time, with a day of tolerance.
   if (facts.now < facts.installed - 24h)
     out.push_back(
         {"clock",

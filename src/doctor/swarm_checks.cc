@@ -143,6 +143,7 @@ Duration reference_offset(const SwarmFacts& facts) {
     if (survey.status == Status::kChecked) offsets.push_back(survey.clock_offset);
   if (offsets.empty()) return {};
   std::ranges::sort(offsets);
+  // With an even count, the middle value that is closer to this manager's clock is used.
   const Duration low = offsets[(offsets.size() - 1) / 2];
   const Duration high = offsets[offsets.size() / 2];
   return std::chrono::abs(low) < std::chrono::abs(high) ? low : high;
@@ -153,6 +154,7 @@ Problems check_node(const Store& store, const SwarmFacts& facts, const Node& nod
   Problems out;
   if (node.state == NodeState::kDown) out.push_back(node_down(node));
   if (node.state == NodeState::kDown && survey.status == Status::kUnreachable) return out;
+  // If the peer port is closed, check_ports() reports that as the cause instead.
   if (survey.status == Status::kUnreachable && !survey.closed_to.contains(kPeerPort))
     out.push_back({"connection",
                    "The node does not respond to this manager: " + survey.error + ".",

@@ -71,6 +71,7 @@ static Task<Result<>> handle_restore(Api& api, Call& call) {
   options.listen = request.param("listen", options.listen);
   options.advertise = request.param("advertise");
   options.data_path = request.param("datapath");
+  // Other nodes cannot reach the addresses on Panal's own bridges, so the node must know which they are.
   options.bridges = managed_bridges(api.deps().networks);
   CO_TRY(std::string text, co_await call.http.body(kMaxBackupBytes));
   const size_t header_end = text.find('\n');

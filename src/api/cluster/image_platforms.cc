@@ -64,12 +64,14 @@ Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string i
   ImagePeers& peers = deps.swarm->images();
   const auto ref = parse_tagged_reference(image);
   if (!deps.images.find_content(image)) {
+    // The manager remembers the platforms of the digests that it has resolved for clients.
     const auto resolved = ref ? peers.resolved_platforms().find(ref->digest) : std::vector<ImagePlatform>{};
     // A request to a manager that is down takes seconds, which only a mixed swarm is worth.
     if (!resolved.empty() || !has_mixed_platforms(deps)) co_return platform_names(resolved);
   }
   const auto found = co_await peers.find(image, ImagePeers::PeerScope::kManagers);
   if (!found) co_return std::vector<std::string>{};
+  // A digest or an image ID names fixed content, so no other source can add a platform.
   if (!ref || !ref->digest.empty() || image.starts_with("sha256:"))
     co_return platform_names(found->platforms);
   // A registry may add platforms to a tag at any time.

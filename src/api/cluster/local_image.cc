@@ -20,10 +20,12 @@ using PeerScope = ImagePeers::PeerScope;
 // A new digest replaces every task, so it must not come with an update that would have kept some.
 static bool replaces_all_tasks(const Service& service, const ServiceSpec& next) {
   const ServiceSpec& before = service.spec;
+  // Every update runs such a job again. A service that is scaled up from zero has no task to keep.
   if (is_job(next.mode) && !has_schedule(next)) return true;
   if (next.mode == ServiceMode::kReplicated && desired_replicas(service) == 0 && next.replicas > 0)
     return true;
   TaskSpec task = next.task;
+  // The placement is left out of the comparison, because tasks that still satisfy it keep running.
   task.placement = before.task.placement;
   return !produce_same_tasks(before.task, before.ports, task, next.ports);
 }
@@ -33,11 +35,13 @@ static WallTime tag_time(ApiDeps& deps, const Found& found) {
   const std::string id = deps.layers.sha256(found.config);
   const auto image = image_from_config(found.config, id, deps.layers);
   const WallTime built = image ? parse_rfc3339(image->created).value_or(WallTime{}) : WallTime{};
+  // An empty address means this node. For another node's image, the build time is used.
   return found.address.empty() ? std::max(built, found.tagged_at) : built;
 }
 
 // If the pinned image was built on another node, this node's tag may be left over from an earlier build.
 static bool is_outdated(ApiDeps& deps, const Found& tagged, const Found& pinned) {
+  // A user tagged the pinned image on this node (a copy has no tag time), so the tag has moved on since.
   if (pinned.address.empty() && pinned.tagged_at != WallTime{}) return false;
   return tag_time(deps, tagged) < tag_time(deps, pinned);
 }
@@ -49,7 +53,8 @@ static Task<bool> is_in_registry(ApiDeps& deps, ImageRef ref, std::string auth_h
   co_return described.has_value();
 }
 
-// The tag is never looked up in a registry, where the same name may belong to a stranger.
+// Returns the requested reference, pinned to a new digest if its tag now names a newer image in the swarm.
+// The tag is never looked up in a registry, where the same name may belong to another owner.
 static Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpec next) {
   const std::string requested = next.task.container.image;
   const auto ref = parse_tagged_reference(requested);

@@ -59,6 +59,7 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
   if (description.has_battery) object["Description"].get_object()["HasBattery"] = true;
   object["Status"] = JsonObject{{"State", name_of(node.state)}, {"Addr", node.address}};
   if (!node.message.empty()) object["Status"].get_object()["Message"] = node.message;
+  // Only managers have a Raft ID.
   if (node.raft_id != 0) {
     const bool leader = const_cast<Manager&>(manager).replica().leader_id() == node.raft_id;
     // The stored flag cannot be updated once full disks have cost the quorum.
@@ -76,6 +77,8 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
 static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   const NodeProblems problems(co_await collect_paths(api.deps()));
+  // `docker node ls` does not show a node's message, so the docker CLI also gets the failed paths in the
+  // engine version.
   const bool is_cli = call.request().header("user-agent").starts_with("Docker-Client/");
   CO_TRY(Filters filters,
          Filters::parse(call.request(), {"id", "label", "node.label", "membership", "name", "role"}));
@@ -118,6 +121,7 @@ static Result<NodeSpec> parse_node_spec(Json json) {
     if (!input || input->is_null() || (input->is_string() && input->get_string().empty()))
       return fail(Code::kInvalid, std::string("invalid ") + name + ": \"\"");
     if (!input->is_string()) continue;
+    // The API accepts these values in any letter case, but the decoder knows only the lower-case names.
     const std::string value = lower(str(*input));
     json.get_object()[name] = value;
   }

@@ -85,6 +85,7 @@ static Task<Result<>> handle_update_secret(Api& api, Call& call, Kind kind) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto request, from_json<SecretRequest>(json));
   CO_TRY(const bool is_rollback, parse_rollback_param(call.request()));
+  // An update without a spec is a rollback.
   if (!is_rollback) update.spec = request.spec;
   const auto build = [&](const control::Context& context) {
     return control::update_secret(context, kind, call.arg(), update);
@@ -97,7 +98,8 @@ static Task<Result<>> handle_update_secret(Api& api, Call& call, Kind kind) {
 static Task<Result<>> handle_remove_secret(Api& api, Call& call, Kind kind, RemovedVersions& removed) {
   ApiDeps& deps = api.deps();
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
-  // A previous version may already have been removed together with its object.
+  // `docker stack rm` lists first and then removes each entry, so it may name a previous version that was
+  // just removed together with its object. That request succeeds.
   if (!control::find_secret(manager->store(), kind, call.arg()) && removed.take(call.arg(), deps.loop.now()))
     co_return Result<>{};
 

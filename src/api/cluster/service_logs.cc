@@ -159,6 +159,7 @@ class TaskLogReader {
     while (!line_ && !ended_) {
       auto message = co_await stream_->read();
       if (!message) co_return fail_with(message.error());
+      // An empty read is the end of the stream. A record that cannot be decoded ends it, too.
       auto chunk = *message ? decode_json<LogRecord>(**message) : fail(Code::kNotFound, "");
       if (chunk) {
         chunk->text = base64_decode(chunk->text).value_or("");
@@ -266,6 +267,7 @@ class LogStream {
     constexpr int kSystemError = 3;
     for (const auto& log : logs_)
       if (log.failure()) reasons.insert(log.failure()->message);
+    // The output of a TTY is not framed, so it has no error stream.
     if (reasons.empty() || tty_) co_return Result<>{};
     co_return co_await call_.http.write(stream_frame(
         kSystemError,

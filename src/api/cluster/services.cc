@@ -177,6 +177,7 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
   std::string& image = service.spec.task.container.image;
   if (daemon_resolves_digest(call.request()))
     warnings.push_back(co_await pin_image(deps, image, service.registry_auth));
+  // The client gets a warning if only a worker has the tag, since that worker then controls what runs.
   warnings.push_back(deps.swarm->images().warning_for(image));
   service.spec.task.placement.image_platforms =
       co_await find_image_platforms(deps, image, service.registry_auth);
@@ -233,6 +234,7 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
     update.spec->task = co_await with_current_image(deps, before, *update.spec, auth);
   }
 
+  // After a rollback, only the command shows which image the service runs.
   std::string written_image;
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(Command command, control::update_service(context, before.meta.id, update));

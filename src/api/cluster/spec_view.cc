@@ -112,6 +112,7 @@ Json spec_view(ServiceSpec spec, Defaults defaults) {
   spec.task.devices = {};  // Clients see them as labels.
   Json out = to_json(spec);
   JsonObject& object = out.get_object();
+  // A spec that release 0.5.0 or earlier stored has no such list, and is shown in full.
   if (sent) keep_sent(out, sections_of(spec), {sent->begin(), sent->end()}, defaults);
   object["TaskTemplate"].at("ContainerSpec").get_object().emplace("Isolation", "default");
   for (const char* name : {"UpdateConfig", "RollbackConfig"}) {

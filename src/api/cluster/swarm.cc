@@ -123,6 +123,7 @@ static Result<control::SwarmUpdate> merge_swarm_spec(const Store& store, const J
                                                      CaConfig& ca_config) {
   control::SwarmUpdate update = control::unchanged_swarm(store);
   TRYV(read_swarm_spec(json, update.settings, ca_config, update.autolock));
+  // A client requests a new root CA by incrementing ForceRotate.
   ca_config.generate_root = update.settings.force_rotate > store.cluster.force_rotate;
   return update;
 }
@@ -144,6 +145,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
     TRY(control::SwarmUpdate update, merge_swarm_spec(context.store, json, requested_ca));
     update.version = version;
     update.transport = transport;
+    // The key is used only if this update enables autolock or rotates the key.
     update.spare_unlock_key = make_unlock_key(context.entropy);
     update.rotate_unlock_key = request.flag("rotateManagerUnlockKey");
     update.rotate_worker_token = request.flag("rotateWorkerToken");

@@ -28,9 +28,13 @@ static std::string backoff_note(const ClusterTask& task) {
 // A task that waits for its restart shows the error of its predecessor. The docker CLI displays that while it
 // waits for a new service.
 static std::string displayed_error(const Manager& manager, const ClusterTask& task) {
+  // A stranded task is a global service's task on a node that is down. The orchestrator keeps it in case the
+  // node returns, but the API shows it as shut down.
   if (is_stranded(manager.store(), task)) return "node is down";
   if (!task.status.error.empty() || task.attempt == 0 || task.status.state > TaskState::kPending)
     return task.status.error;
+  // The predecessor is the last task that ended in the same slot, or on the same node for a global service,
+  // whose tasks have slot 0.
   const ClusterTask* last = nullptr;
   for (const auto& id : manager.store().indexes.tasks_by_service(task.service_id)) {
     const ClusterTask& other = *manager.store().task(id);
@@ -67,6 +71,7 @@ static Json network_json(const ClusterNetwork& stored) {
   if (network.internal) spec["Internal"] = true;
   if (network.attachable) spec["Attachable"] = true;
 
+  // Only an overlay network has a VXLAN ID. wire_vni() removes the bit that marks an encrypted network.
   if (spans_nodes(stored)) {
     auto options = network.options;
     options["com.docker.network.driver.overlay.vxlanid_list"] = std::to_string(wire_vni(stored.vni));
@@ -178,6 +183,8 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
     const Service* service = manager->store().service(task.service_id);
     const std::string name =
         task.service_name + "." + (task.slot ? std::to_string(task.slot) : task.node_id) + "." + id;
+    // The docker CLI sends this undocumented filter to follow an update. It selects the tasks that have the
+    // service's current spec.
     if (filters.has("_up-to-date") && (!service || task.spec_version != service->spec_version)) return;
     const bool state = states.empty() || std::ranges::any_of(states, [&](TaskState v) {
                          return has_desired_state(manager->store(), task, v);

@@ -43,6 +43,7 @@ static void accept_strings_as_lists(Json& object, std::initializer_list<const ch
 static Task<Result<>> create(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   const int minor = api_minor_version(call.request());
+  // API 1.41 added the parameter.
   const std::string platform = minor < 41 ? "" : call.request().param("platform");
   CO_TRY(Json body, co_await read_json_body(call));
   accept_strings_as_lists(body, {"Cmd", "Entrypoint", "Shell"});
@@ -53,6 +54,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   CO_TRY(auto request, from_json<CreateBody>(body));
   CO_TRYV(apply_api_version(request, minor, deps.system_info.cgroup_v2));
   if (minor >= 52) warn_about_empty_port_bindings(request, warnings);
+  // The fields of the container's config are at the top level of the body, next to these two sections.
   if (std::ranges::all_of(body.get_object(), [](const auto& field) {
         return field.key() == "HostConfig" || field.key() == "NetworkingConfig";
       }))
@@ -74,6 +76,7 @@ static Task<Result<>> create(Api& api, Call& call) {
     endpoints[request.host.network_mode] = endpoints["default"];
     endpoints.erase("default");
   }
+  // API 1.44 added support for several networks at creation.
   if (minor < 44 && endpoints.size() > 1) {
     std::string names;
     for (const auto& [name, e] : endpoints) names += (names.empty() ? "" : ", ") + name;
@@ -82,6 +85,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   CO_TRYV(migrate_mac_address(request, minor, endpoints));
   if (request.host.network_mode == "host" && !request.host.port_bindings.empty())
     warnings.push_back("Published ports are discarded when using host network mode");
+  // A start usually follows, so the runtime begins its slow kernel operations now.
   deps.containers.runtime().prepare_for_start();
   CO_TRY(const auto created,
          co_await deps.containers.create(call.request().param("name"), std::move(request.config),
@@ -154,6 +158,8 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
 }
 
 static bool matches_filters(ApiDeps& deps, const Filters& filters, const Container& c) {
+  // Matches the container's image and the images that it was built on. A name that no longer resolves matches
+  // the reference with which the container was created.
   const auto ancestor = [&](const std::string& value) {
     const auto image = deps.images.resolve(value);
     if (!image) return c.image_ref == value;
@@ -178,6 +184,7 @@ static bool matches_filters(ApiDeps& deps, const Filters& filters, const Contain
          filters.matches_any(
              "network",
              [&](const std::string& value) {
+               // A container has no endpoint record on these two networks, so its network mode decides.
                if (value == "none" ? is_on_none_network(c) : value == "host" && c.host.network_mode == value)
                  return true;
                return std::ranges::any_of(c.networks, [&](const auto& n) {
@@ -204,6 +211,7 @@ static Task<Result<>> list(Api& api, Call& call) {
                          "before", "since", "is-task", "publish", "expose", "isolation"}));
   CO_TRYV(check_filters(filters));
   const int64_t limit = parse_int(call.request().param("limit", "0")).value_or(0);
+  // As in Docker, a limit or a status filter also selects stopped containers.
   const bool all = call.request().flag("all") || limit > 0 || filters.has("status");
   std::vector<LivePtr> found;
   for (const auto& [id, live] : deps.containers.all()) {
@@ -261,6 +269,7 @@ static Result<std::optional<int>> parse_stop_timeout(const HttpRequest& request)
   return static_cast<int>(std::clamp<int64_t>(*n, -1, 1'000'000));
 }
 
+// API 1.42 added the parameter. An empty string selects the container's stop signal.
 static std::string stop_signal_param(const HttpRequest& request) {
   return api_minor_version(request) < 42 ? "" : request.param("signal");
 }
@@ -406,6 +415,7 @@ static Task<Result<>> prune(Api& api, Call& call) {
   JsonArray deleted;
   int64_t reclaimed = 0;
   for (const auto& live : candidates) {
+    // "diff" is the container's writable layer.
     const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
     const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
     auto result = co_await deps.containers.lifecycle().remove(live, /*force=*/false, /*volumes=*/false);

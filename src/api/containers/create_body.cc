@@ -14,10 +14,12 @@ Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::st
   if (minor >= 52)
     return fail(Code::kInvalid,
                 "API 1.52 removed the container-wide MacAddress field: set the address in EndpointsConfig");
+  // These modes have no endpoint for the address. API 1.44 and later ignore it instead of failing.
   if (mode == "host" || mode == "none" || mode.starts_with("container:"))
     return minor < 44 ? fail(Code::kInvalid, "conflicting options: mac-address and the network mode")
                       : Result<>{};
   const std::string primary = mode.empty() ? "default" : mode;
+  // An older client can send only one endpoint, which gets the address whatever its name.
   const bool single_endpoint = minor < 44 && endpoints.size() == 1;
   if (!single_endpoint && !endpoints.empty() && !endpoints.contains(primary))
     return fail(Code::kInvalid,

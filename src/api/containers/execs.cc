@@ -47,6 +47,7 @@ static Task<Result<>> create(Api& api, Call& call) {
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));
   CO_TRY(auto body, from_json<ExecBody>(json));
   std::string key_error;
+  // This call only validates the keys. They are stored as text and parsed again at the start.
   (void)parse_detach_keys(body.keys, key_error);
   if (!key_error.empty())
     co_return fail(Code::kInvalid, "Invalid detach keys (" + body.keys + ") provided: " + key_error);
@@ -123,6 +124,7 @@ static Task<Result<>> start(Api& api, Call& call) {
   CO_TRY(Stream * client, co_await call.http.hijack(stream_type(call.request(), raw)));
   auto started = co_await deps.containers.execs().start(exec, /*detach=*/false);
   if (!started) {
+    // The HTTP status has already been sent, so the client gets the error as output on stdout (stream 1).
     const std::string text = started.error().message + "\r\n";
     (void)co_await client->write(raw ? text : stream_frame(1, text));
     client->close_write();
@@ -133,6 +135,7 @@ static Task<Result<>> start(Api& api, Call& call) {
   AttachStream* process = running ? running->attachment() : nullptr;
   if (!process) co_return Result<>{};
   std::string ignored;
+  // Detach keys apply only to a terminal. They were validated when the exec was created.
   const std::string keys = exec->config.tty ? parse_detach_keys(exec->detach_keys, ignored) : "";
   co_await stream_exec(deps, live, exec, *client, *process, {raw, keys});
   co_return Result<>{};

@@ -22,6 +22,8 @@ static Task<Result<>> logs(Api& api, Call& call) {
     co_return fail(Code::kConflict, "can not get logs from container which is dead or marked for removal");
   CO_TRYV(check_log_readable(live->record));
   const bool tty = live->record.config.tty;
+  // A container that started less than 100 ms ago may not have written anything yet. Docker responds to a
+  // start more slowly, so clients expect its first output to be there.
   for (Duration remaining;
        !query.follow && (remaining = startup_grace_left(live->record, deps.loop.wall_now())) > Duration{0};)
     co_await live->changed.wait(deps.loop, remaining);
@@ -42,7 +44,9 @@ static Task<Result<>> logs(Api& api, Call& call) {
 
 namespace {
 
-// Streams the log of one container to one client, across rotated files.
+// Streams the log of one container to one client, across rotated files. conmon writes a raw log. With the
+// json-file driver, the daemon converts it to JSON files, and `json_` is set: the streamer reads those files
+// and is woken through `live_->changed`. With other drivers, it reads and watches the raw log itself.
 class LogStreamer {
  public:
   LogStreamer(ApiDeps& deps, LivePtr live, LogQuery query, std::function<bool()> is_cancelled,
@@ -57,6 +61,7 @@ class LogStreamer {
         path_(json_ ? json_->path() : deps_.containers.logs().path(live_->record)),
         reader_(json_ ? LogReader(path_, [log = json_] { return log->segments(); }) : LogReader(path_)),
         details_(query_.details ? format_log_details(log_attributes(live_->record)) + " " : "") {
+    // The daemon converts a log more often while it has followers.
     if (json_ && query_.follow) ++json_->followers;
   }
   LogStreamer(const LogStreamer&) = delete;
@@ -75,6 +80,7 @@ class LogStreamer {
     wake_at_until();
     for (bool first = true;; first = false) {
       const bool running = may_write_more();
+      // The container has exited since the previous pass, so its last output must still be converted.
       if (!first && !running) co_await catch_up();
       CO_TRYV(co_await send_available());
       if (is_cancelled_()) co_return Result<>{};

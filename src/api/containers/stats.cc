@@ -34,6 +34,7 @@ static JsonObject memory_json(const CgroupStats& usage) {
   out["usage"] = usage.memory_bytes;
   out["stats"] = stats;
   out["limit"] = usage.memory_limit_bytes;
+  // Docker reports the remaining fields only on cgroup v1.
   if (usage.v2) return out;
   out["max_usage"] = usage.memory_max_bytes;
   if (usage.memory_failures) out["failcnt"] = usage.memory_failures;
@@ -51,6 +52,7 @@ static Json counts_json(const std::vector<BlkioCounter>& counts) {
 // Parses /proc/PID/net/dev, whose lines are "eth0: bytes packets errs drop fifo frame compressed multicast"
 // for received data, followed by the same for sent data.
 static std::optional<JsonObject> networks_json(ApiDeps& deps, const Container& c) {
+  // A container in the network mode "container:NAME" reports the interfaces of that container.
   const Container* owner = &deps.containers.records().network_owner(c);
   if (network_mode(*owner) == "host" || is_on_none_network(*owner) || owner->state.pid <= 0)
     return std::nullopt;
@@ -102,6 +104,7 @@ static Json stats_json(ApiDeps& deps, const Container& c, const Sample& current,
   for (const char* unsupported : {"io_queue_recursive", "io_service_time_recursive", "io_wait_time_recursive",
                                   "io_merged_recursive", "io_time_recursive", "sectors_recursive"})
     blkio[unsupported] = nullptr;
+  // On cgroup v1, Docker reports a counter without entries as an empty list instead of null.
   if (current.at && !current.usage.v2)
     for (auto& [name, counts] : blkio)
       if (counts.is_null()) counts = JsonArray();

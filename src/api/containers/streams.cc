@@ -218,6 +218,7 @@ static Task<Result<>> wait(Api& api, Call& call) {
       co_await deps.containers.lifecycle().wait(live, condition, [&call] { return call.http.is_closed(); });
   if (!code) co_return std::unexpected(code.error());
   JsonObject out{{"StatusCode", *code}};
+  // A container that is still in this phase and has an error has failed to start.
   if (!live->record.state.error.empty() && live->record.state.phase == Phase::kCreated)
     out["Error"] = JsonObject{{"Message", live->record.state.error}};
   CO_TRYV(co_await call.http.write(dump(out) + "\n"));

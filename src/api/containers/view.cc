@@ -51,6 +51,8 @@ static bool is_listed_mount(const Container& c, const MountPoint& m) {
          });
 }
 
+// Returns NetworkSettings.Ports. An exposed port that is not published is null. So is a routed port, which is
+// reached at the container's own address and has no host port.
 static Json ports_map(const Container& c) {
   JsonObject out;
   if (!is_up(c.state.phase)) return out;
@@ -83,12 +85,15 @@ static Json networks_json(ApiDeps& deps, const Container& c) {
   JsonObject out;
   if (c.config.network_disabled) return out;
   if (c.host.network_mode == "host" || is_on_none_network(c)) {
+    // The engine keeps no endpoint for these two networks, but Docker shows one.
     Endpoint e;
     if (const auto network = deps.networks.find(c.host.network_mode)) e.network_id = (*network)->id;
     if (is_up(c.state.phase)) e.endpoint_id = c.id;
     out[c.host.network_mode] = endpoint_json(e);
   }
   for (const auto& [name, e] : c.networks)
+    // Containers on overlay networks are attached to the egress bridge (docker_gwbridge) implicitly. It is
+    // shown only if the user chose it as the network mode.
     if (name != kEgressBridge || (!c.managed_by_swarm && c.host.network_mode == name))
       out[name] = endpoint_json(e);
   return out;
@@ -127,6 +132,7 @@ static Json host_json(const HostConfig& host, const SystemInfo& facts) {
   JsonObject& o = out.get_object();
   for (const char* key : {"PidsLimit", "MemorySwappiness"}) o.emplace(key, nullptr);
   for (const char* key : {"CpuCount", "CpuPercent", "IOMaximumIOps", "IOMaximumBandwidth"}) o.emplace(key, 0);
+  // Only cgroup v1 can disable the OOM killer, so only there is the default shown as false.
   if (!host.oom_kill_disable && !facts.cgroup_v2) o["OomKillDisable"] = false;
   o.emplace("ConsoleSize", JsonArray{0, 0});
   o.emplace("Cgroup", "");
@@ -205,6 +211,7 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
                      {"LinkLocalIPv6PrefixLen", 0},
                      {"SecondaryIPAddresses", nullptr},
                      {"SecondaryIPv6Addresses", nullptr}};
+  // The deprecated top-level address fields describe the endpoint on the default bridge.
   const auto bridge = c.networks.find("bridge");
   const Endpoint no_endpoint;
   const Endpoint& e = bridge == c.networks.end() ? no_endpoint : bridge->second;
@@ -237,6 +244,7 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
                                {"Type", port.protocol}});
     published.insert(std::to_string(port.port) + "/" + port.protocol);
   }
+  // A running container also lists the ports that it exposes without a host port.
   for (const auto& [exposed, nothing] : c.config.exposed_ports) {
     const std::string port = lower(exposed);
     const size_t slash = port.find('/');

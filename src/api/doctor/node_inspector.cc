@@ -128,6 +128,7 @@ Task<std::vector<std::string>> NodeInspector::probe_tcp(std::vector<std::string>
   co_return closed;
 }
 
+// Starts to record the probes of one run. If it cannot, `is_listening` is false, and peers send it none.
 DiagnoseResponse NodeInspector::listen(const DiagnoseRequest& request) {
   DiagnoseResponse response{.time_ns = deps_.loop.wall_now().time_since_epoch().count()};
   if (listeners_.size() >= kMaxListeners) return response;
@@ -158,6 +159,7 @@ Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
   co_return response;
 }
 
+// Ends the run's listener, and reports the senders whose probes have not arrived within kDatagramTimeout.
 Task<DiagnoseResponse> NodeInspector::collect(DiagnoseRequest request) {
   auto entry = listeners_.extract(request.run_id);
   if (entry.empty()) co_return DiagnoseResponse{};
@@ -187,6 +189,7 @@ Task<Result<DiagnoseResponse>> NodeInspector::run_step(DiagnoseRequest request) 
 
 Task<Result<DiagnoseResponse>> NodeInspector::request(std::string address, DiagnoseRequest request) {
   if (address.empty()) co_return co_await run_step(std::move(request));
+  // "listen" responds at once. The later steps wait for connections and datagrams.
   const Duration timeout = request.step == "listen" ? 5s : 30s;
   CO_TRY(const std::string response,
          co_await deps_.swarm->transport().call(HostPort{address, kPeerPort}.text(), kDiagnoseMethod,

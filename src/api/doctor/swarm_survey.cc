@@ -73,6 +73,7 @@ class Survey {
     step.data_address = member.data_address;
     auto response = co_await inspector_.request(member.is_self ? "" : member.address, std::move(step));
     if (response) co_return std::move(*response);
+    // A release without this RPC rejects it as an unknown method, which is kUnsupported.
     const bool is_older = response.error().code == Code::kUnsupported;
     member.result.status = is_older ? Status::kOlderRelease : Status::kUnreachable;
     member.result.error = response.error().message;
@@ -84,6 +85,7 @@ class Survey {
     const auto response = co_await request(member, {.step = "listen"});
     if (!response) co_return;
     member.result.status = Status::kChecked;
+    // Inside the WireGuard tunnel, the data port is not probed.
     member.is_listening = response->is_listening && !uses_tunnel_;
     // The node read its clock at some time during the request, so a slow response does not count as skew.
     const WallTime time{Duration(std::max<int64_t>(response->time_ns, 0))};

@@ -153,6 +153,8 @@ Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool qui
         dump(JsonObject{{"errorDetail", detail}, {"error", to_utf8(image_id.error().message)}}) + "\r\n";
   } else {
     const std::string& id = *image_id;
+    // The progress has reported the ID of the last step, so the client still needs that of the squashed
+    // image.
     if (squash)
       summary += dump(JsonObject{{"id", "moby.image.id"}, {"aux", JsonObject{{"ID", id}}}}) + "\r\n";
     if (const auto unused = build.arguments().unused(); !unused.empty() && !quiet)
@@ -191,6 +193,7 @@ Task<Result<>> cancel_build(BuildKitBuilds& buildkit, Call& call) {
 // The cache shows only a prefix of an image ID, but users may filter by the full ID.
 bool matches_id_prefix(const CacheUsage& usage, const std::string& prefix) {
   const std::string digits = prefix.starts_with("sha256:") ? prefix.substr(7) : prefix;
+  // A "regular" entry is the image of a build step. The other types are directories.
   return usage.id.starts_with(usage.type == "regular" ? digits.substr(0, usage.id.size()) : digits);
 }
 
@@ -202,6 +205,7 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
   CO_TRY(const Filters filters, Filters::parse(request, {"until", "id", "label", "label!", "parent", "type",
                                                          "description", "inuse", "shared", "private"}));
   BuildCache::PruneOptions options;
+  // "keep-storage" is the older name of "reserved-space", which overrides it.
   CO_TRYV(read_int_param(request, "keep-storage", options.reserved_bytes));
   CO_TRYV(read_int_param(request, "reserved-space", options.reserved_bytes));
   CO_TRYV(read_int_param(request, "max-used-space", options.max_used_bytes));

@@ -36,6 +36,7 @@ Result<> add_exporter(const HttpRequest& request, const std::vector<std::string>
   if (outputs.size() > 1) return fail(Code::kInvalid, "multiple outputs not supported");
   for (const auto& tag : tags) TRYV(parse_tagged_reference(tag));
 
+  // The "moby" exporter stores the image in this engine. "cacheonly" requests no export at all.
   Output output = outputs.empty() ? Output{"moby", {}} : outputs[0];
   if (output.type == "cacheonly") return {};
   if ((output.type == "moby" || output.type == "image") && !tags.empty())
@@ -120,6 +121,7 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
   if (request.remote.empty()) {
     solve->body = [&call] { return call.http.read_body(); };
   } else if (request.remote == "upload-request") {
+    // The first read waits for the separate request that uploads the context.
     solve->body = [this, job = job.get(),
                    upload = std::make_shared<Source>()]() -> Task<Result<std::string>> {
       if (!*upload) {
@@ -129,6 +131,7 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
     };
   }
   const bool quiet = request.quiet;
+  // add_options() has already passed the context to the solve. A BuildKit build never keeps its containers.
   request.remote.clear();
   request.keep_containers = false;
   request.keep_failed_containers = false;

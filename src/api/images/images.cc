@@ -90,6 +90,7 @@ static JsonObject image_summary(ApiDeps& deps, const HttpRequest& request, const
                  {"Labels", to_json(image.config.labels)},
                  {"Containers", minor < 51 ? -1 : count_containers(deps, named)}};
   if (minor < 44) row["VirtualSize"] = size;
+  // Before API 1.43, an image without a name had these placeholders instead of empty lists.
   if (minor < 43 && tags.empty() && row["RepoDigests"].get_array().empty()) {
     row["RepoTags"] = JsonArray{"<none>:<none>"};
     row["RepoDigests"] = JsonArray{"<none>@<none>"};
@@ -129,6 +130,7 @@ static Task<Result<>> handle_list_images(Api& api, Call& call) {
   std::vector<NamedImage> found;
   for (const NamedImage& named : deps.images.catalog().list()) {
     const Image& image = *named.image;
+    // A hidden image is the untagged result of a build step.
     if ((named.is_hidden() && !all) || (dangling && *dangling != named.tags().empty()) ||
         (until && image.created_at >= *until))
       continue;
@@ -236,6 +238,8 @@ static Task<Result<>> get_image_history(Api& api, Call& call) {
   CO_TRY(const NamedImage named, described_variant(deps.images.catalog(), call.arg(), platform));
   const Image* image = named.image;
   JsonArray out;
+  // Each history entry that is not marked as empty belongs to the next layer. Docker shows "<missing>" for a
+  // step without an image ID, which here is every step but the newest.
   size_t layer = 0;
   for (const auto& entry : image->history) {
     int64_t size = 0;

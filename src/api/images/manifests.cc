@@ -54,6 +54,7 @@ static Json image_manifest_json(ApiDeps& deps, IndexEntry entry, const NamedImag
   int64_t unpacked = 0;
   JsonArray containers;
   if (variant) {
+    // The index names no platform for this entry, so the image's own is shown.
     if (entry.any_platform) entry.platform = variant->platform();
     content = entry.size_bytes + std::ssize(variant->image->config_json) +
               stored_bytes(deps.layers, variant->variant->layer_digests);
@@ -73,6 +74,7 @@ static Json image_manifest_json(ApiDeps& deps, IndexEntry entry, const NamedImag
 }
 
 static Json attestation_manifest_json(const LayerStore& layers, const ImageAttestation& attestation) {
+  // An index lists an attestation under the platform unknown/unknown, so that no client runs it.
   const IndexEntry entry =
       make_index_entry(attestation.manifest, attestation.digest, {"unknown", "unknown", ""});
   const int64_t content = entry.size_bytes + stored_bytes(layers, attestation.blobs);

@@ -8,6 +8,7 @@ namespace panal {
 static Result<ImagePlatform> decode_platform(const std::string& text) {
   const auto json = parse_json(text);
   if (!json) return fail(wrap("failed to parse platform", json.error()));
+  // A list that holds one platform is accepted, too.
   const Json& object = json->is_array() && json->get_array().size() == 1 ? json->get_array()[0] : *json;
   if (!object.is_object()) return fail(Code::kInvalid, "failed to parse platform: " + text.substr(0, 256));
   const auto field = [&](const char* key) {

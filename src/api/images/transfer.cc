@@ -173,6 +173,7 @@ Task<Result<>> import_from_url(Api& api, Call& call, std::string url) {
 
 Task<Result<>> import_image(Api& api, Call& call) {
   const std::string from = call.request().param("fromSrc");
+  // "-" means that the request body is the archive.
   if (from != "-") co_return co_await import_from_url(api, call, from);
   CO_TRY(ImageImportOptions options, parse_import_options(call.request(), from));
   const Source source = [&call] { return call.http.read_body(); };
@@ -299,6 +300,7 @@ Task<Result<>> inspect_distribution(Api& api, Call& call) {
   const auto cancel = std::make_shared<CancelToken>();
   call.http.on_close([cancel] { cancel->cancel(); });
   CO_TRY(const DistributionInfo descriptor, co_await describe_image(api.deps(), ref, auth, cancel));
+  // The client's list of platforms has no variants, so the daemon keeps its own for the service that follows.
   api.deps().swarm->images().resolved_platforms().put(descriptor.digest, descriptor.platforms);
   co_await call.http.reply(200, dump(descriptor_json_with_platforms(descriptor)));
   co_return Result<>{};
@@ -306,6 +308,7 @@ Task<Result<>> inspect_distribution(Api& api, Call& call) {
 
 }  // namespace
 
+// Appends the digest to `image`, unless it has one. Returns a warning if the lookup fails, or else "".
 Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_header) {
   auto ref = parse_tagged_reference(image);
   const auto auth = parse_registry_auth(auth_header);

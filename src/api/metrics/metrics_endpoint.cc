@@ -92,6 +92,7 @@ static SwarmPaths known_paths(SwarmNode& swarm) {
 }
 
 Task<void> MetricsEndpoint::handle(HttpExchange& http) {
+  // The HTTP server strips a prefix such as "/v1.51" from the path, but this endpoint has no versions.
   if (http.request().path != "/metrics" || !http.request().api_version.empty()) {
     co_await http.reply(404, "404 page not found\n", "text/plain; charset=utf-8");
     co_return;

@@ -19,6 +19,7 @@ std::vector<Network> cluster_networks(ApiDeps& deps) {
       view.pools = all_pools(network);
       view.id = id;
       view.scope = "swarm";
+      // Only an overlay network has a VXLAN ID. wire_vni() removes the bit that marks an encrypted network.
       if (spans_nodes(network))
         view.options["com.docker.network.driver.overlay.vxlanid_list"] =
             std::to_string(wire_vni(network.vni));

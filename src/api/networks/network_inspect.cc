@@ -75,12 +75,14 @@ std::vector<std::string> allocated_addresses(const Store& store, const Network& 
   for (const auto& [id, service] : store.services)
     for (const VirtualIp& vip : service.vips)
       if (vip.network_id == network.id) addresses.push_back(vip.address);
+  // Each node has an address of its own on the ingress network, for the routing mesh.
   if (network.ingress)
     for (const auto& [id, node] : store.nodes) addresses.push_back(node.mesh_address);
   for (const auto& [id, task] : store.tasks) {
     const auto attachment = std::ranges::find(task.networks, network.id, &TaskNetwork::network_id);
     if (is_terminal(task.status.state) || attachment == task.networks.end()) continue;
     addresses.push_back(attachment->address);
+    // A task's IPv6 address is not stored. It is derived from the IPv4 address.
     addresses.push_back(paired_ipv6_address(network.pools, strip_prefix_length(attachment->address)));
   }
   return addresses;

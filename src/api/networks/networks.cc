@@ -106,6 +106,7 @@ static std::vector<Network> visible_networks(ApiDeps& deps) {
   std::vector<Network> out = cluster_networks(deps);
   const bool is_manager = !out.empty();
   for (const auto& [id, network] : deps.networks.all())
+    // A retired network is the local copy of one that the swarm has removed.
     if (network.scope != "swarm" || (!is_manager && !is_retired(network))) out.push_back(network);
   return out;
 }
@@ -248,6 +249,7 @@ static Task<Result<>> create_network(Api& api, Call& call) {
   if (request.network.ingress && request.network.driver != "overlay")
     co_return fail(Code::kInvalid, "an ingress network must use the overlay driver");
   std::string id;
+  // A config-only network is always local, because each node defines its own.
   if (!request.network.config_only && (request.network.driver == "overlay" || request.scope == "swarm")) {
     CO_TRY(id, co_await create_cluster_network(deps, std::move(request)));
   } else {

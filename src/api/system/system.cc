@@ -35,7 +35,8 @@ static Json component_json(const Component& component) {
 }
 
 // The Python SDK, and the tools built on it, adopt whatever version the daemon reports, even one that they do
-// not know. They would then miss the fields that API 1.52 removed, so they are told the version before it.
+// not know. They would then miss the fields that API 1.52 removed, so the daemon reports API 1.51
+// (kDefaultApiVersion) to them, unless the request already names a version.
 static const char* reported_api_version(const HttpRequest& request) {
   constexpr std::string_view kUncappedClients[] = {"docker-sdk-python/", "docker-py/",
                                                    "ansible-community.docker"};
@@ -292,6 +293,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   add_cdi_devices(cdi, api_minor_version(call.request()), out);
   out["NEventsListener"] = deps.events.listeners();
   out["NFd"] = count_open_files();
+  // The daemon is not a Go program, so this is a placeholder.
   out["NGoroutines"] = 1;
   out["GenericResources"] =
       system.generic_resources.empty() ? Json(nullptr) : to_json(system.generic_resources);
@@ -301,6 +303,8 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["CDISpecDirs"] = to_json(system.cdi_spec_dirs);
   out["ContainerdCommit"] = JsonObject{{"ID", ""}};
   for (const auto& component : external)
+    // The components are crun, conmon and tini. crun takes the place of runc, and Docker has no field for
+    // conmon.
     if (component.name != "conmon")
       out[component.name == "tini" ? "InitCommit" : "RuncCommit"] =
           JsonObject{{"ID", component.commit.empty() ? component.version : component.commit}};

@@ -166,6 +166,7 @@ class TableWriter {
 // Merges the fields of `head` with those of the serialized object `body` into one line.
 std::string merge_into_line(const JsonObject& head, std::string_view body) {
   std::string out = dump(head);
+  // The closing brace of `head` and both braces of `body` are dropped. A size of 2 is an empty object.
   out.pop_back();
   if (body.size() > 2) out.append(out.size() > 1 ? "," : "").append(body.substr(1, body.size() - 2));
   return out + "}\n";

@@ -10,6 +10,7 @@
 
 namespace panal {
 
+// Returns Unix seconds with millisecond precision, as an integer if there is no fraction.
 Json Row::seconds(WallTime time) {
   const int64_t ms = time.time_since_epoch() / 1ms;
   if (ms % 1000 == 0) return ms / 1000;
@@ -89,6 +90,7 @@ static uint64_t count_updated_slots(const Store& store, const Service& service) 
   uint64_t out = 0;
   for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) {
     const ClusterTask& task = *store.task(id);
+    // A new task gets its verdict once the update has finished monitoring it.
     out += task.desired_state == TaskState::kRunning && task.spec_version == service.update->target_version &&
            task.verdict != Verdict::kPending;
   }

@@ -142,9 +142,11 @@ class ConsistencyChecker {
     const YamlNode* networks = entry.value.find("networks");
     if (!networks) return {};
     for (const YamlEntry& network : networks->entries) {
+      // A generated node has line 0, so the error points to the nearest node that is in a file.
       const YamlMark& mark = network.value.mark.line ? network.value.mark
                              : network.mark.line     ? network.mark
                                                      : entry.mark;
+      // The default network needs no definition.
       if (network.key != "default") TRYV(check_reference(entry, mark, "networks", "network", network.key));
     }
     return {};

@@ -70,6 +70,7 @@ void add_dependencies(YamlNode& service) {
     if (shared.starts_with("service:")) add_dependency(service, shared.substr(8), true);
   }
   if (const YamlNode* links = service.find("links")) {
+    // The list is copied, because adding `depends_on` to the service may invalidate the pointer.
     const std::vector<YamlNode> items = links->items;
     for (const YamlNode& link : items)
       add_dependency(service, link.text.substr(0, link.text.find(':')), true);
@@ -218,6 +219,7 @@ void drop_unknown_dependencies(YamlNode& model, SourceFiles& sources) {
     YamlNode* dependencies = service.value.find("depends_on");
     if (!dependencies) continue;
     std::erase_if(dependencies->entries, [&](const YamlEntry& dependency) {
+      // A dependency with another condition stays, so that the consistency check reports it.
       const bool is_plain = dependency.value.text_of("condition") == "service_started";
       if (!is_plain || find_sorted(*services, dependency.key)) return false;
       sources.warn("Ignoring services." + service.key + ".depends_on." + dependency.key +

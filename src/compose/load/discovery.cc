@@ -152,6 +152,7 @@ Result<> add_env_files(Variables& variables, const std::vector<std::string>& pat
     if (!lines) return fail(Code::kInvalid, "failed to read " + path + ": " + lines.error().message);
     for (EnvEntry& line : *lines) found[line.name] = std::move(line.value);
   }
+  // merge() keeps existing keys, so the process environment takes precedence over the files.
   variables.merge(found);
   return {};
 }
@@ -159,6 +160,7 @@ Result<> add_env_files(Variables& variables, const std::vector<std::string>& pat
 Result<> add_dot_env(Variables& variables, const std::string& directory, const ReadFile& read) {
   const auto added = add_env_files(variables, {directory + "/.env"}, read);
   if (added) return {};
+  // kConflict means that the path is a directory, such as a Python virtual environment named .env.
   const bool is_absent = added.error().code == Code::kNotFound || added.error().code == Code::kConflict;
   return is_absent ? Result<>() : added;
 }
@@ -190,6 +192,7 @@ Result<std::string> read_normalized_text(const ReadFile& read, const std::string
   TRY(const std::string bytes, read(path));
   auto text = decode_text_file(bytes);
   if (!text) return fail(Code::kInvalid, path + ": " + text.error().message);
+  // CRLF and a lone CR both become LF.
   if (!text->contains('\r')) return text;
   std::string out;
   for (size_t pos = 0; pos < text->size(); ++pos) {

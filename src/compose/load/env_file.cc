@@ -138,6 +138,7 @@ class EnvFileParser {
     if (text_.starts_with('"') || text_.starts_with('\'')) return parse_quoted(text_[0]);
     const std::string_view line = text_.substr(0, text_.find('\n'));
     skip_line();
+    // In an unquoted value, "#" starts a comment only after a space.
     return expand(trim(line.substr(0, line.find(" #"))));
   }
 
@@ -163,6 +164,8 @@ class EnvFileParser {
 
   Result<std::string> expand(std::string_view text) const {
     auto value = interpolate(text, lookup_);
+    // kNotFound is a missing required variable, whose message is complete. For invalid syntax, the message is
+    // only the offending text.
     if (value || value.error().code == Code::kNotFound) return value;
     if (value.error().code == Code::kTooLarge) return invalid(value.error().message);
     return invalid("invalid variable in " + value.error().message);

@@ -55,6 +55,7 @@ class EnvironmentResolver {
   void inherit_values(YamlNode& pairs) const {
     for (YamlEntry& entry : pairs.entries) {
       const bool is_unset = entry.value.is_null() || (is_stack() && entry.value.text.empty());
+      // A null with a tag is `!reset` or `!override`, which the merge has yet to apply.
       if (!is_unset || !entry.value.tag.empty()) continue;
       if (const auto found = variables_.find(entry.key); found != variables_.end())
         entry.value = YamlNode::string(found->second, entry.mark);
@@ -98,6 +99,8 @@ class EnvironmentResolver {
     };
     if (format.empty())
       return add_entries(from_files, parse_env_file(text, outer, from_files), path, file.mark);
+    // The raw format is the syntax of `docker run --env-file`. The normalizer also selects it for a stack's
+    // env files, because `docker stack deploy` reads them that way.
     auto lines = parse_raw_env_file(text, is_stack() ? make_lookup(variables_, sources_) : outer);
     if (!lines && is_stack()) {
       sources_.warn(path + " is parsed by Compose's rules, because docker stack deploy would reject it: " +

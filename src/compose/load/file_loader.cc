@@ -30,6 +30,7 @@ Result<> interpolate_tree(YamlNode& node, const std::string& path, const Variabl
     node.text = std::move(*text);
     return sources.charge(node.mark, node.text.size());
   }
+  // kInvalid is a syntax error. The other errors are a missing required variable and the size limit.
   if (text.error().code != Code::kInvalid)
     return sources.invalid(node.mark, "error while interpolating " + path + ": " + text.error().message);
   return sources.invalid(node.mark, "invalid interpolation format for " + path +
@@ -56,6 +57,7 @@ class FileLoader {
         TRYV(merge(model, std::move(document)));
       }
     }
+    // An included file may be empty.
     if (is_empty && include_chain_.empty())
       return fail(Code::kInvalid, sources_.path_of(0) + ": empty compose file");
     return model;
@@ -66,6 +68,8 @@ class FileLoader {
 
   Result<> merge(YamlNode& model, YamlNode document) {
     if (!is_stack()) return merge_by_compose_rules(model, std::move(document), scope_.dir);
+    // `docker stack deploy` resolves each file's environment before the merge, so a later `env_file`
+    // overrides an earlier `environment`.
     const EnvContext env_context{scope_.variables, scope_.dir, false, scope_.dialect};
     if (!scope_.skip_interpolation) TRYV(resolve_stack_environment(document, env_context, read_, sources_));
     merge_stack_files(model, std::move(document));
@@ -136,6 +140,7 @@ class FileLoader {
     YamlNode* services = document.find("services");
     const auto extends = [](const YamlEntry& entry) { return entry.value.find("extends") != nullptr; };
     if (!services || std::ranges::none_of(services->entries, extends)) return {};
+    // Bases are looked up in a copy, so that the result does not depend on the order of the services.
     const YamlNode unextended = *services;
     for (YamlEntry& entry : services->entries) {
       if (!extends(entry)) continue;
@@ -241,6 +246,7 @@ class FileLoader {
                                                 " includes " + files[0]);
     const std::string dir = include.text_of("project_directory");
     LoadScope include_scope = scope_;
+    // The included file's paths are relative to another directory, so they must always be resolved.
     include_scope.skip_path_resolution = false;
     include_scope.dir = dir.empty() ? parent_dir(files[0]) : resolve_path(scope_.dir, dir, home);
     const YamlNode* env_files = include.find("env_file");

@@ -46,6 +46,8 @@ Result<> check_string_items(YamlNode& list, const FieldContext& ctx) {
 
 // In `tmpfs`, "/run:size=2m" replaces "/run:size=1m": Compose compares the text before the equals sign.
 void drop_duplicates(YamlNode& list, const FieldContext& ctx) {
+  // Under Compose 5's rules, a file keeps its duplicates until the merge compares their spellings. In the
+  // merged model, numbers become strings, so 1001 and "1001" would wrongly count as duplicates.
   if (ctx.paths.records_spellings || (!ctx.paths.is_partial && distinguishes_numbers(ctx))) return;
   drop_replaced(list.items, [&](const YamlNode& item) {
     return ctx.field.name == "tmpfs" ? item.text.substr(0, item.text.find('=')) : scalar_identity(item);
@@ -153,6 +155,8 @@ Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx) {
 
 Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx) {
   if (!node.is_map() && !node.is_list()) return ctx.invalid(node, "must be a mapping");
+  // A null variable takes its value from the client's environment, and before the merge any null may still
+  // matter. Every other value becomes a string, and null becomes "".
   const bool keeps_nulls = ctx.field.type == FieldType::kEnvMapping || ctx.paths.is_partial;
   YamlNode map = YamlNode::map(node.mark);
   map.tag = node.tag;

@@ -99,6 +99,7 @@ class Normalizer {
   }
 
   Result<> normalize_value(YamlNode& node, const Field& field, const std::string& path) {
+    // The value of a `!reset` is discarded, and a variable's value is unknown, so neither can be validated.
     if (node.tag == "!reset" || has_unresolved_variable(node)) return {};
     if (paths_.is_partial && node.is_null()) return {};
     const FieldContext ctx{field, path, paths_, sources_};
@@ -156,6 +157,7 @@ class Normalizer {
   static Result<> normalize_external(YamlNode& node, const FieldContext& ctx) {
     static constexpr Field kExternalFlag{.name = "external", .type = FieldType::kBool};
     if (!node.is_map()) return normalize_scalar(node, {kExternalFlag, ctx.path, ctx.paths, ctx.sources});
+    // The only valid map is the deprecated `external: {name: NAME}`.
     if (node.entries.size() != 1 || node.text_of("name").empty())
       return ctx.invalid(node, "must be true or false");
     return {};
@@ -194,6 +196,7 @@ class Normalizer {
         if (!expanded) return ctx.invalid(item, "has an " + expanded.error().message);
         if (expanded->size() > 1) TRYV(charge_range(*expanded, item.mark));
         if (paths_.records_spellings && expanded->size() == 1) record_spelling(expanded->front(), item);
+        // `docker stack deploy` reads env files with the syntax of `docker run --env-file`, which is "raw".
         if (is_stack() && field.short_syntax == ShortSyntax::kEnvFile)
           expanded->front().at("format") = YamlNode::string("raw", item.mark);
         std::ranges::move(*expanded, std::back_inserter(items));
@@ -209,6 +212,7 @@ class Normalizer {
       TRYV(normalize_fields(items[i], field.fields, path));
       const size_t size_before = items[i].entries.size();
       TRYV(fill_item_defaults(items[i], field, path));
+      // The defaults were appended, so the fields must be sorted again.
       if (items[i].entries.size() != size_before) TRYV(normalize_fields(items[i], field.fields, path));
     }
     node.items = std::move(items);
@@ -282,6 +286,8 @@ class Normalizer {
             entry.mark,
             ctx.path + " additional properties '" + entry.key +
                 "' not allowed: names may contain only letters, digits, dots, hyphens and underscores");
+      // A network, volume or similar entry may be just a name. A service or a dependency may be null only
+      // before the merge, because another file can still define it.
       const bool may_be_empty =
           entry.value.is_null() &&
           (paths_.is_partial || (field.name != "services" && field.name != "depends_on"));

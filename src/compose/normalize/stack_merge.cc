@@ -23,6 +23,7 @@ bool replaces(const YamlNode& base, const YamlNode& overlay) {
 // Returns true if Docker treats the value as absent, so that it does not override an earlier value.
 bool is_zero(const YamlNode& value, const Field& field) {
   if (field.type == FieldType::kString) return value.text.empty();
+  // Docker decodes these fields into a pointer or a string, so an explicit 0 does override.
   const bool is_optional_count = field.type == FieldType::kInteger && field.emit == Emit::kIfSet;
   if (is_optional_count || field.name == "cpus") return false;
   return value.text == "false" || value.text == "0" || value.text == "0s";

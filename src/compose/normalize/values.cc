@@ -76,6 +76,7 @@ Result<> normalize_bool(YamlNode& node, const FieldContext& ctx) {
 Result<> normalize_integer(YamlNode& node, const FieldContext& ctx) {
   if (ctx.field.type == FieldType::kCount && node.text == "all") node.text = "-1";
   const auto number = node.is_null() ? std::nullopt : parse_finite_number(node.text);
+  // A whole number may also be written as 1.0 or 1e3. The bound keeps it within int64_t.
   if (!number || std::trunc(*number) != *number || std::abs(*number) > 9e18)
     return ctx.invalid(node, "must be an integer, not \"" + node.text + "\"");
   if (!parse_int(node.text)) node.text = std::to_string(static_cast<int64_t>(*number));
@@ -87,6 +88,7 @@ Result<> normalize_number(YamlNode& node, const FieldContext& ctx) {
   const auto number = node.is_null() ? std::nullopt : parse_finite_number(node.text);
   if (!number) return ctx.invalid(node, "must be a number, not \"" + node.text + "\"");
   std::string tag = std::move(node.tag);
+  // Docker Compose stores these numbers in single precision, and the config hash contains their text.
   node = YamlNode::number(format_go_number(static_cast<float>(*number)), node.mark);
   node.tag = std::move(tag);
   return {};

@@ -35,6 +35,7 @@ JsonObject container_labels(const Project& project, const YamlNode& service, con
   out[label::kService] = params.service;
   out[label::kVersion] = label::kComposeVersion;
   out[label::kConfigHash] = params.hash;
+  // Only a one-off container, which `compose run` creates, has a slug. It has no replica number.
   out[label::kOneOff] = params.slug.empty() ? "False" : "True";
   out[label::kImage] = params.image_id;
   out[label::kDependsOn] = depends_on_label(service);
@@ -156,6 +157,7 @@ JsonObject add_networks(JsonObject& host, const Project& project, const YamlNode
     const std::string name = network ? network->text_of("name") : key;
     JsonObject endpoint = endpoint_request(attachment ? *attachment : YamlNode(), params);
     if (!links.empty()) endpoint["Links"] = links;
+    // The service's `mac_address` applies to its primary network, unless that attachment has its own.
     if (key == keys.front() && service.find("mac_address"))
       endpoint.emplace("MacAddress", service.text_of("mac_address"));
     if (mode.empty()) mode = name;

@@ -9,7 +9,8 @@ namespace {
 
 bool is_outdated(const ProjectContainer& container, const DesiredService& desired) {
   if (desired.recreate != RecreatePolicy::kIfChanged) return desired.recreate == RecreatePolicy::kAlways;
-  // Some distributions build Compose without a version number.
+  // Compose 2 and Compose 5 hash the same service differently. Some distributions build Compose without a
+  // version number, so an unknown version may be either.
   const bool may_be_compose5 =
       parse_int(container.version.substr(0, container.version.find('.'))).value_or(5) >= 5;
   const bool is_from_earlier_release =

@@ -169,6 +169,7 @@ void add_ulimits_and_hosts(JsonObject& host, const YamlNode& service) {
     JsonArray entries;
     for (const YamlNode& entry : hosts->items) {
       std::string text = entry.text;
+      // The model has "NAME=ADDRESS", and the API expects "NAME:ADDRESS".
       if (const size_t equals = text.find('='); equals != std::string::npos) text[equals] = ':';
       entries.emplace_back(text);
     }
@@ -179,6 +180,7 @@ void add_ulimits_and_hosts(JsonObject& host, const YamlNode& service) {
 Result<> add_restart_policy(JsonObject& host, const YamlNode& service) {
   std::string name = service.text_of("restart");
   int64_t attempts = 0;
+  // `deploy.restart_policy` overrides `restart`, and uses the swarm's names for the conditions.
   if (const YamlNode* policy = find_path(service, {"deploy", "restart_policy"})) {
     const std::string condition = policy->text_of("condition");
     name = condition == "any" ? "always" : condition == "none" ? "no" : condition;

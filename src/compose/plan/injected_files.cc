@@ -24,6 +24,7 @@ Result<std::vector<InjectedFile>> injected_files(const Project& project, const Y
     for (const YamlNode& reference : references->items) {
       const std::string source = reference.text_of("source");
       const YamlNode* definition = project.section(section).find(source);
+      // A secret or config with a `file` is bind-mounted instead.
       if (!definition || (!definition->find("environment") && !definition->find("content"))) continue;
       InjectedFile file;
       file.content = definition->text_of("content");

@@ -75,6 +75,7 @@ class MountBuilder {
       if (type_options && !type_options->text_of(name).empty())
         options.push_back(type_options->text_of(name));
     }
+    // That notation cannot express `recursive` or a path with a colon.
     if (creates_source && recursive.empty() && !source.contains(':') && !target.contains(':')) {
       binds.emplace_back(source + ":" + target + ":" + join(options, ","));
       return;

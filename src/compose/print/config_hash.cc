@@ -83,6 +83,8 @@ class HashInputWriter {
 
  private:
   bool should_write(const YamlNode* member, const Field& field) const {
+    // Compose 5 differs in two fields: it also hashes `ipam.options`, and it writes `create_host_path` when
+    // it is false instead of when it is true.
     const bool is_compose5 = variant_ == HashVariant::kCompose5;
     if (!field.is_hashed && !(is_compose5 && field.name == "options")) return false;
     if (field.name == "create_host_path") return member && member->text == (is_compose5 ? "false" : "true");
@@ -148,6 +150,7 @@ std::string network_hash_input(const YamlNode& network, HashVariant variant) {
 }
 std::string volume_hash_input(const YamlNode& volume) {
   YamlNode with_driver = volume;
+  // Docker Compose fills in the default driver before it hashes a volume.
   if (!with_driver.find("driver")) with_driver.at("driver") = YamlNode::string("local");
   return HashInputWriter(HashVariant::kCompose2).write_object(with_driver, kVolumeSchema);
 }

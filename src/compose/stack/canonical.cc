@@ -141,6 +141,7 @@ void preserve_notation(const Json& current, JsonObject& request) {
   JsonObject kept = current.get_object();
   JsonObject& kept_task = ensure_object(kept, "TaskTemplate");
   JsonObject& requested_task = ensure_object(request, "TaskTemplate");
+  // The comparison excludes the image and its platforms, so those of the request are kept.
   ensure_object(kept_task, "ContainerSpec")["Image"] =
       ensure_object(requested_task, "ContainerSpec")["Image"];
   ensure_object(kept_task, "Placement")["Platforms"] =

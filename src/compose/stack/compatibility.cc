@@ -91,6 +91,7 @@ std::vector<std::string> unsupported_stack_field_warnings(const Project& project
     for (const FieldRestriction& restriction : kUnsupportedInStacks) {
       if (service.value.find(restriction.field)) report(restriction.field, restriction.reason);
     }
+    // A service that others wait for becomes a job, which is not restarted, so it needs no warning.
     if (service.value.text_of("restart") == "no" && !find_path(service.value, {"deploy", "restart_policy"}) &&
         !project.awaited_services.contains(service.key))
       report("restart", "tasks are restarted unless deploy.restart_policy.condition is none");
@@ -112,6 +113,7 @@ std::vector<std::string> rejected_stack_fields(const Project& project) {
       if (service.value.find(restriction.field) && !is_ignored_by_dialect(project, restriction.field))
         out.push_back(path + std::string(restriction.field) + ": " + std::string(restriction.reason));
     }
+    // The stack dialect only warns about `security_opt` and `network_mode`.
     if (project.dialect == Dialect::kStack) continue;
     if (const auto privileges = stack_privileges(project, service.value); !privileges)
       out.push_back(path + "security_opt: " + privileges.error().message);

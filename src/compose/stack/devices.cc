@@ -131,6 +131,7 @@ class DevicePlanner {
   bool takes_effect(const DeviceField& field, const YamlNode& value) {
     TaskDevices request;
     if (const auto parsed = field.read(value, request); !parsed) {
+      // The deployed service has devices, so the caller must report the error instead of dropping them.
       if (current_ && (current_->contains(kDevicesLabel) || current_->contains(kGpusLabel))) return true;
       plan_.warnings.push_back(
           fmt::format("Ignoring unsupported option {}: {}", path_of(field), parsed.error().message));

@@ -89,6 +89,7 @@ void warn_about_dot_env(Project& stack, LoadOptions options, const ReadFile& rea
   const auto is_from_file = [&](const auto& variable) {
     return variable.first != "COMPOSE_PROJECT_NAME" && !options.environment.contains(variable.first);
   };
+  // There is nothing to warn about if the user named the env files, or if `.env` set no variable.
   if (!stack.env_files.empty() || std::ranges::none_of(stack.variables, is_from_file)) return;
   options.environment["COMPOSE_DISABLE_ENV_FILE"] = "true";
   auto without = load_project(options, read);
@@ -109,6 +110,7 @@ Result<Project> load_stack(LoadOptions options, const ReadFile& read) {
   compose_options.dialect = Dialect::kCompose;
   options.dialect = Dialect::kStack;
   auto stack = load_project(options, read_once);
+  // Files that exceed the expansion limit are not loaded a second time.
   if (!stack && stack.error().code == Code::kTooLarge) return stack;
   auto compose = load_project(compose_options, read_once);
   if (!stack && !compose) return stack;

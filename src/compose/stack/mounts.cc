@@ -84,6 +84,7 @@ Result<JsonArray> stack_mounts(const Project& project, const std::string& stack,
       out.push_back(std::move(converted));
     }
   }
+  // `docker stack deploy` ignores `tmpfs` and `shm_size`.
   if (project.dialect == Dialect::kStack) return out;
   if (const YamlNode* directories = service.find("tmpfs")) {
     for (const YamlNode& directory : directories->items) {

@@ -60,6 +60,7 @@ class ServiceSpecBuilder {
  private:
   bool is_stack() const { return project_.dialect == Dialect::kStack; }
 
+  // `docker stack deploy` ignores `oom_score_adj` and `security_opt`, so the stack dialect omits them.
   Result<JsonObject> container_spec(const std::string& image) {
     JsonObject labels = to_string_map(service_.find("labels"));
     labels[kStackLabel] = stack_;
@@ -225,6 +226,8 @@ class ServiceSpecBuilder {
 
   JsonArray network_attachments() const {
     JsonArray out;
+    // `docker stack deploy` ignores `network_mode`. Under Compose's rules, "host" and "none" name the node's
+    // own networks, and other modes are rejected before the deployment.
     if (const std::string mode = service_.text_of("network_mode"); !mode.empty() && !is_stack()) {
       out.push_back(JsonObject{{"Target", mode}});
       return out;
@@ -235,6 +238,8 @@ class ServiceSpecBuilder {
       const YamlNode* network = find_sorted(project_.section("networks"), entry.key);
       const std::string target = network ? network->text_of("name") : entry.key;
       JsonArray aliases = to_string_array(entry.value.find("aliases"));
+      // The alias lets other services use the name without the stack's prefix. The networks host, bridge and
+      // none have no aliases.
       if (!is_node_network(target)) aliases.emplace_back(name_);
       JsonObject attachment{{"Target", target}, {"Aliases", std::move(aliases)}};
       if (entry.value.find("driver_opts"))

@@ -106,6 +106,7 @@ Result<Project> load_upload(const UploadedFile& upload) {
   return project;
 }
 
+// Splits "(standard input):LINE:COLUMN: MESSAGE". The file name and the position may be absent.
 Diagnostic parse_diagnostic(const std::string& message) {
   std::string_view rest = message;
   if (rest.starts_with(kStdinName)) rest.remove_prefix(std::min(rest.size(), kStdinName.size() + 1));

@@ -235,6 +235,7 @@ Flag split_flag(const std::string& arg) {
   const std::string name = arg.substr(0, 2);
   if (arg[2] == '=') return {name, arg.substr(3)};
   const auto setting = find_setting_by_flag(name);
+  // The rest of the argument is the value of a flag that takes one, and otherwise more flags.
   if (setting && setting->kind != SettingKind::kBool) return {name, arg.substr(2)};
   return {name, std::nullopt, "-" + arg.substr(2)};
 }

@@ -25,6 +25,7 @@ static Result<> validate_runtime(const std::string& name, const RuntimeSetting& 
 static NamedRuntime program_of(const std::string& name, const RuntimeSetting& setting) {
   NamedRuntime out{name, setting.path, setting.nvidia_args};
   out.args.insert(out.args.end(), setting.args.begin(), setting.args.end());
+  // Only the runc shim type gets here. Panal has no shims, so it runs the binary directly.
   if (!setting.type.empty())
     out.path = setting.options.binary_name.empty() ? "crun" : setting.options.binary_name;
   return out;

@@ -97,6 +97,7 @@ class UnsupportedSettingFilter {
 Result<> UnsupportedSettingFilter::filter_setting(const UnsupportedSetting& setting) {
   const Json* value = values_.if_contains(setting.key);
   if (!value || value->is_null()) return {};
+  // A value is harmless if it matches what Panal does anyway, or if it leaves the feature off.
   if (setting.accepted_value[0] ? dump(*value) == setting.accepted_value : is_blank(*value)) return {};
   const std::string subject = std::string(setting.key) + "=" + format_setting_value(*value);
   if (setting.action == kReject) return unsupported_error(subject, setting.reason);

@@ -39,6 +39,7 @@ Result<> normalize_hosts(DaemonOptions& options) {
     std::string endpoint = host.substr(6);
     if (endpoint.ends_with('/')) endpoint.pop_back();
     const size_t colon = endpoint.rfind(':');
+    // A colon before "]" is part of an IPv6 address. The default ports are Docker's, with and without TLS.
     const bool has_port = colon != std::string::npos && endpoint.find(']', colon) == std::string::npos;
     const auto port = has_port ? parse_int(endpoint.substr(colon + 1))
                                : std::optional<int64_t>(options.tls || options.tlsverify ? 2376 : 2375);
@@ -155,6 +156,7 @@ Result<> normalize_networks(DaemonOptions& options) {
 Result<> normalize_container_defaults(DaemonOptions& options) {
   if (options.cgroup_parent.size() > 255 || options.cgroup_parent.contains(".."))
     return fail(Code::kInvalid, "invalid cgroup parent: " + options.cgroup_parent);
+  // A systemd slice name such as "a-b.slice" becomes its cgroup path, "/a.slice/a-b.slice".
   options.cgroup_parent = slice_path(options.cgroup_parent);
   if (options.default_shm_size <= 0) return fail(Code::kInvalid, "default SHM size must be positive");
   for (auto& [name, limit] : options.default_ulimits) {
@@ -174,6 +176,7 @@ Result<> normalize_container_defaults(DaemonOptions& options) {
     return fail(Code::kInvalid, "default cgroup namespace mode (" + options.default_cgroupns_mode +
                                     ") is invalid; use \"host\" or \"private\"");
   const auto cdi = options.features.find("cdi");
+  // Both settings disable CDI, which an empty list stands for.
   if (options.cdi_spec_dirs == std::vector<std::string>{""} ||
       (cdi != options.features.end() && !cdi->second))
     options.cdi_spec_dirs.clear();
