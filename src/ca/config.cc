@@ -26,6 +26,7 @@ static Result<> normalize_external_ca(Crypto& crypto, ExternalCa& external) {
   external.protocol = lower(external.protocol);
   if (external.protocol != "cfssl")
     return fail(Code::kInvalid, "invalid protocol: \"" + external.protocol + "\"");
+  // The URL must have more than the 8 characters of "https://".
   if (!lower(external.url).starts_with("https://") || external.url.size() <= 8)
     return invalid_argument("the URL of the external CA \"" + external.url + "\" must begin with https://");
   if (external.ca_certificate.empty()) return {};
@@ -117,6 +118,7 @@ Result<> update_ca_settings(Crypto& crypto, const CaConfig& config, const std::s
   return {};
 }
 
+// All earlier signers stay trusted. If the swarm rotates back to one of them, it leaves that list.
 void promote_next_root(ClusterSettings& settings) {
   std::string previous;
   for (const auto& certificate :

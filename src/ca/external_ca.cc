@@ -11,6 +11,7 @@ Task<Result<>> ExternalCaClient::check_reachable(std::vector<std::string> urls, 
   Error last_error{Code::kInvalid, "no external CA is configured for it"};
   for (const auto& url : urls) {
     const auto response = co_await send({.method = "GET", .url = url, .ca_bundle = root});
+    // Any HTTP status counts, because the TLS handshake has already verified the server.
     if (response) co_return Result<>{};
     last_error = response.error();
   }
@@ -42,6 +43,7 @@ Task<Result<std::string>> ExternalCaClient::sign(std::vector<std::string> urls, 
   co_return fail(last_error);
 }
 
+// Sends the request with this node's certificate. Every transport error has the code kTimeout.
 Task<Result<HttpResponse>> ExternalCaClient::send(HttpClientRequest request) {
   const std::string url = request.url;
   const auto cancel = std::make_shared<CancelToken>();

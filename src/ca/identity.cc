@@ -81,6 +81,7 @@ Result<> NodeIdentity::load_credentials() {
   membership_.role = is_manager ? NodeRole::kManager : NodeRole::kWorker;
   if (!is_manager) membership_.raft_id = 0;
 
+  // Saving encrypts a private key that is stored in plaintext or under an older key of the vault.
   if (is_sealed_with_current_key(deps_.vault, stored)) return {};
   if (const auto saved = save(); !saved)
     log::warn("failed to encrypt the node's private key", {{"error", saved.error().message}});

@@ -151,6 +151,7 @@ Task<Result<CertificateRenewer::Issued>> CertificateRenewer::renew_expired() {
   const std::string request =
       encode_json(JoinRequest{.csr = csr.certificate, .certificate = current.certificate});
   Error last_error{Code::kUnavailable, "no manager responded"};
+  // A rotation may have changed the root that the managers present, so try to pin each trusted one.
   for (const auto& root : split_certificates(current.ca_bundle)) {
     CO_TRY(const std::string pin, deps_.crypto.fingerprint(root));
     for (const auto& address : deps_.cluster.recovery_addresses()) {

@@ -27,6 +27,7 @@ static std::optional<SealedKey> find_sealed(const std::string& text) {
                    base64_decode(body.substr(line + 1)).value_or("")};
 }
 
+// A seal binds each record to its position in a file. This file has a single record, at position 0.
 Result<std::string> encode_certificate_file(Vault& vault, const KeyPair& pair) {
   TRY(const SealPtr seal, vault.create_seal());
   return pair.certificate + std::string(kSealedKeyBegin) + seal->name().substr(1) + "\n" +

@@ -66,6 +66,7 @@ Task<Result<CaConfig>> CaServer::validate_config(CaConfig requested, ClusterSett
 static Result<> check_nodes_report_trust(const Store& store) {
   for (const auto& [id, node] : store.nodes) {
     const NodeDescription& description = node.description;
+    // A node without an engine version has not sent its description yet, so its release is unknown.
     if (description.trusted_fingerprints.empty() && !description.engine_version.empty())
       return fail(Code::kUnsupported,
                   "node " + description.hostname +

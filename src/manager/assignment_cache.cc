@@ -19,6 +19,7 @@ static constexpr size_t kLargeUpdateBytes = 64 << 10;
 static constexpr const char* kGlobalScope = "all";
 
 static std::string strip_prefix_length(const std::string& cidr) { return cidr.substr(0, cidr.find('/')); }
+// Returns SERVICE.SLOT.ID. A global task has the slot 0, and uses its node's ID instead.
 static std::string task_name(const ClusterTask& t) {
   return t.service_name + "." + (t.slot ? std::to_string(t.slot) : t.node_id) + "." + t.meta.id;
 }
@@ -59,6 +60,7 @@ static void add_rows(const Node& n, Rows& rows) {
     rows[{kGlobalScope, "manager/" + n.meta.id}] = encode_json(n.manager_address);
 }
 
+// Adds the task for its own node, and an endpoint for each of its overlay networks and the routing mesh.
 static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
   if (t.node_id.empty()) return;
   if (t.status.state >= TaskState::kAssigned) {
@@ -86,6 +88,7 @@ static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
   const Node* node = store.node(t.node_id);
   for (const auto& n : t.networks) {
     if (n.address.empty()) continue;  // A node-local network.
+    // The `false` is EndpointRow::local, which each receiving node sets for itself.
     EndpointRow row{t.meta.id,
                     t.service_id,
                     t.service_name,
@@ -157,6 +160,7 @@ static void add_rows(const Store& store, const Service& s, Rows& rows) {
   rows[{kGlobalScope, "mesh-service/" + s.meta.id}] = encode_json(trimmed);
 }
 
+// Every node takes part in the routing mesh, so all of them receive the ingress network's subnet and MTU.
 static void add_rows(const ClusterNetwork& n, Rows& rows) {
   rows[{"network/" + n.meta.id, "network"}] = encode_json(n);
   if (n.network.ingress && !n.network.pools.empty())
@@ -223,6 +227,7 @@ void AssignmentCache::unsubscribe(const std::string& node_scope, const std::stri
 
 void AssignmentCache::mark_affected(const std::string& scope, const std::string& key) {
   if (scope == kGlobalScope) {
+    // A change of the node list is not urgent, so the dispatcher may delay its broadcast for longer.
     (key.starts_with("mesh-node/") ? affected_.all_nodes_deferred : affected_.all_nodes) = true;
     global_rows_.clear();
     global_changes_.reset();
@@ -248,6 +253,7 @@ void AssignmentCache::set_row(uint64_t index, const std::string& name, const std
                               const std::string& json) {
   const auto [at, is_new_scope] = scopes_.try_emplace(name);
   Scope& scope = at->second;
+  // A scope of this name may have been dropped with its tombstones, so older cursors must read it in full.
   if (is_new_scope) scope.compacted_index = index;
   const auto [it, added] = scope.rows.try_emplace(key);
   Row& row = it->second;
@@ -380,6 +386,7 @@ const std::string& AssignmentCache::global_changes(uint64_t sent_index) {
 
 bool AssignmentCache::is_next_update_large(const Cursor& cursor) {
   const auto global = scopes_.find(kGlobalScope);
+  // A new or outdated cursor receives the whole "all" scope, which lists every node.
   if (cursor.sent_index == 0 || cursor.generation != generation_ || global == scopes_.end()) return true;
   return cursor.sent_index < global->second.compacted_index ||
          global_changes(cursor.sent_index).size() > kLargeUpdateBytes;

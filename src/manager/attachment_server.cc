@@ -83,6 +83,7 @@ Task<Result<std::string>> AttachmentServer::on_attach(Peer peer, std::string byt
     wake_leader_.notify(loop_);
   }
 
+  // The task leaves the state "new" once the leader loop has allocated its address or rejected it.
   const MonoTime deadline = loop_.now() + kAllocationTimeout;
   while (loop_.now() < deadline && raft_.is_leader()) {
     const ClusterTask* task = store.task(request.id);

@@ -67,6 +67,7 @@ void Dispatcher::begin_term() {
 
 void Dispatcher::end_term() {
   in_term_ = false;
+  // The agents then reconnect and are redirected to the new leader.
   for (const auto& [id, session] : sessions_) session->stream->cancel();
 }
 
@@ -146,6 +147,7 @@ void Dispatcher::cancel_session(Session& session) {
   session.wake_writer.notify(deps_.loop);
 }
 
+// The session may have been woken for a free slot that it will never use, so that slot is passed on first.
 void Dispatcher::close_session(const SessionPtr& session) {
   wake_next_queued();
   const std::string& node_id = session->node_id;
@@ -212,6 +214,7 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
   if (const auto nodes = touched.find(Kind::kNode); nodes != touched.end())
     for (const auto& id : nodes->second) {
       deps_.nodes.on_node_written(id);
+      // The write may have marked the node down or removed it, which ends the wait for its acknowledgement.
       if (!sessions_.contains(id)) track_disconnected(id);
     }
 
@@ -219,6 +222,7 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
   const AssignmentCache::Affected affected = assignments_.take_affected();
   for (const auto& id : affected.nodes) notify_node(id);
   if (affected.all_nodes) {
+    // No drain that starts with this write may end before the delayed broadcast is acknowledged.
     deps_.drains.defer_broadcast(store().index);
     schedule_broadcast(kBroadcastDelayPerNode);
   } else if (affected.all_nodes_deferred) {
@@ -234,6 +238,8 @@ void Dispatcher::notify_node(const std::string& node_id) {
   it->second->wake_writer.notify(deps_.loop);
 }
 
+// Keeps broadcasts apart by `delay_per_node` for each session. At most one is pending: a more urgent request
+// moves it forward.
 void Dispatcher::schedule_broadcast(Duration delay_per_node) {
   const MonoTime due = last_broadcast_ + delay_per_node * static_cast<int64_t>(sessions_.size());
   if (broadcast_due_ && *broadcast_due_ <= due) return;
@@ -253,6 +259,7 @@ Task<void> Dispatcher::run_broadcast() {
 
   broadcast_due_.reset();
   last_broadcast_ = deps_.loop.now();
+  // Each node must now acknowledge all writes from the first deferred one up to the current index.
   const auto first_index = deps_.drains.take_deferred_broadcast();
   std::vector<SessionPtr> recipients;
   for (const auto& [id, session] : sessions_) {
@@ -283,6 +290,7 @@ static void append_observed_address(const std::string& node_id, const std::strin
   update += message.SerializeAsString();  // Concatenated protobuf messages are merged.
 }
 
+// Sends all messages of one session. Cancelling the stream also ends the read loop in on_session().
 Task<void> Dispatcher::run_writer(SessionPtr session) {
   while (!session->ended) {
     if (!deps_.raft.is_leader()) co_return session->stream->cancel();

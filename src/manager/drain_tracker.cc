@@ -19,6 +19,7 @@ bool DrainTracker::is_drained(const ClusterTask& task, MonoTime now) const {
 
   // A node has dropped the task from its tables once it has acknowledged the write that started the drain.
   const uint64_t index = task.meta.version;
+  // While a broadcast is deferred, `acks_` does not yet expect its writes from any node.
   return acks_.all_acknowledged(index) && (!deferred_index_ || *deferred_index_ > index);
 }
 

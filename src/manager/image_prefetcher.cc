@@ -48,6 +48,7 @@ Task<void> ImagePrefetcher::run(std::string task_id, MonoTime started, std::stri
     finished_.notify(loop_);
     co_return;
   }
+  // The task is gone or the manager is stopping, so nothing will poll for the result.
   if (find_running(task_id, started)) prefetches_.erase(task_id);
 }
 

@@ -19,6 +19,7 @@ LeaderLoop::LeaderLoop(Deps deps)
     : deps_(std::move(deps)), prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake) {}
 
 void LeaderLoop::on_raft_progress() {
+  // The planner exists exactly while run() is active.
   if (deps_.raft.is_leader() && !planner_) scope_.spawn(run());
   deps_.wake.notify(deps_.loop);
 }
@@ -63,6 +64,7 @@ void LeaderLoop::end_term() {
 }
 
 Task<void> LeaderLoop::run_iteration() {
+  // Users' writes wait during planning, because any write in between would invalidate the plan.
   co_await deps_.proposer.pause_writes();
   if (!deps_.raft.is_leader()) co_return;
 
@@ -74,6 +76,7 @@ Task<void> LeaderLoop::run_iteration() {
   deps_.proposer.resume_writes();
 
   if (command.empty()) {
+    // With nothing to commit, bring the Raft group in line with the nodes' roles, and wait for new input.
     scope_.spawn(deps_.membership.reconcile());
     (void)co_await deps_.wake.wait(deps_.loop, idle_timeout(now));
     co_await deps_.loop.sleep(kBatchDelay);
@@ -141,6 +144,7 @@ Command LeaderLoop::plan_policies(WallTime now, const AgentProgress& agents) {
     run_policies(draft, agents, deps_.policies, deps_.loop.now());
   });
   if (plan.deadline) {
+    // The policies cannot run again before kPolicyInterval has passed, so waking earlier would be useless.
     const WallTime deadline = std::max(*plan.deadline, now + kPolicyInterval);
     next_plan_at_ = std::min(next_plan_at_.value_or(deadline), deadline);
   }

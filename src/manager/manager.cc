@@ -80,6 +80,7 @@ bool Manager::is_voter() const {
 std::vector<std::string> Manager::other_addresses() const {
   std::vector<std::string> addresses;
   for (const raft::Server& server : raft_.replica().configuration()) {
+    // The configuration may still have the old address of a member that has moved.
     const std::string* reported = raft_.reported_address(server.id);
     if (server.id != raft_.id()) addresses.push_back(reported ? *reported : server.address);
   }

@@ -56,6 +56,7 @@ void NodeMonitor::on_left(const std::string& node_id) {
   pending_.dirty_nodes.insert(node_id);
 }
 
+// A hello that has arrived since the copy was made wins, because insert() keeps existing entries.
 void NodeMonitor::restore(const Pending& earlier) {
   pending_.dirty_nodes.insert(earlier.dirty_nodes.begin(), earlier.dirty_nodes.end());
   pending_.hellos.insert(earlier.hellos.begin(), earlier.hellos.end());
@@ -153,6 +154,7 @@ void NodeMonitor::update_connected(Node& node) {
   node.description = hello.description;
   if (!hello.address.empty()) node.address = hello.address;
   node.data_address = hello.data_address;
+  // A hello can change the address of a Raft member, but it cannot make the node a member.
   if (hello.raft_id != 0 && hello.raft_id == node.raft_id) node.manager_address = hello.manager_address;
 }
 
@@ -167,6 +169,7 @@ void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_no
     node.state = NodeState::kDown;
     node.message = heartbeat_failure_message(store_);
   }
+  // A node that has announced its departure is down at once, even during the grace period.
   if (node.state != NodeState::kDown && departed_.contains(id)) {
     node.state = NodeState::kDown;
     node.message = "left the swarm";
@@ -204,6 +207,8 @@ void NodeMonitor::add_changes(Command& command, MonoTime now, WallTime wall_now,
       update_connected(node);
     else
       update_disconnected(node, now, wall_now, grace_is_over);
+    // The containers of a restarting daemon keep running. Until this time, its single-replica tasks are not
+    // replaced.
     if (restarting_.contains(id) && stored->restart_grace_until == WallTime{})
       node.restart_grace_until = wall_now + kDaemonRestartGrace;
 

@@ -25,6 +25,7 @@ void PathCollector::record(const std::string& node_id, PathReport report) {
 }
 
 Task<Result<SwarmPaths>> PathCollector::summarize(PathQuery query) {
+  // Only the summary without paths is cached, because it is the same for every query.
   if (query.lists_paths) co_return co_await request_summary(std::move(query));
   if (loop_.now() >= cache_expires_at_) {
     CO_TRY(cached_, co_await request_summary(std::move(query)));

@@ -36,6 +36,8 @@ Task<void> Proposer::join() {
 
 Task<Result<>> Proposer::propose(Command command) {
   if (command.empty()) co_return Result<>{};
+  // replica.is_leader() is true as soon as the election is won. raft_.is_leader() becomes true only once the
+  // entries of earlier terms are applied; commit() waits for that if it needs to.
   const raft::Replica& replica = raft_.replica();
   const MonoTime deadline = loop_.now() + kProposeTimeout;
   for (;;) {
@@ -85,6 +87,7 @@ Task<Result<std::string>> Proposer::on_propose(std::string bytes) {
 // The check is valid only after all conflicting writes are applied, including those of the previous leader.
 Task<Result<>> Proposer::commit(Command command) {
   const References references = references_of(raft_.store(), command);
+  // Most commands neither reference nor remove a secret, config or network, and need no check.
   if (references.empty()) co_return co_await raft_.append(std::move(command));
 
   const auto conflicts = [&references](const References& other) { return references.conflicts_with(other); };
@@ -101,6 +104,7 @@ Task<Result<>> Proposer::commit(Command command) {
   const auto entry = in_flight_.insert(in_flight_.end(), references);
   auto appended = co_await raft_.append(std::move(command));
   in_flight_.erase(entry);
+  // This wakes the commands that wait in the loop above for this one.
   raft_.changed().notify(loop_);
   co_return appended;
 }
@@ -130,6 +134,7 @@ Task<Result<>> Proposer::catch_up() {
   const MonoTime deadline = loop_.now() + kCatchUpTimeout;
   while (!raft_.is_stopping()) {
     if (raft_.is_leader()) co_return Result<>{};
+    // A new leader that is still applying the entries of earlier terms waits instead of calling itself.
     if (const std::string leader = raft_.leader_address(); !leader.empty() && !raft_.replica().is_leader()) {
       if (const auto index = co_await transport_.call(leader, kIndexMethod, "", kIndexCallTimeout))
         if (co_await wait_for_index(*index, deadline)) co_return Result<>{};

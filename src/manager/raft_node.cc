@@ -77,6 +77,8 @@ Task<void> RaftNode::join() {
 // ---- Driving the replica
 
 void RaftNode::send(raft::Message message) {
+  // The replica knows only the configured address, which is wrong inside the tunnel or after a member has
+  // moved.
   if (std::string address = preferred_address(message.to); !address.empty())
     message.address = std::move(address);
   message.sender_address = preferred_address(deps_.id);
@@ -107,13 +109,16 @@ void RaftNode::on_replica_event() {
 
 Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
   CO_TRY(auto messages, raft::decode_batch(bytes));
+  // The timeouts follow the measured round-trip times between the managers.
   if (std::exchange(timeouts_, peers_.timeouts()) != peers_.timeouts())
     replica_.set_timeouts(timeouts_.election_ms, timeouts_.heartbeat_ms);
 
   for (raft::Message& message : messages) {
+    // Ignore a message for another member, such as an earlier one that had this address.
     if (message.to != deps_.id) continue;
     peers_.record_contact(message.from);
     if (!message.sender_address.empty()) learn_address(message.from, message.sender_address);
+    // In a received message, `address` is where the response goes.
     message.address = preferred_address(message.from);
     if (message.address.empty()) {
       const raft::Server* sender = find_member(message.from);
@@ -140,6 +145,7 @@ Task<Result<>> RaftNode::append(Command command) {
   if (*proposal->result) co_return Result<>{};
 
   Error& error = proposal->result->error();
+  // If no other manager has taken over, the user needs to know how to restore the quorum.
   if (error.is(raft::kLeadershipLost) && replica_.leader_id() == 0)
     error.message = no_quorum_reason() + " The request may or may not have taken effect.";
   co_return std::unexpected(std::move(error));
@@ -188,6 +194,7 @@ void RaftNode::set_address(std::string address) {
 void RaftNode::learn_address(raft::Id id, const std::string& address) {
   if (id == deps_.id) return;
   addresses_.learn(id, address, deps_.loop.now());
+  // A snapshot download from this member continues at its new address.
   if (const auto& download = replica_.download(); download && download->from == id)
     download->address = preferred_address(id);
 }
@@ -274,6 +281,7 @@ void RaftNode::install_snapshot(SnapshotBuilder& builder) {
   listener_.after_snapshot();
 }
 
+// A setting of 0 selects the default.
 raft::Retention RaftNode::effective_retention(raft::Retention defaults) const {
   const ClusterSettings& settings = store_.cluster;
   return {settings.snapshot_interval ? settings.snapshot_interval : defaults.snapshot_every,

@@ -76,6 +76,7 @@ Task<void> RaftPeers::flush(raft::Id to) {
 
     const MonoTime start_time = loop_.now();
     const auto response = co_await transport_.call(box.address, kRaftMethod, batch, kRaftCallTimeout);
+    // The duration of a large call measures the bandwidth rather than the round-trip time.
     if (response && !is_large) timing_.record_round_trip(to, loop_.now() - start_time, loop_.now());
     box.log_error = response ? response->substr(0, kMaxLogErrorBytes) : "";
     if (!response) {

@@ -48,6 +48,7 @@ Task<void> SnapshotTransfer::run_download(std::shared_ptr<raft::SnapshotDownload
     auto chunk = co_await transport_.call(download->address, kSnapshotMethod,
                                           index + " " + std::to_string(download->next_chunk), kChunkTimeout);
     if (!is_wanted()) co_return;
+    // The leader no longer has this snapshot. After any other error, the same chunk is requested again.
     if (!chunk && chunk.error().code == Code::kNotFound) break;
     if (!chunk) {
       co_await loop_.sleep(kChunkRetryDelay);
@@ -62,6 +63,7 @@ Task<void> SnapshotTransfer::run_download(std::shared_ptr<raft::SnapshotDownload
       co_await loop_.sleep(kDownloadRetryDelay);
       break;
     }
+    // finish() has set the file. The replica installs it when the leader repeats its offer.
     if (download->snapshot.file) {
       download->complete = true;
       co_return;

@@ -21,6 +21,7 @@ void TransportController::add_changes(Command& command, const Store& store, Mono
   const TransportSettings& current = store.cluster.transport;
   if (!current.has_tunnel() && current.relay.empty()) return;
   if (std::exchange(generation_, current.generation) != current.generation) generation_seen_at_ = now;
+  // During a switch, time alone can end a phase. Otherwise, only a write can change the decision.
   if (now < next_scan_ || (!current.is_switching() && store.index == settled_index_)) return;
   next_scan_ = now + kScanIntervalPerNode * static_cast<int64_t>(store.nodes.size());
 

@@ -1,5 +1,9 @@
 // The JSON encoding of model/cluster.h. Specs use the Docker API's keys, both in the API and in the store;
 // all other objects use Panal's keys. Include this header only in .cc files.
+//
+// Each fields() function both reads and writes, and A::kReading gives the direction. opt() omits an empty
+// value when it writes, and reject() fails when it reads a field that Panal does not support. Stored keys are
+// frozen, so some of them differ from the names of their members.
 #pragma once
 #include "base/text.h"
 #include "model/cluster.h"
@@ -257,6 +261,7 @@ struct ModeSection {
       replicated = ReplicatedSection{s.replicas};
   }
   ModeSection() = default;
+  // A spec without a mode has one replica. A job's total number of completions defaults to its concurrency.
   void write_to(ServiceSpec& s) const {
     s.mode = replicated       ? ServiceMode::kReplicated
              : global         ? ServiceMode::kGlobal
@@ -274,6 +279,7 @@ void fields(A& a, ModeSection& m) {
   if constexpr (A::kReading) {
     a("Replicated", m.replicated);
     a("Global", m.global);
+    // reject() fails only if the input has that key, so this fails for a job mode next to another mode.
     if (m.replicated || m.global) {
       constexpr const char* kOneMode = "must specify only one service mode";
       a.reject("ReplicatedJob", kOneMode);

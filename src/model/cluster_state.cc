@@ -34,6 +34,7 @@ bool has_unfinished_update(const Service& service) {
 UpdateConfig effective_update_config(const Service& service) {
   const bool is_rollback = is_rolling_back(service) && has_unfinished_update(service);
   UpdateConfig config = (is_rollback ? service.spec.rollback : service.spec.update).value_or(UpdateConfig{});
+  // A monitor period of 0 selects the default; it does not turn monitoring off.
   if (config.monitor == 0) config.monitor = UpdateConfig{}.monitor;
   return config;
 }

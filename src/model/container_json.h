@@ -1,4 +1,7 @@
 // The JSON encoding of model/container.h, with the Docker API's keys. Include this header only in .cc files.
+//
+// Each fields() function both reads and writes, and A::kReading gives the direction. opt() omits an empty
+// value when it writes, and reject() fails when it reads a field that Panal does not support.
 #pragma once
 #include "base/json.h"
 #include "model/container.h"

@@ -46,6 +46,7 @@ bool is_permissions(std::string_view text) {
   return !text.empty() && text.find_first_not_of(kAllPermissions) == std::string_view::npos;
 }
 
+// Parses "HOST_PATH[:CONTAINER_PATH][:PERMISSIONS]". The permissions are normalized to the order "rwm".
 Result<Device> parse_mapping(const std::string& text) {
   std::string_view paths = text;
   std::string permissions = kAllPermissions;
@@ -206,6 +207,7 @@ Result<> add_gpus(TaskDevices& devices, const std::string& text) {
   if (options["device"].empty()) {
     TRY(request.count, parse_gpu_count(options.contains("count") ? options["count"].front() : "1"));
   }
+  // The request was for no GPUs, or had only CDI names, which were added above.
   if (request.count == 0 && request.ids.empty()) return {};
 
   TRY(request.driver, gpu_driver(options));

@@ -42,6 +42,7 @@ void fields(A& a, SeccompOptions& s) {
   std::string profile = base64_encode(s.profile);
   a.opt("Mode", s.mode);
   a.opt("Profile", profile);
+  // The API carries the profile in base64. Text that is not valid base64 is taken as the profile itself.
   if (A::kReading) s.profile = base64_decode(profile).value_or(profile);
 }
 template <class A>

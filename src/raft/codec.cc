@@ -30,6 +30,7 @@ static void to_proto(const Snapshot& in, RaftSnapshot& out) {
 }
 static Snapshot from_proto(const RaftSnapshot& in) {
   Snapshot out{in.index(), in.term(), {}, in.configuration_index(), in.data(), nullptr, in.is_chunked()};
+  // The role 1 is Role::kVoter. Any other value is read as a standby.
   for (const auto& s : in.configuration())
     out.configuration.push_back({s.id(), s.address(), s.role() == 1 ? Role::kVoter : Role::kStandby});
   return out;

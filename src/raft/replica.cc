@@ -60,6 +60,7 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
   }
   // A crash during a snapshot install can leave a log that does not connect to the snapshot.
   if (stored.snapshot) {
+    // The log connects if it has the snapshot's last entry with the same term, or starts directly after it.
     const Index end = stored.log_start + stored.entries.size();
     const bool overlaps =
         stored.snapshot->index + 1 >= stored.log_start && stored.snapshot->index < end &&
@@ -115,6 +116,8 @@ Result<> Replica::start_alone(uint64_t now_ms, const std::string& address) {
   TRY(PersistentState stored, disk_.load());
   if (stored.entries.empty() && !stored.snapshot)
     return fail(Code::kInvalid, "this node has no saved swarm state to start from");
+  // The latest configuration in the log takes effect without being committed, so appending this one is enough
+  // to drop the other members.
   Entry change{stored.term + 1, EntryType::kChange, core_->encode({{id_, address, Role::kVoter}})};
   TRYV(disk_.save_vote(stored.term + 1, id_));
   Result<> written;
@@ -137,6 +140,7 @@ void Replica::run(uint64_t now_ms, const std::function<Result<>(Effects&)>& even
     queue_.pop_front();
     Effects effects;
     auto done = next(effects);
+    // Only an internal error stops the replica. Any other error concerns just this event.
     if (!done && done.error().code == Code::kInternal) {
       fail_stop(done.error().message);
       break;
@@ -160,8 +164,10 @@ void Replica::run(uint64_t now_ms, const std::function<Result<>(Effects&)>& even
   if (on_progress) on_progress();
 }
 
+// Keeps effects that the disk has rejected for a retry. No other event runs until that has succeeded.
 void Replica::defer_effects(Effects effects, const Error& reason) {
   if (failed_) return;
+  // Only the first failure of a series is logged.
   if (next_retry_ms_ == 0)
     log::error("failed to write the Raft log to disk; retrying", {{"error", reason.message}});
   deferred_ = std::move(effects);
@@ -214,6 +220,8 @@ void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
   if (effects.install)
     if (auto installed = install(now_ms, *effects.install); !installed)
       return defer_effects(std::move(effects), installed.error());
+  // The core's messages have no payload. It gives only the number of entries for each append, and the replica
+  // adds the entries or the snapshot.
   size_t counted = 0;
   for (size_t i = 0; i < effects.messages.size(); ++i) {
     uint32_t count = 0;
@@ -294,6 +302,7 @@ Configuration Replica::newest_configuration() const {
 }
 
 void Replica::receive(uint64_t now_ms, const Message& message) {
+  // While the disk rejects writes, the replica drops messages as if it were partitioned.
   if (deferred_) return;
   snapshot_sender_.set_supports_chunks(message.from, message.supports_chunks);
   last_seen_ms_[message.from] = now_ms;
@@ -371,6 +380,7 @@ void Replica::propose(uint64_t now_ms, std::string command, Done done) {
 void Replica::barrier(uint64_t now_ms, Done done) {
   if (deferred_)
     return done(fail(Code::kUnavailable, "the Raft log cannot be written to disk: " + write_error_));
+  // A barrier is an entry without a command. Its 8 bytes are a placeholder that is never applied.
   submit(now_ms, EntryType::kBarrier, std::string(8, '\0'), std::move(done));
 }
 
@@ -406,6 +416,8 @@ void Replica::transfer(uint64_t now_ms, Id to) {
   });
 }
 
+// Reports the result of the applied entry to its proposer, if that is this replica. If the entry has another
+// term than the proposal, a later leader has overwritten the proposal.
 void Replica::complete_proposal(Index index, Term term, Result<> result) {
   auto it = pending_.find(index);
   if (it == pending_.end()) return;

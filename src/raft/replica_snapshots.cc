@@ -10,6 +10,7 @@ namespace panal::raft {
 // ---- Taking a snapshot
 
 void Replica::maybe_start_snapshot() {
+  // An entry can be committed before it is on the local disk. The snapshot waits until the log has caught up.
   if (failed_ || applied_ > durable_) return;
   const auto self = std::ranges::find(configuration_, id_, &Server::id);
   const size_t position =
@@ -119,11 +120,13 @@ void Replica::handle_snapshot_offer(uint64_t now_ms, const Message& message) {
 Result<> Replica::install(uint64_t now_ms, Snapshot snapshot) {
   const bool was_downloaded = download_ && snapshot.file && download_->snapshot.file == snapshot.file;
   auto builder = was_downloaded ? download_->builder : machine_.make_snapshot_builder();
+  // A snapshot without a file came in a single message, so its state has not been parsed yet.
   if (!snapshot.file)
     if (auto added = builder->add_chunk(snapshot.data); !added) {
       fail_stop(added.error().message);
       return added;
     }
+  // The log is about to be discarded, so appends that are still being written must not count as durable.
   ++epoch_;
   snapshot_taker_.cancel();
   TRY(snapshot.file, disk_.save_snapshot(snapshot, /*reset=*/true));

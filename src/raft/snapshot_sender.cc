@@ -48,6 +48,7 @@ void SnapshotSender::send_in_one_message(uint64_t now_ms, Message message, const
     bool serialized = false;
   };
   const auto work = std::make_shared<Work>(deps_.machine.make_snapshot_builder(), std::move(message));
+  // Another thread merges the chunks. The result is sent only if this replica still leads in the same term.
   deps_.disk.run_in_background(
       [work, file] {
         for (size_t i = 0; i < file->chunk_count(); ++i)

@@ -25,6 +25,7 @@ std::string Indexes::published_key(const PortConfig& p) {
   return p.protocol + "/" + std::to_string(p.published);
 }
 
+// These overloads call `visit` for each index that lists the object, with the object's key in that index.
 void Indexes::for_each_key(Kind, const Node& n, const Visit& visit) {
   if (n.raft_id != 0) visit(nodes_by_raft_id, std::to_string(n.raft_id));
 }

@@ -48,6 +48,8 @@ std::optional<Object> StoreSnapshotSource::find_object(Kind kind, const std::str
 
 void StoreSnapshotSource::before_write(Kind kind, const std::string& object_id) {
   const std::string id = kind == Kind::kCluster ? "" : object_id;  // The settings are a singleton.
+  // Tables are read in the order of Kind, and objects in the order of their IDs. An object that has not been
+  // read yet is preserved once; nullopt records that it did not exist.
   const bool is_copied =
       done_ || kind < current_kind_ || (kind == current_kind_ && last_id_ && id <= *last_id_);
   if (is_copied || preserved_[kind].contains(id)) return;
@@ -62,6 +64,8 @@ bool StoreSnapshotSource::copy_table(const std::map<std::string, T>& current, st
   auto saved = last_id_ ? preserved.upper_bound(*last_id_) : preserved.begin();
   while (bytes_ < kChunkBytes) {
     if (live == current.end() && saved == preserved.end()) return false;
+    // Merge both maps in ID order. A preserved value wins, and an empty one hides an object that was created
+    // after the snapshot began.
     const bool use_saved = saved != preserved.end() && (live == current.end() || saved->first <= live->first);
     last_id_ = use_saved ? saved->first : live->first;
     const T* find_object =
@@ -126,6 +130,7 @@ Result<> StoreSnapshotBuilder::add_chunk(const std::string& chunk) {
   store_.networks.merge(decoded.networks);
   store_.secrets.merge(decoded.secrets);
   store_.configs.merge(decoded.configs);
+  // Only the last chunk has the cluster settings.
   if (!decoded.cluster.meta.id.empty()) store_.cluster = std::move(decoded.cluster);
   return {};
 }

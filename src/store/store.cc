@@ -123,6 +123,8 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
   replaced.clear();
   if (command.base_index && *command.base_index != before)
     return fail(Code::kConflict, "the change conflicts with a concurrent update");
+  // All checks come before the first write, so a command that fails changes nothing. A change without a base
+  // version is not checked. The base version 0 requires that the object does not exist yet.
   for (const auto& c : command.changes) {
     if (!c.base_version) continue;
     const Meta* current = find_meta(c.kind, c.id);
@@ -250,6 +252,7 @@ Result<> Store::restore(const std::string& data) {
   fields(target, tables);
   if (error) return fail(wrap("snapshot", *error));
   index_all(restored);
+  // Loading the first state reports no changes.
   if (index != 0) restored.replaced = differences(*this, restored);
   *this = std::move(restored);
   touch_all();

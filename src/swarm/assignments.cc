@@ -70,6 +70,7 @@ std::pair<std::string, std::string> split_key(const std::string& text) {
 
 }  // namespace
 
+// Removes everything that the scope has delivered. A node's own scope holds its tasks and its role.
 void AssignmentView::drop_scope(const std::string& scope) {
   const auto [scope_kind, owner] = split_key(scope);
   if (scope_kind == "secret") erase_by_id(current_.secrets, owner);
@@ -109,6 +110,8 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
   if (kind == "mesh-task") return apply_json(current_.mesh_rows, id, json);
   if (kind == "mesh-service") return apply_json(current_.mesh_services, id, json);
   if (kind == "manager") return apply_value<std::string>(current_.managers, id, json);
+  // The remaining rows are single values. A tombstone resets the mesh and the transport, but the node keeps
+  // its last CA bundle and role.
   if (kind == "mesh") {
     TRY(current_.mesh_subnet, json.empty() ? Result<std::string>("") : decode_json<std::string>(json));
   }

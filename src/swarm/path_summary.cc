@@ -165,6 +165,7 @@ class Summary {
   const PathReports& reports_;
 };
 
+// Truncates the text and frees its spare memory, because the leader keeps the reports of all nodes.
 void sanitize(std::string& text) {
   text.resize(std::min(text.size(), kMaxTextBytes));
   text.shrink_to_fit();
@@ -180,6 +181,7 @@ SwarmPaths summarize_paths(const std::vector<const Node*>& nodes, const Transpor
   SwarmPaths out{.transport = std::string(name_of(kind))};
   summary.add_problems(out);
   if (query.lists_paths) summary.add_paths(query, out);
+  // The warnings are about encryption and NAT, both of which WireGuard solves.
   if (kind == TransportKind::kPlain) summary.add_warnings(out);
   return out;
 }

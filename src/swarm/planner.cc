@@ -56,6 +56,7 @@ void Planner::on_service_changed(const Service& service) {
     global_services_.insert(service.meta.id);
 }
 
+// Enqueues the network's services, and every subject that waits for an address.
 void Planner::on_network_changed(const ClusterNetwork& network) {
   if (network.network.ingress) needs_rebuild_ = true;  // every node's mesh address changes
   for (const auto* target : {&network.meta.id, &network.network.name})
@@ -64,6 +65,7 @@ void Planner::on_network_changed(const ClusterNetwork& network) {
     if (condition.needs_allocation) queue_.insert(id);
 }
 
+// Enqueues what the node can affect: its own tasks, the global services, and subjects that wait for a node.
 void Planner::on_node_changed(const std::string& id) {
   unallocated_nodes_.insert(id);
   const Node* current = store_.node(id);
@@ -76,6 +78,7 @@ void Planner::on_node_changed(const std::string& id) {
     if (condition.needs_node) queue_.insert(subject);
 }
 
+// Adds the objects that were written since the last pass to the inventory, and enqueues their subjects.
 void Planner::process_writes() {
   for (const auto& [kind, id] : written_) {
     if (needs_rebuild_) break;
@@ -93,6 +96,7 @@ void Planner::process_writes() {
       inventory_.hold(*n);
       on_network_changed(*n);
     }
+    // A removed service is still a subject, because its tasks must be shut down.
     if (kind == Kind::kService) queue_.insert(id);
   }
   written_.clear();
@@ -161,6 +165,7 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
     record_pass(draft, reconciled);
   }
   inventory_.checkpoint();
+  // The draft has reached its size limit, so the next pass must follow at once.
   if (is_full) {
     plan.deadline = now;
     return plan;

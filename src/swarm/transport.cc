@@ -8,6 +8,7 @@
 
 namespace panal {
 
+// The tunnel address is derived from the mesh index, which is 0 until the leader has allocated one.
 static std::string tunnel_address_of(const Node* node) {
   return node && node->mesh_index != 0 ? tunnel_address(node->mesh_index) : "";
 }

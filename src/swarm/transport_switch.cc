@@ -29,6 +29,8 @@ Result<TransportSettings> request_transport(const Store& store, TransportKind ta
   if (settings.target() == target) return settings;
 
   settings.failure.clear();
+  // A switch that is reversed before any traffic has entered the tunnel ends at once. If traffic still uses
+  // the tunnel, a return to WireGuard skips opening and checking it.
   if (target == TransportKind::kPlain)
     return enter_phase(settings, settings.uses_tunnel() ? kCheckingPlain : kPlain);
   TRYV(check_nodes_support(store, kWireGuardFeature, kRelease7));
@@ -106,6 +108,7 @@ static TransportSettings reconcile_phase(const Store& store, Duration phase_age)
   if (!settings.is_switching()) return settings;
   const Node* pending = find_pending_node(store);
 
+  // The plain paths have passed their check, so a node that does not report cannot make this phase fail.
   if (settings.phase == kLeavingTunnel) {
     const bool is_done = !pending || phase_age >= transport_phase_timeout(store);
     return is_done ? enter_phase(settings, kPlain) : settings;
@@ -117,6 +120,7 @@ static TransportSettings reconcile_phase(const Store& store, Duration phase_age)
 
   settings.failure = escape_control_characters(find_failure(store, *pending, phase_age));
   if (settings.failure.empty()) return settings;
+  // Abandon the switch, and return to the transport that still carries the traffic.
   return enter_phase(settings, settings.uses_tunnel() ? kEnteringTunnel : kPlain);
 }
 

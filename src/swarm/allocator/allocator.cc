@@ -218,6 +218,8 @@ void allocate_service(Draft& draft, AddressLeases& leases, const Service& curren
       return port.mode == PublishMode::kIngress && !port.published;
     });
   }
+  // The service needs a virtual IP on each overlay network unless it uses DNS round robin, and one on the
+  // ingress network if it publishes through the routing mesh.
   std::set<std::string> desired_networks;
   for (const auto& attachment : service.spec.task.networks)
     if (const auto* network = find_network(draft.base, attachment.target);
@@ -260,6 +262,7 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
   const auto keep_waiting = [&](const std::string& reason) {
     leases.roll_back();
     draft.wait_condition(task.service_id).needs_allocation = true;
+    // Writing the same reason again would trigger another pass, without end.
     if (task.status.error == reason) return;
     task.status.error = reason;
     task.status.time = draft.now;
@@ -292,6 +295,7 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
 // An attachment already has its node and its container, so it needs an address but no scheduling.
 void allocate_attachment(Draft& draft, AddressLeases& leases, ClusterTask task) {
   TaskNetwork& attachment = task.networks.at(0);
+  // On a node-local network, such as macvlan, the node assigns the address.
   if (const auto* network = draft.base.network(attachment.network_id); network && !spans_nodes(*network)) {
     task.status.state = TaskState::kAssigned;
     task.status.message = "attached";
@@ -331,6 +335,7 @@ void allocate_node(Draft& draft, AddressLeases& leases, const ClusterNetwork* in
   const bool is_new = node.mesh_index == 0;
   if (is_new)
     node.mesh_index = static_cast<uint32_t>(draft.inventory.mesh_indices().next_free(1, kMaxMeshNodes + 1));
+  // All indices are taken, so the node stays unallocated.
   if (node.mesh_index > kMaxMeshNodes) return;
   const auto address = ingress ? leases.acquire(ingress->meta.id) : std::nullopt;
   if (!address && !is_new) return;

@@ -24,6 +24,7 @@ Command rotate_encryption_keys(const Store& store, WallTime now, Entropy& entrop
   Command command;
   command.time = now;
   for (const auto& [id, current] : store.networks) {
+    // The port 0 marks a network that is not encrypted.
     if (current.encryption.port == 0 ||
         !has_elapsed(now, current.encryption.rotated_at, kKeyRotationInterval))
       continue;

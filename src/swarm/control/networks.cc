@@ -39,6 +39,7 @@ static Result<> check_node_local_network(const Context& context, const Network& 
   if (network.driver != "bridge" && !uses_parent_interface(network.driver))
     return fail(Code::kUnsupported, "--config-from for " + network.driver + " networks is not supported yet");
   TRYV(check_network_name(context, network.name));
+  // With --config-from, the options and subnets come from a config-only network on each node.
   if (network.config_from.empty()) {
     TRYV(parse_parent_options(network.driver, network.options));
     for (const IpamPool& pool : network.pools)
@@ -88,11 +89,13 @@ static Result<> configure_encryption(const Context& context, ClusterNetwork& net
   TRYV(check_nodes_support(context.store, "encrypted networks", kRelease5));
   TRY(network.encryption,
       create_encryption_keys(context.store, context.data_port, context.now, context.entropy));
+  // This bit makes the VNI invalid for a node without encryption support, which then cannot send plaintext.
   network.vni |= kEncryptedVni;
   return {};
 }
 
 Result<Command> create_network(const Context& context, ClusterNetwork network) {
+  // A node-local network is only a definition, so there is nothing to allocate.
   if (!spans_nodes(network)) return creation(context, Kind::kNetwork, std::move(network));
 
   if (network.network.ingress) TRYV(check_ingress_network(context.store, network.network));

@@ -52,6 +52,7 @@ Result<Command> create_secret(const Context& context, Kind kind, const SecretSpe
 
   secret.meta.id = context.entropy.swarm_id();
   Command command = creation(context, kind, std::move(secret));
+  // Release 0.5.0 left the versions of a removed object behind, and the new object must not inherit them.
   detach_versions(context.store, kind, spec.name, command);
   return command;
 }
@@ -85,6 +86,7 @@ Result<Command> update_secret(const Context& context, Kind kind, const std::stri
   auto updated = update.spec ? with_spec(store, kind, *current, *update.spec)
                              : with_previous_content(store, kind, *current);
   TRY(SecretObject next, std::move(updated));
+  // New labels are written in place. New content becomes a new object, and the old one a previous version.
   if (next.data == current->data) return replacement(context, kind, std::move(next), update.version);
   return change_content(store, kind, *current, std::move(next), context.entropy, context.now);
 }

@@ -42,6 +42,7 @@ static Result<> check_privileges(const Privileges& privileges) {
 
 static Result<> check_generic_reservations(const std::vector<GenericResource>& requested) {
   for (const auto& resource : requested) {
+    // Each resource overlaps itself, so a second match is a conflict. An empty name stands for a count.
     const auto overlaps = [&](const GenericResource& other) {
       return other.kind == resource.kind &&
              (other.name == resource.name || other.name.empty() || resource.name.empty());
@@ -204,6 +205,7 @@ static Result<> check_secrets_exist(const Store& store, const ContainerSpec& con
 // Checks that the templates in the service's secrets and configs can be expanded for its tasks.
 static Result<> check_templated_files(const Store& store, const ServiceSpec& spec) {
   const ContainerSpec& container = spec.task.container;
+  // Only the existence of a referenced file matters here, so every file reads as empty.
   const auto reader = [](const std::string& kind, const std::vector<NamedReference>& refs) {
     return [&refs, kind](const std::string& file) -> Result<std::string> {
       if (std::ranges::find(refs, file, &NamedReference::file_name) != refs.end()) return "";

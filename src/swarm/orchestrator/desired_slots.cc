@@ -56,6 +56,7 @@ void select_replicated_slots(ServiceSlots& slots) {
   std::vector<Slot*> occupied;
   std::set<uint64_t> used;
   for (auto& [key, slot] : slots.all) {
+    // Only a global service's slots have no number.
     if (slot.number == 0) continue;
     if (is_occupied(slots, slot))
       occupied.push_back(&slot);
@@ -113,6 +114,7 @@ void select_global_slots(ServiceSlots& slots) {
     else
       slots.remove_slot(slot->second);
   }
+  // The loop above does not visit the slots of nodes that were removed from the swarm.
   for (auto& [id, slot] : slots.all)
     if (!slots.draft.node(id)) slots.remove_slot(slot);
 }

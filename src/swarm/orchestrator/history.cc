@@ -24,10 +24,12 @@ void prune_history(ServiceSlots& slots) {
     const ClusterTask* newest = slots.current_task(slot);
     TaskList history;
     for (const auto* task : slot.tasks) {
+      // The completed tasks of a job's earlier iterations still have the desired state "running".
       const bool is_history = !should_run(*task) || (task->belongs_to_job && !slots.is_current(*task));
       if (slots.is_finished(*task) && is_history && task != newest && task != slot.tasks.back())
         history.push_back(task);
     }
+    // The limit counts all tasks of the slot, including those that cannot be deleted. The oldest go first.
     const size_t retained = slot.tasks.size() - history.size(), history_limit = static_cast<size_t>(limit);
     const size_t kept_history = history_limit > retained ? history_limit - retained : 0;
     for (size_t i = 0; i + kept_history < history.size(); ++i) slots.delete_task(slot, *history[i]);
@@ -35,6 +37,7 @@ void prune_history(ServiceSlots& slots) {
 }
 
 static bool can_delete_orphan(Draft& draft, const ClusterTask& task, const Node* node) {
+  // A task of a removed service can go once no node may be running it.
   if (!is_attachment(task))
     return is_terminal(task.status.state) || task.status.state < TaskState::kAssigned ||
            task.node_id.empty() || !node;

@@ -55,6 +55,8 @@ void reconcile_job(ServiceSlots& slots) {
     stop_previous_iterations(slots, slot);
     active += stop_unusable_tasks(slots, slot);
   }
+  // Creating a job with a cron schedule does not run it. `last_run` is set at its first scheduled or forced
+  // run.
   const bool awaits_first_run = has_schedule(slots.service.spec) && slots.service.last_run == WallTime{};
   if (awaits_first_run) return;
   if (slots.service.spec.mode == ServiceMode::kGlobalJob)

@@ -12,7 +12,9 @@ static void reconcile_service(ServiceSlots& slots) {
     select_global_slots(slots);
   else
     select_replicated_slots(slots);
+  // After an automatic rollback, the spec has changed, so the next pass starts over.
   if (!evaluate_rollout(slots)) return;
+  // This limits how many slots may update at once to the update's parallelism.
   UpdateBudget places(slots);
   for (Slot* slot : slots.desired) reconcile_slot(slots, places, *slot);
   complete_rollout(slots);

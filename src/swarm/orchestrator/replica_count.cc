@@ -5,6 +5,7 @@
 namespace panal {
 
 bool is_stranded(const Store& store, const ClusterTask& task) {
+  // Only the tasks of global services and global jobs have the slot 0.
   if (task.slot != 0 || task.belongs_to_job || task.desired_state != TaskState::kRunning ||
       is_terminal(task.status.state))
     return false;

@@ -19,6 +19,7 @@ static bool is_step_in_progress(ServiceSlots& slots, const Slot& slot) {
     }
     return ran && !is_serving;
   }
+  // The delay counts from when the step's first task became healthy or failed. That time is unset until then.
   WallTime since = task->first_started_at;
   if (since == WallTime{}) {
     if (task->verdict != Verdict::kPending) return false;  // the task was not created by an update step

@@ -127,6 +127,7 @@ const ClusterTask* ServiceSlots::create_task(Slot& slot, ClusterTask task) {
   task.spec = service.spec.task;
   task.spec_version = service.spec_version;
   task.belongs_to_job = is_job(service.spec.mode);
+  // The scheduler prefers `next_node`, which has prefetched the image for this task.
   if (is_singleton_service() && !slot.tasks.empty() && slot.tasks.back()->next_node != kNoNextNode)
     task.next_node = slot.tasks.back()->next_node;
   task.reports_usage = service.scaled_replicas != 0;
@@ -182,10 +183,12 @@ const ClusterTask* ServiceSlots::keep_serving(Slot& slot, const ClusterTask* tas
 }
 
 bool ServiceSlots::waits_for_prefetch(const ClusterTask& task) {
+  // There is no wait if prefetching is off, the task does not serve, or no node would accept its successor.
   if (!agents_.is_image_prefetched || !is_singleton_service() || !task.serving || !is_running_healthy(task) ||
       task.next_node == kNoNextNode)
     return false;
   const Node* next = draft.node(task.next_node);
+  // No next node was chosen yet, or it no longer qualifies. The scheduler chooses one later in this pass.
   if (!next || !is_schedulable(*next) || !satisfies_placement(service.spec.task, *next)) {
     draft.request_next_node(task);
     return true;

@@ -26,6 +26,7 @@ bool produce_same_tasks(const TaskSpec& a, const std::vector<PortConfig>& a_port
 bool task_matches_spec(const ClusterTask& task, const ServiceSpec& spec, const Node* node) {
   if (task.spec.placement == spec.task.placement)
     return produce_same_tasks(task.spec, task.ports, spec.task, spec.ports);
+  // Ignore the changed placement if the task has no node yet, or if its node satisfies it.
   TaskSpec with_placement = task.spec;
   with_placement.placement = spec.task.placement;
   return (!node || satisfies_placement(with_placement, *node)) &&
@@ -85,6 +86,7 @@ void set_initial_spec(Service& service, ServiceSpec spec, WallTime now) {
 static void apply_job_update(Service& job, bool is_rollback, WallTime now) {
   init_schedule(job, &*job.previous, now);
   const bool forced = !is_rollback && job.spec.task.force_update != job.previous->task.force_update;
+  // A scheduled job runs outside its schedule only on --force. Any update runs an unscheduled job again.
   if (has_schedule(job.spec)) {
     if (forced) start_job_run(job, now);
     return;

@@ -110,6 +110,8 @@ std::optional<ClusterTask> first_task_of_version(const ServiceSlots& slots, cons
                      ? Verdict::kPending
                      : Verdict::kPassed;
   if (!is_rollout_paused(slots.service) || !predecessor || !has_self_terminated(*predecessor)) return next;
+  // While the rollout is paused, replacing a task that has exited is a restart, so the restart policy
+  // decides.
   const TaskRestartPolicy& policy = slots.service.spec.task.restart;
   if (!next_restart(policy, *predecessor)) return std::nullopt;
   next.not_before =
@@ -214,6 +216,8 @@ void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced) {
     return;
   const bool overlap = !slots.is_singleton_service() && std::ranges::any_of(misplaced, has_started);
   if (!overlap) stop_all_tasks(slots, slot, misplaced);
+  // A singleton's next task is created in a later pass, after the old one has ended. If the restart policy
+  // allows no new task, the misplaced ones stop without a replacement.
   if (!slots.is_singleton_service() && !create_next_task(slots, slot)) stop_all_tasks(slots, slot, misplaced);
 }
 

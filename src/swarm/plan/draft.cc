@@ -82,6 +82,7 @@ void Draft::add_waiting_subjects(bool WaitCondition::* reason) {
 }
 void Draft::for_each_task(const std::function<void(const ClusterTask&)>& visit) const {
   for (const auto& subject : subjects_) {
+    // The subject of an attachment is the ID of its own task.
     if (const auto* t = task(subject); t && t->service_id.empty()) visit(*t);
     for (const auto& id : tasks_of(subject)) visit(*task(id));
   }
@@ -93,7 +94,7 @@ void Draft::wake_at(const std::string& subject, WallTime time) {
   if (!deadline || time < *deadline) deadline = time;
 }
 bool Draft::has_elapsed(const std::string& subject, WallTime since, Duration duration) {
-  if (since - now > duration) {  // the clock was set back; see elapsed()
+  if (since - now > duration) {  // The clock was set back, which must not cause a long wait.
     wake_at(subject, since - duration);
     return true;
   }

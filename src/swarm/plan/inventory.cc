@@ -57,6 +57,7 @@ void Inventory::track(const ClusterNetwork& n, Direction direction) {
   space.pools.clear();
   space.reserved = {};
   space.is_ingress = n.network.ingress;
+  // Releasing a network clears its pools, but keeps the addresses that tasks and services still hold.
   if (direction == Direction::kRelease && space.held.empty()) addresses_.erase(n.meta.id);
   if (direction == Direction::kRelease) return;
   for (const auto& pool : n.network.pools) {
@@ -67,7 +68,8 @@ void Inventory::track(const ClusterNetwork& n, Direction direction) {
     for (const auto& [name, address] : pool.auxiliary)
       if (const auto ip = parse_ip4(address)) space.reserved.acquire(*ip);
     if (!n.network.ingress) continue;
-    space.reserved.acquire(subnet->last() - 1);  // the routing mesh's dummy next hop
+    // The routing mesh uses x.y.z.254 as a placeholder next hop. In a /24 subnet, both lines reserve it.
+    space.reserved.acquire(subnet->last() - 1);
     space.reserved.acquire(subnet->first() | 254);
   }
 }
@@ -141,6 +143,7 @@ void Inventory::track(const Node& n, Direction direction) {
   erase_if_unused(n.meta.id);
   if (!n.mesh_address.empty())
     for (const auto& network_id : ingress_network_ids_) track_address(network_id, n.mesh_address, direction);
+  // Mesh indices start at 1, so this node has none yet.
   if (n.mesh_index == 0) return;
   if (is_hold)
     mesh_indices_.acquire(n.mesh_index);
@@ -150,6 +153,7 @@ void Inventory::track(const Node& n, Direction direction) {
 
 void Inventory::track_reservations(const ClusterTask& task, Direction direction) {
   Reservations& reservations = loads_[task.node_id].reservations;
+  // The first change since the checkpoint saves the old value for have_reservations_changed().
   reservations_at_checkpoint_.try_emplace(task.node_id, reservations);
   const int64_t sign = direction == Direction::kHold ? 1 : -1;
   reservations.nano_cpus += sign * task.spec.reservations.nano_cpus;
@@ -217,6 +221,8 @@ Inventory::Inventory(const Store& store) {
   checkpoint();
 }
 
+// A write releases an object and holds it again, so most released values are taken again. Those are dropped
+// from the lists, so that the next call does not check them.
 bool Inventory::has_freed_allocation() {
   for (; !released_addresses_.empty(); released_addresses_.pop_back()) {
     const NetworkAddresses* space = addresses(released_addresses_.back().first);

@@ -15,6 +15,7 @@ static constexpr double kNanosPerCpu = 1e9;
 void Autoscaler::record_usage(const std::string& task_id, const TaskUsage& usage, MonoTime now) {
   auto& samples = samples_[task_id];
   samples.push_back({now, usage});
+  // Keep one sample from before the window, so that the samples span all of it.
   while (samples.size() > 2 && now - samples[1].at >= kWindow) samples.pop_front();
 }
 
@@ -46,6 +47,8 @@ std::optional<uint64_t> Autoscaler::recommend(const Draft& draft, const Service&
                                               MonoTime now) const {
   const auto policy = autoscale_policy(service.spec);
   if (!policy || has_unfinished_update(service)) return std::nullopt;
+  // Short scaling delays shorten the period that the load is averaged over, so that scaling can react in
+  // time.
   const Duration window =
       std::clamp(std::min(policy->scale_up_delay, policy->scale_down_delay), kMinSampleSpan, kWindow);
   Load sum;
@@ -66,6 +69,7 @@ std::optional<uint64_t> Autoscaler::recommend(const Draft& draft, const Service&
   }
   if (sampled * 2 < running || sampled == 0) return std::nullopt;
   const auto& limits = service.spec.task.limits;
+  // Without a CPU limit, the target is a fraction of one CPU.
   const double cpu_limit = limits.nano_cpus > 0 ? static_cast<double>(limits.nano_cpus) : kNanosPerCpu;
   double ratio = 0;
   if (policy->cpu) ratio = std::max(ratio, sum.cpu_ns / sampled / cpu_limit / *policy->cpu);
@@ -88,6 +92,7 @@ void Autoscaler::scale(Draft& draft, MonoTime now) {
   prune(draft);
   for (const auto& id : draft.base.indexes.services_by_label(kAutoscaleLabel)) {
     Service service = *draft.service(id);
+    // The count is 0 unless autoscaling was turned on when the spec was written.
     const auto recommendation = service.scaled_replicas != 0 ? recommend(draft, service, now) : std::nullopt;
     if (!recommendation) continue;
     const AutoscalePolicy policy = *autoscale_policy(service.spec);

@@ -24,6 +24,7 @@ static void run_if_due(Draft& draft, Service job, const JobSchedule& schedule) {
     if (!next) return;
     if (*next > draft.now) return draft.wake_at(id, *next);
     const bool busy = is_run_in_progress(draft, job);
+    // With kWait, the cursor stays, so the run remains due. With kSkip, it advances without a run.
     if (busy && schedule.concurrency == ConcurrencyPolicy::kWait) return;
     if (!busy || schedule.concurrency == ConcurrencyPolicy::kReplace) start_job_run(job, draft.now);
   }

@@ -59,6 +59,7 @@ void reconcile_manager_count(Draft& draft) {
     // Wait for a role change that is in progress.
     if (is_manager != (node.raft_id != 0) && node.state == NodeState::kReady) return;
     managers += is_manager;
+    // The node's last write is no earlier than the one that marked it down.
     if (is_manager && node.state == NodeState::kDown &&
         draft.has_elapsed(id, node.meta.updated, kReplaceAfter))
       lost = &node;

@@ -113,6 +113,7 @@ static void step_manual_rebalance(Draft& draft, const AgentProgress& agents, con
 void rebalance_services(Draft& draft, const AgentProgress& agents) {
   // Only one task in the swarm moves at a time.
   if (!draft.base.indexes.replacement_tasks.members().empty()) return;
+  // This index also lists the services with a one-time rebalance in progress, even without the label.
   for (const auto& id : draft.base.indexes.services_by_label(kRebalanceLabel)) {
     const Service& service = *draft.service(id);
     if (service.rebalance && service.rebalance->completed == WallTime{}) {

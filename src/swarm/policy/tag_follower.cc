@@ -94,6 +94,7 @@ void TagFollower::update_services(Draft& draft) const {
     if (needs_update && !found->second.lookup.covers(service, image->digest)) continue;
     const auto policy = follow_policy(service);
     if (!policy || (needs_update && !is_window_open(*policy, draft.now)) || !draft.can_change(id)) continue;
+    // The digest is recorded even without an update, so that only a later change of the tag is rolled out.
     service.followed_digest = digest;
     if (needs_update) {
       ServiceSpec next = service.spec;

@@ -107,6 +107,7 @@ class Claim {
     for (const NamedDevice& device : offer_.devices)
       if (device.is_gpu && !gpu_id(device.name, request.driver).empty() && (needs_all || !is_claimed(device)))
         candidates.push_back(&device);
+    // A request for all GPUs needs at least one.
     const size_t count =
         needs_all ? std::max<size_t>(candidates.size(), 1) : static_cast<size_t>(request.count);
     if (candidates.size() < count) return shortage_of(Cause::kMissing, describe_gpus(request));

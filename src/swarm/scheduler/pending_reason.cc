@@ -80,6 +80,8 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
   for (const Constraint& constraint : requirements.constraints)
     if (!matches(constraint, node)) out.push_back({ObstacleCode::kConstraint, format_constraint(constraint)});
   if (reserves_resources(task)) add_resource_obstacles(out, task, node);
+  // A limit of 0 means none. The task's own slot does not count, because it may start next to its
+  // predecessor.
   const uint64_t max_replicas = task.spec.placement.max_replicas;
   if (max_replicas == 0) return out;
   std::set<uint64_t> slots;

@@ -85,6 +85,7 @@ class Scheduler {
     next.spec = service.spec.task;
     next.ports = service.ports;
 
+    // Mark the task as stopped for the search, which frees its resources. The last put() restores it.
     ClusterTask stopped = task;
     stopped.status.state = TaskState::kShutdown;
     draft_.put(std::move(stopped));
@@ -99,7 +100,8 @@ class Scheduler {
   bool is_blocked_by(const ClusterTask& next, const ClusterTask& old) {
     cache_requirements(next);
     const Node* node = draft_.node(old.node_id);
-    // Devices and ports are checked last, so the node passes all other filters.
+    // Devices and ports are checked last, so the node passes all other filters. If it passes every filter,
+    // the result is nullopt, which compares as less.
     if (node && failed_filter(next, *node) >= SchedulingFilter::kDevicesInUse) {
       Reservations remaining = draft_.inventory.reservations_on(old.node_id);
       for (const auto& port : old.ports)
@@ -112,6 +114,7 @@ class Scheduler {
   }
 
   std::optional<TaskMove> find_better_node(const Service& service) {
+    // The candidate is a task on the most loaded node. The target is where a new task would be scheduled.
     const ClusterTask* candidate = nullptr;
     std::vector<size_t> highest_load;
     for (const auto& id : draft_.tasks_of(service.meta.id)) {
@@ -350,6 +353,8 @@ class Scheduler {
   }
 
   // Whether all nodes have rejected an identical task, and nothing has changed their answer since.
+  // The result for a task with a fixed node or a replica limit depends on its node or slot, and is not
+  // reused.
   bool is_known_unschedulable(const ClusterTask& task) const {
     return !requirements_->no_node_message.empty() && task.node_id.empty() &&
            task.spec.placement.max_replicas == 0;

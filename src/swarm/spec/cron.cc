@@ -57,6 +57,7 @@ std::optional<uint64_t> parse_range(const Field& field, std::string_view text) {
     const auto to = dash == std::string_view::npos ? from : parse_number(field, text.substr(dash + 1));
     if (!from || !to || *to < *from) return std::nullopt;
     first = *from;
+    // A single number with a step, such as "5/2", runs to the field's maximum.
     last = dash == std::string_view::npos && slash != std::string_view::npos ? field.max : *to;
   }
   uint64_t bits = 0;
@@ -120,6 +121,7 @@ Result<Cron> Cron::parse(const std::string& input, const std::string& zone) {
     TRY(out.fields_[i], parse_field(kFields[i], fields[i]));
   }
   if (out.fields_[kWeekday] >> 7 & 1) out.fields_[kWeekday] |= 1;  // Sunday is both 0 and 7
+  // A field that starts with "*" counts as unrestricted even with a step, such as "*/2".
   out.any_day_ = fields[kDay].starts_with('*');
   out.any_weekday_ = fields[kWeekday].starts_with('*');
   out.every_hour_ = fields[kHour].starts_with('*');

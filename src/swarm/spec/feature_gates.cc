@@ -50,6 +50,7 @@ static constexpr const char* kDevicesFeature = "devices and privileged mode in s
 bool supports_task(const Node& node, const ClusterTask& task) {
   if (!task.spec.devices.empty() && is_older(node, kRelease7)) return false;
   if (!is_older(node, kRelease4)) return true;
+  // Releases before 0.4.0 also lack node-local swarm networks, on which the leader allocates no address.
   const auto is_node_local = [](const TaskNetwork& network) { return network.address.empty(); };
   return release4_feature(task.spec).empty() && std::ranges::none_of(task.networks, is_node_local);
 }
@@ -110,6 +111,7 @@ static std::string feature_in_use(const Store& store, const Release& release) {
     const auto is_encrypted = [](const auto& entry) { return entry.second.encryption.port != 0; };
     return std::ranges::any_of(store.networks, is_encrypted) ? "encrypted networks" : "";
   }
+  // The remaining features came with release 0.4.0.
   for (const auto& [id, service] : store.services) {
     if (is_job(service.spec.mode)) return "jobs";
     if (std::string field = release4_feature(service.spec.task); !field.empty()) return field;
@@ -120,6 +122,7 @@ static std::string feature_in_use(const Store& store, const Release& release) {
 }
 
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version) {
+  // An unknown release passes, and so does this daemon's own version, as in is_older().
   if (version.empty() || version == kVersion) return {};
   for (const Release& release : {kRelease4, kRelease5, kRelease6, kRelease7})
     if (parse_release(version) < release)

@@ -24,6 +24,7 @@ static ImagePlatform best_platform(const NodeDescription& node) {
 
 ImagePlatform node_platform(const NodeDescription& node) {
   ImagePlatform platform = best_platform(node);
+  // Only 32-bit ARM needs a variant in a build. Elsewhere, the baseline runs on every CPU.
   if (platform.architecture != "arm") platform.variant.clear();
   return platform;
 }

@@ -263,6 +263,7 @@ static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec)
   TRYV(check_label_names(spec));
   TRYV(parse_policies(spec));
   for (const auto& label : policy_labels())
+    // All policy labels came with the same release, so checking the first one is enough.
     if (spec.labels.contains(label)) return check_managers_support(store, "label " + label, kRelease5);
   return {};
 }

@@ -39,6 +39,7 @@ std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const Clust
     return std::nullopt;
   Restart next;
   next.failures = count_failures(last);
+  // The restart delay counts from the exit and the backoff from the start. The later of the two applies.
   const bool has_started = last.started_at != WallTime{};
   const WallTime started = has_started ? std::min(last.started_at, last.status.time) : last.status.time;
   next.not_before = std::max(last.status.time + clamped_duration(policy.delay),
