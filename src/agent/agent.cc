@@ -141,6 +141,7 @@ Task<void> Agent::try_managers() {
       leader_hint_ = *leader;
       any_responded = true;
       failed_at_.erase(address);
+      // A manager that knows no leader redirects to an empty address.
       if (!leader_hint_.empty()) co_return;
     }
     if (was_connected) co_return;
@@ -198,6 +199,7 @@ Task<void> Agent::receive_loop(Session& session) {
                  {{"error", applied.error().message}});
       break;
     }
+    // The leader lengthens the heartbeat interval in a large swarm, and the TCP keepalive follows it.
     if (view.heartbeat_factor() != previous_scale)
       session.stream.set_keepalive(keepalive_idle(view.heartbeat_factor()));
     handle_assignments(view.current());
@@ -242,6 +244,7 @@ AgentMessage Agent::next_message() {
     for (auto& [id, status] : std::exchange(pending_statuses_, {}))
       message.statuses.emplace_back(id, std::move(status));
 
+  // The leader waits for this acknowledgement before it stops a task that the new tables no longer route to.
   if (applied_index_ > acked_index_) {
     acked_index_ = applied_index_;
     message.ack = applied_index_;

@@ -60,6 +60,7 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
     if (applied) local_endpoints_[table.network.meta.id] = local_tasks(table);
     keep_first_error(std::move(applied));
   }
+  // This wakes the starting containers, which wait until `local_endpoints_` lists them.
   tables_.changed.notify(loop_);
 
   keep_first_error(co_await mesh_.apply(assignments));
@@ -87,6 +88,7 @@ void ClusterNetworks::replace_assignments(Assignments next) {
 
 Task<void> ClusterNetworks::reroute() {
   const auto lock = co_await mutex_.lock(loop_);
+  // The node has only saved tables, which may be older than the routes in the kernel.
   if (tables_.keeps_kernel_routes()) co_return;
   const auto mesh = co_await mesh_.apply(tables_.assignments);
   const auto vips = co_await vips_.apply_all();
@@ -197,6 +199,7 @@ bool ClusterNetworks::is_in_tables(const Container& container) const {
   return std::ranges::all_of(container.networks, [&](const auto& entry) {
     const Endpoint& endpoint = entry.second;
     if (!overlays_.ids().contains(endpoint.network_id)) return true;
+    // The tables list a standalone container under the ID of the task that reserves its address.
     const auto tasks = local_endpoints_.find(endpoint.network_id);
     return tasks != local_endpoints_.end() &&
            tasks->second.contains(task_id.empty() ? endpoint.attachment : task_id);

@@ -30,6 +30,7 @@ void ContainerAttachments::on_container_changed(const Container& container) {
 Executor::AttachmentState ContainerAttachments::state(const std::string& attachment_id) const {
   for (const auto& [container_id, live] : deps_.containers.all())
     for (const auto& [name, endpoint] : live->record.networks)
+      // The index is the number of the container's interface, and is -1 while it is not connected.
       if (endpoint.attachment == attachment_id && endpoint.index >= 0 && is_up(live->record.state.phase))
         return Executor::AttachmentState::kRunning;
   return requested_.contains(attachment_id) ? Executor::AttachmentState::kPending

@@ -45,6 +45,8 @@ Task<void> ContainerMtus::apply_all() {
   for (const NetworkTable& table : tables_.assignments.networks) {
     const std::string& id = table.network.meta.id;
     const auto plan = make_plan(table);
+    // A default plan would lift an earlier daemon's limit, so it waits until the other nodes have had time to
+    // announce their MTUs.
     if (!plan || (plan->is_default && !tables_.may_lift_mtus)) continue;
     if (plan->is_default) default_networks.insert(id);
     if (plan->is_default && default_networks_.contains(id)) continue;

@@ -13,6 +13,7 @@ Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
   const bool ingress_was_replaced = assignments.mesh_subnet.empty() || (placement && placement != placement_);
   if (is_ready() && ingress_was_replaced) {
     co_await remove();
+    // Retiring the old ingress network frees its name, while its local containers keep using it.
     for (const auto& [id, network] : std::map(networks_.all()))
       if (network.ingress) networks_.retire_cluster_network(id);
   }
@@ -57,6 +58,7 @@ MeshTable IngressMesh::make_table(const Assignments& assignments) const {
   };
   table.mtu = mtu_for(tables_.device_mtu).link;
   for (const auto& node : assignments.mesh_nodes) {
+    // Skip a node to which the leader has not allocated a mesh index and address yet.
     if (node.mesh_index == 0 || node.mesh_address.empty()) continue;
     if (node.meta.id == tables_.node_id)
       table.self = {node.mesh_index, node.mesh_address, tables_.data_address};
@@ -101,6 +103,7 @@ void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable&
       for (const MeshRow* row : endpoints)
         mesh_port.targets.push_back({row->address, static_cast<uint16_t>(port.target)});
       mesh_port.ipv6 = serves_ipv6 && !host_ports.has_ipv6_conflict(key);
+      // A host process that listens only on loopback keeps that traffic, and the mesh gets the rest.
       mesh_port.skips_loopback = conflict == MeshPorts::Conflict::kLoopbackProcess;
       table.ports.push_back(std::move(mesh_port));
     }

@@ -57,6 +57,8 @@ Task<Result<>> OverlayNetworks::apply(NetworkTable table) {
   const std::vector<IpamPool> pools = all_pools(network);
   for (const EndpointRow& row : table.rows) {
     if (row.local || row.node_address.empty()) continue;
+    // The table has only an endpoint's IPv4 address, from which every node derives the MAC and IPv6
+    // addresses.
     const std::string mac = mac_for_ip(parse_ip4(row.address).value_or(0));
     peers.push_back({row.address, mac, row.node_address});
     if (const auto ipv6 = paired_ipv6_address(pools, row.address); !ipv6.empty())
@@ -68,8 +70,10 @@ Task<Result<>> OverlayNetworks::apply(NetworkTable table) {
 OverlayPlan OverlayNetworks::make_plan(const ClusterNetwork& network) const {
   OverlayPlan plan;
   plan.sandbox = networks_.sandbox_path(network.meta.id);
+  // The stored VNI of an encrypted network has a marker above its 24 bits, which wire_vni() removes.
   plan.vni = wire_vni(network.vni);
   plan.underlay_address = tables_.data_address;
+  // Only an encrypted network has a UDP port of its own.
   plan.port = network.encryption.port != 0 ? network.encryption.port : tables_.data_port;
   plan.mtu = parse_overlay_options(network.network.options).value_or(OverlayOptions{}).mtu;
   return plan;
@@ -94,6 +98,7 @@ OverlayEncryption OverlayNetworks::make_encryption(const NetworkTable& table) co
 
 Task<Result<>> OverlayNetworks::ensure_encryption(std::string network_id) {
   const NetworkTable* table = tables_.find(network_id);
+  // A port of 0 means that the network is not encrypted.
   if (!table || table->network.encryption.port == 0) co_return Result<>{};
   const std::string context = "network " + table->network.network.name + " is encrypted";
   const OverlayEncryption desired = make_encryption(*table);

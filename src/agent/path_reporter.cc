@@ -42,6 +42,8 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
   const NeighborMonitor::Status& status = rounds_.neighbors().status(node_id);
   NodePath path{.node_id = node_id, .address = rounds_.targets().nodes.at(node_id).data_address};
   if (rounds_.neighbors().silent().contains(node_id) && !status.is_responding) {
+    // If the silent node's own probes still arrive, packets are lost only on the way to it. Otherwise, the
+    // path is neither up nor down until those probes are overdue.
     path.is_heard = status.heard_at > status.changed_at && now - status.heard_at < kDirectionKnownAfter;
     path.is_down = path.is_heard || now - status.changed_at >= kDirectionKnownAfter;
   } else if (status.has_responded) {

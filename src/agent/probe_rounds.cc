@@ -42,6 +42,7 @@ void ProbeRounds::set_traffic(const std::set<std::string>& destinations, MonoTim
 
 void ProbeRounds::refresh_mtu(const std::string& node_id, MonoTime now) {
   using Traffic = PathMtuMonitor::Traffic;
+  // A search needs responses, and Trust::kAlways marks a node that may not support probes.
   const bool may_never_respond = targets_.policies.at(node_id).trust == NeighborMonitor::Trust::kAlways &&
                                  !neighbors_.status(node_id).has_responded;
   if (!neighbors_.silent().contains(node_id) && !may_never_respond)
@@ -49,10 +50,14 @@ void ProbeRounds::refresh_mtu(const std::string& node_id, MonoTime now) {
 }
 
 bool ProbeRounds::send_round(MonoTime now) {
+  // A node is probed in every round during an MTU search, and while it receives traffic and either has a
+  // serving endpoint or is silent.
   std::set<std::string> active = mtus_.searching();
   for (const auto& id : traffic_)
     if (targets_.nodes.at(id).is_serving || neighbors_.silent().contains(id)) active.insert(id);
   const std::vector<std::string> probed = neighbors_.next_round(active, now);
+  // The callback returns a responding node's latency in rounds. A search waits that much longer for a
+  // response.
   const auto padded = mtus_.next_round([this](const std::string& id) -> std::optional<int> {
     const NeighborMonitor::Status& status = neighbors_.status(id);
     if (!status.is_responding) return std::nullopt;
@@ -67,6 +72,7 @@ bool ProbeRounds::send_round(MonoTime now) {
   return true;
 }
 
+// Pads the probe to an IP packet of `packet_bytes`. With 0, it sends the smallest probe.
 void ProbeRounds::send(const std::string& node_id, uint16_t tag, int packet_bytes) {
   const ProbeTarget& target = targets_.nodes.at(node_id);
   ProbePacket packet = target.packet;

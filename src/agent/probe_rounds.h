@@ -12,12 +12,12 @@ class ProbeRounds {
  public:
   explicit ProbeRounds(PathProber& prober) : prober_(prober) {}
 
-  // Probes the nodes whose address has changed anew.
+  // Replaces the targets, and restarts the probing of each path on which an address has changed.
   void set_targets(ProbeTargets targets);
   // Sets the data addresses that receive traffic, and starts the MTU searches that are due.
   void set_traffic(const std::set<std::string>& destinations, MonoTime now);
   void set_device_mtu(int mtu) { mtus_.set_device_mtu(mtu); }
-  // Probes a node anew, because its packets take another way.
+  // Restarts the probing and the MTU search for a node, because its packets take a different path.
   void on_path_changed(const std::string& node_id);
 
   // Returns true if it sent anything. The next round must then wait for NeighborMonitor::kProbeInterval.

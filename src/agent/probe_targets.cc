@@ -23,7 +23,8 @@ static std::optional<Ip4> mesh_address(const Node& node, const std::optional<Cid
   return address && subnet && subnet->contains(*address) ? address : std::nullopt;
 }
 
-// The tables do not list the release of every node.
+// Since release 0.7.0, nodes have a spare VXLAN device that responds to probes outside the routing mesh. The
+// tables do not list the release of every node.
 static bool has_spare_device(const Node& node) {
   return !node.description.engine_version.empty() && !is_older(node, kRelease7);
 }
@@ -59,6 +60,8 @@ ProbeTargets choose_probe_targets(const NodeTables& tables, Trust idle_trust) {
   for (const Node& node : assignments.mesh_nodes) {
     if (&node == self || node.mesh_index == 0 || data_address(node).empty()) continue;
     const auto node_mesh_address = mesh_address(node, subnet);
+    // A probe uses the routing mesh if both nodes have an address in it, and otherwise the spare VXLAN
+    // device.
     ProbePacket packet{kSpareProbeVni, own_spare_address, spare_probe_address(node.mesh_index)};
     if (own_mesh_address && node_mesh_address) packet = {kMeshVni, *own_mesh_address, *node_mesh_address};
     // The plan also covers the nodes that are down, so that it does not change with their state.
@@ -70,6 +73,7 @@ ProbeTargets choose_probe_targets(const NodeTables& tables, Trust idle_trust) {
     const std::string& id = node.meta.id;
     const bool is_serving = serving.contains(id);
     if (node.state == NodeState::kDown && !is_serving) continue;
+    // A node that may be unable to respond is always trusted, so that it keeps getting connections.
     const bool responds = packet.vni == kMeshVni || has_spare_device(node);
     targets.nodes[id] = {data_address(node), packet, is_serving};
     targets.policies[id] = {.trust = responds ? Trust::kUntilMissed : Trust::kAlways,

@@ -118,6 +118,7 @@ Task<void> ReachabilityMonitor::wait_for_responses() {
 }
 
 Task<void> ReachabilityMonitor::wait_for_next_round() {
+  // New targets are probed at once.
   if (configured_version_ != targets_version_) co_return;
   const Assignments& assignments = tables_.assignments;
   const bool has_endpoints = !assignments.mesh_services.empty() || !assignments.networks.empty();
@@ -164,8 +165,12 @@ Task<void> ReachabilityMonitor::before_routing() {
 bool ReachabilityMonitor::update_unreachable_nodes() {
   const NeighborMonitor& neighbors = rounds_.neighbors();
   std::set<std::string> unreachable = neighbors.silent();
+  // A node that has not responded yet gets no connections, unless the prober has been failing for so long
+  // that no response can be expected.
   if (!failing_since_ || loop_.now() - *failing_since_ < kProberGracePeriod)
     unreachable.insert(neighbors.unconfirmed().begin(), neighbors.unconfirmed().end());
+  // From now on, even saved tables replace the kernel's routes, because no manager may be left to send new
+  // ones.
   if (has_serving_node(unreachable)) tables_.has_skipped_nodes = true;
   if (unreachable == tables_.unreachable_nodes) return false;
 

@@ -83,6 +83,7 @@ void set_devices(const ClusterTask& task, HostConfig& host) {
 TaskContainer make_unexpanded_container(const ClusterTask& task, const std::string& node_id) {
   const ContainerSpec& spec = task.spec.container;
   TaskContainer out;
+  // The task of a global service has the slot 0, and is named after its node instead.
   out.name =
       task.service_name + "." + (task.slot ? std::to_string(task.slot) : task.node_id) + "." + task.meta.id;
   ContainerConfig& config = out.config;

@@ -50,6 +50,7 @@ TaskExecutor::TaskExecutor(Deps deps)
 NodeDescription TaskExecutor::describe() {
   NodeDescription description = deps_.description;
   description.device_offer = deps_.devices.offer();
+  // The managers avoid these subnets when they choose one for a network.
   description.routes = deps_.networks.external_routes();
   if (description.routes.size() > kMaxReportedRoutes) description.routes.resize(kMaxReportedRoutes);
   return description;
@@ -58,6 +59,7 @@ NodeDescription TaskExecutor::describe() {
 void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t port) {
   tables_.node_id = std::move(node_id);
   outer_data_address_ = std::move(address);
+  // In the tunnel, apply_tables() sets the data address to the node's tunnel address.
   if (!tables_.assignments.transport.uses_tunnel()) tables_.data_address = outer_data_address_;
   tables_.data_port = port;
   interrupted_ = false;
@@ -77,6 +79,7 @@ void TaskExecutor::interrupt() {
   interrupted_ = true;
   for (const auto& [id, cancel] : pulls_) cancel->cancel();
   cluster_networks_.set_interrupted(true);
+  // This wakes the calls of wait() and stop().
   for (const auto& [id, live] : deps_.containers.all()) live->changed.notify(deps_.loop);
 }
 
@@ -118,6 +121,7 @@ Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
 // The addresses in `assignments`, and `data_address`, are those of the transport that is in use.
 Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments, std::string data_address) {
   tables_.data_address = std::move(data_address);
+  // These are the nodes from which this one may fetch images.
   std::vector<std::string> peers;
   for (const auto& node : assignments.mesh_nodes)
     if (node.meta.id != tables_.node_id && !node.address.empty())

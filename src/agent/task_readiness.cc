@@ -41,6 +41,7 @@ static std::set<uint16_t> published_tcp_ports(const Container& container, const 
 
 bool is_accepting_connections(const Container& container, const Assignments& assignments, bool is_on_overlay,
                               Duration waited) {
+  // A container with a health check needs no wait, because the check decides when it is ready.
   if (!container.state.health.empty() || waited >= kListenTimeout) return true;
   if (const auto published = published_tcp_ports(container, assignments); !published.empty())
     return is_listening_on_all(container.state.pid, published);

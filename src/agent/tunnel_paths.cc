@@ -18,6 +18,7 @@ static constexpr Duration kEchoTimeout = 2s;
 static constexpr Duration kErrorRetryDelay = 1s;
 static constexpr Duration kWaitTrafficInterval = 1s;  // How often wait_for_peer() renews its interest.
 
+// Each node has a link address, which is reached only directly, and a tunnel address, which may be relayed.
 static std::string address_of(Destination destination) {
   return destination.channel == Channel::kLink ? link_address(destination.node)
                                                : tunnel_address(destination.node);
@@ -74,6 +75,7 @@ Task<void> TunnelPaths::stop() {
   wakeup_.notify(loop_);
   changed_.notify(loop_);
   co_await scope_.join();
+  // The calls of wait_for_peer() that were just woken must return before this object may be destroyed.
   while (waiter_count_ > 0) co_await loop_.yield();
   socket_.reset();
   selector_.reset();
@@ -135,6 +137,7 @@ Task<void> TunnelPaths::step() {
 }
 
 Task<Result<>> TunnelPaths::update_forwarding() {
+  // Only managers relay packets for other nodes.
   const auto wanted =
       selector_->membership().self().is_manager ? TunnelForwarding::kOn : TunnelForwarding::kOff;
   if (forwarding_ == wanted) co_return Result<>{};

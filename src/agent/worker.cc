@@ -25,6 +25,7 @@ std::vector<std::pair<std::string, TaskStatus>> Worker::statuses() const {
   statuses.reserve(tasks_.size());
   for (const auto& [id, local] : tasks_) statuses.emplace_back(id, local->status);
   for (const auto& [id, status] : attachments_)
+    // An attachment that is still kAssigned has made no progress to report.
     if (status.state != TaskState::kAssigned) statuses.emplace_back(id, status);
   return statuses;
 }
@@ -91,6 +92,7 @@ Worker::TaskPtr Worker::add_task(const ClusterTask& task, std::string container_
 
   if (!is_terminal(task.status.state)) {
     local->is_managed = true;
+    // Task states are ordered, and every desired state after kRunning asks the task to stop.
     local->should_run = task.desired_state <= TaskState::kRunning;
     scope_.spawn(run_task(local));
   } else if (stage_of(*local) == Executor::Stage::kRunning) {

@@ -39,6 +39,7 @@ Json parse_written_json(std::string_view text) {
 static std::string decimal_form(std::string_view number) {
   double value = 0;
   std::from_chars(number.data(), number.data() + number.size(), value);
+  // Go also uses an exponent outside this range.
   if (value != 0 && (std::abs(value) < 1e-6 || std::abs(value) >= 1e21)) return std::string(number);
   char text[64];
   return std::string(text, std::to_chars(text, text + sizeof text, value, std::chars_format::fixed).ptr);

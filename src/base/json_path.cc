@@ -20,6 +20,7 @@ std::string string_at(const Json& json, JsonPath path) {
 int64_t int_at(const Json& json, JsonPath path) {
   const Json* found = find_at(json, path);
   if (!found) return 0;
+  // A fraction is truncated, and a floating-point number outside the range of int64_t (2^63) yields 0.
   if (found->is_double())
     return std::abs(found->get_double()) < 0x1p63 ? static_cast<int64_t>(found->get_double()) : 0;
   if (found->is_uint64()) return static_cast<int64_t>(found->get_uint64());

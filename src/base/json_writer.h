@@ -72,6 +72,8 @@ void JsonWriter::opt(std::string_view key, T& value) {
     if (non_blank_values_ == non_blank_values) out_.resize(size);
   }
 }
+// The `requires` branches match a map, an optional or a unique_ptr, and a vector, in that order. Any other
+// type is a struct with fields().
 template <class T>
 void JsonWriter::encode(T& value) {
   using U = std::remove_cv_t<T>;

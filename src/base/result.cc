@@ -17,6 +17,7 @@ Error sys_error(int err, std::string_view call, std::string_view object) {
   message.append(": ");
   // strerror capitalizes its text, but Panal's messages are lower-case, like Go's.
   std::string reason = text;
+  // A text that starts with an acronym, such as "RFS specific error", stays as it is.
   if (reason.size() > 1 && reason[1] >= 'a' && reason[1] <= 'z')
     reason[0] = static_cast<char>(reason[0] | 0x20);
   return {code, message + reason};

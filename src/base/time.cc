@@ -13,6 +13,7 @@ namespace panal {
 std::string rfc3339(WallTime time) {
   const int64_t ns = time.time_since_epoch().count();
   if (ns == 0) return "0001-01-01T00:00:00Z";
+  // Round down to a whole second, also before the epoch, where % yields a negative remainder.
   const int64_t floor_ns = ns - ((ns % 1'000'000'000) + 1'000'000'000) % 1'000'000'000;
   const time_t seconds = static_cast<time_t>(floor_ns / 1'000'000'000);
   tm fields{};
@@ -206,6 +207,7 @@ static std::string format_in_unit(Duration amount, Duration unit) {
 
 std::string format_go_duration(Duration duration) {
   if (duration == 0s) return "0s";
+  // The smallest duration has no positive counterpart, so it is clamped first.
   if (duration < 0s) return "-" + format_go_duration(-std::max(duration, -Duration::max()));
   if (duration < 1us) return format_in_unit(duration, 1ns) + "ns";
   if (duration < 1ms) return format_in_unit(duration, 1us) + "\u00b5s";

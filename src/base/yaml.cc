@@ -8,6 +8,7 @@
 namespace panal {
 namespace {
 
+// Accepts decimal, hexadecimal (0x1f) and octal (0o17, or 017 as in YAML 1.1) numbers.
 std::optional<int64_t> parse_integer(std::string_view text) {
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);

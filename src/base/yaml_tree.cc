@@ -30,6 +30,7 @@ std::optional<std::string> normalize_integer(std::string text) {
   if (negative || digits.starts_with('+')) digits.remove_prefix(1);
   int base = 10;
   if (digits.size() > 1 && digits[0] == '0') {
+    // The bit 0x20 converts a letter to lower case. A leading zero without a letter means octal.
     const int prefix = digits[1] | 0x20;
     base = prefix == 'x' ? 16 : prefix == 'b' ? 2 : 8;
     digits.remove_prefix(prefix == 'x' || prefix == 'b' || prefix == 'o' ? 2 : 1);
@@ -190,6 +191,7 @@ class YamlTreeBuilder {
     if (!event.anchor.empty()) {
       Anchor anchor{out, 0, 0};
       measure(out, anchor);
+      // Storing the anchor copies the node, so it counts against the limits like an alias.
       TRYV(charge_expansion(anchor, event.position));
       anchors_[event.anchor] = std::move(anchor);
     }

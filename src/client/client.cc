@@ -121,6 +121,7 @@ Result<OpenRequest> Client::open_request(const HttpCall& request) const {
   TRY(Fd fd, proxy ? connect_through(*proxy, address_) : connect());
 
   const auto endpoint = tcp_endpoint(address_);
+  // HTTP/1.1 requires a Host header, so an address without a host name gets a placeholder.
   const std::string host = endpoint && !endpoint->host.empty() ? endpoint->text() : "docker";
   RequestHead head(request.method, (proxy ? "http://" + host : "") + "/v" + version_->value() + request.path);
   head.add("Host", host);
@@ -216,6 +217,7 @@ Result<HijackedConnection> Client::upgrade(const std::string& path, const std::s
     return fail(Code::kInternal, "failed to attach: the daemon did not upgrade the connection to a stream");
   if (!response.upgraded)
     return fail(Code::kUnsupported, "the daemon does not support " + protocol + " at " + path);
+  // The daemon marks the output of a TTY as a raw stream. Any other output has frames for stdout and stderr.
   const bool multiplexed = is_attach && !response.header("content-type").contains("raw-stream");
   return HijackedConnection{std::move(response.upgraded), std::move(response.body), multiplexed};
 }

@@ -48,8 +48,10 @@ Result<> Config::save() const {
 Headers Config::headers() const {
   Headers out;
   for (const auto& [name, value] : object_at(values_, {"HttpHeaders"}))
+    // The client sets its own User-Agent.
     if (lower(name) != "user-agent") out.emplace_back(std::string(name), str(value));
-  // The variable is a comma-separated list of NAME=VALUE pairs. A pair that contains a comma is quoted.
+  // DOCKER_CUSTOM_HEADERS is a comma-separated list of NAME=VALUE pairs. A pair that contains a comma is
+  // quoted.
   std::string entry;
   bool quoted = false;
   const auto add_entry = [&] {
@@ -78,6 +80,7 @@ Result<std::string> normalize_host(const std::string& host, bool tls) {
   if (scheme == trimmed.npos) return trimmed.starts_with('/') ? "unix://" + trimmed : "tcp://" + trimmed;
   for (const std::string_view supported : {"unix", "tcp", "ssh"})
     if (trimmed.substr(0, scheme) == supported) return trimmed;
+  // http:// and https:// both mean tcp://. The TLS options, not the scheme, select TLS.
   if (trimmed.starts_with("http")) return "tcp" + trimmed.substr(scheme);
   return fail(Code::kInvalid, "unable to parse docker host `" + trimmed +
                                   "`: the address must begin with unix://, tcp:// or ssh://");

@@ -84,6 +84,7 @@ static double compute_cpu_percent(const Json& stats) {
   const double system_delta = delta({"system_cpu_usage"});
   if (system_delta <= 0) return 0;
   auto cpu_count = static_cast<double>(int_at(*current, {"online_cpus"}));
+  // Old daemons do not report online_cpus.
   if (cpu_count == 0)
     cpu_count = static_cast<double>(array_at(*current, {"cpu_usage", "percpu_usage"}).size());
   return std::max(0.0, delta({"cpu_usage", "total_usage"}) / system_delta * 100 * cpu_count);

@@ -127,6 +127,7 @@ Result<> store_credentials(Config& config, const std::string& registry, const Cr
     entry["auth"] = base64_encode(credentials.user + ":" + credentials.password);
     if (!credentials.token.empty()) entry["identitytoken"] = credentials.token;
   }
+  // With a helper, the entry is empty. It lists the registry, so that load_all_credentials() finds it.
   auths.get_object()[registry] = entry;
   return config.save();
 }
@@ -186,6 +187,7 @@ Headers auth_header_for_image(const Config& config, std::string_view image) {
 
 JsonObject load_all_credentials(const Config& config) {
   JsonObject by_registry;
+  // These objects provide only the names of the registries. Each lookup then applies the usual precedence.
   for (const JsonObject& auths : {object_at(config.values(), {"auths"}), read_environment_auths(),
                                   object_at(config.values(), {"credHelpers"})})
     for (const auto& [key, entry] : auths) {

@@ -98,10 +98,15 @@ static Result<Fd> dial_ssh(const std::string& url) {
 Result<Fd> dial(const Address& address) {
   if (address.host.starts_with("unix://")) return dial_unix(address.host.substr(7));
   if (address.host.starts_with("ssh://")) return dial_ssh(address.host.substr(6));
+  // The remaining scheme is tcp://. Port 2375 is Docker's default.
   const HostUrl target = parse_host_url(address.host.substr(6));
   const std::string name = target.host.empty() ? "127.0.0.1" : target.host;
   const std::string port = target.port.empty() ? "2375" : target.port;
+  // Without TLS, a proxy takes each request with an absolute URL instead of opening a tunnel.
+  // Client::open_request() therefore connects to the proxy itself, and calls this only for direct
+  // connections.
   if (!address.tls) return dial_tcp(name, port);
+  // With TLS, the proxy opens a CONNECT tunnel, in which the handshake reaches the daemon.
   TRY(const auto proxy, find_proxy(address));
   TRY(Fd fd, proxy ? connect_to_proxy(*proxy, address) : dial_tcp(name, port));
   if (proxy) TRYV(open_tunnel(fd.get(), *proxy, *tcp_endpoint(address)));

@@ -14,7 +14,7 @@ struct Address {
   bool docker_wording = false;       // Error messages match those of the Docker CLI.
 };
 
-// Returns kForbidden if the user may not use a Unix socket.
+// Returns kForbidden if the user may not use a Unix socket. It applies a proxy only to TLS connections.
 Result<Fd> dial(const Address& address);
 // Performs a TLS handshake on `socket` and returns a new socket for the plaintext.
 Result<Fd> start_tls(Fd socket, const Address& address, const std::string& server_name);

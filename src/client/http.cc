@@ -29,6 +29,7 @@ Result<> send_chunked(OpenRequest& connection, int input_fd) {
     const ssize_t n = ::read(input_fd, data.data(), data.size());
     if (n < 0 && errno != EINTR && errno != EAGAIN) return fail(sys_error(errno, "read"));
     if (n < 0) {
+      // The input may be non-blocking, so wait for more data.
       pollfd readable{input_fd, POLLIN, 0};
       ::poll(&readable, 1, -1);
       continue;

@@ -31,6 +31,7 @@ Result<std::optional<Proxy>> find_proxy(const Address& address) {
 }
 
 Result<Fd> connect_to_proxy(const Proxy& proxy, const Address& daemon) {
+  // This address has no TLS, so dial() connects to it directly and does not look for another proxy.
   TRY(Fd fd, dial({.host = "tcp://" + proxy.address.text()}));
   if (!proxy.tls) return fd;
   return start_tls(std::move(fd), daemon.tls ? daemon : Address{}, proxy.address.host);

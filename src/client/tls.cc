@@ -116,6 +116,7 @@ Result<Fd> start_tls(Fd socket, const Address& address, const std::string& serve
     LATE(SSL_ctrl)(session.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
                    const_cast<char*>(server_name.c_str()));
   }
+  // The relay sends whatever part of its buffer fits, and may retry a write from a different address.
   constexpr long kMode = SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER;
   LATE(SSL_ctrl)(session.get(), SSL_CTRL_MODE, kMode, nullptr);
   LATE(ERR_clear_error)();

@@ -338,12 +338,14 @@ int run_lab_command(const Argv& raw_args, const std::string& bin_dir, const Glob
          "panal lab must run as root, because it creates network namespaces and runs containers; use sudo"});
   LabState state(name);
   Lab lab(state, bin_dir);
+  // These two commands also work if the lab does not exist.
   if (command->name != "up" && command->name != "down")
     if (const auto loaded = state.load(); !loaded) return report_error(loaded.error());
   const auto status = command->run({state, lab, bin_dir, argv, globals});
   return status ? *status : report_error(status.error());
 }
 
+// Prints the shell completions for the last argument, which is the word that the user is typing.
 int complete_lab(Argv argv) {
   const std::string last = argv.empty() ? "" : argv.back();
   if (!argv.empty()) argv.pop_back();

@@ -176,6 +176,7 @@ void LabMachines::exec_daemon(const LabNode& node) const {
   const std::string program = bin_dir_ + "/panald";
   const std::string data_root = state_.node_dir(node) + "/data";
   const std::string exec_root = state_.node_dir(node) + "/run";
+  // The empty configuration file keeps the settings of the host's daemon out of the lab.
   ::execl(program.c_str(), "panald", "--config-file", "/dev/null", "--node-name", node.name.c_str(),
           "--data-root", data_root.c_str(), "--exec-root", exec_root.c_str(), "-H",
           state_.api_host(node).c_str(), nullptr);

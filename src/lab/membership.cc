@@ -118,6 +118,7 @@ Result<> LabSwarm::demote(const LabNode& node) const {
     JsonObject spec = member.spec;
     spec["Role"] = "worker";
     TRYV(client.nodes().update(member, spec));
+    // The role in the spec changes at once, but ManagerStatus remains until the node has left the Raft group.
     const auto is_demoted = [&] {
       const auto current = client.nodes().inspect_raw(member.id);
       return current && !find_at(*current, {"ManagerStatus"});

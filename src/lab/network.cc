@@ -78,7 +78,8 @@ Result<> LabNetwork::create_switch() const {
   TRYV(prepare_namespaces());
   TRYV(create_net_namespace(state_.netns_path(kLabSwitch)));
   return in_namespace(state_.netns_path(kLabSwitch), [](Rtnl& rtnl) -> Result<> {
-    // These files exist only if br_netfilter is loaded, and otherwise there is nothing to disable.
+    // A switch does not filter the frames that it bridges. These files exist only if br_netfilter is loaded,
+    // and otherwise there is nothing to disable.
     for (const char* table : {"iptables", "ip6tables", "arptables"})
       (void)write_file(std::string("/proc/sys/net/bridge/bridge-nf-call-") + table, "0");
     TRYV(rtnl.set_up("lo"));

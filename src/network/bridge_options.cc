@@ -55,6 +55,7 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
       const auto mtu = parse_int(value);
       if (!mtu || *mtu < 0 || *mtu > 65535)
         return fail(Code::kInvalid, "failed to parse " + key + " value: " + value);
+      // An MTU of 0 selects the default.
       if (*mtu > 0) out.mtu = static_cast<int>(*mtu);
     } else if (key == "com.docker.network.bridge.enable_icc") {
       TRYV(read_bool(key, value, out.icc));
@@ -80,6 +81,7 @@ Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::stri
     } else if (key == "com.docker.network.enable_ipv4" || key == "com.docker.network.enable_ipv6") {
       TRYV(parse_ip_version_option(options, key));  // The API handler applies the value.
     } else if (key != "com.docker.network.bridge.default_bridge" && key.starts_with("com.docker.network.")) {
+      // "default_bridge" is accepted, because it only marks the engine's own default network.
       return fail(Code::kUnsupported, "network option " + key + " is not supported yet");
     }
   }

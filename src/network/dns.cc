@@ -104,6 +104,7 @@ std::string dns_ptr_response(std::string_view query, const std::string& name) {
 }
 
 std::string dns_error_response(std::string_view query, int rcode) {
+  // A query without a complete header gets no response.
   if (query.size() < kDnsHeaderBytes) return {};
   return response_header(query, rcode, 0);
 }

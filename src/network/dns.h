@@ -23,7 +23,8 @@ std::string dns_address_response(std::string_view query, const std::vector<std::
 std::string dns_ptr_response(std::string_view query, const std::string& name);
 // `rcode` is 1 for FORMERR, 2 for SERVFAIL or 3 for NXDOMAIN.
 std::string dns_error_response(std::string_view query, int rcode);
-// Returns the largest UDP response that the client accepts: the size in its EDNS record, or 512.
+// Returns the largest UDP response that the client accepts: the size in its EDNS record, limited to between
+// 512 and 4096 bytes, or 512 without that record.
 size_t dns_max_udp_size(std::string_view query);
 // Shortens a response that exceeds `max_size` to the complete answer records that fit, and sets the TC bit so
 // that the client retries over TCP.

@@ -32,6 +32,7 @@ void MtuSearch::on_loss(int latency_rounds) {
 
 void MtuSearch::choose_candidate() {
   const int floor = std::max(confirmed_, kMinPathMtu - 1);
+  // A candidate of 0 ends the search.
   candidate_ = floor < ceiling_ ? (floor + ceiling_ + 1) / 2 : 0;
   lost_rounds_ = 0;
   is_first_candidate_ = false;
@@ -88,6 +89,7 @@ void PathMtuMonitor::on_response(const std::string& node, int size) {
 }
 
 void PathMtuMonitor::on_announcement(const std::string& node, int mtu) {
+  // A node announces 0 until it has measured the path, and its last announcement then stays in effect.
   if (mtu < kMinPathMtu) return;
   Path& path = paths_[node];
   if (std::exchange(path.announced, mtu) != mtu) update_limit(node, path);

@@ -86,6 +86,7 @@ std::optional<IpAddress> find_free_ip(const IpSubnet& subnet, const IpSubnet& ra
   if (high < low) return std::nullopt;
   IpAddress next = low;
   if (after && low <= *after && *after < high) next.value = after->value + 1;
+  // Unless the range is full, one of any used.size() + 1 consecutive addresses is free.
   for (size_t attempt = 0; attempt <= used.size(); ++attempt) {
     if (!used.contains(next)) return next;
     if (next == high)

@@ -35,6 +35,7 @@ static AddressSource source_of(const NetworkFacts& facts, const std::string& opt
   if (is_interface(facts, option)) return {Kind::kInterface, option};
   if (!option.empty() && !is_ip(option)) return {Kind::kHostName, option};
   const InterfaceAddress* local = find_address(facts.host, ip);
+  // An address that the host does not have is a wildcard, or a router forwards it.
   if (!local) return {Kind::kExternal};
   if (!option.empty()) return {Kind::kLiteral, local->interface};
   // Traffic that ran through a VPN must not move to another network when the VPN goes down.
@@ -112,11 +113,13 @@ Result<> change_addresses(const AddressOptions& options, const NetworkFacts& fac
   const std::string previous = membership.address;
   const uint16_t previous_listen_port = listen_port(membership);
   if (!options.listen.empty()) TRYV(set_listen(options.listen, facts, membership));
+  // The advertised port follows the listen port, unless the user has chosen a different one.
   if (membership.port == previous_listen_port) membership.port = listen_port(membership);
   if (!options.data_path.empty()) TRYV(set_data_path(options.data_path, facts, membership));
   if (options.advertise.empty()) return {};
 
   TRYV(set_advertise(options, facts, membership));
+  // The node can neither listen on nor send from an address that a router forwards to it.
   if (!find_address(facts.host, membership.address)) return {};
   const AddressSource& source = membership.sources.advertise;
   if (options.data_path.empty() && membership.data_address == previous) {

@@ -138,6 +138,7 @@ static void follow(const NetworkFacts& facts, std::string& address, AddressSourc
     case Kind::kHostName:
       if (std::string ip = pick_resolved_address(facts, address); !ip.empty()) address = std::move(ip);
       break;
+    // The user gave this exact address, or it never belonged to the host, so nothing can replace it.
     case Kind::kLiteral:
     case Kind::kExternal:
       break;

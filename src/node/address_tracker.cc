@@ -116,6 +116,7 @@ void AddressTracker::reconcile() {
     missing_since_ = deps_.loop.now();
   update_error(std::move(plan.error));
 
+  // Before start(), the node does not listen yet. The first check after start() does the rest.
   if (!running_) return;
   protect_nodes();
   finish_changes();
@@ -146,6 +147,7 @@ void AddressTracker::apply(Membership next) {
         "the address of this node has changed",
         {{"previous", membership.address}, {"address", next.address}, {"data_path", next.data_address}});
 
+  // The flag is saved, and makes a manager announce itself to nodes that know only an earlier address.
   next.has_moved |= has_moved;
   for (auto& [id, address] : next.managers)
     if (id == next.node_id) address = next.manager_address();
@@ -155,6 +157,7 @@ void AddressTracker::apply(Membership next) {
 
   if (const ManagerPtr& manager = deps_.host.manager(); manager && has_moved) {
     manager->set_address(membership.manager_address());
+    // The other nodes need time to find the new address, so a leader must not mark them as down yet.
     manager->node_monitor().restart_grace(deps_.loop.now());
   }
   if (concerns_other_nodes && running_) deps_.on_changed();
@@ -213,6 +216,7 @@ Task<Result<>> AddressTracker::update(AddressOptions options) {
   // Try the new listen address first, so that a port that is in use changes nothing.
   const std::string previous_listen = std::exchange(membership.listen, next.listen);
   const bool changes_listen = previous_listen != next.listen;
+  // This turns off the listener's fallback to loopback, which would hide an unusable address.
   if (changes_listen) deps_.listener.set_address_missing(false);
   const auto listening = deps_.listener.listen();
   membership.listen = previous_listen;

@@ -29,7 +29,8 @@ static Node as_worker(Node node) {
   return node;
 }
 
-// The restored leader gives the lowest free indices to the nodes that have none, so this skips those.
+// A node's mesh index determines its tunnel address, and 0 means that it has none. The restored leader gives
+// the lowest free indices to such nodes, so this skips those.
 static uint32_t unused_mesh_index(const Store& store) {
   std::multiset<uint32_t> used;
   for (const auto& [id, node] : store.nodes) used.insert(node.mesh_index);
@@ -44,6 +45,7 @@ Task<Result<>> SwarmBootstrap::create(InitOptions options) {
 
   // A swarm always starts with a generated root. One that the user supplies replaces it by a rotation.
   CO_TRY(const KeyPair root, deps_.crypto.create_ca(""));
+  // An empty key generates a new one. `csr.certificate` holds the signing request.
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   options.spec.meta.id = membership.cluster_id;
   options.spec.ca_certificate = root.certificate;
@@ -54,6 +56,7 @@ Task<Result<>> SwarmBootstrap::create(InitOptions options) {
   CO_TRYV(deps_.identity.use_credentials({certificate, csr.key, root.certificate}));
   CO_TRYV(deps_.identity.save());
 
+  // A new swarm skips the phases of a switch. Its only node is the relay for nodes without a direct path.
   if (options.transport == TransportKind::kWireGuard)
     options.spec.transport = {
         .phase = TransportPhase::kWireGuard, .generation = 1, .relay = membership.node_id};
@@ -98,6 +101,7 @@ Task<Result<>> SwarmBootstrap::force_new_cluster() {
   Command command;
   command.time = deps_.loop.wall_now();
   for (const auto& [id, node] : manager->store().nodes)
+    // Only managers have a Raft ID.
     if (id != deps_.identity.membership().node_id && node.raft_id != 0)
       command.put(Kind::kNode, as_worker(node));
   CO_TRYV(deps_.listener.listen());
@@ -106,6 +110,7 @@ Task<Result<>> SwarmBootstrap::force_new_cluster() {
 
 Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::string snapshot) {
   CO_TRYV(co_await begin_membership(options, backup.cluster.meta.id));
+  // An empty key generates a new one. `csr.certificate` holds the signing request.
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   CO_TRY(const std::string certificate,
          co_await deps_.ca.issue(backup.cluster, csr.certificate, deps_.identity.membership().node_id,
@@ -126,6 +131,7 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
   Command command;
   command.time = deps_.loop.wall_now();
   for (const auto& [id, node] : manager->store().nodes) {
+    // This node is the only member of the new Raft group, so the backup's managers become workers.
     if (node.raft_id == 0 && node.spec.role == NodeRole::kWorker) continue;
     Node former_manager = as_worker(node);
     former_manager.state = NodeState::kDown;

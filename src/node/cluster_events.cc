@@ -19,6 +19,7 @@ std::string event_name(const ClusterNetwork& n) { return n.network.name; }
 std::string event_name(const SecretObject& s) { return s.name; }
 
 void add_changes(Attributes& attributes, const Node& before, const Node& after) {
+  // The role changes when the node gets or loses its Raft ID, which is later than the user's request.
   const auto role = [](const Node& n) { return n.raft_id != 0 ? NodeRole::kManager : NodeRole::kWorker; };
   const auto reachability = [](const Node& n) { return n.reachable ? "reachable" : "unreachable"; };
   add_change(attributes, "availability", name_of(before.spec.availability), name_of(after.spec.availability));
@@ -47,7 +48,8 @@ template <class T>
 bool should_emit(const T&, const T&, const Attributes&) {
   return true;
 }
-// A change of only the node's routing mesh index or address emits no event.
+// A change of only the node's index or address in the routing mesh emits no event. `user_version` advances
+// with each write by a user, but not with those of the system.
 bool should_emit(const Node& before, const Node& after, const Attributes& attributes) {
   // `attributes` always has the name, so any further attribute describes a change.
   return attributes.size() > 1 || before.meta.user_version != after.meta.user_version ||

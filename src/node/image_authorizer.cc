@@ -32,7 +32,8 @@ static bool has_reference(const ImagePeers::ImageNames& image, const std::string
   return references.matches(image);
 }
 
-// Returns true if the next task of a single-replica service is planned for the node.
+// Returns true if the next task of a single-replica service is planned for the node. That node pulls the
+// image while the old task still runs, before it has a task of its own.
 static bool is_next_task_on_node(const Store& store, const Service& service, const ImageNeed& need) {
   const auto moves_to_node = [&](const std::string& id) {
     const ClusterTask& task = *store.task(id);

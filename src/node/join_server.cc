@@ -54,6 +54,7 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   CO_TRY(const NodeRole role, CaServer::authenticate_secret(store.cluster, request.secret));
   // Releases up to 0.4.0 do not send their version.
   const std::string version = request.version.empty() ? "0.4.0" : request.version;
+  // The swarm may use features that an older release lacks.
   CO_TRYV(check_node_release(store, "this node", version));
   if (role == NodeRole::kManager) CO_TRYV(check_manager_release(store, "this node", version));
 
@@ -71,6 +72,7 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   CO_TRYV(co_await manager->propose(std::move(command)));
 
   JoinResponse response = make_join_response(store, node.meta.id, role, certificate);
+  // A node without --advertise-addr may advertise the address from which its request came.
   response.address = peer.address;
   response.has_tunnel = store.cluster.transport.has_tunnel();
   response.data_port = deps_.identity.membership().data_port;
@@ -100,6 +102,7 @@ Task<Result<std::string>> JoinServer::on_member_request(Peer peer, std::string b
   CO_TRY(const ManagerPtr manager, deps_.host.require_manager());
   if (!manager->is_leader()) co_return redirect_to_leader(manager->leader_address());
   CO_TRY(const auto request, decode_json<MemberRequest>(bytes));
+  // A new member starts without a vote. The leader makes it a voter once its log has caught up.
   const raft::Server server{request.raft_id, request.address, raft::Role::kStandby};
   CO_TRYV(co_await manager->update_member(peer.node_id, server, request.remove));
   co_return std::string("{}");

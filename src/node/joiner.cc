@@ -92,6 +92,7 @@ Task<void> Joiner::run(AttemptPtr attempt) {
 Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
   CO_TRY(attempt->network, co_await resolve_advertised_name(deps_.network, attempt->options.advertise));
   CO_TRYV(check_address_options(address_options(attempt->options), attempt->network));
+  // An empty key generates a new one. `csr.certificate` holds the signing request.
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   attempt->key = csr.key;
   const std::string request =
@@ -121,7 +122,8 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
   co_return response;
 }
 
-// Returns the remotes that are host names.
+// Returns the remotes that are host names. The node resolves them again later to find a manager that has
+// moved.
 static std::vector<std::string> join_hosts(std::vector<std::string> remotes) {
   std::erase_if(remotes, [](const std::string& remote) {
     return is_ip(parse_host_port(remote, kManagementPort).value_or(HostPort{}).host);

@@ -282,7 +282,8 @@ void ManagerLocator::learn(const ManagerLocation& location) {
             {{"node", location.node_id}, {"previous", previous}, {"address", location.address}});
   (void)deps_.identity.save();  // After a restart, the node finds the manager again.
 
-  // This node may have been given the manager's previous address.
+  // Close the connections to the previous address instead of waiting for their timeout, unless this node has
+  // been given that address.
   const auto old = parse_host_port(previous, 0);
   if (old && old->host != membership.address) deps_.transport.disconnect(old->host);
   deps_.on_manager_moved();

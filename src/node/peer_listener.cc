@@ -36,6 +36,7 @@ Result<> PeerListener::bind(const Binding& binding) {
   if (bound_ == binding) return {};
   transport_.stop_listening();
   bound_.reset();
+  // Every node listens on the peer port (7946), and only a manager on the management port (2377 by default).
   TRYV(transport_.listen(binding.ip, kPeerPort));
   if (binding.role == NodeRole::kManager) TRYV(transport_.listen(binding.ip, binding.management_port));
   bound_ = binding;

@@ -19,12 +19,15 @@ const std::map<std::string, RaftSetting>& raft_settings() {
   return kSettings;
 }
 
+// Returns Spec.Raft: the user's value of each setting, or else its default.
 static Json raft_json(const ClusterSettings& cluster) {
   JsonObject out;
   for (const auto& [name, setting] : raft_settings()) {
     const uint32_t configured = setting.field ? cluster.*setting.field : 0;
     out[name] = configured ? int64_t{configured} : setting.value;
   }
+  // `raft_hints` has the user's values of the settings without a field. They have no effect, and are stored
+  // only so that the API returns what the client sent.
   for (const auto& [name, value] : cluster.raft_hints) out[name] = value;
   return out;
 }
@@ -62,12 +65,14 @@ static std::string swarm_error(const SwarmNode& swarm) {
   return manager->no_quorum_reason() + (transport_error.empty() ? "" : " (" + transport_error + ")");
 }
 
+// Counts the members of the Raft group, which are the nodes with a Raft ID.
 static size_t count_managers(const Store& store) {
   size_t managers = 0;
   for (const auto& [id, n] : store.nodes) managers += n.raft_id != 0;
   return managers;
 }
 
+// A manager with a battery is probably a laptop, which endangers the quorum when it sleeps or moves.
 static void add_battery_warnings(const Store& store, std::vector<std::string>& warnings) {
   for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())
     for (const std::string& id : node_ids)
@@ -78,6 +83,7 @@ static void add_battery_warnings(const Store& store, std::vector<std::string>& w
 std::vector<std::string> swarm_warnings(const SwarmNode* swarm) {
   if (!swarm) return {};
   std::vector<std::string> warnings = transport_warnings(*swarm);
+  // In the tunnel, the advertised address is only a hint, so a node that has lost it is still reachable.
   if (!swarm->address_error().empty() && !swarm->transport_reconciler().settings().uses_tunnel())
     warnings.push_back("WARNING: Other nodes cannot reach this node: " + swarm->address_error() + ".");
   if (!swarm->manager()) return warnings;
@@ -136,6 +142,8 @@ Json swarm_info(const SwarmNode* swarm) {
                     {"TaskDefaults", task_defaults(s.cluster)},
                     {"EncryptionConfig", JsonObject{{"AutoLockManagers", !s.cluster.unlock_key.empty()}}}}},
         {"TLSInfo", tls_info(*swarm)},
+        // A rotation stores the next CA until all nodes trust it, and then the previous CA until no
+        // certificate depends on it.
         {"RootRotationInProgress",
          !s.cluster.next_ca_certificate.empty() || !s.cluster.previous_ca_certificate.empty()},
         {"DefaultAddrPool", to_json(s.cluster.default_pool)},

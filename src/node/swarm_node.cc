@@ -204,6 +204,7 @@ Result<> SwarmNode::resume_membership() {
 
 Task<Result<>> SwarmNode::unlock(std::string key) {
   if (!identity_.is_sealed()) {
+    // Only a manager can be locked, so any other node reports that it is not one.
     CO_TRYV(host_.require_manager());
     co_return fail(Code::kConflict, "swarm is not locked");
   }
@@ -266,6 +267,7 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
 Task<Result<std::string>> SwarmNode::recover_quorum(AddressOptions addresses) {
   joiner_.clear_error();
   if (identity_.is_sealed()) co_return fail(swarm_locked_error());
+  // A node without a Raft ID has no Raft log from which to recover.
   if (!is_active() || raft_id() == 0)
     co_return fail(Code::kInvalid, "--force-new-cluster can only be used on a node that is or was a manager");
 
@@ -361,6 +363,7 @@ void SwarmNode::on_addresses_changed() {
   // In the tunnel, the advertised address is only a hint, so a node that has lost it still works.
   agent_->set_addresses(membership.address, membership.data_address,
                         agent_uses_tunnel_ ? "" : addresses_.error());
+  // A manager's tunnel address stays the same when it moves, so it has nothing to announce.
   if (agent_uses_tunnel_ || stopping_)
     announcer_.stop();
   else
@@ -368,6 +371,7 @@ void SwarmNode::on_addresses_changed() {
 }
 
 void SwarmNode::on_transport_changed() {
+  // The locator's LAN search and WireGuard use the same UDP port, 7946.
   locator_.set_enabled(!transport_.holds_port());
   lan_search_.reconcile();
   deps_.executor.set_tunnel(transport_.paths() ? deps_.tunnel : nullptr, transport_.paths());
@@ -414,6 +418,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
       log::warn("left the swarm without notifying the other managers");
   }
 
+  // Other nodes must stop sending connections to the local tasks before their containers are killed.
   co_await deps_.executor.withdraw();
   co_await stop_agent_and_manager();
   co_await remove_task_containers();
@@ -481,6 +486,7 @@ void SwarmNode::start_agent() {
   std::optional<Assignments> saved = saved_tables_.load();
   transport_.resume(saved);
   if (saved) {
+    // The transport settings are saved separately, and are at least as new as those in the tables.
     saved->transport = directory_.settings();
     update_peers(*saved);
   }

@@ -19,6 +19,7 @@ TunnelLanSearch::TunnelLanSearch(Deps deps)
             .port = kDataPort,
             .make_response = [this]() -> std::optional<std::string> {
               if (deps_.identity.membership().role != NodeRole::kManager) return std::nullopt;
+              // The payload is empty, because the querying node needs only the source address.
               return "";
             },
             .on_response =

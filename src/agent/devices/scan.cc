@@ -16,6 +16,8 @@ namespace panal {
 
 namespace {
 
+// A unit identifies the hardware behind a name: a device number such as "c 188:0", or the name of a CDI
+// device without device nodes. Only one task at a time may hold a unit, unless it is shared.
 using Units = std::set<std::string>;
 using UnitsByName = std::map<std::string, Units>;
 using Changes = DirectoryWatch::Changes;
@@ -90,6 +92,7 @@ class DeviceScan {
     Units gpu_units;  // of the GPUs so far
     for (const auto& [name, units] : names_) {
       NamedDevice device{.name = name};
+      // The offer lists only the exclusive units, so a shared device has none.
       std::ranges::set_difference(units, shared_units_, std::back_inserter(device.units));
       // Vendors list each GPU by index and by UUID, and all of them together as "all".
       const std::string_view id = gpu_id(name, "");
@@ -188,6 +191,7 @@ class DeviceScan {
       if (path.starts_with('/')) (void)expand(path);  // Only the watches are needed.
       const auto node = resolve_cdi_node(files_, requested, /*uid=*/0, /*gid=*/0);
       if (!node) return std::nullopt;
+      // The type 'p' is a FIFO, which has no device number.
       if (node->type != 'p') units.insert(unit_of(*node));
     }
     return units;

@@ -28,6 +28,7 @@ const Json& underlying(const Json& value) {
   return inner ? *inner : value;
 }
 
+// As in Go, a non-nil pointer is true even if the value that it points to is not.
 bool is_true(const Json& value) {
   return member(value, kTemplatePointer) || is_template_true(underlying(value));
 }
@@ -51,6 +52,7 @@ void unwrap_arguments(std::string_view function, std::vector<Json>& arguments) {
       argument = is_true(argument);
       continue;
     }
+    // A marked value for a Go []byte prints as a list of numbers, and has its raw content in "Bytes".
     const Json* bytes = format.contains("%s") ? member(argument, "Bytes") : nullptr;
     const bool wants_number = format.contains("%d") || format.contains("%o");
     const bool uses_text =
@@ -201,6 +203,8 @@ class TemplateExecutor {
       return evaluate_fields(value, first);
     }
     if (command.operands.size() == 1 && !piped) return evaluate_operand(first, dot);
+    // Only a method can take arguments here, as in `.Label "x"`. It is a function whose name starts with a
+    // dot.
     const auto method = first.fields.empty() ? functions_.end() : functions_.find("." + first.fields.back());
     if (method == functions_.end()) {
       set_context(first, describe(first));

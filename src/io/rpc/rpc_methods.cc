@@ -78,6 +78,7 @@ Task<Result<std::string>> RpcMethods::authorize(Loop& loop, std::string method, 
 
 Task<Result<>> RpcMethods::run(Loop& loop, std::string method, Peer peer, RpcStream& stream) {
   CO_TRY(const std::string role, co_await authorize(loop, method, peer));
+  // The method may have been removed while authorize() was waiting.
   const auto it = methods_.find(method);
   if (it == methods_.end()) co_return fail(Code::kUnsupported, "unknown method " + method);
   const std::shared_ptr<Method> entry = it->second;

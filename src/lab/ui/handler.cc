@@ -184,6 +184,7 @@ Task<Result<>> LabUiHandler::open_terminal(HttpExchange& http, const LabNode& no
   options.on_start = [&](int pid) { terminals_[name] = leader_pid = pid; };
   co_await serve_terminal(loop_, http, std::move(options));
   const auto entry = terminals_.find(name);
+  // A newer terminal with the same name may have replaced the entry.
   if (entry != terminals_.end() && entry->second == leader_pid) terminals_.erase(entry);
   co_return Result<>{};
 }
@@ -209,6 +210,7 @@ std::vector<NodeTarget> LabUiHandler::reachable_targets() {
 
 // Probes the nodes in turn until the browser disconnects. The routing mesh publishes the port on all of them.
 Task<Result<>> LabUiHandler::stream_probes(HttpExchange& http, uint16_t port) {
+  // The exchange watches for a disconnect only once it has a callback, and is_closed() relies on that.
   http.on_close([] {});
   CO_TRYV(co_await http.begin_chunked(200, "application/json"));
   for (size_t round = 0; !is_stopping_ && !http.is_closed(); ++round) {

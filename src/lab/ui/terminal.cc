@@ -102,6 +102,7 @@ Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalOptions op
     loop.cancel(timeout);
   }
   terminal.close();
+  // Closing the terminal has sent SIGHUP. This reaps the process, and kills it after the timeout.
   (void)co_await wait_status(loop, process->pid, kTerminalCloseTimeout);
 }
 

@@ -72,6 +72,7 @@ Task<Result<std::string>> receive_upload(AsioLoop& loop, HttpExchange& http, Fil
   CO_TRYV(check_file_name(upload.name));
   CO_TRY(const Fd dir, open_upload_dir(upload));
   CO_TRY(const std::string dir_path, path_of_fd(dir));
+  // The descriptor's number keeps the names of concurrent uploads apart.
   const std::string temp_name = ".panal-" + std::to_string(::getpid()) + "-" + std::to_string(dir.get());
   const Fd file(::openat(dir.get(), temp_name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
   if (!file) co_return fail(sys_error(errno, "create a file in", dir_path));

@@ -56,6 +56,8 @@ void DeviceTable::reconnect(NodeIndex peer, std::string endpoint) {
 }
 
 std::vector<std::string> DeviceTable::allowed_addresses(NodeIndex peer, const Entry& entry) const {
+  // A peer always gets its link address, which tests the direct path and is never relayed. The default relay
+  // gets the whole subnet, and the /32 prefixes of other carriers take precedence over that.
   std::vector<std::string> allowed{link_address(peer) + "/32"};
   if (peer == default_relay_)
     allowed.emplace_back(kTunnelSubnet);
@@ -84,6 +86,7 @@ void DeviceTable::compare(const std::vector<TunnelPeerStatus>& device) {
 }
 
 DeviceUpdate DeviceTable::take_update() {
+  // A peer that is both removed and changed in one update loses its session, as reconnect() requires.
   for (const auto& [peer, endpoint] : new_endpoints_) {
     remove_keys(entries_.at(peer));
     changed_.insert(peer);

@@ -70,6 +70,8 @@ std::vector<Endpoint> EndpointSearch::candidates(const std::vector<IpSubnet>& lo
 
   add(last_working_);
   for (const Endpoint& hint : hints_) add(hint);
+  // The peer's own addresses are tried only if no NAT is in between: on a shared subnet or, further below, if
+  // both hosts have a global IPv6 address.
   for (const IpAddress& address : peer_addresses_)
     if (std::ranges::any_of(local, [&](const IpSubnet& subnet) { return subnet.contains(address); }))
       add(Endpoint{address, kTunnelPort});

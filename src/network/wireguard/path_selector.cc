@@ -42,6 +42,7 @@ void PathSelector::adopt(const std::vector<TunnelPeerStatus>& device, MonoTime n
     const Member& member = *membership_.find(path.peer);
     Peer& peer = add_peer(member, path.carrier);
     peer.public_key = path.public_key;
+    // The path may still carry traffic, and such a session would otherwise end at once.
     if (membership_.upkeep(member) == Upkeep::kWhileUsed) peer.session.note_traffic(now);
     if (path.has_live_session) peer.session.adopt();
     wake_paced(path.peer, now);
@@ -60,6 +61,8 @@ PathSelector::Peer& PathSelector::add_peer(const Member& member, NodeIndex carri
 
 // Updates the member's keys and keepalive interval in the device table.
 void PathSelector::configure_peer(const Member& member) {
+  // The next key is a standby until it is in use. A manager of a large swarm sends no keepalives, because its
+  // workers do.
   const std::string& key = peers_.at(member.index).public_key;
   device_.set_peer(member.index, key, key == member.public_key ? member.next_public_key : "",
                    membership_.upkeep(member) == Upkeep::kOnRequest ? 0s : kKeepaliveInterval);
@@ -112,6 +115,7 @@ void PathSelector::update_member(const Member& before, const Member& member, Mon
 void PathSelector::accept_next_keys(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
   std::set<std::string_view> proven_keys;
   for (const TunnelPeerStatus& status : device)
+    // A peer of the device without allowed addresses is the standby for a next key.
     if (status.allowed.empty() && status.handshake_age) proven_keys.insert(status.public_key);
   if (proven_keys.empty()) return;
 
@@ -253,6 +257,7 @@ void PathSelector::on_probe_response(Destination destination, MonoTime sent_at, 
   if (it == peers_.end()) return;
   PeerSession& session = it->second.session;
   const bool is_new_link = !session.link().is_confirmed() || session.is_searching();
+  // Only the device knows the endpoint at which the link has come up.
   if (destination.channel == Channel::kLink && is_new_link) reads_.request();
   session.on_probe_response(destination.channel, sent_at, rtt);
   schedule(destination.node, kImmediately);
@@ -267,6 +272,7 @@ void PathSelector::on_datagram(Destination source, std::string_view payload, Mon
     if (!is_forwarded && membership_.self().is_manager) forward(std::move(*message));
     return;
   }
+  // Only managers forward messages.
   if (is_forwarded && !membership_.is_other_manager(source.node)) return;
 
   if (!peers_.contains(sender->index)) {
@@ -275,6 +281,7 @@ void PathSelector::on_datagram(Destination source, std::string_view payload, Mon
   }
   PeerSession& session = peers_.at(sender->index).session;
   if (is_forwarded && message->observed) session.search().set_observed(source.node, *message->observed);
+  // The sender may have moved, and the device has then followed it to its new endpoint.
   if (!is_forwarded && source.channel == Channel::kLink) reads_.request();
   session.on_message(*message, is_forwarded ? Channel::kPath : source.channel, now);
   schedule(sender->index, now);

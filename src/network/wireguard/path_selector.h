@@ -2,6 +2,11 @@
 // each node that needs one, chooses the default relay for the rest, and on a manager forwards the messages of
 // other nodes. Events go in, and step() returns what to do. An event costs work only for the peers that it
 // concerns. Pure.
+//
+// A peer's link is the direct route to it. Its path is the route of its traffic, which leads through its
+// carrier: the peer itself or a manager that relays. Two kinds of Upkeep occur only in large swarms. With
+// kOnRequest, a manager leaves the probing to a worker. With kWhileUsed, a session between two workers exists
+// only while they have traffic.
 #pragma once
 #include "network/wireguard/device_table.h"
 #include "network/wireguard/membership.h"

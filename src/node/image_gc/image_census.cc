@@ -97,6 +97,7 @@ Task<Result<std::string>> ImageCensus::on_census(std::string caller, std::string
   if (!manager) co_return std::unexpected(swarm_.not_manager_error());
   CO_TRY(const auto request, decode_json<CensusRequest>(text));
   if (request.images.size() > kMaxImages) co_return fail(Code::kTooLarge, "too many images in one request");
+  // A store that lags behind the leader could miss a service that uses an image.
   CO_TRYV(co_await manager->catch_up());
 
   CensusResponse response;
@@ -141,6 +142,7 @@ Task<Result<std::string>> ImageCensus::on_copies(std::string request) {
   for (const auto& id : ids) {
     const auto found = images_.all().find(id);
     if (found == images_.all().end() || found->second.is_hidden()) continue;  // the build cache is no backup
+    // The ImageCollector removes only images that the swarm fetched, never those of a user.
     (found->second.pulled_for_tasks ? copies.removable : copies.permanent).push_back(id);
   }
   co_return encode_json(copies);

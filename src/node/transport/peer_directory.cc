@@ -43,6 +43,8 @@ void PeerDirectory::update(const Assignments& assignments) {
     if (members_.contains(id)) manager_ids_.insert(id);
   if (const TunnelMember* self = find(own_id_)) own_index_ = self->index;
 
+  // List the nodes of each encrypted network, because only they may relay its traffic. A network without its
+  // own port is not encrypted.
   for (const NetworkTable& table : assignments.networks) {
     if (table.network.encryption.port == 0) continue;
     std::set<wireguard::NodeIndex> indices = {own_index_};
@@ -57,6 +59,7 @@ void PeerDirectory::merge(const DirectorySummary& summary, const std::string& au
   const bool is_current = freshness != Freshness::kMaybeStale;
   if (freshness == Freshness::kLeader || summary.settings.generation > settings_.generation)
     settings_ = summary.settings;
+  // Without a tunnel, update() clears the members and this node's index.
   if (!settings_.has_tunnel()) return update({.transport = settings_});
   if (!summary.settings.has_tunnel()) return;
   if (summary.own_index != 0) own_index_ = summary.own_index;

@@ -214,6 +214,7 @@ Task<void> TransportReconciler::leave() {
 
 void TransportReconciler::on_certificate_changed(const Crypto::Subject& subject) {
   certificate_issued_ = subject.issued;
+  // Each new certificate leads to a new WireGuard key.
   if (holds_port_) wake();
 }
 
@@ -232,10 +233,12 @@ void TransportReconciler::on_assignments(const Assignments& assignments) {
   client_.on_session();
   const Node* self = find_mesh_node(assignments, deps_.directory.own_id());
   const TunnelKeyring& keyring = device_.keyring();
+  // If the store has other keys than this node, the node reports its keys again.
   if (self && (self->transport.public_key != keyring.current().public_key ||
                self->transport.next_public_key != keyring.next().public_key))
     client_.invalidate();
 
+  // The directory of a plain swarm holds nothing but the settings.
   if (!assignments.transport.has_tunnel() && assignments.transport == deps_.directory.settings()) return;
   deps_.directory.update(assignments);
   on_directory_changed();
@@ -253,6 +256,7 @@ void TransportReconciler::on_session_failed(const Error& error, MonoTime attempt
   if (!session_failing_since_) session_failing_since_ = attempt_start;
   const bool has_waited =
       now - *session_failing_since_ >= kResyncDelay + kDelayPerNode * deps_.directory.node_count();
+  // The node may have missed the switch to WireGuard or a change of keys, so it asks outside the tunnel.
   if (is_tunnel_required_error(error) || (deps_.directory.settings().has_tunnel() && has_waited))
     client_.request_resync();
 }
@@ -331,6 +335,7 @@ Task<Result<>> TransportReconciler::reconcile_device() {
       log::warn("failed to renew the WireGuard key; retrying", {{"error", renewed.error().message}});
       wake_after(kDeviceRetryDelay);
     }
+    // The tunnel address is derived from the node's index, which is 0 until the leader has allocated one.
     if (deps_.directory.own_index() == 0) co_return Result<>{};
     co_return co_await device_.open(deps_.directory);
   }

@@ -22,7 +22,9 @@ void SwitchParticipant::reconcile(const TransportSettings& settings, DeviceState
 // switch.
 bool SwitchParticipant::is_complete(const TransportSettings& settings, DeviceState device) const {
   if (settings.phase == TransportPhase::kOpeningTunnel) return device != DeviceState::kClosed;
+  // With an open device, check_paths() completes this phase instead.
   if (settings.phase == TransportPhase::kCheckingTunnel) return device == DeviceState::kFailed;
+  // The remaining phases move the traffic, so they are complete once the kernel has their tables.
   return progress_.applied_generation == settings.generation;
 }
 

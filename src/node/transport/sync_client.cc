@@ -11,6 +11,7 @@ static constexpr Duration kMinResyncInterval = 2s;
 
 void TransportSyncClient::start() {
   is_running_ = true;
+  // Assume that the store has an empty report, so that a node of a plain swarm has nothing to send.
   recorded_ = NodeTransport{};
   scope_.spawn(report_loop());
 }

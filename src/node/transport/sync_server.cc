@@ -57,6 +57,7 @@ Task<Result<std::string>> TransportSyncServer::on_sync(Peer peer, std::string by
   const auto recorded = co_await record(manager, peer.node_id, report);
   if (!recorded) log::debug("failed to record a transport report", {{"error", recorded.error().message}});
   if (!recorded && recorded.error().code == Code::kConflict) co_return fail(recorded.error());
+  // A caller outside the tunnel may be unable to enter it until this manager's device has its key.
   if (!is_tunnel_address(peer.address)) CO_TRYV(admit_to_tunnel(manager->store(), peer.node_id, report));
 
   SyncResponse response = make_response(*manager, peer.node_id);
@@ -80,6 +81,7 @@ Task<Result<>> TransportSyncServer::record(ManagerPtr manager, std::string node_
   for (int attempt = 1;; ++attempt) {
     // The response must not wait for an election.
     if (manager->leader_address().empty()) co_return fail(Code::kUnavailable, "the swarm has no leader");
+    // A follower's store may be behind, and so is any store after a write that was out of sequence.
     if (!manager->is_leader() || attempt > 1) CO_TRYV(co_await manager->catch_up());
     const Node* stored = store.node(node_id);
     if (!stored) co_return fail(Code::kForbidden, "node " + node_id + " is not part of this swarm");
@@ -125,6 +127,7 @@ SyncResponse TransportSyncServer::make_response(const Manager& manager, const st
   const TunnelMember* caller = directory.find(node_id);
   response.summary.own_index = caller ? caller->index : 0;
 
+  // The directory's entry for this manager may have outdated keys, so the manager describes itself.
   std::vector<TunnelMember>& managers = response.summary.managers;
   std::erase_if(managers, [&](const TunnelMember& member) { return member.id == directory.own_id(); });
   if (directory.own_index() != 0) managers.push_back(deps_.describe_self());
