@@ -113,6 +113,8 @@ Task<std::vector<Problem>> NodeInspector::check_this_host() {
 
 // ---- Probes
 
+// Adds `target` to `closed` if a TCP connection to it fails. NetworkProbes::connect() accepts only IP
+// addresses, so any other target is skipped instead of being reported as closed.
 static Task<void> record_if_closed(NetworkProbes& probes, std::string target,
                                    std::vector<std::string>& closed) {
   const auto address = parse_host_port(target, 0);

@@ -429,6 +429,8 @@ Task<Result<std::string>> ImagePuller::pull_for_task(std::string reference, std:
   CO_TRY(options.auth, parse_registry_auth(auth));
   CO_TRY(const std::string id, co_await pull_with_timeout(ref, std::move(options)));
   if (!ref.tag.empty() && !ref.digest.empty()) {  // a pinned image also gets its tag
+    // `id` identifies the image of one platform. If the store has other variants of the same index, the
+    // reference resolves to their multi-platform image, and that image must get the tag.
     const auto pinned = images_.resolve(ref.familiar());
     const std::string pinned_id = pinned ? pinned->id() : id;
     ref.digest.clear();

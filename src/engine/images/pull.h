@@ -56,7 +56,8 @@ class ImagePuller {
   Task<Result<std::string>> pull(ImageRef ref, PullOptions options, ProgressCallback report);
   // Pulls every tag of the repository.
   Task<Result<>> pull_all(ImageRef ref, PullOptions options, ProgressCallback report);
-  // Pulls for a swarm task, without progress. `auth` is an X-Registry-Auth header.
+  // Pulls for a swarm task, without progress, and returns the ID of the image for this host's platform.
+  // `auth` is an X-Registry-Auth header.
   Task<Result<std::string>> pull_for_task(std::string reference, std::string auth,
                                           std::shared_ptr<CancelToken> cancel);
   // Returns the metadata of every image that a reference lists, without downloading layers.

@@ -176,6 +176,8 @@ void HostPorts::release(const PublishedPort& port) {
   }
   (*relay)->close_connections();
   loop_.post([this, key, relay = *relay] {
+    // If the connections are open again, bind() has reused the relay for a new target. If the listener is
+    // closed, stop() or an earlier release() has already removed the binding.
     if (!relay->connections->closed || relay->listener.is_closed()) return;
     relay->listener.close();
     bindings_.erase(key);
