@@ -34,8 +34,9 @@ AddressPlan reconcile_addresses(const LocalAddresses& current, const NetworkFact
 
 // Returns null if the host does not have this IP address.
 const InterfaceAddress* find_address(const std::vector<InterfaceAddress>& host, const std::string& ip);
-// Returns the address to advertise for a host name, or an empty string. It prefers one that the host has, and
-// then `current`. With a `current` address, it considers only that IP version.
+// Returns the address to advertise for a host name, or an empty string. It prefers one that the host has,
+// then IPv4, then one on a LAN, and then `current`. With a `current` address, it considers only that IP
+// version.
 std::string pick_resolved_address(const NetworkFacts& facts, const std::string& current);
 
 }  // namespace panal

@@ -12,8 +12,8 @@ class SwarmNode;
 
 // Adds the transport to the Swarm object of /info, and to its Cluster if it has one.
 void add_transport_info(const SwarmNode& swarm, JsonObject& info);
-// Returns what a user should know about the transport: nodes that are not in the tunnel, a failed switch, and
-// double encryption.
+// Returns what a user should know about the transport: nodes that are not in the tunnel, and double
+// encryption.
 std::vector<std::string> transport_warnings(const SwarmNode& swarm);
 
 }  // namespace panal

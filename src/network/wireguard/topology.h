@@ -56,7 +56,7 @@ struct PeerPath {
   std::string relay_id;         // Set in the states kIdle and kRelayed.
   std::string endpoint;         // The peer's outer address and port, if the path is direct.
   std::optional<Duration> rtt;  // The round-trip time of the last probe on this path.
-  // Why the path is not direct, such as "no response from 203.0.113.7:7946 on UDP".
+  // Why the path is not direct, such as "no response from 203.0.113.7:7946/udp".
   std::string reason;
   // The encrypted networks that both nodes are attached to but that must not use this path's relay.
   std::vector<uint32_t> blocked_vnis;
