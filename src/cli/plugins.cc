@@ -111,7 +111,7 @@ void run_plugin(const std::string& name, std::vector<std::string> args, const cl
   if (program.empty()) return;
   std::error_code error;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
-  // This variable tells the plugin which executable to run when it needs the CLI.
+  // The plugin runs the executable in this variable when it needs the CLI.
   if (!error) ::setenv("DOCKER_CLI_PLUGIN_ORIGINAL_CLI_COMMAND", self.c_str(), 1);
   if (const auto valid = check_metadata(program); !valid) {
     print_error("WARNING: ignoring plugin " + program + ": " + valid.error().message);

@@ -72,7 +72,7 @@ class FileReceiver {
     if (!result) stream_.cancel();
     co_await requests.join();
     CO_TRYV(result);
-    // END tells the sender that no more requests follow. The sender confirms it and then closes the stream.
+    // END means that no more requests follow. The sender confirms it and then closes the stream.
     buildkit::Packet end;
     end.set_type(buildkit::Packet::END);
     CO_TRYV(co_await stream_.write(end.SerializeAsString()));

@@ -9,7 +9,7 @@ namespace panal {
 
 // WireGuard can remove a prefix from a peer only by replacing all of its prefixes, which briefly sends the
 // peer's other traffic elsewhere. Prefixes are instead moved to this peer, which is then removed. Its key is
-// text, so nobody has the private key.
+// text, so no node has the private key.
 static std::string placeholder_key() { return base64_encode("placeholder for unused prefixes."); }
 
 static constexpr Duration kMaxKeepalive = 65535s;

@@ -1,6 +1,6 @@
 // Keeps this node's addresses valid while the host's addresses change. It is the only component that changes
 // them in the membership of a running node. It then moves the listeners and the Raft member, closes the
-// connections of the old addresses, and tells its owner, which reports the change to the leader.
+// connections of the old addresses, and calls its owner, which reports the change to the leader.
 #pragma once
 #include "node/address_options.h"
 #include "node/peer_listener.h"

@@ -1,4 +1,4 @@
-// Tells other nodes the address of a manager that has moved. The leader calls the nodes that have no session,
+// Sends other nodes the address of a manager that has moved. The leader calls the nodes that have no session,
 // and a manager without a leader calls any nodes that it knows, because they pass its address on to the other
 // managers. This works across routers, where multicast does not. A manager that has never moved sends
 // nothing.

@@ -132,8 +132,8 @@ static bool can_relay(const Node& node) {
          !node.transport.public_key.empty() && node.transport.error.empty();
 }
 
-// Chooses the manager that the fewest nodes fail to reach directly. The current relay wins a tie, and stays
-// if no manager can replace it.
+// Chooses the manager that the largest number of nodes reach directly. The current relay wins a tie, and
+// stays if no manager can replace it.
 static std::string choose_relay(const Store& store) {
   std::map<std::string, size_t> indirect_nodes;  // by candidate
   for (const auto& [raft_id, node_ids] : store.indexes.nodes_by_raft_id.all())

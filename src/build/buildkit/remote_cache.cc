@@ -165,7 +165,7 @@ Task<Result<>> RemoteCaches::export_to_directory(const RemoteCacheOptions& cache
                                                  buildkit::SolveResponse& out) {
   ClientOciLayout directory = open_layout(cache);
   CO_TRY(const IndexEntry index, co_await directory.write_index(ids, {}));
-  // The daemon writes only blobs. The response tells the client which of them is the index of the cache.
+  // The daemon writes only blobs. The response names the one that is the index of the cache.
   (*out.mutable_exported())["cache.manifest"] = descriptor_json(index);
   co_return Result<>{};
 }

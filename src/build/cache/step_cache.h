@@ -10,7 +10,7 @@ class StepCache {
   StepCache(Loop& loop, Images& images) : loop_(loop), images_(images) {}
 
   // Returns the cached result of a step on `parent` ("" for scratch), or "" on a miss. A hit is recorded as a
-  // use. Only `platform` tells the first steps on scratch apart.
+  // use. Only `platform` distinguishes the first steps on scratch.
   std::string find(const std::string& parent, const std::string& build_key, const ImagePlatform& platform);
   // Turns a step image into a regular image at the end of a build.
   Result<> promote(const std::string& id);

@@ -179,7 +179,7 @@ class ServiceWaiter {
     TRY(const ExitCode exit_code, evaluate(service, progress, stall_reason));
     if (exit_code) return exit_code;
 
-    // The wait also ends if the service cannot progress, such as when its tasks have exited for good.
+    // The wait also ends if the service cannot progress, such as when its tasks will not restart.
     const auto outcome = stable_outcome(service, tasks);
     if (!outcome) return ExitCode();
     if (!*outcome) return fail(wrap("service " + id_ + " is not running", outcome->error()));

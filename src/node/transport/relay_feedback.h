@@ -1,4 +1,4 @@
-// Decides what a node tells the leader about its paths to the managers, from which the leader chooses the
+// Decides what a node sends the leader about its paths to the managers, from which the leader chooses the
 // relay. Every report is a Raft write, so a node stays silent until it lacks a direct path to the relay, and
 // reports only a state that has lasted. Pure.
 #pragma once

@@ -53,7 +53,7 @@ Task<void> TunnelDevice::stop() {
   co_await scope_.join();
 }
 
-// The key file is removed last, because it tells the next daemon process that a device may be left.
+// The key file is removed last, because its presence makes the next daemon process look for a device.
 Task<Result<>> TunnelDevice::close() {
   co_await stop();
   opened_.reset();

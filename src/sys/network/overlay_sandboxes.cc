@@ -9,7 +9,7 @@
 
 namespace panal {
 
-// A bridge silently drops a frame that exceeds the MTU of its port, whereas VXLAN tells the sender the MTU of
+// A bridge silently drops a frame that exceeds the MTU of its port, whereas VXLAN sends the sender the MTU of
 // the route. The device therefore accepts the frames of containers that started with a larger MTU.
 static Result<> attach_vxlan(Rtnl& rtnl, int overlay_mtu) {
   TRY(const auto links, rtnl.list_links());

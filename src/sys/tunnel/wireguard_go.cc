@@ -37,7 +37,7 @@ bool WireguardGo::is_available() { return !find_program(kProgram).empty(); }
 
 // The program returns once it has created the device and the socket, and leaves a child running. The empty
 // environment keeps LOG_LEVEL from it, with which the child would hold the output pipes open. The one
-// variable tells the processes of several nodes apart.
+// variable distinguishes the processes of several nodes.
 Task<Result<>> WireguardGo::start_process() {
   std::vector<std::string> argv = {"env",
                                    "--ignore-environment",

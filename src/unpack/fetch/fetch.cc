@@ -382,7 +382,7 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
     set(CURLOPT_READDATA, &exchange);
     set(CURLOPT_SEEKFUNCTION, on_seek);
     set(CURLOPT_SEEKDATA, &exchange);
-    // The compressed size is not known in advance, which -1 tells libcurl.
+    // The compressed size is not known in advance, and libcurl takes -1 to mean that.
     set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(exchange.compressor ? -1 : exchange.send_size));
     set(CURLOPT_CUSTOMREQUEST, job.method.c_str());
   } else if (job.method != "GET") {

@@ -45,7 +45,7 @@ std::vector<int> Checker::common_managers(Pair pair, const std::set<Pair>& links
   return managers;
 }
 
-// A manager that both nodes reach tells them each other's endpoints. It sees the outer endpoint of a node
+// A manager that both nodes reach sends them each other's endpoints. It sees the outer endpoint of a node
 // behind NAT only from another site, and that endpoint is needed unless one of the two is public.
 bool Checker::can_be_introduced(Pair pair, const std::set<Pair>& links) const {
   const Internet& internet = swarm_.internet();

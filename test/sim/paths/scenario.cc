@@ -155,7 +155,7 @@ std::string Scenario::reboot_beside_stopped_daemon() {
   return checker_.await_paths({pair}, kConvergenceLimit);
 }
 
-// The relay is also the leader, so nobody chooses another one.
+// The relay is also the leader, so no manager chooses another one.
 std::string Scenario::power_off_relay() {
   if (swarm_.live_nodes().size() < 3) return "";
   const int relay = swarm_.relay;

@@ -116,7 +116,7 @@ Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
     buildkit::BlobWrite request;
     if (!request.ParseFromString(*message)) co_return fail(Code::kInvalid, kInvalidRequest);
     if (!pending) {
-      // The first message starts a blob. A conflict tells the builder that it need not send this one.
+      // The first message starts a blob. After a conflict response, the builder skips this blob.
       const auto path = blob_path(request.expected());
       if (path && exists(*path))
         co_return fail(Code::kConflict, "content " + request.expected() + ": already exists");
