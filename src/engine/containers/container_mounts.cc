@@ -72,7 +72,13 @@ Task<Result<>> ContainerMounts::mount_image(const Container& c, const MountPoint
 
 Task<Result<>> ContainerMounts::mount_volume(const Container& c, const MountPoint& mount) {
   volume_users_[mount.name].insert(c.id);
-  CO_TRYV(co_await deps_.volumes.mount(mount.name));
+  CO_TRY(const std::string path, co_await deps_.volumes.mount(mount.name, c.id));
+  // A driver chooses the path when it mounts the volume. The edit is in place, so `mount` stays valid.
+  if (const LivePtr live = deps_.records.get(c.id); live && path != mount.source)
+    CO_TRYV(deps_.records.update(live, [&](Container& record) {
+      for (auto& point : record.mounts)
+        if (point.destination == mount.destination) point.source = path;
+    }));
   // Both a start and a file operation set up the mounts, but the event is published once until the unmount.
   if (announced_.insert(c.id + mount.destination).second)
     deps_.events.publish("volume", "mount", mount.name,

@@ -15,7 +15,14 @@ static std::string volume_option(const Volume& volume, const char* key) {
   const auto it = volume.options.find(key);
   return it == volume.options.end() ? "" : it->second;
 }
+static bool is_local(const Volume& volume) { return volume.driver == "local"; }
 static bool needs_mount(const Volume& volume) { return volume.options.contains("device"); }
+
+static std::unexpected<Error> name_conflict(const Volume& existing) {
+  return fail(Code::kConflict, "create " + existing.name + ": driver '" + existing.driver +
+                                   "' already has volume '" + existing.name +
+                                   "': volume name must be unique");
+}
 
 static std::string volume_name_of_removal(const std::string& dir_name) {
   const size_t begin = std::string_view(kRemovalPrefix).size();
@@ -55,7 +62,7 @@ Result<> Volumes::load() {
     if (name.starts_with(kRemovalPrefix)) being_removed.insert(volume_name_of_removal(name));
   // A power loss may have kept the record but not its directory, which then held nothing durable.
   for (const auto& [name, volume] : volumes_)
-    if (!being_removed.contains(name) && files_.list_dir(dir_ + "/" + name).empty())
+    if (is_local(volume) && !being_removed.contains(name) && files_.list_dir(dir_ + "/" + name).empty())
       if (auto created = create_directory(volume); !created)
         log::error("failed to create the volume's directory",
                    {{"volume", name}, {"error", created.error().message}});
@@ -75,7 +82,7 @@ Task<void> Volumes::remove_orphans() {
     const auto it = volumes_.find(volume_name_of_removal(name));
     // A record without its directory is a removal that was interrupted after the rename. If the directory
     // exists, the record belongs to a new volume of the same name.
-    if (it == volumes_.end() || files_.exists(it->second.mountpoint)) continue;
+    if (it == volumes_.end() || !is_local(it->second) || files_.exists(it->second.mountpoint)) continue;
     half_removed.push_back(it->first);
     volumes_.erase(it);
   }
@@ -92,17 +99,34 @@ Result<const Volume*> Volumes::find(const std::string& name) const {
   return &it->second;
 }
 
+Task<Result<std::shared_ptr<VolumeDriver>>> Volumes::find_driver(std::string name) {
+  if (const auto it = drivers_.find(name); it != drivers_.end()) co_return it->second;
+  if (find_plugin) co_return co_await find_plugin(std::move(name));
+  co_return fail(Code::kNotFound,
+                 "error looking up volume plugin " + name + ": plugin \"" + name + "\" not found");
+}
+
+std::string Volumes::default_driver(const std::string& volume_name) const {
+  if (const auto it = volumes_.find(volume_name); it != volumes_.end()) return it->second.driver;
+  for (const auto& [name, driver] : drivers_)
+    if (driver->owns(volume_name)) return name;
+  return "local";
+}
+
+Task<Result<Volume>> Volumes::create_with_driver(Volume volume) {
+  CO_TRY(const auto driver, co_await find_driver(volume.driver));
+  co_return co_await driver->create(std::move(volume));
+}
+
 Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver,
                                             std::map<std::string, std::string> labels,
                                             std::map<std::string, std::string> options, bool& created,
                                             std::string container_id) {
   created = false;
-  if (!driver.empty() && driver != "local")
-    co_return fail(Code::kNotFound, "create " + name + ": error looking up volume plugin " + driver +
-                                        ": plugin \"" + driver + "\" not found");
-  if (auto valid = check_volume_options(options); !valid)
-    co_return fail(wrap("create " + name, valid.error()));
   Volume volume;
+  volume.driver = driver.empty() ? default_driver(name) : driver;
+  if (auto valid = is_local(volume) ? check_volume_options(options) : Result<>{}; !valid)
+    co_return fail(wrap("create " + name, valid.error()));
   if (name.empty()) {
     name = entropy_.hex_id();
     volume.anonymous = true;
@@ -110,8 +134,11 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
     volume.owner_container = std::move(container_id);
     labels["com.docker.volume.anonymous"] = "";
   }
-  if (auto it = volumes_.find(name); it != volumes_.end()) co_return &it->second;
-  if (!is_valid_name(name))
+  if (auto it = volumes_.find(name); it != volumes_.end()) {
+    if (it->second.driver != volume.driver) co_return name_conflict(it->second);
+    co_return &it->second;
+  }
+  if (is_local(volume) && !is_valid_name(name))
     co_return fail(
         Code::kInvalid,
         "create " + name + ": \"" + name +
@@ -121,15 +148,25 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
   volume.labels = std::move(labels);
   volume.options = std::move(options);
   volume.created = loop_.wall_now();
-  volume.mountpoint = dir_ + "/" + name + "/_data";
-  if (auto made_dir = create_directory(volume); !made_dir) {
-    remove_empty_directory(name);
-    co_return fail(wrap("create " + name, made_dir.error()));
+  if (is_local(volume)) {
+    volume.mountpoint = dir_ + "/" + name + "/_data";
+    if (auto made_dir = create_directory(volume); !made_dir) {
+      remove_empty_directory(name);
+      co_return fail(wrap("create " + name, made_dir.error()));
+    }
+  } else {
+    auto made = co_await create_with_driver(volume);
+    if (!made) co_return fail(wrap("create " + name, made.error()));
+    if (auto it = volumes_.find(name); it != volumes_.end()) {  // a concurrent creation was faster
+      if (it->second.driver != volume.driver) co_return name_conflict(it->second);
+      co_return &it->second;
+    }
+    volume = std::move(*made);
   }
   CO_TRYV(db_.put("volume", name, encode_json(volume)));
   created = true;
   volumes_[name] = volume;
-  events_.publish("volume", "create", name, {{"driver", "local"}});
+  events_.publish("volume", "create", name, {{"driver", volume.driver}});
   co_return &volumes_[name];
 }
 
@@ -160,21 +197,37 @@ Result<> check_volume_options(const std::map<std::string, std::string>& options)
   return {};
 }
 
-Task<Result<>> Volumes::mount(std::string name) {
+Task<Result<std::string>> Volumes::mount_with_driver(Volume volume, std::string container_id) {
+  CO_TRY(const auto driver, co_await find_driver(volume.driver));
+  CO_TRY(std::string path, co_await driver->mount(volume, std::move(container_id)));
+  mounted_.insert(volume.name);
+  if (const auto it = volumes_.find(volume.name); it != volumes_.end() && it->second.mountpoint != path) {
+    it->second.mountpoint = path;
+    (void)db_.put("volume", volume.name, encode_json(it->second));  // only inspect shows the stored path
+  }
+  co_return path;
+}
+
+Task<Result<std::string>> Volumes::mount(std::string name, std::string container_id) {
   CO_TRY(const Volume* found, find(name));
+  if (!is_local(*found)) {
+    auto path = co_await mount_with_driver(*found, std::move(container_id));
+    if (!path) co_return fail(wrap("error while mounting volume '" + name + "'", path.error()));
+    co_return path;
+  }
   if (!files_.exists(found->mountpoint)) {
     log::warn("recreating the missing directory of a volume", {{"volume", name}});
     CO_TRYV(create_directory(*found));
   }
-  if (!needs_mount(*found)) co_return Result<>{};
+  if (!needs_mount(*found)) co_return found->mountpoint;
   const Volume volume = *found;
   auto lock = co_await mounting_.lock(loop_);
-  if (mounted_.contains(name)) co_return Result<>{};
+  if (mounted_.contains(name)) co_return volume.mountpoint;
   auto result = co_await layers_.mount_device(volume_option(volume, "device"), volume_option(volume, "type"),
                                               volume_option(volume, "o"), volume.mountpoint);
   if (result) {
     mounted_.insert(name);
-    co_return result;
+    co_return volume.mountpoint;
   }
   co_return fail(wrap("error while mounting volume '" + volume.mountpoint + "': failed to mount local volume",
                       result.error()));
@@ -182,6 +235,12 @@ Task<Result<>> Volumes::mount(std::string name) {
 
 Task<Result<>> Volumes::unmount(std::string name) {
   CO_TRY(const Volume* volume, find(name));
+  if (!is_local(*volume)) {
+    if (mounted_.erase(name) == 0) co_return Result<>{};
+    Volume record = *volume;
+    CO_TRY(const auto driver, co_await find_driver(record.driver));
+    co_return co_await driver->unmount(std::move(record));
+  }
   if (!needs_mount(*volume)) co_return Result<>{};
   const std::string mountpoint = volume->mountpoint;
   auto lock = co_await mounting_.lock(loop_);
@@ -189,11 +248,33 @@ Task<Result<>> Volumes::unmount(std::string name) {
   co_return co_await layers_.unmount_device(mountpoint);
 }
 
+Result<> Volumes::forget(const std::string& name) {
+  const auto it = volumes_.find(name);
+  if (it == volumes_.end()) return {};
+  TRYV(db_.erase("volume", name));
+  events_.publish("volume", "destroy", name, {{"driver", it->second.driver}});
+  mounted_.erase(name);
+  volumes_.erase(it);
+  return {};
+}
+
+// As in Docker, a forced removal drops the record of a volume whose plugin is missing.
+Task<Result<>> Volumes::remove_with_driver(Volume volume, bool force) {
+  const auto driver = co_await find_driver(volume.driver);
+  if (!driver && !force) co_return fail(wrap("remove " + volume.name, driver.error()));
+  if (driver)
+    if (auto removed = co_await (*driver)->remove(volume); !removed)
+      co_return fail(wrap("remove " + volume.name, removed.error()));
+  co_return forget(volume.name);
+}
+
 Task<Result<>> Volumes::remove(std::string name, bool force) {
   if (!volumes_.contains(name)) {
     if (force) co_return Result<>{};
     co_return fail(Code::kNotFound, "get " + name + ": no such volume");
   }
+  if (const Volume& volume = volumes_.at(name); !is_local(volume))
+    co_return co_await remove_with_driver(volume, force);
   CO_TRYV(co_await unmount(name));  // or the mounted data would be deleted
   if (const auto it = volumes_.find(name); it != volumes_.end() && it->second.options.contains("size"))
     (void)set_quota_(it->second.mountpoint, 0);

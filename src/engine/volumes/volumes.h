@@ -1,10 +1,12 @@
-// Owns the node's volumes, which all use the "local" driver and are directories below the data root. A crash
-// during a creation or removal never exposes old data under a new volume. The class runs on the event loop.
+// Owns the records of the node's volumes. Those of the "local" driver are directories below the data root,
+// and the others belong to a VolumeDriver. A crash during a creation or removal never exposes old data under
+// a new volume. The class runs on the event loop.
 #pragma once
 #include <map>
 #include <set>
 
 #include "engine/events.h"
+#include "engine/volumes/driver.h"
 #include "io/async_mutex.h"
 #include "io/database.h"
 #include "io/entropy.h"
@@ -29,6 +31,12 @@ class Volumes {
         ids_(std::move(ids)),
         set_quota_(std::move(set_quota)) {}
   Result<> load();
+  // Registers a built-in driver.
+  void add_driver(std::string name, std::shared_ptr<VolumeDriver> driver) {
+    drivers_[std::move(name)] = std::move(driver);
+  }
+  // Returns the plugin of that name, or kNotFound. It is asked for every driver that is not built in.
+  std::function<Task<Result<std::shared_ptr<VolumeDriver>>>(std::string name)> find_plugin;
   // Removes what an interrupted creation or removal left behind. Call it after load().
   Task<void> remove_orphans();
 
@@ -42,18 +50,26 @@ class Volumes {
                                      std::string container_id = {});
   // Deletes the volume and its data without checking for users. With `force`, a missing volume is no error.
   Task<Result<>> remove(std::string name, bool force);
+  // Deletes only the record of a volume whose driver no longer has it.
+  Result<> forget(const std::string& name);
   // Waits until the set of volumes would survive a power loss.
   Task<Result<>> sync() { return db_.wait_synced(db_.begin_sync()); }
   // Lets an anonymous volume outlive its container.
   void detach_from_container(const std::string& name);
-  // A volume with the options type, device and o is mounted while containers use it. For other volumes these
-  // do nothing.
-  Task<Result<>> mount(std::string name);
+  // Returns the path of the data, which a driver may change between mounts. A local volume needs a mount only
+  // if it has the options type, device and o.
+  Task<Result<std::string>> mount(std::string name, std::string container_id);
+  // Call it when the last container has released the volume.
   Task<Result<>> unmount(std::string name);
   // Records that a running container was found with this volume mounted.
   void adopt_mount(const std::string& name) { mounted_.insert(name); }
 
  private:
+  Task<Result<std::shared_ptr<VolumeDriver>>> find_driver(std::string name);
+  std::string default_driver(const std::string& volume_name) const;
+  Task<Result<Volume>> create_with_driver(Volume volume);
+  Task<Result<std::string>> mount_with_driver(Volume volume, std::string container_id);
+  Task<Result<>> remove_with_driver(Volume volume, bool force);
   Result<> create_directory(const Volume& volume) const;
   void remove_empty_directory(const std::string& name) const;
 
@@ -67,6 +83,7 @@ class Volumes {
   IdMap ids_;  // the mapped root owns new volumes
   SetDirectoryQuota set_quota_;
   std::map<std::string, Volume> volumes_;
+  std::map<std::string, std::shared_ptr<VolumeDriver>> drivers_;  // the built-in ones
   std::set<std::string> mounted_;
   AsyncMutex mounting_;
 };
