@@ -1,0 +1,61 @@
+// The commands of `panal volume` that work on a volume's data. Each runs on the volume's primary node, and is
+// forwarded if that is another node. They also work on a `panal` volume of a node that is in no swarm.
+//
+// A manager and the primary may run every command, and a replica those that do not change the data. Other
+// workers get kForbidden, so that a compromised node cannot read volumes that it does not hold.
+#pragma once
+#include <map>
+#include <vector>
+
+#include "io/stream.h"
+
+namespace panal {
+
+struct NamedSnapshot {
+  std::string name;
+  WallTime created;
+  int64_t size_bytes = 0;
+};
+
+struct RestoreRequest {
+  enum class From {
+    kSnapshot,     // a named snapshot
+    kLocalVolume,  // a `local` volume, such as one with diverged data
+    kBackup,       // a tar archive, which may be compressed with zstd
+  };
+  From from = From::kSnapshot;
+  std::string name;     // of the snapshot or the local volume
+  std::string node_id;  // the node that has the local volume; empty for the primary
+  Source backup;
+};
+
+// The result of comparing one replica with the primary.
+struct ReplicaCheck {
+  std::string node_id;
+  int64_t repaired_files = 0;  // They differed and have been sent again.
+  std::string error;           // Set if the replica could not be compared.
+};
+
+class VolumeOperations {
+ public:
+  virtual ~VolumeOperations() = default;
+
+  // Takes a snapshot and keeps it under `name`. If that is empty, the name is derived from the time.
+  virtual Task<Result<NamedSnapshot>> snapshot(std::string volume, std::string name) = 0;
+  // Returns the named snapshots, oldest first.
+  virtual Task<Result<std::vector<NamedSnapshot>>> list_snapshots(std::string volume) = 0;
+  virtual Task<Result<>> remove_snapshot(std::string volume, std::string name) = 0;
+  // Writes a tar.zst archive of the named snapshot, or of a new one if `snapshot` is empty. `sink` is not
+  // called if the request is rejected.
+  virtual Task<Result<>> backup(std::string volume, std::string snapshot, Sink sink) = 0;
+  // Stops the containers that use the volume and replaces its data. Returns the name of the snapshot that
+  // holds the previous data, or on a node without snapshots that of a `local` volume.
+  virtual Task<Result<std::string>> restore(std::string volume, RestoreRequest request) = 0;
+  virtual Task<Result<std::vector<ReplicaCheck>>> verify(std::string volume) = 0;
+  // Converts an unused `local` volume on `node_id`, or on this node if that is empty, to the `panal` driver.
+  // In a swarm, only a manager may call it.
+  virtual Task<Result<>> adopt(std::string volume, std::string node_id,
+                               std::map<std::string, std::string> options) = 0;
+};
+
+}  // namespace panal
