@@ -122,6 +122,8 @@ class Runtime {
   virtual Task<Result<>> resume(const std::string& id) = 0;
   // Returns whether a cgroup is frozen or freezing.
   virtual bool is_frozen(const std::string& cgroup) = 0;
+  // Returns whether the cgroup is kept frozen because the lease of a cluster volume has expired.
+  virtual bool is_fenced(const std::string& /*cgroup*/) { return false; }
   struct Update {
     std::string id, bundle, cgroup;
     std::string resources_json;  // The OCI "resources" object.

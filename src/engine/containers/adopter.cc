@@ -85,7 +85,10 @@ Task<lifecycle::Input> ContainerAdopter::reattach(LivePtr live) {
   deps_.mounts.adopt(c);
   deps_.logs.adopt(live);
   log::info("reattached to a running container", {{"container", c.id}, {"pid", c.state.pid}});
-  co_return lifecycle::FoundRunning{runtime.is_frozen(cgroup_of(c))};
+  // A container that the lease watchdog froze is not paused, because it resumes with its lease.
+  const std::string cgroup = cgroup_of(c);
+  co_return lifecycle::FoundRunning{runtime.is_frozen(cgroup) &&
+                                    (c.state.phase == Phase::kPaused || !runtime.is_fenced(cgroup))};
 }
 
 // A start is not recorded until its setup is complete, so every stopped container is torn down.
