@@ -4,6 +4,7 @@
 #pragma once
 #include "model/container.h"
 #include "model/image.h"
+#include "model/ingress_settings.h"
 #include "model/open_enum.h"
 #include "model/swarm_transport.h"
 #include "model/task_devices.h"
@@ -432,6 +433,7 @@ struct ClusterSettings {
   // Settings in Spec.Raft that have no effect on Panal. The API returns them as the client sent them.
   std::map<std::string, int64_t> raft_hints;
   TransportSettings transport;
+  IngressSettings ingress;
 };
 
 // Returns the PEM certificates that nodes trust, starting with the CA that signs.

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "model/cluster.h"
 #include "model/image_json.h"
+#include "model/ingress_settings_json.h"
 #include "model/task_devices_json.h"
 #include "model/task_options_json.h"
 
@@ -542,6 +543,7 @@ void fields(A& a, ClusterSettings& c) {
   a.opt("Trailing", c.trailing_entries);
   a.opt("RaftHints", c.raft_hints);
   transport_field(a, c.transport);
+  a.opt("Ingress", c.ingress);
 }
 
 PANAL_JSON(extern, NodeSpec)

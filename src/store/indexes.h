@@ -6,11 +6,13 @@
 #include <set>
 #include <string>
 
+#include "model/certificates.h"
 #include "model/cluster.h"
 
 namespace panal {
 
-enum class Kind { kNode, kService, kTask, kNetwork, kSecret, kConfig, kCluster };
+// Snapshots hold the tables in this order, and end with the cluster settings.
+enum class Kind { kNode, kService, kTask, kNetwork, kSecret, kConfig, kCertificate, kIssuer, kCluster };
 
 // Maps a key to the IDs of the objects that have it.
 class Index {
@@ -60,6 +62,8 @@ struct Indexes {
   void for_each_key(Kind kind, const ClusterTask& task, const Visit& visit);
   void for_each_key(Kind kind, const ClusterNetwork& network, const Visit& visit);
   void for_each_key(Kind kind, const SecretObject& object, const Visit& visit);
+  void for_each_key(Kind, const HostCertificate&, const Visit&) {}
+  void for_each_key(Kind, const CertificateIssuer&, const Visit&) {}
 };
 
 }  // namespace panal

@@ -40,6 +40,10 @@ std::optional<Object> StoreSnapshotSource::find_object(Kind kind, const std::str
       return find_in(store_.secrets);
     case Kind::kConfig:
       return find_in(store_.configs);
+    case Kind::kCertificate:
+      return find_in(store_.certificates);
+    case Kind::kIssuer:
+      return find_in(store_.issuers);
     case Kind::kCluster:
       return store_.cluster;
   }
@@ -95,6 +99,10 @@ bool StoreSnapshotSource::copy_current_table(Store& out) {
       return copy_table(store_.secrets, out.secrets);
     case Kind::kConfig:
       return copy_table(store_.configs, out.configs);
+    case Kind::kCertificate:
+      return copy_table(store_.certificates, out.certificates);
+    case Kind::kIssuer:
+      return copy_table(store_.issuers, out.issuers);
     case Kind::kCluster: {
       const auto& preserved = preserved_[current_kind_];
       out.cluster =
@@ -130,6 +138,8 @@ Result<> StoreSnapshotBuilder::add_chunk(const std::string& chunk) {
   store_.networks.merge(decoded.networks);
   store_.secrets.merge(decoded.secrets);
   store_.configs.merge(decoded.configs);
+  store_.certificates.merge(decoded.certificates);
+  store_.issuers.merge(decoded.issuers);
   // Only the last chunk has the cluster settings.
   if (!decoded.cluster.meta.id.empty()) store_.cluster = std::move(decoded.cluster);
   return {};

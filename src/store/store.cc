@@ -2,14 +2,15 @@
 
 #include <array>
 
+#include "model/certificates_json.h"
 #include "model/cluster_json.h"
 #include "store/rules.h"
 #include "store/snapshot.h"
 
 namespace panal {
 
-static constexpr std::array<std::string_view, 7> kKinds = {"node",   "service", "task",   "network",
-                                                           "secret", "config",  "cluster"};
+static constexpr auto kKinds = std::to_array<std::string_view>(
+    {"node", "service", "task", "network", "secret", "config", "certificate", "issuer", "cluster"});
 std::string_view name_of(Kind kind) { return kKinds[static_cast<size_t>(kind)]; }
 bool from_name(std::string_view name, Kind& out) {
   for (size_t i = 0; i < kKinds.size(); ++i)
@@ -57,6 +58,10 @@ static void object_field(JsonReader& reader, Change& change) {
     case Kind::kSecret:
     case Kind::kConfig:
       return read_object<SecretObject>(reader, change);
+    case Kind::kCertificate:
+      return read_object<HostCertificate>(reader, change);
+    case Kind::kIssuer:
+      return read_object<CertificateIssuer>(reader, change);
     case Kind::kCluster:
       return read_object<ClusterSettings>(reader, change);
   }
@@ -102,6 +107,10 @@ Meta* Store::find_meta(Kind kind, const std::string& id) {
       return find_in(secrets);
     case Kind::kConfig:
       return find_in(configs);
+    case Kind::kCertificate:
+      return find_in(certificates);
+    case Kind::kIssuer:
+      return find_in(issuers);
     case Kind::kCluster:
       return cluster.meta.id == id ? &cluster.meta : nullptr;
   }
@@ -175,6 +184,12 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
       case Kind::kConfig:
         write(configs);
         break;
+      case Kind::kCertificate:
+        write(certificates);
+        break;
+      case Kind::kIssuer:
+        write(issuers);
+        break;
       case Kind::kCluster:
         if (c.object) {
           const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
@@ -201,6 +216,8 @@ void fields(A& a, StoreFields& t) {
   a("networks", t.s.networks);
   a("secrets", t.s.secrets);
   a("configs", t.s.configs);
+  a.opt("certificates", t.s.certificates);
+  a.opt("issuers", t.s.issuers);
   a("cluster", t.s.cluster);
 }
 
@@ -261,7 +278,7 @@ Result<> Store::restore(const std::string& data) {
 
 void Store::touch_all() {
   for (const Kind kind : {Kind::kNode, Kind::kService, Kind::kTask, Kind::kNetwork, Kind::kSecret,
-                          Kind::kConfig, Kind::kCluster})
+                          Kind::kConfig, Kind::kCertificate, Kind::kIssuer, Kind::kCluster})
     touched[kind].insert("*");
   if (observer.target) observer.target->on_replaced();
 }

@@ -13,7 +13,8 @@
 
 namespace panal {
 
-using Object = std::variant<Node, Service, ClusterTask, ClusterNetwork, SecretObject, ClusterSettings>;
+using Object = std::variant<Node, Service, ClusterTask, ClusterNetwork, SecretObject, HostCertificate,
+                            CertificateIssuer, ClusterSettings>;
 std::string_view name_of(Kind);
 bool from_name(std::string_view, Kind&);
 
@@ -74,6 +75,8 @@ class Store {
   std::map<std::string, ClusterTask> tasks;
   std::map<std::string, ClusterNetwork> networks;
   std::map<std::string, SecretObject> secrets, configs;
+  std::map<std::string, HostCertificate> certificates;
+  std::map<std::string, CertificateIssuer> issuers;  // Empty, or only kCertificateIssuerId.
   ClusterSettings cluster;
   uint64_t index = 0;
 
@@ -103,6 +106,8 @@ class Store {
   const Service* service(const std::string& id) const { return find(services, id); }
   const ClusterTask* task(const std::string& id) const { return find(tasks, id); }
   const ClusterNetwork* network(const std::string& id) const { return find(networks, id); }
+  const HostCertificate* certificate(const std::string& host) const { return find(certificates, host); }
+  const CertificateIssuer* issuer() const { return find(issuers, kCertificateIssuerId); }
 
  private:
   template <class T>

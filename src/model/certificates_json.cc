@@ -1,0 +1,8 @@
+#include "model/certificates_json.h"
+
+namespace panal {
+
+PANAL_JSON(, HostCertificate)
+PANAL_JSON(, CertificateIssuer)
+
+}  // namespace panal

@@ -1,0 +1,78 @@
+// The JSON encoding of model/certificates.h. Include this header only in .cc files.
+#pragma once
+#include "model/certificates.h"
+#include "model/cluster_json.h"
+
+namespace panal {
+
+template <class A>
+void optional_time_field(A& a, std::string_view key, WallTime& time) {
+  if (A::kReading || time != WallTime{}) time_field(a, key, time);
+}
+
+template <class A>
+void fields(A& a, IssuedCertificate& c) {
+  a.opt("Chain", c.chain);
+  a.opt("Key", c.key);
+  optional_time_field(a, "NotBefore", c.not_before);
+  optional_time_field(a, "NotAfter", c.not_after);
+}
+template <class A>
+void fields(A& a, AcmeOrder& o) {
+  a.opt("URL", o.url);
+  a.opt("Key", o.key);
+  optional_time_field(a, "StartedAt", o.started);
+  a.opt("DNSName", o.dns_name);
+  a.opt("DNSValue", o.dns_value);
+  optional_time_field(a, "DNSCreatedAt", o.dns_created);
+  a.opt("Over", o.is_over);
+}
+template <class A>
+void fields(A& a, AcmeState& s) {
+  a.opt("Certificate", s.certificate);
+  a.opt("Directory", s.directory);
+  optional_time_field(a, "RenewAt", s.renew_at);
+  optional_time_field(a, "NextRenewalCheck", s.next_renewal_check);
+  a.opt("Order", s.order);
+  a.opt("Failures", s.failures);
+  optional_time_field(a, "RetryAt", s.retry_at);
+  a.opt("Error", s.error);
+}
+template <class A>
+void fields(A& a, HostCertificate& c) {
+  a("Meta", c.meta);
+  a("Source", c.source);
+  a("Routed", c.is_routed);
+  a.opt("Secret", c.secret);
+  a.opt("FromSecret", c.from_secret);
+  a.opt("SecretError", c.secret_error);
+  a.opt("Internal", c.internal);
+  a.opt("ACME", c.acme);
+}
+template <class A>
+void fields(A& a, AcmeAccount& c) {
+  a.opt("Key", c.key);
+  a.opt("Thumbprint", c.thumbprint);
+  a.opt("URL", c.url);
+  a.opt("Settings", c.settings);
+  optional_time_field(a, "RetryAt", c.retry_at);
+  a.opt("Budgets", c.budgets);
+}
+template <class A>
+void fields(A& a, CertificateIssuer& i) {
+  a("Meta", i.meta);
+  a("CACertificate", i.ca_certificate);
+  a("CAKey", i.ca_key);
+  a.opt("Account", i.account);
+}
+template <class A>
+void fields(A& a, ServedCertificate& c) {
+  a("Host", c.host);
+  a("PEM", c.pem);
+  a.opt("Thumbprint", c.acme_thumbprint);
+}
+
+PANAL_JSON(extern, HostCertificate)
+PANAL_JSON(extern, CertificateIssuer)
+
+}  // namespace panal
