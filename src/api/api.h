@@ -25,6 +25,7 @@ namespace panal {
 class DiskUsage;
 class BuildKitServer;
 class SwarmNode;
+class VolumeOperations;
 
 // Describes the host and the daemon's configuration for GET /info and GET /version.
 struct SystemInfo {
@@ -73,6 +74,7 @@ struct ApiDeps {
   std::function<Task<std::vector<Component>>()> components;
   ServeHttp serve_http;
   DiskUsage* disk = nullptr;
+  VolumeOperations* volume_operations = nullptr;
 };
 
 // Returns the minor version in the request's path (41 for "/v1.41/..."), or that of kDefaultApiVersion.

@@ -5,6 +5,7 @@
 #include "model/container.h"
 #include "model/image.h"
 #include "model/ingress_settings.h"
+#include "model/local_volume_use.h"
 #include "model/open_enum.h"
 #include "model/swarm_transport.h"
 #include "model/task_devices.h"
@@ -76,6 +77,10 @@ struct Node {
   // orchestrator does not replace a singleton task on the node.
   WallTime restart_grace_until;
   NodeTransport transport;
+  std::vector<LocalVolumeUse> local_volumes;  // the `local` volumes that were last used on this node
+  // Set when the node is still down after an outage from which other nodes have returned. Until this time,
+  // the tasks that need its local volumes wait for it.
+  WallTime expected_until;
 };
 inline const std::string& data_address(const Node& node) {
   return node.data_address.empty() ? node.address : node.data_address;
@@ -364,6 +369,8 @@ struct ClusterTask {
   bool reports_requests = false;  // the agent also counts the task's requests
   // The number of consecutive early failures in the slot before this task. It determines the restart backoff.
   uint64_t failures = 0;
+  // Set by the scheduler if the task's local volumes were last used on another node. The API shows it.
+  std::string volume_warning;
 };
 
 // An attachment reserves an address for a standalone container on an attachable network. It is a task without
@@ -433,6 +440,7 @@ struct ClusterSettings {
   // Settings in Spec.Raft that have no effect on Panal. The API returns them as the client sent them.
   std::map<std::string, int64_t> raft_hints;
   TransportSettings transport;
+  std::vector<LocalVolumeUse> lost_volumes;  // the `local` volumes of removed nodes, oldest first
   IngressSettings ingress;
 };
 

@@ -407,6 +407,8 @@ void fields(A& a, Node& n) {
   a.opt("DataAddress", n.data_address);
   a.opt("Transport", n.transport);
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
+  a.opt("LocalVolumes", n.local_volumes);
+  if (A::kReading || n.expected_until != WallTime{}) time_field(a, "ExpectedUntil", n.expected_until);
 }
 template <class A>
 void fields(A& a, RebalanceStatus& s) {
@@ -481,6 +483,7 @@ void fields(A& a, ClusterTask& t) {
   a.opt("Measured", t.reports_usage);
   a.opt("Counted", t.reports_requests);
   a.opt("Failures", t.failures);
+  a.opt("VolumeWarning", t.volume_warning);
 }
 template <class A>
 void fields(A& a, EncryptionKeys& k) {
@@ -543,6 +546,7 @@ void fields(A& a, ClusterSettings& c) {
   a.opt("Trailing", c.trailing_entries);
   a.opt("RaftHints", c.raft_hints);
   transport_field(a, c.transport);
+  a.opt("LostVolumes", c.lost_volumes);
   a.opt("Ingress", c.ingress);
 }
 

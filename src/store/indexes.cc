@@ -28,6 +28,7 @@ std::string Indexes::published_key(const PortConfig& p) {
 // These overloads call `visit` for each index that lists the object, with the object's key in that index.
 void Indexes::for_each_key(Kind, const Node& n, const Visit& visit) {
   if (n.raft_id != 0) visit(nodes_by_raft_id, std::to_string(n.raft_id));
+  for (const auto& use : n.local_volumes) visit(nodes_by_local_volume, use.volume);
 }
 
 void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
@@ -76,6 +77,7 @@ void Indexes::merge(Indexes& other) {
   services_by_secret.merge(other.services_by_secret);
   services_by_config.merge(other.services_by_config);
   nodes_by_raft_id.merge(other.nodes_by_raft_id);
+  nodes_by_local_volume.merge(other.nodes_by_local_volume);
   ingress_networks.merge(other.ingress_networks);
   services_by_label.merge(other.services_by_label);
   replacement_tasks.merge(other.replacement_tasks);

@@ -38,7 +38,8 @@ struct Indexes {
   Index services_by_port;     // By published_key(), whether allocated or requested.
   Index services_by_network;  // By the ID or name in the spec.
   Index services_by_secret, services_by_config;
-  Index nodes_by_raft_id;   // The key is decimal.
+  Index nodes_by_raft_id;  // The key is decimal.
+  Index nodes_by_local_volume;
   Index ingress_networks;   // A plain set.
   Index services_by_label;  // Only labels that start with "panal.".
   Index replacement_tasks;  // A plain set of the tasks that are about to replace another task.
