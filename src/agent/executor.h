@@ -11,6 +11,7 @@
 
 namespace panal {
 
+class NodeIngress;
 struct PathQuery;
 struct PathReport;
 class Tunnel;
@@ -87,6 +88,7 @@ class Executor {
   LeaderCall call_leader;                        // Set by the node while it is in a swarm.
   std::function<void()> on_attachments_changed;  // Set by the worker while it runs.
   std::function<void()> on_description_changed;  // Set by the agent while it runs.
+  NodeIngress* ingress = nullptr;  // The HTTP ingress proxy; null if the executor cannot run one.
 };
 
 }  // namespace panal

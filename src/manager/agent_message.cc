@@ -55,6 +55,8 @@ void fields(A& a, AgentMessage& m) {
   a.opt("Calms", m.supports_scaling);
   usage_field(a, m);
   a.opt("Paths", m.paths);
+  a.opt("Ingress", m.ingress);
+  a.opt("DrainHold", m.drain_hold_ms);
   m.statuses.clear();
   for (auto& r : rows) m.statuses.emplace_back(r.id, r.status);
 }

@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "io/loop.h"
 #include "model/cluster.h"
+#include "model/ingress_status.h"
 #include "model/path_report.h"
 #include "swarm/policy/autoscaler.h"
 
@@ -47,8 +48,11 @@ struct AgentMessage {
   bool containers_keep_running = false;  // In the final message: only the daemon is stopping.
   bool supports_scaling = false;         // In the hello: the agent follows the heartbeat scale.
   std::vector<std::pair<std::string, TaskUsage>> usage = {};  // For autoscaled tasks.
-  std::string address_error = {};        // In the hello: why other nodes cannot reach this one.
-  std::optional<PathReport> paths = {};  // Set when the report has changed.
+  std::string address_error = {};             // In the hello: why other nodes cannot reach this one.
+  std::optional<PathReport> paths = {};       // Set when the report has changed.
+  std::optional<IngressStatus> ingress = {};  // Set when the status has changed.
+  // For how long the node's ingress proxy may still send requests to tasks that have left the tables.
+  uint32_t drain_hold_ms = 0;
 };
 std::string encode(const AgentMessage& message);
 Result<AgentMessage> decode_agent_message(const std::string& bytes);

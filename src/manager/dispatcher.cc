@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "manager/ingress_statuses.h"
 #include "manager/leader_errors.h"
 #include "manager/path_collector.h"
 #include "network/tunnel_address.h"
@@ -135,6 +136,7 @@ Dispatcher::SessionPtr Dispatcher::open_session(const std::string& node_id, RpcS
   if (const auto previous = sessions_.find(node_id); previous != sessions_.end())
     cancel_session(*previous->second);
   sessions_[node_id] = session;
+  deps_.ingress.forget(node_id);  // The new session reports only a status that is not the default.
   acks().mark_stale(node_id, store().index);
   deps_.nodes.on_connected(node_id, std::move(hello), deps_.loop.now());
   deps_.wake_leader.notify(deps_.loop);
@@ -158,6 +160,7 @@ void Dispatcher::close_session(const SessionPtr& session) {
   sessions_.erase(it);
   track_disconnected(node_id);
   deps_.paths.forget(node_id);
+  deps_.ingress.forget(node_id);
   deps_.nodes.on_disconnected(node_id);
   deps_.wake_leader.notify(deps_.loop);
 }
@@ -182,6 +185,8 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
         task && task->reports_usage && task->node_id == node_id)
       deps_.autoscaler.record_usage(task_id, usage, now);
   if (message.paths) deps_.paths.record(node_id, std::move(*message.paths));
+  if (message.ingress) deps_.ingress.record(node_id, std::move(*message.ingress));
+  if (message.drain_hold_ms > 0) deps_.drains.hold(std::chrono::milliseconds(message.drain_hold_ms), now);
   if (message.ack) {
     session.acked_index = std::max(session.acked_index, message.ack);
     record_ack(session);

@@ -12,6 +12,7 @@
 
 namespace panal {
 
+class IngressStatuses;
 class PathCollector;
 
 class Dispatcher {
@@ -25,6 +26,7 @@ class Dispatcher {
     DrainTracker& drains;
     Autoscaler& autoscaler;
     PathCollector& paths;
+    IngressStatuses& ingress;
     Event& wake_leader;  // Notified when the leader loop has new input.
   };
   explicit Dispatcher(Deps deps) : deps_(deps) {}

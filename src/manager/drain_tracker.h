@@ -15,6 +15,8 @@ class DrainTracker {
   void update(const Store& store, MonoTime now);
   bool has_draining_tasks() const { return !draining_since_.empty(); }
   bool is_drained(const ClusterTask& task, MonoTime now) const;
+  // Defers the timeout by `duration`, because a node's ingress proxy cannot acknowledge earlier.
+  void hold(Duration duration, MonoTime now);
 
   // The write at `index` affects all nodes, but they will be notified later.
   void defer_broadcast(uint64_t index);
@@ -25,6 +27,7 @@ class DrainTracker {
   AckTracker acks_;
   std::map<std::string, MonoTime> draining_since_;  // By task.
   std::optional<uint64_t> deferred_index_;
+  MonoTime held_until_;
 };
 
 }  // namespace panal

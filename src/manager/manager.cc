@@ -12,6 +12,7 @@ Manager::Manager(Deps deps)
       membership_(loop_, raft_),
       nodes_(raft_.store(), deps.heartbeat_scale_nodes),
       paths_(loop_, transport_, raft_),
+      ingress_statuses_(transport_, raft_),
       dispatcher_({.loop = loop_,
                    .transport = transport_,
                    .raft = raft_,
@@ -20,6 +21,7 @@ Manager::Manager(Deps deps)
                    .drains = drains_,
                    .autoscaler = policies_.autoscaler,
                    .paths = paths_,
+                   .ingress = ingress_statuses_,
                    .wake_leader = wake_leader_}),
       leader_loop_({.loop = loop_,
                     .entropy = deps.entropy,
@@ -49,6 +51,7 @@ Result<> Manager::start(RaftStartMode mode) {
   dispatcher_.start();
   attachments_.start();
   paths_.start();
+  ingress_statuses_.start();
   key_rotator_.start();
   return {};
 }
@@ -66,6 +69,7 @@ Task<void> Manager::join() {
   co_await proposer_.join();
   co_await attachments_.join();
   co_await paths_.join();
+  co_await ingress_statuses_.join();
   co_await dispatcher_.join();
   co_await raft_.join();
   co_await leader_loop_.join();

@@ -5,6 +5,7 @@
 // runs; a remaining ManagerPtr sees the last state, and every write fails.
 #pragma once
 #include "manager/attachment_server.h"
+#include "manager/ingress_statuses.h"
 #include "manager/key_rotator.h"
 #include "manager/leader_loop.h"
 #include "manager/path_collector.h"
@@ -71,6 +72,7 @@ class Manager final : private RaftNode::Listener {
   // The state of the nodes' sessions. It is meaningful only on the leader.
   NodeMonitor& node_monitor() { return nodes_; }
   PathCollector& paths() { return paths_; }
+  IngressStatuses& ingress_statuses() { return ingress_statuses_; }
 
  private:
   void on_progress() override { leader_loop_.on_raft_progress(); }
@@ -94,6 +96,7 @@ class Manager final : private RaftNode::Listener {
   DrainTracker drains_;
   PolicyState policies_;
   PathCollector paths_;
+  IngressStatuses ingress_statuses_;
   Event wake_leader_;
 
   Dispatcher dispatcher_;

@@ -186,6 +186,8 @@ struct Container {
   bool left_none_network = false;  // created on the "none" network and disconnected from it since
   bool managed_by_swarm = false;
   bool is_build_step = false;  // runs a build step, and never outlives the daemon
+  // Runs the HTTP ingress proxy. It has no image, the daemon manages it, and lists of containers omit it.
+  bool is_ingress_proxy = false;
 };
 
 // Infers the desired state of a record from a release that did not store one. In those releases, a start did

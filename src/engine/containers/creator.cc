@@ -35,6 +35,7 @@ Task<Result<CreateResult>> ContainerCreator::create(std::string name, ContainerC
   c.created = deps_.loop.wall_now();
   c.managed_by_swarm = origin == ContainerOrigin::kSwarm;
   c.is_build_step = origin == ContainerOrigin::kBuild;
+  c.is_ingress_proxy = origin == ContainerOrigin::kIngress;
 
   // Nothing suspends until the name is reserved and the layers are pinned.
   if (!c.name.empty()) CO_TRYV(check_container_name(c.name));
@@ -69,6 +70,22 @@ Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlat
   apply_defaults(c.host, settings.defaults, *settings.default_runtime);
   TRYV(validate_container(c.config, c.host, settings.machine));
   TRYV(check_user_namespace_options(c.host, settings.ids));
+  if (!c.is_ingress_proxy) TRYV(apply_image(c, platform));
+
+  // The warnings are also logged, because no client receives those of a swarm task.
+  warnings = discard_unsupported_limits(c.host, settings.machine, settings.cgroup_v2);
+  for (const auto& warning : warnings) log::warn(warning, {{"container", c.name}});
+
+  if (!c.config.working_dir.empty()) c.config.working_dir = clean_absolute_path(c.config.working_dir);
+  set_command(c);
+  fill_host_defaults(c.host);
+  if (c.host.init.value_or(settings.defaults.init) && !deps_.files.exists(settings.init_path))
+    return fail(Code::kInvalid,
+                "--init requires " + settings.init_path + ", which is missing: install the tini package");
+  return {};
+}
+
+Result<> ContainerCreator::apply_image(Container& c, const std::optional<ImagePlatform>& platform) {
   TRYV(check_image_specified(c.config));
   const std::string& reference = c.config.image;
   const ImageCatalog& catalog = deps_.images.catalog();
@@ -77,22 +94,11 @@ Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlat
   if (platform) named = catalog.select_platform(named, *platform).value_or(named);
   const Image* image = named.image;
 
-  // The warnings are also logged, because no client receives those of a swarm task.
-  warnings = discard_unsupported_limits(c.host, settings.machine, settings.cgroup_v2);
-  for (const auto& warning : warnings) log::warn(warning, {{"container", c.name}});
-
   c.image_id = image->id;
   if (named.multi) c.image_index = named.multi->id;
   c.image_ref = reference;
   c.layers = image->chain_ids;
-  TRYV(merge_image_config(c.config, *image));
-  if (!c.config.working_dir.empty()) c.config.working_dir = clean_absolute_path(c.config.working_dir);
-  set_command(c);
-  fill_host_defaults(c.host);
-  if (c.host.init.value_or(settings.defaults.init) && !deps_.files.exists(settings.init_path))
-    return fail(Code::kInvalid,
-                "--init requires " + settings.init_path + ", which is missing: install the tini package");
-  return {};
+  return merge_image_config(c.config, *image);
 }
 
 void ContainerCreator::fill_host_defaults(HostConfig& host) {

@@ -10,7 +10,7 @@
 
 namespace panal {
 
-enum class ContainerOrigin { kUser, kSwarm, kBuild };
+enum class ContainerOrigin { kUser, kSwarm, kBuild, kIngress };
 
 struct CreateResult {
   std::string id;
@@ -47,6 +47,7 @@ class ContainerCreator {
   // These complete the record without any side effect.
   Result<> configure(Container& c, const std::optional<ImagePlatform>& platform,
                      std::vector<std::string>& warnings);
+  Result<> apply_image(Container& c, const std::optional<ImagePlatform>& platform);
   void fill_host_defaults(HostConfig& host);
   Result<> choose_networks(Container& c, std::map<std::string, Endpoint> endpoints) const;
   void choose_hostname(Container& c);

@@ -1,0 +1,62 @@
+#include "manager/ingress_statuses.h"
+
+#include "base/json.h"
+#include "base/text.h"
+#include "manager/leader_errors.h"
+
+namespace panal {
+
+static constexpr const char* kListMethod = "/panal.Manager/IngressStatuses";
+static constexpr const char* kProblemsRequest = "problems";  // Any other request selects all nodes.
+// `docker info` waits for this call, and must stay usable while the leader hangs.
+static constexpr Duration kListTimeout = 1s;
+static constexpr size_t kMaxProblems = 32, kMaxLocalHosts = 256;
+static constexpr size_t kMaxTextBytes = 512;
+
+// The text ends up in terminals, so it must not contain control characters.
+static void sanitize(std::string& text) {
+  text = to_utf8(std::string_view(text).substr(0, kMaxTextBytes));
+  for (char& c : text)
+    if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = ' ';
+}
+
+void IngressStatuses::start() {
+  transport_.serve(kListMethod, {"manager"},
+                   [this](Peer, std::string request) { return on_request(std::move(request)); });
+}
+
+Task<void> IngressStatuses::join() { co_await transport_.stop_serving(kListMethod); }
+
+void IngressStatuses::record(const std::string& node_id, IngressStatus status) {
+  if (status == IngressStatus{}) return forget(node_id);
+  if (status.problems.size() > kMaxProblems) status.problems.resize(kMaxProblems);
+  if (status.local_hosts.size() > kMaxLocalHosts) status.local_hosts.resize(kMaxLocalHosts);
+  sanitize(status.error);
+  for (RouteProblem& problem : status.problems)
+    for (std::string* text : {&problem.route_id, &problem.route, &problem.error}) sanitize(*text);
+  for (std::string& host : status.local_hosts) sanitize(host);
+  reports_[node_id] = status;  // Unlike a move, a copy drops the unused capacity.
+}
+
+IngressStatusMap IngressStatuses::selected(Select select) const {
+  IngressStatusMap statuses;
+  for (const auto& [node_id, status] : reports_)
+    if (select == Select::kAll || status.has_problems()) statuses.emplace(node_id, status);
+  return statuses;
+}
+
+Task<Result<IngressStatusMap>> IngressStatuses::list(Select select) {
+  if (raft_.is_leader()) co_return selected(select);
+  const std::string leader = raft_.leader_address();
+  if (leader.empty()) co_return not_leader();
+  const std::string request = select == Select::kWithProblems ? kProblemsRequest : "";
+  CO_TRY(const std::string response, co_await transport_.call(leader, kListMethod, request, kListTimeout));
+  co_return decode_json<IngressStatusMap>(response);
+}
+
+Task<Result<std::string>> IngressStatuses::on_request(std::string request) {
+  if (!raft_.is_leader()) co_return not_leader();
+  co_return encode_json(selected(request == kProblemsRequest ? Select::kWithProblems : Select::kAll));
+}
+
+}  // namespace panal

@@ -1,0 +1,49 @@
+// The state of one node's HTTP ingress proxy. Agents send it to the leader when it changes, and it is never
+// stored. The JSON keys are part of the protocol between nodes.
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+namespace panal {
+
+// The name of the proxy's container, and of its attachments to overlay networks.
+constexpr const char* kIngressProxyName = "panal-ingress";
+
+// A route that one node cannot serve, while it serves the others.
+struct RouteProblem {
+  std::string route_id;
+  std::string route;  // The route's host and path, for messages.
+  std::string error;
+  bool operator==(const RouteProblem&) const = default;
+};
+
+// The default value describes a node without routes.
+struct IngressStatus {
+  bool is_serving = false;  // The proxy listens on ports 80 and 443.
+  std::string error;        // Why the proxy does not run or is outdated, and the remedy.
+  std::vector<RouteProblem> problems;
+  std::vector<std::string> local_hosts;  // The TLS hosts in the routes of standalone containers.
+
+  bool has_problems() const { return !error.empty() || !problems.empty(); }
+  bool operator==(const IngressStatus&) const = default;
+};
+
+// By node ID. A node is missing if it has no routes, is disconnected, or runs a release without ingress.
+using IngressStatusMap = std::map<std::string, IngressStatus>;
+
+template <class A>
+void fields(A& a, RouteProblem& problem) {
+  a("ID", problem.route_id);
+  a("Route", problem.route);
+  a("Error", problem.error);
+}
+template <class A>
+void fields(A& a, IngressStatus& status) {
+  a.opt("Serving", status.is_serving);
+  a.opt("Error", status.error);
+  a.opt("Problems", status.problems);
+  a.opt("LocalHosts", status.local_hosts);
+}
+
+}  // namespace panal
