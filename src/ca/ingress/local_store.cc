@@ -1,0 +1,118 @@
+#include "ca/ingress/local_store.h"
+
+#include "base/log.h"
+#include "model/certificates_json.h"
+#include "store/rules.h"
+
+namespace panal {
+
+// The kinds of the database rows. The settings and the issuer each have one row.
+static constexpr const char* kIngressSettingsRow = "ingress-settings";
+static constexpr const char* kIngressIssuerRow = "ingress-issuer";
+static constexpr const char* kIngressCertificateRow = "ingress-certificate";
+
+template <class T>
+static Result<std::vector<T>> load_ingress_rows(Database& database, const std::string& kind) {
+  TRY(const auto rows, database.list(kind));
+  std::vector<T> objects;
+  for (const auto& [id, json] : rows) {
+    auto object = decode_json<T>(json);
+    if (object)
+      objects.push_back(std::move(*object));
+    else
+      log::warn("ignoring a damaged record", {{"kind", kind}, {"id", id}, {"error", object.error().message}});
+  }
+  return objects;
+}
+
+Result<> LocalCertificateStore::load() {
+  TRY(const auto settings, load_ingress_rows<IngressSettings>(database_, kIngressSettingsRow));
+  if (!settings.empty()) settings_ = settings.front();
+  TRY(const auto issuers, load_ingress_rows<CertificateIssuer>(database_, kIngressIssuerRow));
+  if (!issuers.empty()) issuer_ = issuers.front();
+  TRY(const auto hosts, load_ingress_rows<HostCertificate>(database_, kIngressCertificateRow));
+  for (const HostCertificate& host : hosts) hosts_[host.meta.id] = host;
+  return {};
+}
+
+void LocalCertificateStore::set_requests(std::vector<CertificateRequest> requests) {
+  if (requests_ == requests) return;
+  requests_ = std::move(requests);
+  on_changed();
+}
+
+std::vector<CertificateRequest> LocalCertificateStore::requests() const {
+  return requests_.value_or(std::vector<CertificateRequest>{});
+}
+
+void LocalCertificateStore::adopt_swarm_settings(const IngressSettings& settings) {
+  if (!settings.is_configured || settings == settings_) return;
+  const auto written = write_settings(settings);
+  if (written) return;
+  // The swarm's settings apply even on a full disk. The swarm sends them again after a restart.
+  log::warn("failed to store the ingress settings", {{"error", written.error().message}});
+  settings_ = settings;
+  notify();
+}
+
+std::vector<ServedCertificate> LocalCertificateStore::served() const {
+  std::vector<ServedCertificate> out;
+  for (const auto& [name, host] : hosts_)
+    if (auto certificate = as_served(host, issuer())) out.push_back(std::move(*certificate));
+  return out;
+}
+
+Task<Result<>> LocalCertificateStore::set_settings(IngressSettings settings) {
+  CO_TRYV(write_settings(std::move(settings)));
+  co_return co_await database_.wait_synced(database_.begin_sync());
+}
+
+Result<> LocalCertificateStore::write_settings(IngressSettings settings) {
+  TRYV(database_.put(kIngressSettingsRow, kCertificateIssuerId, encode_json(settings)));
+  settings_ = std::move(settings);
+  notify();
+  return {};
+}
+
+Task<Result<>> LocalCertificateStore::commit(CertificateChanges changes) {
+  const auto has_version = [](const auto* stored, const Meta& meta) {
+    return meta.version == (stored ? stored->meta.version : 0);
+  };
+  if (changes.issuer && !has_version(issuer(), changes.issuer->meta)) co_return out_of_sequence();
+  for (const HostCertificate& host : changes.hosts)
+    if (!has_version(find_host(host.meta.id), host.meta)) co_return out_of_sequence();
+
+  const auto written = write(std::move(changes));
+  notify();
+  if (!written) co_return written;
+  co_return co_await database_.wait_synced(database_.begin_sync());
+}
+
+// The issuer comes first, so that a crash never leaves a certificate without its CA or an order without its
+// charge against the rate limits.
+Result<> LocalCertificateStore::write(CertificateChanges changes) {
+  if (changes.issuer) {
+    ++changes.issuer->meta.version;
+    TRYV(database_.put(kIngressIssuerRow, kCertificateIssuerId, encode_json(*changes.issuer)));
+    issuer_ = std::move(changes.issuer);
+  }
+  for (HostCertificate& host : changes.hosts) {
+    const std::string name = host.meta.id;
+    ++host.meta.version;
+    TRYV(database_.put(kIngressCertificateRow, name, encode_json(host)));
+    if (on_host_written) on_host_written(find_host(name), host);
+    hosts_[name] = std::move(host);
+  }
+  for (const std::string& name : changes.removed_hosts) {
+    TRYV(database_.erase(kIngressCertificateRow, name));
+    hosts_.erase(name);
+  }
+  return {};
+}
+
+void LocalCertificateStore::notify() const {
+  on_changed();
+  on_served_changed();
+}
+
+}  // namespace panal

@@ -1,0 +1,59 @@
+// The ingress settings of this node, and the certificates of its standalone containers, in the node's
+// database. It works the same in a swarm and outside one, except that a swarm's settings replace the node's.
+// It writes nothing until a container has a route with TLS or a user changes the settings.
+#pragma once
+#include "ca/ingress/certificate_store.h"
+#include "io/database.h"
+
+namespace panal {
+
+class LocalCertificateStore final : public CertificateStore {
+ public:
+  explicit LocalCertificateStore(Database& database) : database_(database) {}
+  // Call this once, when the daemon starts.
+  Result<> load();
+
+  // ---- For the proxy
+
+  // Sets the hosts of the standalone containers. Nothing is issued or dropped before the first call, and a
+  // call that changes nothing is cheap.
+  void set_requests(std::vector<CertificateRequest> requests);
+  // Takes the settings from the node's assignments. Those of a swarm that has never been configured are
+  // ignored. The others are stored, so they also apply without a manager and after the node has left.
+  void adopt_swarm_settings(const IngressSettings& settings);
+  // Returns the certificates of the requested hosts, sorted by host.
+  std::vector<ServedCertificate> served() const;
+  // Called after settings() or served() may have changed.
+  std::function<void()> on_served_changed = [] {};
+  // Returns whether the proxy is running with the latest routes and certificates.
+  std::function<bool()> is_proxy_current = [] { return true; };
+
+  // ---- For the API and the issuer
+
+  Task<Result<>> set_settings(IngressSettings settings);
+  // Called after the settings, the requests or a stored object have changed.
+  std::function<void()> on_changed = [] {};
+  // Called for each host that commit() writes. `before` is null for a new one.
+  std::function<void(const HostCertificate* before, const HostCertificate& after)> on_host_written = nullptr;
+
+  bool is_active() const override { return requests_.has_value(); }
+  const IngressSettings& settings() const override { return settings_; }
+  const CertificateIssuer* issuer() const override { return issuer_ ? &*issuer_ : nullptr; }
+  const std::map<std::string, HostCertificate>& hosts() const override { return hosts_; }
+  std::vector<CertificateRequest> requests() const override;
+  bool is_served(const HostCertificate&) const override { return is_proxy_current(); }
+  Task<Result<>> commit(CertificateChanges changes) override;
+
+ private:
+  Result<> write_settings(IngressSettings settings);
+  Result<> write(CertificateChanges changes);
+  void notify() const;
+
+  Database& database_;
+  IngressSettings settings_;
+  std::optional<CertificateIssuer> issuer_;
+  std::map<std::string, HostCertificate> hosts_;
+  std::optional<std::vector<CertificateRequest>> requests_;
+};
+
+}  // namespace panal
