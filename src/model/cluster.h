@@ -78,9 +78,9 @@ struct Node {
   WallTime restart_grace_until;
   NodeTransport transport;
   std::vector<LocalVolumeUse> local_volumes;  // the `local` volumes that were last used on this node
-  // Set when the node is still down after an outage from which other nodes have returned. Until this time,
-  // the tasks that need its local volumes wait for it.
-  WallTime expected_until;
+  // Set for a few minutes if the node is still down after an outage from which other nodes have returned.
+  // Meanwhile, the tasks that need its local volumes wait for it.
+  bool is_expected = false;
 };
 inline const std::string& data_address(const Node& node) {
   return node.data_address.empty() ? node.address : node.data_address;

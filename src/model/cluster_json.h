@@ -408,7 +408,7 @@ void fields(A& a, Node& n) {
   a.opt("Transport", n.transport);
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
   a.opt("LocalVolumes", n.local_volumes);
-  if (A::kReading || n.expected_until != WallTime{}) time_field(a, "ExpectedUntil", n.expected_until);
+  a.opt("Expected", n.is_expected);
 }
 template <class A>
 void fields(A& a, RebalanceStatus& s) {
