@@ -36,7 +36,6 @@ struct AcmeState {
   IssuedCertificate certificate = {};
   std::string directory = {};  // of the CA that issued `certificate`
   WallTime renew_at{};
-  WallTime next_renewal_check{};  // when to ask the CA for its renewal window again (RFC 9773)
   std::optional<AcmeOrder> order = {};
   uint64_t failures = 0;  // consecutive failed orders
   WallTime retry_at{};    // no order starts before this time

@@ -32,7 +32,6 @@ void fields(A& a, AcmeState& s) {
   a.opt("Certificate", s.certificate);
   a.opt("Directory", s.directory);
   optional_time_field(a, "RenewAt", s.renew_at);
-  optional_time_field(a, "NextRenewalCheck", s.next_renewal_check);
   a.opt("Order", s.order);
   a.opt("Failures", s.failures);
   optional_time_field(a, "RetryAt", s.retry_at);
