@@ -1,6 +1,7 @@
 #include "manager/agent_message.h"
 
 #include "model/cluster_json.h"
+#include "swarm/volumes/report_json.h"
 
 namespace panal {
 
@@ -55,6 +56,7 @@ void fields(A& a, AgentMessage& m) {
   a.opt("Calms", m.supports_scaling);
   usage_field(a, m);
   a.opt("Paths", m.paths);
+  a.opt("Volumes", m.volumes);
   a.opt("Ingress", m.ingress);
   a.opt("DrainHold", m.drain_hold_ms);
   m.statuses.clear();

@@ -11,6 +11,7 @@
 #include "model/ingress_status.h"
 #include "model/path_report.h"
 #include "swarm/policy/autoscaler.h"
+#include "swarm/volumes/report.h"
 
 namespace panal {
 
@@ -53,6 +54,7 @@ struct AgentMessage {
   std::optional<IngressStatus> ingress = {};  // Set when the status has changed.
   // For how long the node's ingress proxy may still send requests to tasks that have left the tables.
   uint32_t drain_hold_ms = 0;
+  std::optional<NodeVolumeReport> volumes = {};  // Set when the report has changed.
 };
 std::string encode(const AgentMessage& message);
 Result<AgentMessage> decode_agent_message(const std::string& bytes);

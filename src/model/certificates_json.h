@@ -6,11 +6,6 @@
 namespace panal {
 
 template <class A>
-void optional_time_field(A& a, std::string_view key, WallTime& time) {
-  if (A::kReading || time != WallTime{}) time_field(a, key, time);
-}
-
-template <class A>
 void fields(A& a, IssuedCertificate& c) {
   a.opt("Chain", c.chain);
   a.opt("Key", c.key);

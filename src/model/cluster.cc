@@ -1,7 +1,7 @@
 // Out-of-line members of the swarm objects, and the stored names of their enums.
 #include "model/cluster.h"
 
-#include <array>
+#include "model/enum_names.h"
 
 namespace panal {
 
@@ -13,16 +13,6 @@ PANAL_RECORD_MEMBERS(Service);
 PANAL_RECORD_MEMBERS(ClusterTask);
 PANAL_RECORD_MEMBERS(ClusterSettings);
 bool ContainerSpec::operator==(const ContainerSpec&) const = default;
-
-template <class E, size_t N>
-static bool lookup(const std::array<std::string_view, N>& names, std::string_view name, E& out) {
-  for (size_t i = 0; i < N; ++i)
-    if (names[i] == name) {
-      out = static_cast<E>(i);
-      return true;
-    }
-  return false;
-}
 
 static constexpr std::array<std::string_view, 2> kRoles = {"worker", "manager"};
 static constexpr std::array<std::string_view, 3> kAvailabilities = {"active", "pause", "drain"};
@@ -47,32 +37,38 @@ static constexpr std::array<std::string_view, 7> kTransportPhases = {
     "wireguard", "checking-plain", "leaving-tunnel"};
 
 std::string_view name_of(NodeRole value) { return kRoles[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, NodeRole& value) { return lookup(kRoles, name, value); }
+bool from_name(std::string_view name, NodeRole& value) { return find_enum(kRoles, name, value); }
 std::string_view name_of(Availability value) { return kAvailabilities[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, Availability& value) { return lookup(kAvailabilities, name, value); }
+bool from_name(std::string_view name, Availability& value) { return find_enum(kAvailabilities, name, value); }
 std::string_view name_of(NodeState value) { return kNodeStates[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, NodeState& value) { return lookup(kNodeStates, name, value); }
+bool from_name(std::string_view name, NodeState& value) { return find_enum(kNodeStates, name, value); }
 std::string_view name_of(RestartCondition value) { return kRestartConditions[static_cast<size_t>(value)]; }
 bool from_name(std::string_view name, RestartCondition& value) {
-  return lookup(kRestartConditions, name, value);
+  return find_enum(kRestartConditions, name, value);
 }
 std::string_view name_of(FailureAction value) { return kFailureActions[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, FailureAction& value) { return lookup(kFailureActions, name, value); }
+bool from_name(std::string_view name, FailureAction& value) {
+  return find_enum(kFailureActions, name, value);
+}
 std::string_view name_of(UpdateOrder value) { return kUpdateOrders[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, UpdateOrder& value) { return lookup(kUpdateOrders, name, value); }
+bool from_name(std::string_view name, UpdateOrder& value) { return find_enum(kUpdateOrders, name, value); }
 std::string_view name_of(PublishMode value) { return kPublishModes[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, PublishMode& value) { return lookup(kPublishModes, name, value); }
+bool from_name(std::string_view name, PublishMode& value) { return find_enum(kPublishModes, name, value); }
 std::string_view name_of(EndpointMode value) { return kEndpointModes[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, EndpointMode& value) { return lookup(kEndpointModes, name, value); }
+bool from_name(std::string_view name, EndpointMode& value) { return find_enum(kEndpointModes, name, value); }
 std::string_view name_of(UpdateState value) { return kUpdateStates[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, UpdateState& value) { return lookup(kUpdateStates, name, value); }
+bool from_name(std::string_view name, UpdateState& value) { return find_enum(kUpdateStates, name, value); }
 std::string_view name_of(TaskState value) { return kTaskStates[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, TaskState& value) { return lookup(kTaskStates, name, value); }
+bool from_name(std::string_view name, TaskState& value) { return find_enum(kTaskStates, name, value); }
 std::string_view name_of(Verdict value) { return kVerdicts[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, Verdict& value) { return lookup(kVerdicts, name, value); }
+bool from_name(std::string_view name, Verdict& value) { return find_enum(kVerdicts, name, value); }
 std::string_view name_of(TransportKind value) { return kTransportKinds[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, TransportKind& value) { return lookup(kTransportKinds, name, value); }
+bool from_name(std::string_view name, TransportKind& value) {
+  return find_enum(kTransportKinds, name, value);
+}
 std::string_view name_of(TransportPhase value) { return kTransportPhases[static_cast<size_t>(value)]; }
-bool from_name(std::string_view name, TransportPhase& value) { return lookup(kTransportPhases, name, value); }
+bool from_name(std::string_view name, TransportPhase& value) {
+  return find_enum(kTransportPhases, name, value);
+}
 
 }  // namespace panal

@@ -55,6 +55,7 @@ struct NodeDescription {
   bool has_battery = false;              // probably a laptop, which sleeps and moves
   DeviceOffer device_offer = {};
   std::string variant = {};  // the newest one that the CPU supports, such as "v7"; empty: unknown
+  std::vector<std::string> volume_plugins = {};  // sorted by name
   bool operator==(const NodeDescription&) const = default;
 };
 
@@ -337,6 +338,13 @@ struct TaskNetwork {
   std::vector<std::string> aliases;
 };
 
+// A cluster volume that a task mounts. The node runs the task only while it is the primary of this epoch.
+struct TaskVolume {
+  std::string name, id;
+  uint64_t epoch = 0;
+  bool operator==(const TaskVolume&) const = default;
+};
+
 struct ClusterTask {
   PANAL_RECORD(ClusterTask);
   Meta meta;
@@ -371,6 +379,7 @@ struct ClusterTask {
   uint64_t failures = 0;
   // Set by the scheduler if the task's local volumes were last used on another node. The API shows it.
   std::string volume_warning;
+  std::vector<TaskVolume> volumes;  // assigned by the scheduler
 };
 
 // An attachment reserves an address for a standalone container on an attachable network. It is a task without

@@ -368,6 +368,7 @@ void fields(A& a, NodeDescription& d) {
   a.opt("Routes", d.routes);
   a.opt("Variant", d.variant);
   a.opt("Battery", d.has_battery);
+  a.opt("VolumePlugins", d.volume_plugins);
   if (A::kReading || d.device_offer != DeviceOffer{}) a("DeviceOffer", d.device_offer);
 }
 template <class A>
@@ -454,6 +455,12 @@ void fields(A& a, TaskNetwork& n) {
   a.opt("Aliases", n.aliases);
 }
 template <class A>
+void fields(A& a, TaskVolume& v) {
+  a("Name", v.name);
+  a("ID", v.id);
+  a("Epoch", v.epoch);
+}
+template <class A>
 void fields(A& a, ClusterTask& t) {
   a("Meta", t.meta);
   a("ServiceID", t.service_id);
@@ -484,6 +491,7 @@ void fields(A& a, ClusterTask& t) {
   a.opt("Counted", t.reports_requests);
   a.opt("Failures", t.failures);
   a.opt("VolumeWarning", t.volume_warning);
+  a.opt("Volumes", t.volumes);
 }
 template <class A>
 void fields(A& a, EncryptionKeys& k) {

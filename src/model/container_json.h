@@ -276,6 +276,10 @@ void time_field(A& a, std::string_view key, WallTime& time) {
   a(key, ns);
   time = WallTime(Duration(ns));
 }
+template <class A>
+void optional_time_field(A& a, std::string_view key, WallTime& time) {
+  if (A::kReading || time != WallTime{}) time_field(a, key, time);
+}
 
 PANAL_JSON(extern, HealthConfig)
 PANAL_JSON(extern, ContainerConfig)

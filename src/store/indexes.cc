@@ -39,6 +39,8 @@ void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
   for (const auto& n : s.spec.task.networks) visit(services_by_network, n.target);
   for (const auto& r : s.spec.task.container.secrets) visit(services_by_secret, r.id);
   for (const auto& r : s.spec.task.container.configs) visit(services_by_config, r.id);
+  for (const auto& mount : s.spec.task.container.mounts)
+    if (mount.type == "volume" && !mount.source.empty()) visit(services_by_volume, mount.source);
   constexpr std::string_view kExtensionPrefix = "panal.";
   for (auto label = s.spec.labels.lower_bound(std::string(kExtensionPrefix));
        label != s.spec.labels.end() && label->first.starts_with(kExtensionPrefix); ++label)
@@ -64,6 +66,11 @@ void Indexes::for_each_key(Kind kind, const SecretObject& o, const Visit& visit)
   visit(kind == Kind::kSecret ? secrets_by_name : configs_by_name, o.name);
 }
 
+void Indexes::for_each_key(Kind, const ClusterVolume& v, const Visit& visit) {
+  if (!v.is_removed) visit(volumes_by_name, v.name);
+  for (const auto& node_id : member_nodes(v)) visit(volumes_by_node, node_id);
+}
+
 void Indexes::merge(Indexes& other) {
   tasks_by_service.merge(other.tasks_by_service);
   tasks_by_node.merge(other.tasks_by_node);
@@ -78,6 +85,9 @@ void Indexes::merge(Indexes& other) {
   services_by_config.merge(other.services_by_config);
   nodes_by_raft_id.merge(other.nodes_by_raft_id);
   nodes_by_local_volume.merge(other.nodes_by_local_volume);
+  services_by_volume.merge(other.services_by_volume);
+  volumes_by_name.merge(other.volumes_by_name);
+  volumes_by_node.merge(other.volumes_by_node);
   ingress_networks.merge(other.ingress_networks);
   services_by_label.merge(other.services_by_label);
   replacement_tasks.merge(other.replacement_tasks);

@@ -8,11 +8,23 @@
 
 #include "model/certificates.h"
 #include "model/cluster.h"
+#include "model/cluster_volume.h"
 
 namespace panal {
 
 // Snapshots hold the tables in this order, and end with the cluster settings.
-enum class Kind { kNode, kService, kTask, kNetwork, kSecret, kConfig, kCertificate, kIssuer, kCluster };
+enum class Kind {
+  kNode,
+  kService,
+  kTask,
+  kNetwork,
+  kSecret,
+  kConfig,
+  kCertificate,
+  kIssuer,
+  kVolume,
+  kCluster
+};
 
 // Maps a key to the IDs of the objects that have it.
 class Index {
@@ -40,9 +52,12 @@ struct Indexes {
   Index services_by_secret, services_by_config;
   Index nodes_by_raft_id;  // The key is decimal.
   Index nodes_by_local_volume;
-  Index ingress_networks;   // A plain set.
-  Index services_by_label;  // Only labels that start with "panal.".
-  Index replacement_tasks;  // A plain set of the tasks that are about to replace another task.
+  Index services_by_volume;  // By the name of each named volume, whatever its driver.
+  Index volumes_by_name;     // Excludes the volumes that are being removed.
+  Index volumes_by_node;     // By member_nodes().
+  Index ingress_networks;    // A plain set.
+  Index services_by_label;   // Only labels that start with "panal.".
+  Index replacement_tasks;   // A plain set of the tasks that are about to replace another task.
 
   static std::string published_key(const PortConfig& port);
 
@@ -63,6 +78,7 @@ struct Indexes {
   void for_each_key(Kind kind, const ClusterTask& task, const Visit& visit);
   void for_each_key(Kind kind, const ClusterNetwork& network, const Visit& visit);
   void for_each_key(Kind kind, const SecretObject& object, const Visit& visit);
+  void for_each_key(Kind kind, const ClusterVolume& volume, const Visit& visit);
   void for_each_key(Kind, const HostCertificate&, const Visit&) {}
   void for_each_key(Kind, const CertificateIssuer&, const Visit&) {}
 };

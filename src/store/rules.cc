@@ -79,6 +79,13 @@ Result<> check_change(const Store& store, const Change& change) {
           change.kind == Kind::kSecret ? store.indexes.secrets_by_name : store.indexes.configs_by_name, name,
           change.id, exists + std::string(panal::name_of(change.kind)) + " " + name + " already exists");
     }
+    case Kind::kVolume: {
+      // The caller's retry finds the volume that a concurrent request has created.
+      const auto& volume = std::get<ClusterVolume>(*change.object);
+      const ClusterVolume* other = store.volume_by_name(volume.name);
+      if (!volume.is_removed && other && other->meta.id != change.id) return out_of_sequence();
+      return {};
+    }
     default:
       return {};
   }

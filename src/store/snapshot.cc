@@ -44,6 +44,8 @@ std::optional<Object> StoreSnapshotSource::find_object(Kind kind, const std::str
       return find_in(store_.certificates);
     case Kind::kIssuer:
       return find_in(store_.issuers);
+    case Kind::kVolume:
+      return find_in(store_.volumes);
     case Kind::kCluster:
       return store_.cluster;
   }
@@ -103,6 +105,8 @@ bool StoreSnapshotSource::copy_current_table(Store& out) {
       return copy_table(store_.certificates, out.certificates);
     case Kind::kIssuer:
       return copy_table(store_.issuers, out.issuers);
+    case Kind::kVolume:
+      return copy_table(store_.volumes, out.volumes);
     case Kind::kCluster: {
       const auto& preserved = preserved_[current_kind_];
       out.cluster =
@@ -140,6 +144,7 @@ Result<> StoreSnapshotBuilder::add_chunk(const std::string& chunk) {
   store_.configs.merge(decoded.configs);
   store_.certificates.merge(decoded.certificates);
   store_.issuers.merge(decoded.issuers);
+  store_.volumes.merge(decoded.volumes);
   // Only the last chunk has the cluster settings.
   if (!decoded.cluster.meta.id.empty()) store_.cluster = std::move(decoded.cluster);
   return {};

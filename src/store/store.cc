@@ -4,13 +4,14 @@
 
 #include "model/certificates_json.h"
 #include "model/cluster_json.h"
+#include "model/cluster_volume_json.h"
 #include "store/rules.h"
 #include "store/snapshot.h"
 
 namespace panal {
 
 static constexpr auto kKinds = std::to_array<std::string_view>(
-    {"node", "service", "task", "network", "secret", "config", "certificate", "issuer", "cluster"});
+    {"node", "service", "task", "network", "secret", "config", "certificate", "issuer", "volume", "cluster"});
 std::string_view name_of(Kind kind) { return kKinds[static_cast<size_t>(kind)]; }
 bool from_name(std::string_view name, Kind& out) {
   for (size_t i = 0; i < kKinds.size(); ++i)
@@ -62,6 +63,8 @@ static void object_field(JsonReader& reader, Change& change) {
       return read_object<HostCertificate>(reader, change);
     case Kind::kIssuer:
       return read_object<CertificateIssuer>(reader, change);
+    case Kind::kVolume:
+      return read_object<ClusterVolume>(reader, change);
     case Kind::kCluster:
       return read_object<ClusterSettings>(reader, change);
   }
@@ -111,6 +114,8 @@ Meta* Store::find_meta(Kind kind, const std::string& id) {
       return find_in(certificates);
     case Kind::kIssuer:
       return find_in(issuers);
+    case Kind::kVolume:
+      return find_in(volumes);
     case Kind::kCluster:
       return cluster.meta.id == id ? &cluster.meta : nullptr;
   }
@@ -190,6 +195,9 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
       case Kind::kIssuer:
         write(issuers);
         break;
+      case Kind::kVolume:
+        write(volumes);
+        break;
       case Kind::kCluster:
         if (c.object) {
           const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
@@ -218,6 +226,7 @@ void fields(A& a, StoreFields& t) {
   a("configs", t.s.configs);
   a.opt("certificates", t.s.certificates);
   a.opt("issuers", t.s.issuers);
+  a.opt("volumes", t.s.volumes);
   a("cluster", t.s.cluster);
 }
 
@@ -243,6 +252,7 @@ std::vector<Replaced> differences(const Store& before, const Store& after) {
   compare(Kind::kNetwork, before.networks, after.networks, out);
   compare(Kind::kSecret, before.secrets, after.secrets, out);
   compare(Kind::kConfig, before.configs, after.configs, out);
+  compare(Kind::kVolume, before.volumes, after.volumes, out);
   compare(Kind::kService, before.services, after.services, out);
   return out;
 }
@@ -257,6 +267,7 @@ static void index_all(Store& s) {
   index_table(Kind::kNetwork, s.networks);
   index_table(Kind::kSecret, s.secrets);
   index_table(Kind::kConfig, s.configs);
+  index_table(Kind::kVolume, s.volumes);
 }
 
 Result<> Store::restore(const std::string& data) {
@@ -278,7 +289,7 @@ Result<> Store::restore(const std::string& data) {
 
 void Store::touch_all() {
   for (const Kind kind : {Kind::kNode, Kind::kService, Kind::kTask, Kind::kNetwork, Kind::kSecret,
-                          Kind::kConfig, Kind::kCertificate, Kind::kIssuer, Kind::kCluster})
+                          Kind::kConfig, Kind::kCertificate, Kind::kIssuer, Kind::kVolume, Kind::kCluster})
     touched[kind].insert("*");
   if (observer.target) observer.target->on_replaced();
 }

@@ -14,7 +14,7 @@
 namespace panal {
 
 using Object = std::variant<Node, Service, ClusterTask, ClusterNetwork, SecretObject, HostCertificate,
-                            CertificateIssuer, ClusterSettings>;
+                            CertificateIssuer, ClusterVolume, ClusterSettings>;
 std::string_view name_of(Kind);
 bool from_name(std::string_view, Kind&);
 
@@ -77,6 +77,7 @@ class Store {
   std::map<std::string, SecretObject> secrets, configs;
   std::map<std::string, HostCertificate> certificates;
   std::map<std::string, CertificateIssuer> issuers;  // Empty, or only kCertificateIssuerId.
+  std::map<std::string, ClusterVolume> volumes;
   ClusterSettings cluster;
   uint64_t index = 0;
 
@@ -106,6 +107,11 @@ class Store {
   const Service* service(const std::string& id) const { return find(services, id); }
   const ClusterTask* task(const std::string& id) const { return find(tasks, id); }
   const ClusterNetwork* network(const std::string& id) const { return find(networks, id); }
+  const ClusterVolume* volume(const std::string& id) const { return find(volumes, id); }
+  const ClusterVolume* volume_by_name(const std::string& name) const {
+    const auto& ids = indexes.volumes_by_name(name);
+    return ids.empty() ? nullptr : volume(*ids.begin());
+  }
   const HostCertificate* certificate(const std::string& host) const { return find(certificates, host); }
   const CertificateIssuer* issuer() const { return find(issuers, kCertificateIssuerId); }
 

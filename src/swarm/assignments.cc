@@ -14,6 +14,7 @@ namespace {
 
 const std::string& id_of(const ClusterTask& t) { return t.meta.id; }
 const std::string& id_of(const SecretObject& s) { return s.meta.id; }
+const std::string& id_of(const ClusterVolume& v) { return v.meta.id; }
 const std::string& id_of(const Node& n) { return n.meta.id; }
 const std::string& id_of(const Service& s) { return s.meta.id; }
 const std::string& id_of(const NetworkTable& t) { return t.network.meta.id; }
@@ -70,7 +71,7 @@ std::pair<std::string, std::string> split_key(const std::string& text) {
 
 }  // namespace
 
-// Removes everything that the scope has delivered. A node's own scope holds its tasks and its role.
+// Removes everything that the scope has delivered. A node's own scope holds its tasks, volumes and role.
 void AssignmentView::drop_scope(const std::string& scope) {
   const auto [scope_kind, owner] = split_key(scope);
   if (scope_kind == "secret") erase_by_id(current_.secrets, owner);
@@ -78,6 +79,7 @@ void AssignmentView::drop_scope(const std::string& scope) {
   if (scope_kind == "network") erase_by_id(current_.networks, owner);
   if (scope_kind == "node") {
     current_.tasks.clear();
+    current_.volumes.clear();
     current_.role = NodeRole::kWorker;
   }
 }
@@ -106,6 +108,8 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
     return {};
   }
   if (kind == "task") return apply_json(current_.tasks, id, json);
+  if (kind == "volume") return apply_json(current_.volumes, id, json);
+  if (kind == "volume-name") return apply_value<std::string>(current_.volume_names, id, json);
   if (kind == "mesh-node") return apply_value<MeshNodeInfo>(current_.mesh_nodes, id, json);
   if (kind == "mesh-task") return apply_json(current_.mesh_rows, id, json);
   if (kind == "mesh-service") return apply_json(current_.mesh_services, id, json);

@@ -54,6 +54,8 @@ struct Assignments {
   std::vector<ClusterTask> tasks;
   std::vector<SecretObject> secrets, configs;
   std::vector<NetworkTable> networks;
+  std::vector<ClusterVolume> volumes;  // those in which the node has a role; see role_of()
+  std::vector<std::pair<std::string, std::string>> volume_names;  // of all cluster volumes: ID, name
   // The routing mesh. The subnet is empty if there is no ingress network.
   std::string mesh_subnet;
   int mesh_mtu = 0;              // its interfaces' MTU, if the ingress network has the option; or 0

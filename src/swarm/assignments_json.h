@@ -1,6 +1,7 @@
 // The JSON encoding of swarm/assignments.h. Include this header only in .cc files.
 #pragma once
 #include "model/cluster_json.h"
+#include "model/cluster_volume_json.h"
 #include "swarm/assignments.h"
 
 namespace panal {
@@ -144,6 +145,10 @@ void fields(A& a, Assignments& s) {
   a("Secrets", s.secrets);
   a("Configs", s.configs);
   a("Networks", s.networks);
+  a.opt("Volumes", s.volumes);
+  std::map<std::string, std::string> volume_names(s.volume_names.begin(), s.volume_names.end());
+  a.opt("VolumeNames", volume_names);
+  if constexpr (A::kReading) s.volume_names.assign(volume_names.begin(), volume_names.end());
   a("MeshSubnet", s.mesh_subnet);
   a.opt("MeshMTU", s.mesh_mtu);
   mesh_nodes_field(a, "MeshNodes", s.mesh_nodes);

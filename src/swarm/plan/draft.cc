@@ -36,6 +36,12 @@ const Service* Draft::service(const std::string& id) const {
   return it != services_.end() ? &it->second : base.service(id);
 }
 
+const ClusterVolume* Draft::volume(const std::string& id) const {
+  const auto it = volumes_.find(id);
+  if (it == volumes_.end()) return base.volume(id);
+  return it->second ? &*it->second : nullptr;
+}
+
 const std::set<std::string>& Draft::tasks_of(const std::string& id) const {
   auto it = tasks_by_service_.find(id);
   return it == tasks_by_service_.end() ? base.indexes.tasks_by_service(id) : it->second;
@@ -66,6 +72,15 @@ void Draft::put(Node n) {
   if (const auto* old = it != nodes_.end() ? &it->second : base.node(n.meta.id)) inventory.release(*old);
   inventory.hold(n);
   nodes_[n.meta.id] = std::move(n);
+}
+void Draft::put(ClusterVolume v) {
+  const std::string id = v.meta.id;
+  changed_.insert(id);
+  volumes_[id] = std::move(v);
+}
+void Draft::erase_volume(const std::string& id) {
+  changed_.insert(id);
+  volumes_[id] = std::nullopt;
 }
 void Draft::erase_task(const std::string& id) {
   if (const auto* t = task(id)) {
@@ -125,6 +140,12 @@ Command Draft::command() const {
   command.base_index = base.index;  // any concurrent write voids the whole plan
   for (const auto& [id, n] : nodes_) command.put(Kind::kNode, n);
   for (const auto& [id, s] : services_) command.put(Kind::kService, s);
+  for (const auto& [id, v] : volumes_) {
+    if (v)
+      command.put(Kind::kVolume, *v);
+    else
+      command.remove(Kind::kVolume, id);
+  }
   for (const auto& [id, t] : tasks_) {
     if (t)
       command.put(Kind::kTask, *t);

@@ -3,7 +3,7 @@
 // takes IDs from the given Entropy, so that simulations are reproducible.
 //
 // A pass reconciles a set of subjects. A subject is the ID of a service, of a removed service that still has
-// tasks, or of an attachment. The draft also records what each subject is waiting for.
+// tasks, of an attachment, or of a cluster volume. The draft also records what each subject is waiting for.
 #pragma once
 #include <functional>
 #include <unordered_map>
@@ -13,6 +13,8 @@
 
 namespace panal {
 
+class VolumeObservations;
+
 // What the leader knows about its agents that is not in the store.
 struct AgentProgress {
   // Whether every node that could send traffic to the task has acknowledged endpoint tables without it, or
@@ -21,6 +23,8 @@ struct AgentProgress {
   // Whether the task's `next_node` has pulled the successor's image, or has timed out. If this is unset,
   // images are not prefetched.
   std::function<bool(const ClusterTask&)> is_image_prefetched = nullptr;
+  // The nodes' volume reports and lease renewals. If this is null, cluster volumes are not reconciled.
+  const VolumeObservations* volumes = nullptr;
 };
 
 // The longest time that a singleton task waits for its successor's image.
@@ -60,12 +64,15 @@ class Draft {
   const ClusterTask* task(const std::string& id) const;
   const Service* service(const std::string& id) const;
   const Node* node(const std::string& id) const { return base.node(id); }
+  const ClusterVolume* volume(const std::string& id) const;
   // Returns the IDs of a service's tasks in all states.
   const std::set<std::string>& tasks_of(const std::string& service_id) const;
 
   void put(ClusterTask task);
   void put(Service service);
   void put(Node node);
+  void put(ClusterVolume volume);
+  void erase_volume(const std::string& id);
   void erase_task(const std::string& id);
   std::string new_id() { return entropy.swarm_id(); }
 
@@ -94,10 +101,12 @@ class Draft {
   // The subjects that this draft has changed.
   const std::set<std::string>& changed() const { return changed_; }
 
-  bool empty() const { return tasks_.empty() && services_.empty() && nodes_.empty(); }
+  bool empty() const { return tasks_.empty() && services_.empty() && nodes_.empty() && volumes_.empty(); }
   // A plan is a single Raft entry, and other writes wait for it. Changes beyond the limit are left to the
   // next pass.
-  bool is_full() const { return tasks_.size() + services_.size() + nodes_.size() >= kMaxChanges; }
+  bool is_full() const {
+    return tasks_.size() + services_.size() + nodes_.size() + volumes_.size() >= kMaxChanges;
+  }
   // Whether the draft can take more changes. If not, the subject is deferred to the next pass.
   bool has_room_for(const std::string& subject);
   // Like has_room_for(), but a subject that was already changed may always be finished.
@@ -115,6 +124,7 @@ class Draft {
   std::map<std::string, std::optional<ClusterTask>> tasks_;  // nullopt: deleted
   std::map<std::string, Service> services_;
   std::map<std::string, Node> nodes_;
+  std::map<std::string, std::optional<ClusterVolume>> volumes_;  // nullopt: deleted
   // Holds only the services whose set of tasks differs from the base.
   std::map<std::string, std::set<std::string>> tasks_by_service_;
   std::set<std::string> subjects_, changed_, deferred_, next_node_requests_;

@@ -84,6 +84,10 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
 
 // Returns a feature of `release` that the swarm uses, or an empty string.
 static std::string feature_in_use(const Store& store, const Release& release) {
+  if (release == kRelease8) {
+    if (!store.volumes.empty()) return kClusterVolumesFeature;
+    return {};
+  }
   if (release == kRelease7) {
     if (store.cluster.transport.has_tunnel()) return kWireGuardFeature;
     for (const auto& [id, network] : store.networks)
@@ -124,7 +128,7 @@ static std::string feature_in_use(const Store& store, const Release& release) {
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version) {
   // An unknown release passes, and so does this daemon's own version, as in is_older().
   if (version.empty() || version == kVersion) return {};
-  for (const Release& release : {kRelease4, kRelease5, kRelease6, kRelease7})
+  for (const Release& release : {kRelease4, kRelease5, kRelease6, kRelease7, kRelease8})
     if (parse_release(version) < release)
       if (const std::string feature = feature_in_use(store, release); !feature.empty())
         return unsupported_error(hostname, version, feature);

@@ -9,8 +9,10 @@
 namespace panal {
 
 using Release = std::array<int64_t, 3>;
-constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0}, kRelease7 = {0, 7, 0};
+constexpr Release kRelease4 = {0, 4, 0}, kRelease5 = {0, 5, 0}, kRelease6 = {0, 6, 0}, kRelease7 = {0, 7, 0},
+                  kRelease8 = {0, 8, 0};
 constexpr const char* kIngressMtuFeature = "the MTU option of the ingress network";
+constexpr const char* kClusterVolumesFeature = "cluster volumes";
 constexpr const char* kWireGuardFeature = "the WireGuard transport";
 
 // Whether `version` is later than this daemon's release.

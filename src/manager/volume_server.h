@@ -1,0 +1,33 @@
+// Serves the leader's knowledge of cluster volumes to the other managers, and follows operations for users.
+#pragma once
+#include "manager/raft_node.h"
+#include "swarm/volumes/report.h"
+
+namespace panal {
+
+class VolumeObservations;
+
+class VolumeServer {
+ public:
+  VolumeServer(Loop& loop, Transport& transport, RaftNode& raft, const VolumeObservations& observations)
+      : loop_(loop), transport_(transport), raft_(raft), observations_(observations) {}
+
+  void start();
+  Task<void> join();
+
+  // Returns the status of the named volume, or of all volumes if `name` is empty. It works on any manager. If
+  // the leader does not respond within a second, the statuses have no reports.
+  Task<std::vector<VolumeStatus>> statuses(std::string name);
+  // Waits until the operation has ended, and returns its error. The operation goes on after a timeout.
+  Task<Result<>> wait_for_operation(std::string volume_id, uint64_t operation_id, Duration timeout);
+
+ private:
+  Task<Result<std::string>> on_statuses(std::string name);
+
+  Loop& loop_;
+  Transport& transport_;
+  RaftNode& raft_;
+  const VolumeObservations& observations_;
+};
+
+}  // namespace panal

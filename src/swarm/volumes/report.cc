@@ -1,0 +1,52 @@
+#include "swarm/volumes/report.h"
+
+#include <algorithm>
+
+#include "model/enum_names.h"
+#include "swarm/volumes/report_json.h"
+
+namespace panal {
+
+PANAL_JSON(, NodeVolumeReport)
+
+static constexpr std::array<std::string_view, 4> kOperationStates = {"running", "prepared", "done", "failed"};
+std::string_view name_of(OperationState value) { return kOperationStates[static_cast<size_t>(value)]; }
+bool from_name(std::string_view name, OperationState& value) {
+  return find_enum(kOperationStates, name, value);
+}
+
+// The replica knows when its snapshot was taken. Only the primary knows for how long nothing has changed
+// since.
+std::optional<WallTime> replica_synced_at(const VolumeStatus& status, const std::string& node_id) {
+  std::optional<WallTime> synced_at;
+  const auto own = status.reports.find(node_id);
+  if (own != status.reports.end()) {
+    if (!own->second.snapshot.is_set()) return std::nullopt;
+    synced_at = own->second.snapshot_time;
+  }
+  const auto primary = status.reports.find(status.volume.primary);
+  if (primary == status.reports.end()) return synced_at;
+  for (const ReplicaProgress& replica : primary->second.replicas) {
+    const bool is_confirmed = own == status.reports.end() || replica.snapshot <= own->second.snapshot;
+    if (replica.node_id == node_id && replica.snapshot.is_set() && is_confirmed)
+      synced_at = std::max(synced_at.value_or(WallTime{}), replica.synced_at);
+  }
+  return synced_at;
+}
+
+struct StatusList {
+  std::vector<VolumeStatus> statuses;
+};
+template <class A>
+void fields(A& a, StatusList& list) {
+  a("Volumes", list.statuses);
+}
+
+std::string encode(const std::vector<VolumeStatus>& statuses) { return encode_json(StatusList{statuses}); }
+
+Result<std::vector<VolumeStatus>> decode_volume_statuses(const std::string& bytes) {
+  TRY(StatusList list, decode_json<StatusList>(bytes));
+  return std::move(list.statuses);
+}
+
+}  // namespace panal

@@ -1,0 +1,95 @@
+// What a node tells the leader about its copies of cluster volumes. Reports travel in the agent's session and
+// are never stored, so snapshots cause no Raft writes. A new leader learns them again when the nodes connect.
+#pragma once
+#include "base/result.h"
+#include "model/cluster_volume.h"
+
+namespace panal {
+
+// The primary's view of one replica.
+struct ReplicaProgress {
+  std::string node_id;
+  SnapshotId snapshot = {};  // the newest one that the replica has confirmed
+  // The replica has every write before this time. It also advances when the primary finds no change.
+  WallTime synced_at = {};
+  std::string error = {};  // why the last transfer failed
+  bool operator==(const ReplicaProgress&) const = default;
+};
+
+enum class OperationState {
+  kRunning,
+  kPrepared,  // The target of a move has a complete copy, and little remains to be sent.
+  kDone,      // For a move: the target has synced the final snapshot, which is the report's `snapshot`.
+  kFailed,    // The data is as it was before. A transient error is kRunning with an `error` instead.
+};
+std::string_view name_of(OperationState);
+bool from_name(std::string_view, OperationState&);
+
+// The primary's progress with ClusterVolume::operation.
+struct OperationProgress {
+  uint64_t id = 0;  // 0: none
+  OperationState state = OperationState::kRunning;
+  uint64_t copied_bytes = 0, total_bytes = 0;
+  std::string error = {};
+  bool operator==(const OperationProgress&) const = default;
+};
+
+struct NamedSnapshot {
+  std::string name;
+  WallTime time = {};
+  bool operator==(const NamedSnapshot&) const = default;
+};
+
+// A node reports each volume that it is assigned or has a copy of.
+struct VolumeReport {
+  std::string volume_id;
+  uint64_t epoch = 0;     // the highest one that the node has seen
+  bool has_copy = false;  // the node has data of the volume, complete or not
+  // On a replica: the snapshot that it could be promoted with; unset if it has no complete one. On the
+  // primary: its latest snapshot.
+  SnapshotId snapshot = {};
+  WallTime snapshot_time = {};  // on the clock of the primary that took it
+  uint64_t size_bytes = 0;
+  bool is_out_of_space = false;  // the copy does not fit on this node, so the leader picks another one
+  // Why the node cannot use its copy. On the primary, this means that tasks cannot start.
+  std::string error = {};
+  std::vector<std::string> diverged = {};  // the local volumes that hold diverged data
+  std::vector<NamedSnapshot> named_snapshots = {};
+
+  // Only the primary sets the remaining fields.
+  std::vector<ReplicaProgress> replicas = {};
+  OperationProgress operation = {};
+  Duration last_pause = {};
+  Duration interval = {};                  // in effect; it grows if transfers are slow
+  std::vector<std::string> warnings = {};  // such as a failed hook or backup
+  WallTime last_backup = {}, last_verified = {};
+  bool operator==(const VolumeReport&) const = default;
+};
+
+// Each report replaces the node's previous one. The agent sends one at the start of each session, even
+// without volumes, and then whenever it changes.
+struct NodeVolumeReport {
+  // The space that volumes could use on the node's disk, and the disk's size. Both are 0 if unknown.
+  uint64_t free_bytes = 0, total_bytes = 0;
+  // Why the node cannot take snapshots, if it is known that it cannot. It then supports only planned moves.
+  std::string snapshot_error = {};
+  std::vector<VolumeReport> volumes = {};
+  bool operator==(const NodeVolumeReport&) const = default;
+};
+
+// The leader's current knowledge of one volume.
+struct VolumeStatus {
+  ClusterVolume volume;
+  // By node ID. A node that is down keeps its last report until the leader changes.
+  std::map<std::string, VolumeReport> reports = {};
+  std::string snapshot_error = {};  // of the primary
+};
+
+// Returns the time before which the replica has every write, or nullopt if it has no complete snapshot. Its
+// lag is the time since then.
+std::optional<WallTime> replica_synced_at(const VolumeStatus& status, const std::string& node_id);
+
+std::string encode(const std::vector<VolumeStatus>& statuses);
+Result<std::vector<VolumeStatus>> decode_volume_statuses(const std::string& bytes);
+
+}  // namespace panal
