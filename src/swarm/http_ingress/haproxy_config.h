@@ -1,0 +1,48 @@
+// Renders routes as the configuration of HAProxy 2.6 or later. Every value from a label is escaped, so it
+// cannot become syntax. The cost of routing a request does not depend on the number of routes. Pure.
+#pragma once
+#include <span>
+
+#include "model/certificates.h"
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+// The names of the files in HaproxyOptions::directory.
+constexpr const char* kHaproxyConfigFile = "haproxy.cfg";
+constexpr const char* kHaproxyCertificateList = "certificates.list";
+
+struct HaproxyOptions {
+  std::string directory = {};  // as HAProxy sees it
+  uint16_t http_port = 80, https_port = 443;
+  bool listens_on_ipv6 = false;
+  int max_connections = 4096;
+  int threads = 0;                               // 0: one for each CPU
+  std::vector<std::string> trusted_ranges = {};  // see IngressSettings
+};
+
+struct RouteServer {
+  std::string name;  // unique in its route; only letters, digits, dots, dashes and underscores
+  std::string address;
+  uint16_t port = 0;
+  auto operator<=>(const RouteServer&) const = default;
+};
+using RouteServers = std::map<std::string, std::vector<RouteServer>>;  // by route ID
+
+// Returns the contents of the configuration, its maps and the certificate list, by file name. Each route has
+// one backend, which is named after its ID. The caller writes each PEM to its certificate_file_name().
+//
+// `servers` only adds `server` lines to kHaproxyConfigFile. The hosts of `certificates` affect only
+// kHaproxyCertificateList, and their thumbprints only kHaproxyConfigFile and the maps.
+std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> routes,
+                                                  const RouteServers& servers,
+                                                  std::span<const ServedCertificate> certificates,
+                                                  const HaproxyOptions& options);
+
+// Returns what follows the name in a `server` line or an `add server` command.
+std::string server_arguments(const HttpRoute& route, const RouteServer& server);
+std::string certificate_file_name(const std::string& host);
+// Returns the host's line in kHaproxyCertificateList, as `add ssl crt-list` takes it.
+std::string certificate_list_entry(const std::string& host, const HaproxyOptions& options);
+
+}  // namespace panal

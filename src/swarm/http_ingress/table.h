@@ -1,0 +1,23 @@
+// The part of a node's assignments that configures the HTTP ingress. It contains private keys and password
+// hashes, so a node never saves it. The tasks of a route are in the tables of its network.
+#pragma once
+#include "base/result.h"
+#include "model/certificates.h"
+#include "model/ingress_settings.h"
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+// The scope of these rows in assignment updates.
+constexpr const char* kHttpIngressScope = "http";
+
+struct HttpIngressTable {
+  IngressSettings settings;
+  std::vector<RouteSource> sources;             // sorted by ID
+  std::vector<ServedCertificate> certificates;  // sorted by host
+};
+
+// Encodes a source as the value of its row.
+std::string encode_route_source(const RouteSource& source);
+
+}  // namespace panal
