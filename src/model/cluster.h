@@ -165,6 +165,9 @@ struct LogDriver {
   bool operator==(const LogDriver&) const = default;
 };
 
+// The overlay network that the swarm creates for the HTTP ingress.
+constexpr const char* kHttpIngressNetwork = "panal-ingress";
+
 struct TaskSpec {
   PANAL_RECORD(TaskSpec);
   ContainerSpec container;
@@ -178,6 +181,9 @@ struct TaskSpec {
   // `swap_bytes` is in addition to the memory limit; -1 means unlimited.
   std::optional<int64_t> swap_bytes, memory_swappiness;
   TaskDevices devices;  // derived from the service's labels whenever a spec is written
+  // The service has HTTP routes but no overlay network, so its tasks also join kHttpIngressNetwork. Like
+  // `devices`, this is derived.
+  bool joins_http_network = false;
   bool operator==(const TaskSpec&) const = default;
 };
 
@@ -325,6 +331,7 @@ struct TaskStatus {
   bool healthy = false;           // the health check has passed, or there is none
   std::vector<PortConfig> ports;  // host-mode ports, with the numbers that the node chose
   bool ipv6 = false;              // its published ports are served on IPv6, too
+  uint16_t exposed_port = 0;      // the image's only exposed TCP port; 0 if it has none or several
   bool operator==(const TaskStatus&) const = default;
 };
 

@@ -211,6 +211,7 @@ void fields(A& a, TaskSpec& t) {
   a.opt("LogDriver", t.log_driver);
   a.opt("Runtime", t.runtime);
   if (A::kReading || !t.devices.empty()) a("HostDevices", t.devices);
+  a.opt("HTTPNetwork", t.joins_http_network);
   a.reject("PluginSpec");
   a.reject("NetworkAttachmentSpec");
 }
@@ -447,6 +448,7 @@ void fields(A& a, TaskStatus& s) {
   a("Healthy", s.healthy);
   a.opt("Ports", s.ports);
   a.opt("IPv6", s.ipv6);
+  a.opt("ExposedPort", s.exposed_port);
 }
 template <class A>
 void fields(A& a, TaskNetwork& n) {

@@ -7,6 +7,8 @@
 
 namespace panal {
 
+struct HttpIngressTable;
+
 // Agents cap the leader's heartbeat factor at this value. With a larger one, they would take too long to
 // notice a hung leader.
 constexpr uint32_t kMaxHeartbeatFactor = 200;
@@ -22,6 +24,7 @@ struct EndpointRow {
   std::string stack = {};
   bool starting = false;  // it has not served yet, and it is not being stopped
   bool ipv6_disabled = false;
+  uint16_t exposed_port = 0;  // see TaskStatus
   bool operator==(const EndpointRow&) const = default;
 };
 
@@ -66,6 +69,9 @@ struct Assignments {
   NodeRole role = NodeRole::kWorker;
   std::string ca_bundle;  // the PEM certificates that the node trusts
   TransportSettings transport;
+  // Null if the swarm has neither routes nor ingress settings, or if the node runs no proxy. It is not saved.
+  // An update that changes the table replaces it, so comparing the pointers detects a change.
+  std::shared_ptr<const HttpIngressTable> http;
   // The source address of the node's session, if the node has advertised a different one. It is not saved.
   std::string observed_address;
 };
@@ -87,9 +93,11 @@ class AssignmentView {
  private:
   void drop_scope(const std::string& scope);
   Result<> apply_row(const std::string& scope, const std::string& key, const std::string& json);
+  Result<> apply_http_row(const std::string& key, const std::string& json);
 
   std::string node_id_;
   Assignments current_;
+  std::shared_ptr<HttpIngressTable> changed_http_;  // the copy of `current_.http` that this update modifies
   uint32_t heartbeat_factor_ = 1;
 };
 

@@ -96,6 +96,7 @@ void fields(A& a, EndpointRow& r) {
   a.opt("Stack", r.stack);
   a.opt("Starting", r.starting);
   a.opt("IPv6Disabled", r.ipv6_disabled);
+  a.opt("ExposedPort", r.exposed_port);
 }
 template <class A>
 void fields(A& a, StackServiceRow& r) {
