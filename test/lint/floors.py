@@ -35,12 +35,13 @@ FLOORS = {
     "node": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent"],
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
     "filesync": _LOW,
+    "filetree": ["base"],
     "build": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats, network for addresses
-    "sys": _LOW + ["raft", "image", "network"],
+    "sys": _LOW + ["raft", "image", "network", "filetree"],
     "api": _LOW + ["container", "image", "network", "swarm", "store", "engine", "ca", "manager", "agent", "node", "doctor", "build"],
     "compose": ["base", "model"],
-    "unpack": ["base", "image", "dockerfile", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
+    "unpack": ["base", "model", "image", "dockerfile", "filetree", "io", "sys/archive", "sys/disk", "sys/http", "sys/loop", "sys/sandbox", "sys/tls"],
     "slim": [],  # one C file, alone
     "client": ["base", "model", "io", "sys"],
     "cli": ["base", "model", "compose", "dockerfile", "filesync", "io", "sys", "client"],

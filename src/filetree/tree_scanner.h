@@ -1,0 +1,31 @@
+// Walks a directory that an untrusted process may be changing. It never follows a symlink, opens nothing but
+// directories, and changes no access time of a file or directory. Sockets are skipped, and so are entries
+// that disappear during the walk.
+#pragma once
+#include <functional>
+#include <string>
+
+#include "filetree/file_entry.h"
+
+namespace panal {
+
+// Receives an entry without `xattrs` and `link_target`, which is `name` in the open directory `dir`. The name
+// of the root is ".". An error ends the walk.
+using EntryVisitor = std::function<Result<>(FileEntry& entry, int dir, const std::string& name)>;
+// Visits the entries in the order of manifests. It fails at a mount point.
+Result<> scan_tree(int root, const EntryVisitor& visit);
+
+// Sets the fields that come from stat().
+void set_stat_fields(FileEntry& entry, const struct stat& info);
+// Reads `xattrs` and `link_target`. Fails with kNotFound if the entry has disappeared.
+Result<> read_entry_details(FileEntry& entry, int dir, const std::string& name);
+// Returns false for attributes that belong to the host or its file system, such as SELinux labels.
+bool is_replicated_xattr(std::string_view name);
+
+// Returns a path to `name` in the open directory `dir`, for system calls that have no *at() form. Without
+// /proc, as in the single-threaded sandbox, it changes the working directory.
+Result<std::string> path_in_directory(int dir, const std::string& name);
+// Returns the names of the replicated attributes of a path, without following a symlink.
+Result<std::vector<std::string>> list_xattrs(const std::string& path);
+
+}  // namespace panal
