@@ -2,7 +2,7 @@
 // database. It works the same in a swarm and outside one, except that a swarm's settings replace the node's.
 // It writes nothing until a container has a route with TLS or a user changes the settings.
 #pragma once
-#include "ca/ingress/certificate_store.h"
+#include "ca/http_ingress/certificate_store.h"
 #include "io/database.h"
 
 namespace panal {

@@ -1,4 +1,4 @@
-#include "ca/ingress/local_store.h"
+#include "ca/http_ingress/local_store.h"
 
 #include "base/log.h"
 #include "model/certificates_json.h"

@@ -1,4 +1,4 @@
-#include "ca/ingress/certificate_store.h"
+#include "ca/http_ingress/certificate_store.h"
 
 #include "store/rules.h"
 
