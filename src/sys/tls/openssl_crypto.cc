@@ -1,107 +1,19 @@
 #include "sys/tls/openssl_crypto.h"
 
 #include <openssl/err.h>
-#include <openssl/evp.h>
 #include <openssl/pem.h>
-#include <openssl/rand.h>
-#include <openssl/x509v3.h>
 
 #include <array>
 
 #include "base/text.h"
+#include "sys/tls/openssl_objects.h"
 
 namespace panal {
 namespace {
 
+using namespace openssl;
+
 constexpr int64_t kBackdateSeconds = 3600;  // Allows for clock skew between nodes.
-
-template <class T, void (*F)(T*)>
-struct Free {
-  void operator()(T* p) const { F(p); }
-};
-using Bio = std::unique_ptr<BIO, Free<BIO, BIO_free_all>>;
-using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY, EVP_PKEY_free>>;
-using Cert = std::unique_ptr<X509, Free<X509, X509_free>>;
-using Request = std::unique_ptr<X509_REQ, Free<X509_REQ, X509_REQ_free>>;
-using DigestContext = std::unique_ptr<EVP_MD_CTX, Free<EVP_MD_CTX, EVP_MD_CTX_free>>;
-
-std::unexpected<Error> openssl_error(const char* what) {
-  char text[256] = "unknown error";
-  if (const auto code = ERR_get_error()) ERR_error_string_n(code, text, sizeof text);
-  ERR_clear_error();
-  return fail(Code::kInvalid, std::string(what) + ": " + text);
-}
-
-std::string text_of(BIO* bio) {
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(bio, &data);
-  return {data, static_cast<size_t>(size)};
-}
-const unsigned char* bytes_of(const std::string& text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-Bio memory_bio(const std::string& text) {
-  return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
-
-Key new_key() { return Key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")); }
-std::string pem(EVP_PKEY* key) {
-  Bio out(BIO_new(BIO_s_mem()));
-  PEM_write_bio_PKCS8PrivateKey(out.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
-  return text_of(out.get());
-}
-std::string pem(X509* certificate) {
-  Bio out(BIO_new(BIO_s_mem()));
-  PEM_write_bio_X509(out.get(), certificate);
-  return text_of(out.get());
-}
-Cert read_certificate(const std::string& text) {
-  return Cert(PEM_read_bio_X509(memory_bio(text).get(), nullptr, nullptr, nullptr));
-}
-
-void add_name(X509_NAME* name, const char* field, const std::string& value) {
-  X509_NAME_add_entry_by_txt(name, field, MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(value.data()),
-                             static_cast<int>(value.size()), -1, 0);
-}
-void add_extension(X509* certificate, X509* issuer, int nid, const char* value) {
-  X509V3_CTX context;
-  X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
-  if (X509_EXTENSION* e = X509V3_EXT_conf_nid(nullptr, &context, nid, value)) {
-    X509_add_ext(certificate, e, -1);
-    X509_EXTENSION_free(e);
-  }
-}
-void set_serial(X509* certificate) {
-  std::array<unsigned char, 16> bytes;
-  RAND_bytes(bytes.data(), bytes.size());
-  // Clearing the top bit keeps the DER encoding of the positive number within 16 bytes.
-  bytes[0] &= 0x7f;
-  BIGNUM* number = BN_bin2bn(bytes.data(), bytes.size(), nullptr);
-  BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate));
-  BN_free(number);
-}
-
-// PEM is ASCII, so this removes byte order marks, the zero bytes of UTF-16 and anything else that an editor
-// may have added.
-std::string sanitize_pem(const std::string& text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char cert = text[i];
-    if (cert == '\r')
-      out += i + 1 < text.size() && text[i + 1] == '\n' ? "" : "\n";
-    else if (cert == '\n' || cert == '\t' || (cert >= ' ' && cert <= '~'))
-      out += cert;
-  }
-  return out;
-}
-
-// Returns null for key types such as Ed25519, which define their own digest.
-const EVP_MD* digest_for(EVP_PKEY* key) {
-  int nid = NID_undef;
-  // A return value of 2 means that the key type requires this digest.
-  const bool has_builtin_digest = EVP_PKEY_get_default_digest_nid(key, &nid) == 2 && nid == NID_undef;
-  return has_builtin_digest ? nullptr : EVP_sha256();
-}
 
 std::unexpected<Error> invalid_ca(std::string reason) {
   ERR_clear_error();
@@ -213,17 +125,7 @@ class OpensslCrypto final : public Crypto {
 
   Result<std::string> sign_message(const std::string& key_pem, const std::string& message) override {
     const Key key(PEM_read_bio_PrivateKey(memory_bio(key_pem).get(), nullptr, nullptr, nullptr));
-    const DigestContext context(EVP_MD_CTX_new());
-    if (!key || !context) return openssl_error("sign message");
-
-    std::string signature(static_cast<size_t>(EVP_PKEY_get_size(key.get())), '\0');
-    size_t size = signature.size();
-    if (EVP_DigestSignInit(context.get(), nullptr, digest_for(key.get()), nullptr, key.get()) != 1 ||
-        EVP_DigestSign(context.get(), reinterpret_cast<unsigned char*>(signature.data()), &size,
-                       bytes_of(message), message.size()) != 1)
-      return openssl_error("sign message");
-    signature.resize(size);
-    return signature;
+    return sign_with(key.get(), message);
   }
 
   bool verify_message(const std::string& certificate, const std::string& message,
@@ -288,19 +190,11 @@ class OpensslCrypto final : public Crypto {
     };
     Subject s{part(NID_commonName), part(NID_organizationalUnitName), part(NID_organizationName), {}, {}};
     if (s.role.starts_with("swarm-")) s.role = s.role.substr(6);
-    const auto seconds = [](const ASN1_TIME* time) {
-      tm parts{};
-      ASN1_TIME_to_tm(time, &parts);
-      return timegm(&parts);
-    };
-    // WallTime counts nanoseconds and would overflow at later dates.
-    static constexpr int64_t kMaxUnixSeconds = 9'000'000'000;
-    const int64_t from = seconds(X509_get0_notBefore(cert.get()));
-    const int64_t until = std::min<int64_t>(seconds(X509_get0_notAfter(cert.get())), kMaxUnixSeconds);
+    const WallTime from = time_of(X509_get0_notBefore(cert.get()));
+    s.expires = time_of(X509_get0_notAfter(cert.get()));
     // An external CA may backdate less, and may issue certificates that are valid for less than that.
-    s.issued =
-        WallTime(std::chrono::seconds(from + kBackdateSeconds < until ? from + kBackdateSeconds : from));
-    s.expires = WallTime(std::chrono::seconds(until));
+    const WallTime signed_at = from + std::chrono::seconds(kBackdateSeconds);
+    s.issued = signed_at < s.expires ? signed_at : from;
     return s;
   }
 

@@ -1,0 +1,53 @@
+// Owning pointers to OpenSSL's keys and certificates, and the conversions that the swarm's CA and the
+// certificates of the HTTP ingress share. Include this header only in .cc files of this directory.
+#pragma once
+#include <openssl/evp.h>
+#include <openssl/x509v3.h>
+
+#include <memory>
+#include <string>
+
+#include "base/result.h"
+#include "base/time.h"
+
+namespace panal::openssl {
+
+template <class T, void (*F)(T*)>
+struct Free {
+  void operator()(T* p) const { F(p); }
+};
+using Bio = std::unique_ptr<BIO, Free<BIO, BIO_free_all>>;
+using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY, EVP_PKEY_free>>;
+using Cert = std::unique_ptr<X509, Free<X509, X509_free>>;
+using Request = std::unique_ptr<X509_REQ, Free<X509_REQ, X509_REQ_free>>;
+using DigestContext = std::unique_ptr<EVP_MD_CTX, Free<EVP_MD_CTX, EVP_MD_CTX_free>>;
+
+// Returns OpenSSL's oldest pending error, and clears all of them.
+std::unexpected<Error> openssl_error(const char* what);
+
+std::string text_of(BIO* bio);
+const unsigned char* bytes_of(const std::string& text);
+// The result refers to `text`.
+Bio memory_bio(const std::string& text);
+// PEM is ASCII, so this removes byte order marks, the zero bytes of UTF-16 and anything else that an editor
+// may have added.
+std::string sanitize_pem(const std::string& text);
+
+// Generates a P-256 key.
+Key new_key();
+std::string pem(EVP_PKEY* key);
+// Returns null for key types such as Ed25519, which define their own digest.
+const EVP_MD* digest_for(EVP_PKEY* key);
+// Returns the signature in the key type's usual encoding. Fails if `key` is null.
+Result<std::string> sign_with(EVP_PKEY* key, const std::string& message);
+
+std::string pem(X509* certificate);
+Cert read_certificate(const std::string& text);
+void add_name(X509_NAME* name, const char* field, const std::string& value);
+// `value` has the syntax of OpenSSL's configuration files.
+void add_extension(X509* certificate, X509* issuer, int nid, const char* value);
+// Sets a random serial number.
+void set_serial(X509* certificate);
+WallTime time_of(const ASN1_TIME* time);
+
+}  // namespace panal::openssl
