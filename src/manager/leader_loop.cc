@@ -14,11 +14,29 @@ static constexpr Duration kCommitRetryDelay = 100ms;
 static constexpr Duration kPolicyInterval = 1s;
 // The shortest pause of the leader after which a healthy node can appear to have timed out.
 static constexpr Duration kMinStall = kMinHeartbeatTimeout - kHeartbeatInterval;
+// An election takes less time, so a swarm that has no leader for this long has lost its quorum.
+static constexpr Duration kMinOutage = 15s;
 
 LeaderLoop::LeaderLoop(Deps deps)
     : deps_(std::move(deps)), prefetcher_(deps_.loop, deps_.transport, deps_.raft.store(), deps_.wake) {}
 
+// Notifies the node monitor if this manager becomes the leader directly after its start or after a loss of
+// quorum. Both happen after a power cut, but not when only the previous leader has failed.
+void LeaderLoop::detect_outage() {
+  const raft::Id leader = deps_.raft.replica().leader_id();
+  const MonoTime now = deps_.loop.now();
+  if (leader == 0) {
+    leaderless_since_ = leaderless_since_.value_or(now);
+    return;
+  }
+  const bool was_outage = !has_known_leader_ || now - leaderless_since_.value_or(now) >= kMinOutage;
+  has_known_leader_ = true;
+  leaderless_since_.reset();
+  if (was_outage && leader == deps_.raft.id()) deps_.nodes.on_outage_ending();
+}
+
 void LeaderLoop::on_raft_progress() {
+  detect_outage();
   // The planner exists exactly while run() is active.
   if (deps_.raft.is_leader() && !planner_) scope_.spawn(run());
   deps_.wake.notify(deps_.loop);

@@ -53,6 +53,7 @@ class LeaderLoop {
 
  private:
   Task<void> run();
+  void detect_outage();
   void begin_term();
   void end_term();
   Task<void> run_iteration();
@@ -69,7 +70,9 @@ class LeaderLoop {
   Deps deps_;
   ImagePrefetcher prefetcher_;
   TransportController transport_controller_;
-  std::unique_ptr<Planner> planner_;  // Null unless the loop is running.
+  std::unique_ptr<Planner> planner_;          // Null unless the loop is running.
+  bool has_known_leader_ = false;             // since this manager started
+  std::optional<MonoTime> leaderless_since_;  // unset while a leader is known
   MonoTime term_start_;
   MonoTime last_node_check_;
   std::optional<WallTime> next_plan_at_;  // When the planner must run even without a change.

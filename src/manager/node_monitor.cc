@@ -24,6 +24,8 @@ void NodeMonitor::begin_term(MonoTime now) {
 void NodeMonitor::end_term() {
   restarting_.clear();
   departed_.clear();
+  expected_until_.clear();
+  pending_.is_outage_ending = false;
 }
 
 void NodeMonitor::on_connected(const std::string& node_id, AgentMessage hello, MonoTime now) {
@@ -31,6 +33,7 @@ void NodeMonitor::on_connected(const std::string& node_id, AgentMessage hello, M
                            .address_error = to_utf8(hello.address_error.substr(0, kMaxAddressErrorBytes))};
   pending_.dirty_nodes.insert(node_id);
   pending_.hellos[node_id] = std::move(hello);
+  if (const Node* node = store_.node(node_id); node && node->state == NodeState::kDown) on_outage_ending();
   restarting_.erase(node_id);
   departed_.erase(node_id);
 }
@@ -60,6 +63,7 @@ void NodeMonitor::on_left(const std::string& node_id) {
 void NodeMonitor::restore(const Pending& earlier) {
   pending_.dirty_nodes.insert(earlier.dirty_nodes.begin(), earlier.dirty_nodes.end());
   pending_.hellos.insert(earlier.hellos.begin(), earlier.hellos.end());
+  pending_.is_outage_ending |= earlier.is_outage_ending;
 }
 
 std::vector<std::string> NodeMonitor::disconnected_nodes() const {
@@ -127,9 +131,9 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
 
   for (const auto& [id, since] : disconnected_since_) {
     const Node* node = store_.node(id);
-    const bool is_settled =
-        node && node->state == NodeState::kDown && node->restart_grace_until == WallTime{};
-    if (!is_settled) ids.insert(id);
+    const bool is_settled = node && node->state == NodeState::kDown &&
+                            node->restart_grace_until == WallTime{} && !node->is_expected;
+    if (!is_settled || (pending_.is_outage_ending && !node->local_volumes.empty())) ids.insert(id);
   }
 
   if (now - last_timeout_scan_ >= kTimeoutScanInterval * heartbeat_scale()) {
@@ -143,6 +147,8 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
 void NodeMonitor::update_connected(Node& node) {
   const std::string& id = node.meta.id;
   disconnected_since_.erase(id);
+  expected_until_.erase(id);
+  node.is_expected = false;
   // A node without its address has a session, but other nodes cannot reach its tasks.
   node.message = connections_.at(id).address_error;
   node.state = node.message.empty() ? NodeState::kReady : NodeState::kDown;
@@ -180,13 +186,24 @@ void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_no
     node.restart_grace_until = {};
     restarting_.erase(id);
   }
+  update_expected(node, now);
+}
+
+// The deadline is not stored, because the wall clock of a machine without an RTC jumps soon after it boots. A
+// new leader therefore starts the period again.
+void NodeMonitor::update_expected(Node& node, MonoTime now) {
+  const std::string& id = node.meta.id;
+  if (pending_.is_outage_ending || node.is_expected) expected_until_.try_emplace(id, now + kBootGrace);
+  const auto deadline = expected_until_.find(id);
+  node.is_expected = node.state == NodeState::kDown && !node.local_volumes.empty() &&
+                     !departed_.contains(id) && deadline != expected_until_.end() && now < deadline->second;
 }
 
 // Compares the fields that the monitor maintains.
 static bool has_same_status(const Node& a, const Node& b) {
   return a.state == b.state && a.message == b.message && a.reachable == b.reachable &&
-         a.restart_grace_until == b.restart_grace_until && a.description == b.description &&
-         a.address == b.address && a.data_address == b.data_address &&
+         a.restart_grace_until == b.restart_grace_until && a.is_expected == b.is_expected &&
+         a.description == b.description && a.address == b.address && a.data_address == b.data_address &&
          a.manager_address == b.manager_address && a.raft_id == b.raft_id;
 }
 
@@ -197,6 +214,7 @@ void NodeMonitor::add_changes(Command& command, MonoTime now, WallTime wall_now,
     const Node* stored = store_.node(id);
     if (!stored) {
       disconnected_since_.erase(id);
+      expected_until_.erase(id);
       pending_.hellos.erase(id);
       continue;
     }
@@ -224,6 +242,7 @@ void NodeMonitor::add_changes(Command& command, MonoTime now, WallTime wall_now,
 
     if (!has_same_status(node, *stored)) command.put(Kind::kNode, std::move(node));
   }
+  pending_.is_outage_ending = false;
 }
 
 }  // namespace panal

@@ -14,6 +14,8 @@ namespace panal {
 
 class NodeMonitor {
  public:
+  static constexpr Duration kBootGrace = std::chrono::minutes(5);
+
   // What the Raft group knows about a node with a Raft ID.
   struct RaftStatus {
     bool is_member = false;
@@ -25,6 +27,7 @@ class NodeMonitor {
   struct Pending {
     std::set<std::string> dirty_nodes;
     std::map<std::string, AgentMessage> hellos;
+    bool is_outage_ending = false;
   };
 
   // The heartbeat interval grows by one step for each `nodes_per_step` nodes.
@@ -35,6 +38,10 @@ class NodeMonitor {
   void end_term();
   // Starts the grace period again, because the nodes cannot know where the leader is.
   void restart_grace(MonoTime now) { term_start_ = now; }
+
+  // The managers or a node have returned. After a power cut, the nodes that are still absent are probably
+  // booting, so those with local volumes are marked as expected for kBootGrace, once for each absence.
+  void on_outage_ending() { pending_.is_outage_ending = true; }
 
   void on_connected(const std::string& node_id, AgentMessage hello, MonoTime now);
   void on_heartbeat(const std::string& node_id, MonoTime now);
@@ -70,6 +77,7 @@ class NodeMonitor {
   std::set<std::string> take_nodes_to_check(MonoTime now);
   void update_connected(Node& node);
   void update_disconnected(Node& node, MonoTime now, WallTime wall_now, bool grace_is_over);
+  void update_expected(Node& node, MonoTime now);
   bool is_timed_out(const Connection& connection, MonoTime now) const;
   Duration heartbeat_timeout() const;
   Duration election_grace(MonoTime now) const;
@@ -79,6 +87,7 @@ class NodeMonitor {
   Pending pending_;
   std::map<std::string, Connection> connections_;
   std::map<std::string, MonoTime> disconnected_since_;
+  std::map<std::string, MonoTime> expected_until_;  // An expired entry stays until its node connects.
   std::set<std::string> restarting_;
   std::set<std::string> departed_;
   MonoTime term_start_;

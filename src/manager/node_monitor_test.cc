@@ -96,4 +96,29 @@ TEST_CASE("node monitor: a hello survives a command that fails") {
   CHECK(f.after(0s).address == "192.0.2.7");
 }
 
+TEST_CASE("node monitor: a node with local volumes is expected for a while after an outage") {
+  MonitorFixture f;
+  f.store.nodes.at("a").local_volumes = {{"data", "db"}};
+  SUBCASE("without an outage, it is only down") {
+    f.after(0s);
+    CHECK(!f.after(kLeaderGrace).is_expected);
+  }
+  SUBCASE("it stays away") {
+    f.monitor.on_outage_ending();
+    f.after(0s);
+    CHECK(f.after(kLeaderGrace).is_expected);
+    CHECK(!f.after(NodeMonitor::kBootGrace).is_expected);
+    f.monitor.on_outage_ending();  // Another node that flaps does not extend the wait.
+    CHECK(!f.after(1s).is_expected);
+  }
+  SUBCASE("it was already down, and then connects") {
+    f.after(0s);
+    f.after(kLeaderGrace);
+    f.monitor.on_outage_ending();
+    CHECK(f.after(1s).is_expected);
+    f.monitor.on_connected("a", {}, f.now);
+    CHECK(!f.after(0s).is_expected);
+  }
+}
+
 }  // namespace panal

@@ -1,5 +1,7 @@
 #include "node/cluster_events.h"
 
+#include <algorithm>
+
 namespace panal {
 
 namespace {
@@ -86,12 +88,29 @@ void append_event(const std::map<std::string, T>& table, const Replaced& change,
   out.push_back(std::move(event));
 }
 
+// Reports each `local` volume that a service has begun to use on this node, although another node has its
+// data.
+void append_local_volume_events(const Store& store, const Replaced& change, std::vector<EngineEvent>& out) {
+  const Node* before = change.before ? std::get_if<Node>(&*change.before) : nullptr;
+  const Node* after = store.node(change.id);
+  if (!before || !after) return;
+  for (const LocalVolumeUse& use : after->local_volumes) {
+    if (use.previous_hostname.empty() || std::ranges::count(before->local_volumes, use) > 0) continue;
+    EngineEvent event{.type = "volume", .id = use.volume, .scope = "swarm", .time = change.time};
+    event.action = "data-left-behind";
+    event.attributes = {{"name", use.volume}, {"driver", "local"}, {"service", use.service}};
+    add_change(event.attributes, "node", use.previous_hostname, after->description.hostname);
+    out.push_back(std::move(event));
+  }
+}
+
 }  // namespace
 
 std::vector<EngineEvent> cluster_events(const Store& store) {
   std::vector<EngineEvent> out;
   for (const auto& change : store.replaced) {
     if (change.kind == Kind::kNode) append_event(store.nodes, change, out);
+    if (change.kind == Kind::kNode) append_local_volume_events(store, change, out);
     if (change.kind == Kind::kService) append_event(store.services, change, out);
     if (change.kind == Kind::kNetwork) append_event(store.networks, change, out);
     if (change.kind == Kind::kSecret) append_event(store.secrets, change, out);

@@ -6,6 +6,7 @@
 #include "swarm/allocator/allocator.h"
 #include "swarm/orchestrator/history.h"
 #include "swarm/orchestrator/orchestrator.h"
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 
 namespace panal {
@@ -25,7 +26,8 @@ void Planner::watch(Store& store) {
 static bool is_same_for_scheduling(const Node& a, const Node& b) {
   return a.state == b.state && a.address == b.address && a.description == b.description &&
          a.spec.name == b.spec.name && a.spec.labels == b.spec.labels && a.spec.role == b.spec.role &&
-         a.spec.availability == b.spec.availability && a.restart_grace_until == b.restart_grace_until;
+         a.spec.availability == b.spec.availability && a.restart_grace_until == b.restart_grace_until &&
+         a.is_expected == b.is_expected && a.local_volumes == b.local_volumes;
 }
 
 // Takes the old object out of the inventory, once per pass. process_writes() adds the new one.
@@ -149,6 +151,9 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   if (std::exchange(needs_full_pass_, false) || now < last_pass_time_) enqueue_all();
   last_pass_time_ = now;
   enqueue_due(now, agents);
+  // The scheduler reads these records from the store, so they are committed first. The queue stays.
+  if (Command records = record_local_volumes(store_, queue_, now); !records.empty())
+    return {.command = std::move(records), .deadline = now};
   Plan plan;
   bool is_full = false;
   {

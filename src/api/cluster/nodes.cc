@@ -147,8 +147,10 @@ static Task<Result<>> handle_remove_node(Api& api, Call& call) {
   const std::string name = resolve_self(api.deps(), call.arg());
   const auto mode =
       call.request().flag("force") ? control::NodeRemoval::kForce : control::NodeRemoval::kIfDown;
-  CO_TRY(Command command, control::remove_node(control_context(api.deps(), *manager), name, mode));
-  CO_TRYV(co_await manager->propose(std::move(command)));
+  const auto build = [&](const control::Context& context) {
+    return control::remove_node(context, name, mode);
+  };
+  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
   co_await call.http.reply(200, "");
   co_return Result<>{};
 }

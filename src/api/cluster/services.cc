@@ -17,6 +17,7 @@
 #include "swarm/control/service_validation.h"
 #include "swarm/control/services.h"
 #include "swarm/orchestrator/replica_count.h"
+#include "swarm/scheduler/volume_affinity.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -149,6 +150,7 @@ static std::vector<std::string> port_warnings(ApiDeps& deps, const ServiceSpec& 
 static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store, const ServiceSpec& spec) {
   std::vector<std::string> warnings = control::ignored_options(spec);
   warnings.push_back(control::device_warning(store, spec));
+  warnings.push_back(local_volume_warning(store, spec));
   for (auto& warning : port_warnings(deps, spec)) warnings.push_back(std::move(warning));
   return warnings;
 }

@@ -98,7 +98,11 @@ static Json task_json(const Manager& manager, const ClusterTask& task) {
   JsonObject status{{"Timestamp", rfc3339(task.status.time)},
                     {"State", name_of(task.status.state)},
                     {"Message", task.status.message}};
-  if (const std::string error = displayed_error(manager, task); !error.empty()) status["Err"] = error;
+  if (!task.volume_warning.empty()) status["Message"] = task.status.message + "; " + task.volume_warning;
+  // Err is the only text that `service ps` shows, so it has the warning unless there is an error.
+  const std::string error = displayed_error(manager, task);
+  if (!error.empty() || !task.volume_warning.empty())
+    status["Err"] = error.empty() ? task.volume_warning : error;
   if (!task.status.container_id.empty())
     status["ContainerStatus"] = JsonObject{{"ContainerID", task.status.container_id},
                                            {"PID", task.status.pid},

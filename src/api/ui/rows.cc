@@ -199,6 +199,7 @@ Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pendi
       .with("health", is_unhealthy ? "unhealthy" : "")
       .with("message", task.status.message)
       .with("error", task.status.error)
+      .with("warning", task.volume_warning)
       .with("exit", task.status.exit_code.value_or(0))
       .with("why", pending_reason_json(pending))
       .build();

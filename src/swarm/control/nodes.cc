@@ -2,6 +2,7 @@
 
 #include "swarm/control/lookup.h"
 #include "swarm/policy/manager_count.h"
+#include "swarm/scheduler/local_volume_records.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 
@@ -35,7 +36,9 @@ Result<Command> remove_node(const Context& context, const std::string& name, Nod
                                "demoted to worker before removal");
   if (node->state == NodeState::kReady && mode != NodeRemoval::kForce)
     return failed_precondition("node " + id + " is not down and can't be removed");
-  return removal(context, Kind::kNode, id);
+  Command command = removal(context, Kind::kNode, id);
+  keep_local_volume_records(context.store, *node, command);
+  return command;
 }
 
 }  // namespace panal::control

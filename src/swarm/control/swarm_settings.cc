@@ -5,6 +5,7 @@
 #include "container/logs/log_options.h"
 #include "swarm/policy/manager_count.h"
 #include "swarm/spec/feature_gates.h"
+#include "swarm/spec/local_volumes.h"
 #include "swarm/transport_switch.h"
 
 namespace panal::control {
@@ -41,6 +42,8 @@ static Result<> check_settings_are_supported(const Store& store, const ClusterSe
     TRYV(check_managers_support(store, "Raft log settings", kRelease5));
   if (settings.labels.contains(kManagersLabel))
     TRYV(check_managers_support(store, "label panal.managers", kRelease5));
+  // Older releases accepted any value, which must not block other changes.
+  if (settings.labels != store.cluster.labels) TRYV(check_volume_affinity(store, settings.labels));
   return {};
 }
 

@@ -8,6 +8,7 @@
 #include "swarm/scheduler/distribution.h"
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
+#include "swarm/scheduler/volume_affinity.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/spec/restart_policy.h"
@@ -65,13 +66,12 @@ class Scheduler {
               (node->description.hostname.empty() ? node->meta.id : node->description.hostname));
     }
     cache_requirements(task);
+    if (const std::string reason = explain_local_volume_wait(task); !reason.empty())
+      return wait_for_node(std::move(task), reason);
     const Node* node = is_known_unschedulable(task) ? nullptr : choose_node(task);
     if (!node) {
-      WaitCondition& condition = draft_.wait_condition(task.service_id);
-      condition.needs_node = true;
-      condition.needs_resources |= reserves_resources(task);
       const std::string reason = explain_no_node(task);
-      return keep_pending(std::move(task), reason);
+      return wait_for_node(std::move(task), reason);
     }
     assign(std::move(task), *node);
   }
@@ -81,6 +81,8 @@ class Scheduler {
     const Service& service = *draft_.service(task.service_id);
     ClusterTask next;
     next.service_id = task.service_id;
+    next.service_name = service.spec.name;
+    next.service_labels = service.spec.labels;
     next.slot = task.slot;
     next.spec = service.spec.task;
     next.ports = service.ports;
@@ -99,6 +101,7 @@ class Scheduler {
 
   bool is_blocked_by(const ClusterTask& next, const ClusterTask& old) {
     cache_requirements(next);
+    if (local_volumes_of(next).waits_for(old)) return true;
     const Node* node = draft_.node(old.node_id);
     // Devices and ports are checked last, so the node passes all other filters. If it passes every filter,
     // the result is nullopt, which compares as less.
@@ -156,6 +159,7 @@ class Scheduler {
   }
 
   void assign(ClusterTask task, const Node& node) {
+    task.volume_warning = local_volumes_of(task).warning_on(node);
     task.node_id = node.meta.id;
     task.next_node.clear();
     task.generic_resources = claim_generic_resources(node, task).value_or(std::vector<GenericResource>{});
@@ -228,6 +232,28 @@ class Scheduler {
                            task.spec.reservations.generic);
   }
 
+  // Call cache_requirements() before asking the result which nodes are eligible.
+  LocalVolumePlacement local_volumes_of(const ClusterTask& task) {
+    return {draft_, task, [this, &task](const Node& node) { return failed_filter(task, node); }};
+  }
+
+  // Returns an empty string unless the task has to wait for the node that has its local volumes.
+  std::string explain_local_volume_wait(const ClusterTask& task) {
+    const LocalVolumePlacement volumes = local_volumes_of(task);
+    const VolumeLocation* location = volumes.awaited_location();
+    if (!location) return {};
+    const Node* node = location->node;
+    const auto filter = node ? failed_filter(task, *node) : std::nullopt;
+    return volumes.explain_wait(*location, filter ? singular(describe_failure(*filter, task, *node)) : "");
+  }
+
+  void wait_for_node(ClusterTask task, const std::string& reason) {
+    WaitCondition& condition = draft_.wait_condition(task.service_id);
+    condition.needs_node = true;
+    condition.needs_resources |= reserves_resources(task);
+    keep_pending(std::move(task), reason);
+  }
+
   void keep_pending(ClusterTask task, const std::string& reason) {
     if (task.status.error == reason && task.status.state == TaskState::kPending) return;
     task.status.state = TaskState::kPending;
@@ -285,6 +311,9 @@ class Scheduler {
       const Node* node = draft_.node(task.node_id);
       return node && !failed_filter(task, *node) ? node : nullptr;
     }
+    const LocalVolumePlacement volumes = local_volumes_of(task);
+    if (volumes.awaited_location()) return nullptr;
+    if (const Node* node = volumes.preferred_node()) return node;
     // The node that has prefetched the image wins, if it still qualifies.
     if (const Node* node = draft_.node(task.next_node); node && !failed_filter(task, *node)) return node;
     if (!task.spec.placement.spread.empty()) return choose_by_preferences(task);

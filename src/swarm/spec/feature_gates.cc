@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "network/overlay_options.h"
+#include "swarm/spec/local_volumes.h"
 #include "swarm/spec/policies.h"
 
 namespace panal {
@@ -86,6 +87,7 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
 static std::string feature_in_use(const Store& store, const Release& release) {
   if (release == kRelease8) {
     if (!store.volumes.empty()) return kClusterVolumesFeature;
+    if (uses_required_affinity(store)) return kRequiredAffinityFeature;
     return {};
   }
   if (release == kRelease7) {

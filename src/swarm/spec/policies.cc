@@ -7,6 +7,7 @@
 #include "model/device_labels.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
+#include "swarm/spec/local_volumes.h"
 
 namespace panal {
 
@@ -233,6 +234,7 @@ const std::vector<std::string>& service_labels() {
   static const std::vector<std::string> kKnown = [] {
     std::vector<std::string> labels = policy_labels();
     labels.insert(labels.end(), std::begin(kDeviceLabels), std::end(kDeviceLabels));
+    labels.emplace_back(kVolumeAffinityLabel);
     return labels;
   }();
   return kKnown;
@@ -262,6 +264,7 @@ static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec)
   TRYV(requested_devices(spec));
   TRYV(check_label_names(spec));
   TRYV(parse_policies(spec));
+  TRYV(check_volume_affinity(store, spec.labels));
   for (const auto& label : policy_labels())
     // All policy labels came with the same release, so checking the first one is enough.
     if (spec.labels.contains(label)) return check_managers_support(store, "label " + label, kRelease5);

@@ -76,8 +76,8 @@ ServiceSpec random_spec(Random& random, const Store& store, std::optional<Servic
   add_random_secrets(spec, random, store);
   if (random.chance(0.25)) {
     Mount data;
-    data.type = "volume";
-    data.source = "data";
+    data.type = "bind";
+    data.source = "/data1";
     data.target = "/data";
     spec.task.container.mounts = {data};
   }

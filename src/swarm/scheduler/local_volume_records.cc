@@ -1,0 +1,164 @@
+#include "swarm/scheduler/local_volume_records.h"
+
+#include <algorithm>
+
+#include "model/cluster_state.h"
+#include "swarm/spec/local_volumes.h"
+
+namespace panal {
+
+// Managers do not learn that a node has deleted a volume, so the oldest records that no service needs expire.
+// The limit applies to each node, and to all removed nodes together.
+static constexpr size_t kMaxUnusedRecords = 256;
+static constexpr size_t kMaxNodesPerCommand = 200;
+
+namespace {
+
+struct Record {
+  const LocalVolumeUse* use = nullptr;
+  const Node* node = nullptr;  // null for a record in ClusterSettings::lost_volumes
+};
+
+// Returns the newest record of the service, or else the newest record of any service.
+std::optional<Record> find_record(const Store& store, const std::string& volume, const std::string& service) {
+  std::optional<Record> best;
+  const auto rank = [&](const LocalVolumeUse& use) { return std::pair(use.service == service, use.index); };
+  const auto search = [&](const std::vector<LocalVolumeUse>& uses, const Node* node) {
+    for (const LocalVolumeUse& use : uses)
+      if (use.volume == volume && (!best || rank(use) > rank(*best->use))) best = Record{&use, node};
+  };
+  for (const auto& id : store.indexes.nodes_by_local_volume(volume))
+    search(store.node(id)->local_volumes, store.node(id));
+  search(store.cluster.lost_volumes, nullptr);
+  return best;
+}
+
+std::string hostname_of(const Node& node) {
+  return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
+}
+
+VolumeLocation location_of(const Store& store, const Record& record) {
+  if (record.node) return {record.use->volume, hostname_of(*record.node), record.node};
+  // A machine that joins again gets a new node ID, but it still has its volumes.
+  const auto rejoined = std::ranges::find_if(
+      store.nodes, [&](const auto& entry) { return hostname_of(entry.second) == record.use->hostname; });
+  return {record.use->volume, record.use->hostname,
+          rejoined == store.nodes.end() ? nullptr : &rejoined->second};
+}
+
+// A task that never became healthy does not count. Otherwise, a service would stay on a node where it cannot
+// start, or abandon its data because it has crashed on an empty volume.
+bool has_run(const ClusterTask& task) {
+  return task.status.state == TaskState::kRunning || task.status.state == TaskState::kComplete ||
+         ran_longer_than(task, 0);
+}
+
+// Returns the task that has the service's latest data, or null if no task has run.
+const ClusterTask* find_last_writer(const Store& store, const Service& service) {
+  const auto rank = [](const ClusterTask& task) {
+    return std::tuple(should_run(task), should_run(task) && is_placed(task), task.meta.create_index);
+  };
+  const ClusterTask* last = nullptr;
+  for (const auto& id : store.indexes.tasks_by_service(service.meta.id))
+    if (const ClusterTask* task = store.task(id); has_run(*task) && (!last || rank(*task) > rank(*last)))
+      last = task;
+  return last;
+}
+
+// Collects the changed nodes of one command.
+class RecordWriter {
+ public:
+  explicit RecordWriter(const Store& store) : store_(store) {}
+
+  void update(const Service& service) {
+    if (service.spec.task.container.mounts.empty()) return;
+    if (volume_affinity(store_, service.spec) == VolumeAffinity::kNone) return;
+    const ClusterTask* task = find_last_writer(store_, service);
+    if (!task || !store_.node(task->node_id)) return;
+    for (const std::string& volume : local_volume_names(store_, *task))
+      update_volume(volume, service.spec.name, *task);
+  }
+
+  bool is_full() const { return changed_.size() >= kMaxNodesPerCommand; }
+
+  Command command(WallTime now) const {
+    Command command;
+    command.time = now;
+    command.base_index = store_.index;
+    for (const auto& [id, node] : changed_) command.put(Kind::kNode, node);
+    return command;
+  }
+
+ private:
+  void update_volume(const std::string& volume, const std::string& service, const ClusterTask& task) {
+    const auto record = find_record(store_, volume, service);
+    const bool is_own = record && record->use->service == service;
+    // The task history may be incomplete, so a stopped task only creates a record and never replaces one.
+    if (is_own && (!should_run(task) || (record->node && record->node->meta.id == task.node_id))) return;
+
+    LocalVolumeUse use{.volume = volume, .service = service, .index = store_.index};
+    // Without a warning, the task was placed before another service recorded the same name.
+    if (record && (is_own || !task.volume_warning.empty()))
+      if (const auto before = location_of(store_, *record); before.node != store_.node(task.node_id))
+        use.previous_hostname = before.hostname;
+
+    const auto is_superseded = [&](const LocalVolumeUse& other) {
+      return other.volume == volume && (other.service == service || is_unused(other));
+    };
+    for (const auto& id : store_.indexes.nodes_by_local_volume(volume))
+      if (std::ranges::any_of(store_.node(id)->local_volumes, is_superseded))
+        std::erase_if(records_on(id), is_superseded);
+    records_on(task.node_id).push_back(std::move(use));
+    expire_records(records_on(task.node_id));
+  }
+
+  bool is_unused(const LocalVolumeUse& use) const {
+    return store_.indexes.services_by_name(use.service).empty();
+  }
+
+  // The records are in the order of their creation.
+  void expire_records(std::vector<LocalVolumeUse>& uses) const {
+    const auto unused = [this](const LocalVolumeUse& use) { return is_unused(use); };
+    for (auto count = static_cast<size_t>(std::ranges::count_if(uses, unused)); count > kMaxUnusedRecords;
+         --count)
+      uses.erase(std::ranges::find_if(uses, unused));
+  }
+
+  std::vector<LocalVolumeUse>& records_on(const std::string& node_id) {
+    return changed_.try_emplace(node_id, *store_.node(node_id)).first->second.local_volumes;
+  }
+
+  const Store& store_;
+  std::map<std::string, Node> changed_;
+};
+
+}  // namespace
+
+std::optional<VolumeLocation> find_local_volume(const Store& store, const std::string& volume,
+                                                const std::string& service_name) {
+  const auto record = find_record(store, volume, service_name);
+  if (!record) return std::nullopt;
+  return location_of(store, *record);
+}
+
+Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now) {
+  RecordWriter writer(store);
+  for (const auto& id : service_ids)
+    if (const Service* service = store.service(id); service && !writer.is_full()) writer.update(*service);
+  return writer.command(now);
+}
+
+void keep_local_volume_records(const Store& store, const Node& removed, Command& command) {
+  if (removed.local_volumes.empty()) return;
+  ClusterSettings settings = store.cluster;
+  auto& lost = settings.lost_volumes;
+  // The node's own records must all fit, however many it has.
+  if (lost.size() > kMaxUnusedRecords) lost.erase(lost.begin(), lost.end() - kMaxUnusedRecords);
+  for (LocalVolumeUse use : removed.local_volumes) {
+    use.hostname = hostname_of(removed);
+    lost.push_back(std::move(use));
+  }
+  command.put(Kind::kCluster, std::move(settings), store.cluster.meta.version);
+}
+
+}  // namespace panal

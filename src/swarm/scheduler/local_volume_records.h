@@ -1,0 +1,26 @@
+// Maintains and reads the records of which node last used each `local` volume (model/local_volume_use.h).
+// The records follow from the tasks that have run, so they also cover services that an older release created.
+// They outlive both the service and the node. Nothing here does I/O.
+#pragma once
+#include "store/store.h"
+
+namespace panal {
+
+// The node that has the data of a `local` volume.
+struct VolumeLocation {
+  std::string volume, hostname;
+  const Node* node = nullptr;  // null if the node was removed from the swarm
+};
+
+// Returns where the service last used the volume. If it never did, returns where any service last used it.
+std::optional<VolumeLocation> find_local_volume(const Store& store, const std::string& volume,
+                                                const std::string& service_name);
+
+// Returns the writes that bring the records of these services up to date. IDs of other objects are ignored.
+// A command has a limited size, so call it until it returns an empty one.
+Command record_local_volumes(const Store& store, const std::set<std::string>& service_ids, WallTime now);
+
+// Adds the write that keeps the node's records to a command that removes the node.
+void keep_local_volume_records(const Store& store, const Node& removed, Command& command);
+
+}  // namespace panal

@@ -1,0 +1,107 @@
+#include "swarm/scheduler/volume_affinity.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/task_template.h"
+
+namespace panal {
+
+LocalVolumePlacement::LocalVolumePlacement(const Draft& draft, const ClusterTask& task, Filter failed_filter)
+    : draft_(draft), task_(task), failed_filter_(std::move(failed_filter)) {
+  const Service* service = task.spec.container.mounts.empty() ? nullptr : draft.service(task.service_id);
+  if (service) affinity_ = volume_affinity(draft.base, service->spec);
+  if (!service || affinity_ == VolumeAffinity::kNone) return;
+  for (const std::string& volume : local_volume_names(draft.base, task))
+    if (auto location = find_local_volume(draft.base, volume, service->spec.name))
+      locations_.push_back(std::move(*location));
+}
+
+bool LocalVolumePlacement::is_eligible(const VolumeLocation& location) const {
+  return location.node && !failed_filter_(*location.node);
+}
+
+const Node* LocalVolumePlacement::preferred_node() const {
+  for (const VolumeLocation& location : locations_)
+    if (is_eligible(location)) return location.node;
+  return nullptr;
+}
+
+// Whether the node is down for only a few minutes, and will then accept the task.
+bool LocalVolumePlacement::is_returning(const Node& node) const {
+  return node.state == NodeState::kDown && (node.is_expected || is_node_serving(node)) &&
+         node.spec.availability == Availability::kActive && satisfies_placement(task_.spec, node);
+}
+
+// Whether the node lacks only resources, ports or devices, and a task that holds some is about to stop.
+bool LocalVolumePlacement::is_about_to_have_room(const Node& node) const {
+  // nullopt, which means that the node passes every filter, compares as less.
+  if (failed_filter_(node) < SchedulingFilter::kResources) return false;
+  return std::ranges::any_of(draft_.base.indexes.tasks_by_node(node.meta.id), [&](const std::string& id) {
+    const ClusterTask* other = draft_.task(id);
+    if (!other || !is_placed(*other) || !reserves_resources(*other)) return false;
+    return other->service_id == task_.service_id || !should_run(*other) || !draft_.service(other->service_id);
+  });
+}
+
+const VolumeLocation* LocalVolumePlacement::awaited_location() const {
+  for (const VolumeLocation& location : locations_) {
+    if (affinity_ == VolumeAffinity::kRequired) {
+      if (!is_eligible(location) || location.node != locations_.front().node) return &location;
+    } else if (is_eligible(location)) {
+      return nullptr;
+    } else if (location.node && (is_returning(*location.node) || is_about_to_have_room(*location.node))) {
+      return &location;
+    }
+  }
+  return nullptr;
+}
+
+bool LocalVolumePlacement::waits_for(const ClusterTask& old) const {
+  const VolumeLocation* location = awaited_location();
+  return location && location->node && location->node->meta.id == old.node_id &&
+         is_about_to_have_room(*location->node);
+}
+
+std::string LocalVolumePlacement::explain_wait(const VolumeLocation& location,
+                                               const std::string& obstacle) const {
+  const std::string reason = !location.node          ? "was removed from the swarm"
+                             : is_eligible(location) ? "does not have volume " + locations_.front().volume
+                                                     : obstacle;
+  std::string text =
+      fmt::format("waiting for {}, which has volume {} but {}", location.hostname, location.volume, reason);
+  if (affinity_ == VolumeAffinity::kRequired) text += fmt::format(" ({}=required)", kVolumeAffinityLabel);
+  return text;
+}
+
+std::string LocalVolumePlacement::warning_on(const Node& node) const {
+  std::string text;
+  for (const VolumeLocation& location : locations_)
+    if (location.node != &node)
+      text += fmt::format("{}data left on {}: volume {} is empty or outdated on this node",
+                          text.empty() ? "" : "; ", location.hostname, location.volume);
+  return text;
+}
+
+// Whether more than one node could run the task.
+static bool has_several_nodes(const Store& store, const TaskSpec& spec) {
+  size_t count = 0;
+  return std::ranges::any_of(
+      store.nodes, [&](const auto& entry) { return satisfies_placement(spec, entry.second) && ++count > 1; });
+}
+
+std::string local_volume_warning(const Store& store, const ServiceSpec& spec) {
+  if (volume_affinity(store, spec) != VolumeAffinity::kPreferred) return {};
+  const auto volumes = local_volume_names(store, make_sample_task(spec));
+  if (volumes.empty() || !has_several_nodes(store, spec.task)) return {};
+  return fmt::format(
+      "service {} keeps {} {} on one node, and starts without the data elsewhere if that node is drained or "
+      "fails: use the volume driver panal to move the data, or the service label {}=required to wait for the "
+      "node",
+      spec.name, volumes.size() == 1 ? "volume" : "volumes", join(volumes, ", "), kVolumeAffinityLabel);
+}
+
+}  // namespace panal

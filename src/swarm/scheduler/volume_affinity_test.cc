@@ -1,0 +1,285 @@
+// Tests that a single-replica service stays with its `local` volumes, and is never silently separated from
+// them.
+#include "swarm/scheduler/volume_affinity.h"
+
+#include "swarm/testing/fake_cluster_test.h"
+
+namespace panal {
+namespace {
+
+Mount volume_mount(const std::string& name) {
+  Mount mount;
+  mount.type = "volume";
+  mount.source = name;
+  mount.target = "/" + name;
+  return mount;
+}
+
+// The service "db" runs on node "a", which is the most loaded of three nodes.
+struct Fixture : test::Cluster {
+  ServiceSpec spec = make_spec("db", 1);
+  std::string id;
+
+  explicit Fixture(const std::function<void(ServiceSpec&)>& adjust = [](ServiceSpec&) {}) {
+    add_node("a");
+    spec.task.container.mounts = {volume_mount("data")};
+    adjust(spec);
+    id = add_service(spec);
+    add_service(make_spec("ballast", 3));
+    settle();
+    add_node("b");
+    add_node("c");
+    settle();
+    REQUIRE(node_of(id) == "a");
+  }
+
+  std::string node_of(const std::string& service_id) const {
+    const auto up = running(service_id);
+    return up.size() == 1 ? up.front().node_id : std::to_string(up.size()) + " tasks";
+  }
+  std::string warning() const { return running(id).at(0).volume_warning; }
+  std::string pending_error() const {
+    const auto is_pending = [](const ClusterTask& task) { return task.status.state == TaskState::kPending; };
+    return tasks(id, is_pending).at(0).status.error;
+  }
+  void replace_task() {
+    ++spec.task.force_update;
+    update(id, spec);
+    settle();
+  }
+  void edit_node(const std::string& node_id, const std::function<void(Node&)>& edit) {
+    Node node = store.nodes.at(node_id);
+    edit(node);
+    put(Kind::kNode, node);
+  }
+  void remove_node(const std::string& node_id) {
+    Command command;
+    command.remove(Kind::kNode, node_id);
+    keep_local_volume_records(store, store.nodes.at(node_id), command);
+    apply(std::move(command));
+  }
+};
+
+void require_node(ServiceSpec& spec) { spec.labels[kVolumeAffinityLabel] = "required"; }
+
+}  // namespace
+
+TEST_CASE("volume affinity: updates, restarts, scaling and recreation keep the node") {
+  Fixture f;
+  f.is_image_prefetched = [](const ClusterTask&) { return true; };
+  SUBCASE("an update") { f.replace_task(); }
+  SUBCASE("a start-first update") {
+    f.spec.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
+    f.replace_task();
+  }
+  SUBCASE("repeated failures") {
+    f.should_fail = [&](const ClusterTask& task) { return task.service_id == f.id; };
+    f.advance(1min);
+    CHECK(f.tasks(f.id, [](const ClusterTask& task) { return task.node_id > "a"; }).empty());
+    f.should_fail = [](const ClusterTask&) { return false; };
+  }
+  SUBCASE("scaling to zero and back") {
+    f.scale(f.id, 0);
+    f.settle();
+    f.scale(f.id, 1);
+  }
+  SUBCASE("another service with the volume") {
+    f.remove(Kind::kService, f.id);
+    f.settle();
+    f.spec.name = "renamed";
+    f.id = f.add_service(f.spec);
+  }
+  f.settle();
+  CHECK(f.node_of(f.id) == "a");
+  CHECK(f.warning().empty());
+}
+
+TEST_CASE("volume affinity: it applies only to volumes whose data the next task would miss") {
+  const auto node_after_update = [](const std::function<void(ServiceSpec&)>& adjust) {
+    Fixture f(adjust);
+    f.replace_task();
+    return f.node_of(f.id);
+  };
+  const auto named = [](const char* name) {
+    return [name](ServiceSpec& spec) { spec.task.container.mounts[0].source = name; };
+  };
+  CHECK(node_after_update(named("{{.Service.Name}}-{{.Task.Slot}}")) == "a");
+  CHECK(node_after_update(named("")) == "b");
+  CHECK(node_after_update(named("{{.Task.ID}}")) == "b");
+  CHECK(node_after_update(named("{{.Node.Hostname}}")) == "b");
+  CHECK(node_after_update([](ServiceSpec& spec) { spec.labels[kVolumeAffinityLabel] = "none"; }) == "b");
+  CHECK(node_after_update([](ServiceSpec& spec) {
+          spec.task.container.mounts[0].driver_options["device"] = ":/export";
+        }) == "b");
+}
+
+TEST_CASE(
+    "volume affinity: a task that has to leave its data gets a warning, and then stays on its new node") {
+  Fixture f;
+  f.set_availability("a", Availability::kDrain);
+  f.settle();
+  const std::string node = f.node_of(f.id);
+  CHECK(f.warning() == "data left on a: volume data is empty or outdated on this node");
+  CHECK(f.store.nodes.at("a").local_volumes.empty());
+  CHECK(f.store.nodes.at(node).local_volumes.at(0).previous_hostname == "a");
+
+  f.set_availability("a", Availability::kActive);
+  f.replace_task();
+  CHECK(f.node_of(f.id) == node);
+  CHECK(f.warning().empty());
+}
+
+TEST_CASE("volume affinity: a task that never runs on its empty volume returns to its data") {
+  Fixture f;
+  f.should_fail = [&](const ClusterTask& task) { return task.service_id == f.id && task.node_id != "a"; };
+  f.set_availability("a", Availability::kDrain);
+  f.advance(1min);
+  f.set_availability("a", Availability::kActive);
+  f.settle();
+  CHECK(f.node_of(f.id) == "a");
+}
+
+TEST_CASE("volume affinity: a required node is awaited, also as the swarm's default") {
+  Fixture f;
+  SUBCASE("on the service") {
+    require_node(f.spec);
+    f.update(f.id, f.spec);
+  }
+  SUBCASE("on the swarm") {
+    ClusterSettings settings = f.store.cluster;
+    settings.labels[kVolumeAffinityLabel] = "required";
+    f.put(Kind::kCluster, settings);
+  }
+  f.set_availability("a", Availability::kDrain);
+  f.advance(1h);
+  CHECK(f.pending_error() ==
+        "waiting for a, which has volume data but is drained (panal.volume-affinity=required)");
+  f.set_availability("a", Availability::kActive);
+  f.settle();
+  CHECK(f.node_of(f.id) == "a");
+}
+
+TEST_CASE("volume affinity: the record outlives the node") {
+  Fixture f(require_node);
+  f.set_history_limit(0);
+  f.remove_node("a");
+  f.settle();
+  CHECK(f.pending_error().starts_with("waiting for a, which has volume data but was removed from the swarm"));
+  SUBCASE("the user gives up the data") {
+    f.spec.labels.clear();
+    f.update(f.id, f.spec);
+    f.settle();
+    CHECK(f.warning().starts_with("data left on a"));
+  }
+  SUBCASE("the machine joins again") {
+    f.add_node("z");
+    f.edit_node("z", [](Node& node) { node.description.hostname = "a"; });
+    f.settle();
+    CHECK(f.node_of(f.id) == "z");
+    CHECK(f.warning().empty());
+  }
+}
+
+TEST_CASE("volume affinity: a task waits for a node that is expected to boot") {
+  Fixture f;
+  f.edit_node("a", [](Node& node) {
+    node.state = NodeState::kDown;
+    node.is_expected = true;
+  });
+  f.settle();
+  CHECK(f.pending_error() == "waiting for a, which has volume data but is down");
+  SUBCASE("it boots") {
+    f.set_state("a", NodeState::kReady);
+    f.settle();
+    CHECK(f.node_of(f.id) == "a");
+  }
+  SUBCASE("it stays away") {
+    f.edit_node("a", [](Node& node) { node.is_expected = false; });
+    f.settle();
+    CHECK(f.warning().starts_with("data left on a"));
+  }
+  SUBCASE("the user drains it") {
+    f.set_availability("a", Availability::kDrain);
+    f.settle();
+    CHECK(f.warning().starts_with("data left on a"));
+  }
+}
+
+TEST_CASE("volume affinity: a task waits for the reservations of its predecessor") {
+  Fixture f([](ServiceSpec& spec) {
+    spec.task.reservations.memory_bytes = 6LL << 30;
+    spec.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
+  });
+  SUBCASE("in a start-first update") { f.replace_task(); }
+  SUBCASE("when the service is recreated") {
+    f.remove(Kind::kService, f.id);
+    f.spec.name = "again";
+    f.id = f.add_service(f.spec);
+    f.reconcile_once();
+    f.settle();
+  }
+  CHECK(f.node_of(f.id) == "a");
+}
+
+TEST_CASE("volume affinity: the records of an older release's services come from their tasks") {
+  Fixture f;
+  f.edit_node("a", [](Node& node) { node.local_volumes.clear(); });
+  SUBCASE("the task runs") { f.replace_task(); }
+  SUBCASE("its node is already down") {
+    f.set_state("a", NodeState::kDown);
+    f.settle();
+    CHECK(f.warning().starts_with("data left on a"));
+  }
+  CHECK(find_local_volume(f.store, "data", "db").value().hostname == f.node_of(f.id));
+}
+
+TEST_CASE("volume affinity: services that use one name on different nodes each keep their node") {
+  Fixture f;
+  ServiceSpec other = f.spec;
+  other.name = "other";
+  other.task.placement.constraints = {"node.hostname==c"};
+  const std::string other_id = f.add_service(other);
+  f.settle();
+  other.task.placement.constraints.clear();
+  ++other.task.force_update;
+  f.update(other_id, other);
+  f.replace_task();
+  CHECK(f.node_of(f.id) == "a");
+  CHECK(f.node_of(other_id) == "c");
+}
+
+TEST_CASE("volume affinity: the records of removed services are limited") {
+  Fixture f;
+  f.edit_node("a", [](Node& node) {
+    node.local_volumes.clear();
+    for (uint64_t i = 0; i < 300; ++i) node.local_volumes.push_back({"v" + std::to_string(i), "gone", i});
+  });
+  f.settle();
+  CHECK(f.store.nodes.at("a").local_volumes.size() == 257);
+  CHECK(!find_local_volume(f.store, "v0", "new"));
+  CHECK(find_local_volume(f.store, "v299", "new").has_value());
+}
+
+TEST_CASE("volume affinity: only a service that could leave its data gets a warning when it is written") {
+  Fixture f;
+  CHECK(local_volume_warning(f.store, f.spec).starts_with("service db keeps volume data on one node"));
+  SUBCASE("pinned by the label") { require_node(f.spec); }
+  SUBCASE("pinned by a constraint") { f.spec.task.placement.constraints = {"node.hostname==a"}; }
+  SUBCASE("several replicas") { f.spec.replicas = 2; }
+  CHECK(local_volume_warning(f.store, f.spec).empty());
+}
+
+TEST_CASE("volume affinity: the label is validated") {
+  Fixture f;
+  CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, ""}}));
+  CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, "require"}}));
+  CHECK(check_volume_affinity(f.store, {{kVolumeAffinityLabel, "required"}}).has_value());
+  f.edit_node("b", [](Node& node) {
+    node.spec.role = NodeRole::kManager;
+    node.description.engine_version = "0.7.0";
+  });
+  CHECK(!check_volume_affinity(f.store, {{kVolumeAffinityLabel, "required"}}));
+  CHECK(check_volume_affinity(f.store, {{kVolumeAffinityLabel, "preferred"}}).has_value());
+}
+
+}  // namespace panal

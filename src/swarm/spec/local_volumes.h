@@ -1,0 +1,29 @@
+// Interprets the `local` named volumes of a service and the label panal.volume-affinity. The data of such a
+// volume exists on one node only, so the scheduler keeps a single-replica service on that node.
+#pragma once
+#include "store/store.h"
+
+namespace panal {
+
+// A service label. As a swarm label, it sets the default for all services.
+constexpr const char* kVolumeAffinityLabel = "panal.volume-affinity";
+constexpr const char* kRequiredAffinityFeature = "label panal.volume-affinity=required";
+
+enum class VolumeAffinity {
+  kPreferred,  // The task runs on the volume's node if that is eligible, and otherwise on another one.
+  kRequired,   // The task waits for the volume's node.
+  kNone,       // The scheduler ignores the volume, and nothing warns about it.
+};
+
+// Fails if the label has an invalid value, or if a manager would ignore `required`.
+Result<> check_volume_affinity(const Store& store, const Labels& labels);
+// Whether the swarm or a service has the label with the value `required`.
+bool uses_required_affinity(const Store& store);
+// Returns the affinity that applies to the service. It is kNone unless the service has a single replica.
+VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec);
+
+// Returns the names of the task's `local` volumes that keep their data on its node, with templates expanded.
+// It omits a volume whose name differs for each task or node, because no other task would mount it.
+std::vector<std::string> local_volume_names(const Store& store, const ClusterTask& task);
+
+}  // namespace panal
