@@ -8,14 +8,9 @@
 #include <vector>
 
 #include "io/stream.h"
+#include "swarm/volumes/report.h"
 
 namespace panal {
-
-struct NamedSnapshot {
-  std::string name;
-  WallTime created;
-  int64_t size_bytes = 0;
-};
 
 struct RestoreRequest {
   enum class From {
@@ -52,10 +47,10 @@ class VolumeOperations {
   // holds the previous data, or on a node without snapshots that of a `local` volume.
   virtual Task<Result<std::string>> restore(std::string volume, RestoreRequest request) = 0;
   virtual Task<Result<std::vector<ReplicaCheck>>> verify(std::string volume) = 0;
-  // Converts an unused `local` volume on `node_id`, or on this node if that is empty, to the `panal` driver.
-  // In a swarm, only a manager may call it.
-  virtual Task<Result<>> adopt(std::string volume, std::string node_id,
-                               std::map<std::string, std::string> options) = 0;
+  // Converts an unused `local` volume to the `panal` driver, on a node that is in no swarm.
+  virtual Task<Result<>> adopt(std::string volume, std::map<std::string, std::string> options) = 0;
+  // Returns what this node knows about its own copy, or nullopt if it has none.
+  virtual std::optional<VolumeStatus> local_status(const std::string& volume) const = 0;
 };
 
 }  // namespace panal

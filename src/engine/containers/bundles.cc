@@ -51,6 +51,7 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   inputs.init_path = settings.init_path;
   inputs.cgroup = cgroup_of(draft);
   CO_TRYV(co_await set_up_files(live, draft, inputs));
+  draft.mounts = live->record.mounts;  // a volume driver may have chosen another source
   CO_TRY(inputs.network_ns, deps_.namespaces.network_namespace(draft));
   if (joins_network(draft)) draft.hostname = deps_.records.network_owner(draft).hostname;
   CO_TRYV(co_await add_devices(draft, inputs));

@@ -54,6 +54,8 @@ class RpcStream {
   virtual Task<void> wait_closed() = 0;
   // Sets how long the connection may be idle before TCP keepalive probes start.
   virtual void set_keepalive(Duration idle_time) { (void)idle_time; }
+  // Returns the node ID in the certificate of the other end, or nullopt on a transport without certificates.
+  virtual std::optional<std::string> peer_node_id() const { return std::nullopt; }
 };
 
 class Transport {

@@ -18,6 +18,7 @@ class H2RpcStream : public RpcStream {
   void set_keepalive(Duration silence) override {
     if (connection_->set_keepalive) connection_->set_keepalive(silence);
   }
+  std::optional<std::string> peer_node_id() const override { return connection_->peer.node_id; }
 
  protected:
   std::shared_ptr<H2Connection> connection_;
