@@ -23,6 +23,7 @@ struct Meta {
   // before this index, so the system's own writes never cause a conflict.
   uint64_t user_version = 0;
   uint64_t create_index = 0;  // Raft index of the creation; orders objects without a clock
+  bool operator==(const Meta&) const = default;
 };
 
 // ---- Nodes

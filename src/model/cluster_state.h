@@ -7,6 +7,10 @@ namespace panal {
 
 // ---- Nodes
 
+// Returns the name by which messages refer to the node.
+inline const std::string& display_name(const Node& node) {
+  return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
+}
 // Whether the node accepts new tasks.
 inline bool is_schedulable(const Node& node) {
   return node.state == NodeState::kReady && node.spec.availability == Availability::kActive;

@@ -9,6 +9,7 @@
 namespace panal {
 
 PANAL_RECORD_MEMBERS(ClusterVolume);
+bool ClusterVolume::operator==(const ClusterVolume&) const = default;
 PANAL_JSON(, ClusterVolume)
 
 static constexpr std::array<std::string_view, 2> kFailoverModes = {"manual", "auto"};

@@ -97,6 +97,15 @@ struct VolumeOperationResult {
   bool operator==(const VolumeOperationResult&) const = default;
 };
 
+// A node that could not take a copy. The leader prefers other nodes, and tries this one again after a
+// backoff.
+struct VolumeNodeFailure {
+  std::string node_id, error;
+  uint32_t count = 0;
+  WallTime time = {};
+  bool operator==(const VolumeNodeFailure&) const = default;
+};
+
 // A local volume in which a node keeps writes that a failover left behind.
 struct DivergedVolume {
   std::string node_id, name;
@@ -135,7 +144,7 @@ struct ClusterVolume {
   // A user's request to fail over to this node. It waits for the lease to expire.
   std::string failover_target;
   std::vector<DivergedVolume> diverged;
-  uint64_t size_bytes = 0;  // approximate; recorded when the leader places or moves a copy
+  std::vector<VolumeNodeFailure> failures;  // the latest ones, oldest first; assignments omit them
   // Why the volume cannot serve tasks or has too few replicas. Assignments omit both.
   std::string wait_reason, replica_warning;
 
@@ -145,8 +154,7 @@ struct ClusterVolume {
   // Nonzero while the primary may hold an extended lease, which covers a daemon restart. Each extension has
   // a higher value.
   uint64_t lease_extension = 0;
-  // The primary is unreachable and its lease has expired, so its tasks count as lost.
-  bool is_lease_expired = false;
+  bool operator==(const ClusterVolume&) const;
 };
 
 enum class VolumeRole { kNone, kPrimary, kReplica, kRetired };

@@ -64,6 +64,13 @@ void fields(A& a, VolumeOperationResult& r) {
   optional_time_field(a, "Time", r.time);
 }
 template <class A>
+void fields(A& a, VolumeNodeFailure& f) {
+  a("NodeID", f.node_id);
+  a("Error", f.error);
+  a("Count", f.count);
+  time_field(a, "Time", f.time);
+}
+template <class A>
 void fields(A& a, DivergedVolume& d) {
   a("NodeID", d.node_id);
   a("Name", d.name);
@@ -94,12 +101,11 @@ void fields(A& a, ClusterVolume& v) {
   if (A::kReading || v.last_result.id != 0) a("LastResult", v.last_result);
   a.opt("FailoverTarget", v.failover_target);
   a.opt("Diverged", v.diverged);
-  a.opt("SizeBytes", v.size_bytes);
+  a.opt("Failures", v.failures);
   a.opt("WaitReason", v.wait_reason);
   a.opt("ReplicaWarning", v.replica_warning);
   a.opt("LeaseEnforced", v.is_lease_enforced);
   a.opt("LeaseExtension", v.lease_extension);
-  a.opt("LeaseExpired", v.is_lease_expired);
 }
 
 PANAL_JSON(extern, ClusterVolume)

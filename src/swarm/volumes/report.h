@@ -56,8 +56,10 @@ struct VolumeReport {
   std::vector<std::string> diverged = {};  // the local volumes that hold diverged data
   std::vector<NamedSnapshot> named_snapshots = {};
 
-  // Only the primary sets the remaining fields.
+  // A replica repeats what the primary last told it, so that a new leader knows of newer replicas.
   std::vector<ReplicaProgress> replicas = {};
+
+  // Only the primary sets the remaining fields.
   OperationProgress operation = {};
   Duration last_pause = {};
   Duration interval = {};                  // in effect; it grows if transfers are slow
