@@ -166,6 +166,8 @@ Task<bool> ContainerMounts::tear_down(const Container& c) {
 Task<void> ContainerMounts::release_volume(const Container& c, const MountPoint& mount) {
   if (announced_.erase(c.id + mount.destination) > 0)
     deps_.events.publish("volume", "unmount", mount.name, {{"container", c.id}, {"driver", mount.driver}});
+  if (auto released = co_await deps_.volumes.release(mount.name, c.id); !released)
+    log::warn("failed to unmount a volume", {{"volume", mount.name}, {"error", released.error().message}});
   // A container that was removed during a hung file operation has never released its volumes.
   auto& users = volume_users_[mount.name];
   std::erase_if(users, [&](const std::string& id) { return id == c.id || !deps_.records.get(id); });

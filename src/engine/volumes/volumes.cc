@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "engine/volumes/plugins.h"
 #include "model/image_json.h"
 
 namespace panal {
@@ -99,11 +100,21 @@ Result<const Volume*> Volumes::find(const std::string& name) const {
   return &it->second;
 }
 
-Task<Result<std::shared_ptr<VolumeDriver>>> Volumes::find_driver(std::string name) {
-  if (const auto it = drivers_.find(name); it != drivers_.end()) co_return it->second;
-  if (find_plugin) co_return co_await find_plugin(std::move(name));
-  co_return fail(Code::kNotFound,
-                 "error looking up volume plugin " + name + ": plugin \"" + name + "\" not found");
+Result<std::shared_ptr<VolumeDriver>> Volumes::find_driver(const std::string& name) const {
+  if (const auto it = drivers_.find(name); it != drivers_.end()) return it->second;
+  if (plugins) return plugins->driver(name);
+  return fail(Code::kNotFound,
+              "error looking up volume plugin " + name + ": plugin \"" + name + "\" not found");
+}
+
+Task<Result<>> Volumes::discover(std::string name) {
+  if (!plugins || name.empty() || volumes_.contains(name) || default_driver(name) != "local")
+    co_return Result<>{};
+  auto found = co_await plugins->find_volume(name);
+  if (!found || volumes_.contains(name)) co_return Result<>{};
+  CO_TRYV(db_.put("volume", name, encode_json(*found)));
+  volumes_[name] = std::move(*found);
+  co_return Result<>{};
 }
 
 std::string Volumes::default_driver(const std::string& volume_name) const {
@@ -113,8 +124,20 @@ std::string Volumes::default_driver(const std::string& volume_name) const {
   return "local";
 }
 
+Task<Result<const Volume*>> Volumes::reuse(Volume existing, std::string requested_driver) {
+  if (!requested_driver.empty() && existing.driver != requested_driver) co_return name_conflict(existing);
+  // Another node may have removed the volume from a plugin's shared storage, so it is created again if
+  // needed.
+  if (!requested_driver.empty() && is_plugin(existing.driver))
+    if (auto made = co_await create_with_driver(existing); !made)
+      co_return fail(wrap("create " + existing.name, made.error()));
+  co_return find(existing.name);
+}
+
 Task<Result<Volume>> Volumes::create_with_driver(Volume volume) {
-  CO_TRY(const auto driver, co_await find_driver(volume.driver));
+  // This keeps a misspelled name from leaving a driver behind.
+  if (plugins && is_plugin(volume.driver)) CO_TRYV(plugins->find(volume.driver));
+  CO_TRY(const auto driver, find_driver(volume.driver));
   co_return co_await driver->create(std::move(volume));
 }
 
@@ -123,6 +146,7 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
                                             std::map<std::string, std::string> options, bool& created,
                                             std::string container_id) {
   created = false;
+  if (driver.empty()) CO_TRYV(co_await discover(name));
   Volume volume;
   volume.driver = driver.empty() ? default_driver(name) : driver;
   if (auto valid = is_local(volume) ? check_volume_options(options) : Result<>{}; !valid)
@@ -134,10 +158,7 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
     volume.owner_container = std::move(container_id);
     labels["com.docker.volume.anonymous"] = "";
   }
-  if (auto it = volumes_.find(name); it != volumes_.end()) {
-    if (it->second.driver != volume.driver) co_return name_conflict(it->second);
-    co_return &it->second;
-  }
+  if (auto it = volumes_.find(name); it != volumes_.end()) co_return co_await reuse(it->second, driver);
   if (is_local(volume) && !is_valid_name(name))
     co_return fail(
         Code::kInvalid,
@@ -198,7 +219,7 @@ Result<> check_volume_options(const std::map<std::string, std::string>& options)
 }
 
 Task<Result<std::string>> Volumes::mount_with_driver(Volume volume, std::string container_id) {
-  CO_TRY(const auto driver, co_await find_driver(volume.driver));
+  CO_TRY(const auto driver, find_driver(volume.driver));
   CO_TRY(std::string path, co_await driver->mount(volume, std::move(container_id)));
   mounted_.insert(volume.name);
   if (const auto it = volumes_.find(volume.name); it != volumes_.end() && it->second.mountpoint != path) {
@@ -233,12 +254,18 @@ Task<Result<std::string>> Volumes::mount(std::string name, std::string container
                       result.error()));
 }
 
+Task<Result<>> Volumes::release(std::string name, std::string container_id) {
+  const auto it = volumes_.find(name);
+  if (!plugins || it == volumes_.end() || !is_plugin(it->second.driver)) co_return Result<>{};
+  co_return co_await plugins->driver(it->second.driver)->release(name, std::move(container_id));
+}
+
 Task<Result<>> Volumes::unmount(std::string name) {
   CO_TRY(const Volume* volume, find(name));
   if (!is_local(*volume)) {
     if (mounted_.erase(name) == 0) co_return Result<>{};
     Volume record = *volume;
-    CO_TRY(const auto driver, co_await find_driver(record.driver));
+    CO_TRY(const auto driver, find_driver(record.driver));
     co_return co_await driver->unmount(std::move(record));
   }
   if (!needs_mount(*volume)) co_return Result<>{};
@@ -260,10 +287,11 @@ Result<> Volumes::forget(const std::string& name) {
 
 // As in Docker, a forced removal drops the record of a volume whose plugin is missing.
 Task<Result<>> Volumes::remove_with_driver(Volume volume, bool force) {
-  const auto driver = co_await find_driver(volume.driver);
+  const auto driver = find_driver(volume.driver);
   if (!driver && !force) co_return fail(wrap("remove " + volume.name, driver.error()));
   if (driver)
-    if (auto removed = co_await (*driver)->remove(volume); !removed)
+    if (auto removed = co_await (*driver)->remove(volume);
+        !removed && !(force && removed.error().is(kPluginMissing)))
       co_return fail(wrap("remove " + volume.name, removed.error()));
   co_return forget(volume.name);
 }

@@ -17,6 +17,8 @@
 
 namespace panal {
 
+class VolumePlugins;
+
 class Volumes {
  public:
   Volumes(Loop& loop, Entropy& entropy, Database& db, Events& events, LayerStore& layers, HostFiles& files,
@@ -35,13 +37,17 @@ class Volumes {
   void add_driver(std::string name, std::shared_ptr<VolumeDriver> driver) {
     drivers_[std::move(name)] = std::move(driver);
   }
-  // Returns the plugin of that name, or kNotFound. It is asked for every driver that is not built in.
-  std::function<Task<Result<std::shared_ptr<VolumeDriver>>>(std::string name)> find_plugin;
+  // Provides every driver that is not built in. It is null in the simulator.
+  VolumePlugins* plugins = nullptr;
+  // Returns true if the driver is neither "local" nor another built-in one.
+  bool is_plugin(const std::string& driver) const { return driver != "local" && !drivers_.contains(driver); }
   // Removes what an interrupted creation or removal left behind. Call it after load().
   Task<void> remove_orphans();
 
   const std::map<std::string, Volume>& all() const { return volumes_; }
   Result<const Volume*> find(const std::string& name) const;
+  // Adds a record for an unknown name if a plugin has such a volume, which another node may have created.
+  Task<Result<>> discover(std::string name);
   // Returns the volume of that name, and creates it if necessary. An empty name creates an anonymous volume
   // for `container_id`.
   Task<Result<const Volume*>> ensure(std::string name, std::string driver,
@@ -59,14 +65,17 @@ class Volumes {
   // Returns the path of the data, which a driver may change between mounts. A local volume needs a mount only
   // if it has the options type, device and o.
   Task<Result<std::string>> mount(std::string name, std::string container_id);
+  // Call it for each container that no longer needs the volume mounted.
+  Task<Result<>> release(std::string name, std::string container_id);
   // Call it when the last container has released the volume.
   Task<Result<>> unmount(std::string name);
   // Records that a running container was found with this volume mounted.
   void adopt_mount(const std::string& name) { mounted_.insert(name); }
 
  private:
-  Task<Result<std::shared_ptr<VolumeDriver>>> find_driver(std::string name);
+  Result<std::shared_ptr<VolumeDriver>> find_driver(const std::string& name) const;
   std::string default_driver(const std::string& volume_name) const;
+  Task<Result<const Volume*>> reuse(Volume existing, std::string requested_driver);
   Task<Result<Volume>> create_with_driver(Volume volume);
   Task<Result<std::string>> mount_with_driver(Volume volume, std::string container_id);
   Task<Result<>> remove_with_driver(Volume volume, bool force);
