@@ -82,8 +82,9 @@ static std::string missing_path_message(const Store& store, const Node& from, co
     return fmt::format("{} has no path to {} on {}/udp: open that port on both nodes and on a manager",
                        display_name(from), display_name(to), kTunnelPort);
   return fmt::format(
-      "{} has no path to {} at {} on {}/tcp: without the tunnel, all nodes must reach each other without NAT",
-      display_name(from), display_name(to), to.address, kPeerPort);
+      "{} has no path to {} at {} on {}/tcp or on the VXLAN port ({}/udp by default): without the tunnel, "
+      "all nodes must reach each other on both ports without NAT",
+      display_name(from), display_name(to), to.address, kPeerPort, kDataPort);
 }
 
 // Returns why the switch cannot go on, or an empty string while it may still succeed.

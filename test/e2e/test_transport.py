@@ -300,6 +300,16 @@ class SwitchFailuresTest(OwnSwarmCase):
         self.assertFails(self.switch("plain"), "has no path to", "node4", "without NAT")
         self.assertEncrypted(load)
 
+    def test_a_blocked_vxlan_port_fails_the_switch_to_plain(self):
+        self.switch("wireguard").check()
+        self.cluster.block(3, 4, "udp dport 4789")
+        self.assertFails(self.switch("plain"), "has no path to", "node3", "node4", "4789/udp")
+        self.assertEqual(self.info(1)["Transport"], "wireguard")
+
+        self.cluster.unblock()
+        self.switch("plain").check()
+        self.assertSurvived(self.load())
+
     def test_a_node_that_is_off_catches_up(self):
         for transport in ("wireguard", "plain"):
             self.cluster.power_off(4)

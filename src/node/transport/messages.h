@@ -42,12 +42,14 @@ void fields(A& a, SyncResponse& r) {
 
 struct PingResponse {
   std::string node_id;
-  std::string source;  // The caller's IP address as the node sees it.
+  std::string source;                 // The caller's IP address as the node sees it.
+  bool has_passed_data_port = false;  // See DataPortCheck::has_passed().
 };
 template <class A>
 void fields(A& a, PingResponse& r) {
   a("NodeID", r.node_id);
   a("Source", r.source);
+  a.opt("PassedDataPort", r.has_passed_data_port);
 }
 
 }  // namespace panal

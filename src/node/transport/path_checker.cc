@@ -8,8 +8,8 @@ namespace panal {
 
 static constexpr Duration kPingTimeout = 2s;
 
-PathChecker::PathChecker(Transport& transport, const PeerDirectory& directory)
-    : transport_(transport), directory_(directory) {
+PathChecker::PathChecker(Transport& transport, const PeerDirectory& directory, DataPortCheck& data_port)
+    : transport_(transport), directory_(directory), data_port_(data_port) {
   transport_.serve(kPingMethod, {"worker", "manager"},
                    [this](Peer peer, std::string) { return on_ping(std::move(peer)); });
 }
@@ -26,16 +26,20 @@ Task<std::vector<std::string>> PathChecker::find_unreachable(TransportKind kind,
 Task<void> PathChecker::check(TunnelMember node, Round& round) {
   const bool is_in_tunnel = round.kind == TransportKind::kWireGuard;
   const HostPort address{is_in_tunnel ? tunnel_address(node.index) : node.advertised_address, kPeerPort};
+  const bool has_sent_datagram = !is_in_tunnel && data_port_.send_to(node);
   const auto body = co_await transport_.call(address.text(), kPingMethod, "", kPingTimeout);
   const auto response = body ? decode_json<PingResponse>(*body) : fail(body.error());
   // Nodes at different sites can have the same private address.
   const bool is_reached = response && response->node_id == node.id &&
-                          (is_in_tunnel || round.own_addresses.contains(response->source));
+                          (is_in_tunnel || round.own_addresses.contains(response->source)) &&
+                          (!has_sent_datagram || response->has_passed_data_port);
   if (!is_reached) round.unreachable.insert(node.id);
 }
 
 Task<Result<std::string>> PathChecker::on_ping(Peer peer) {
-  co_return encode_json(PingResponse{.node_id = directory_.own_id(), .source = std::move(peer.address)});
+  co_return encode_json(PingResponse{.node_id = directory_.own_id(),
+                                     .source = std::move(peer.address),
+                                     .has_passed_data_port = data_port_.has_passed(peer.node_id)});
 }
 
 }  // namespace panal

@@ -2,13 +2,13 @@
 // will switch to. It also responds to the checks of other nodes.
 #pragma once
 #include "io/rpc/transport.h"
-#include "node/transport/peer_directory.h"
+#include "node/transport/data_port_check.h"
 
 namespace panal {
 
 class PathChecker {
  public:
-  PathChecker(Transport& transport, const PeerDirectory& directory);
+  PathChecker(Transport& transport, const PeerDirectory& directory, DataPortCheck& data_port);
 
   // Calls the directory's nodes_to_check() once, and returns the sorted IDs of those that failed.
   // `own_addresses` are this node's outer IP addresses. A node that sees another one is on the other side of
@@ -26,6 +26,7 @@ class PathChecker {
 
   Transport& transport_;
   const PeerDirectory& directory_;
+  DataPortCheck& data_port_;
 };
 
 }  // namespace panal

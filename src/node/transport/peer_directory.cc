@@ -18,6 +18,10 @@ TunnelMember tunnel_member(const Node& node) {
           .raft_id = node.raft_id};
 }
 
+const std::string& outer_data_address(const TunnelMember& member) {
+  return member.data_address.empty() ? member.advertised_address : member.data_address;
+}
+
 bool have_common_key(const TunnelMember& a, const TunnelMember& b) {
   const auto is_in_b = [&](const std::string& key) {
     return !key.empty() && (key == b.public_key || key == b.next_public_key);
@@ -132,10 +136,6 @@ std::vector<TunnelMember> PeerDirectory::nodes_to_check() const {
   return nodes;
 }
 
-static const std::string& endpoint_hint(const TunnelMember& member) {
-  return member.data_address.empty() ? member.advertised_address : member.data_address;
-}
-
 wireguard::Topology PeerDirectory::topology(const std::string& own_public_key) const {
   wireguard::Topology topology{.self = own_index_, .encrypted_networks = encrypted_networks_};
   if (const TunnelMember* relay = find(settings_.relay)) topology.relay = relay->index;
@@ -145,14 +145,14 @@ wireguard::Topology PeerDirectory::topology(const std::string& own_public_key) c
   topology.members.push_back({.id = own_id_,
                               .index = own_index_,
                               .public_key = own_public_key,
-                              .address = self ? endpoint_hint(*self) : "",
+                              .address = self ? outer_data_address(*self) : "",
                               .is_manager = manager_ids_.contains(own_id_)});
   for (const auto& [id, member] : members_) {
     if (id == own_id_ || member.index == own_index_) continue;
     topology.members.push_back({.id = id,
                                 .index = member.index,
                                 .public_key = member.public_key,
-                                .address = endpoint_hint(member),
+                                .address = outer_data_address(member),
                                 .is_manager = manager_ids_.contains(id),
                                 .next_public_key = member.next_public_key});
   }

@@ -16,6 +16,8 @@ struct TunnelMember {
   bool operator==(const TunnelMember&) const = default;
 };
 TunnelMember tunnel_member(const Node& node);
+// Returns the address at which the member receives VXLAN or WireGuard packets, unless it is behind NAT.
+const std::string& outer_data_address(const TunnelMember& member);
 bool have_common_key(const TunnelMember& a, const TunnelMember& b);
 
 // The part of a directory that suffices to reach the leader through the tunnel.

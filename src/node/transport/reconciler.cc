@@ -41,7 +41,9 @@ TransportReconciler::TransportReconciler(Deps deps)
                .on_paths_changed = [this] { update_report(); }}),
       switch_({.loop = deps_.loop,
                .transport = deps_.transport,
+               .network = deps_.network,
                .directory = deps_.directory,
+               .data_port = [this] { return deps_.identity.membership().data_port; },
                .own_addresses =
                    [this] {
                      std::set<std::string> addresses = host_addresses_;
@@ -179,6 +181,7 @@ void TransportReconciler::start() {
 void TransportReconciler::shutdown() {
   is_shut_down_ = true;
   is_running_ = false;
+  switch_.release_data_port();
   client_.stop();
   wake();
 }
@@ -283,6 +286,7 @@ void TransportReconciler::on_directory_changed() {
       log::warn("failed to save the transport settings", {{"error", written.error().message}});
   }
 
+  if (summary.settings.phase != TransportPhase::kCheckingPlain) switch_.release_data_port();
   holds_port_ |= summary.settings.has_tunnel();
   if (std::exchange(announced_settings_, summary.settings) != summary.settings) deps_.on_changed();
   wake();

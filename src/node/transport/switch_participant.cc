@@ -33,6 +33,7 @@ Task<void> SwitchParticipant::check_paths(TransportSettings settings) {
   const auto is_current = [this, generation = settings.generation] {
     return progress_.checking_generation == generation && deps_.directory.settings().generation == generation;
   };
+  if (is_current() && settings.target() == TransportKind::kPlain) data_port_.open(deps_.data_port());
   while (is_current()) {
     auto unreachable = co_await checker_.find_unreachable(settings.target(), deps_.own_addresses());
     if (!is_current()) break;
@@ -47,7 +48,9 @@ Task<void> SwitchParticipant::check_paths(TransportSettings settings) {
 
 Task<void> SwitchParticipant::stop() {
   progress_ = {};
+  data_port_.close();
   co_await checks_.join();
+  co_await data_port_.join();
 }
 
 }  // namespace panal

@@ -11,18 +11,24 @@ class SwitchParticipant {
   struct Deps {
     Loop& loop;
     Transport& transport;
+    HostNetwork& network;
     const PeerDirectory& directory;
+    std::function<uint16_t()> data_port;                   // The swarm's VXLAN port.
     std::function<std::set<std::string>()> own_addresses;  // Outer IP addresses.
     std::function<void()> on_paths_checked;                // Called after each round of checks.
   };
   enum class DeviceState { kClosed, kOpen, kFailed };
 
   explicit SwitchParticipant(Deps deps)
-      : deps_(std::move(deps)), checker_(deps_.transport, deps_.directory) {}
+      : deps_(std::move(deps)),
+        data_port_(deps_.network, deps_.directory),
+        checker_(deps_.transport, deps_.directory, data_port_) {}
 
   // `settings` are those for which the device has just been reconciled.
   void reconcile(const TransportSettings& settings, DeviceState device);
   void on_tables_applied(uint64_t generation) { progress_.applied_generation = generation; }
+  // Call it as soon as the check for the plain transport has ended, because VXLAN may need the port.
+  void release_data_port() { data_port_.close(); }
   // Ends the checks and forgets the progress.
   Task<void> stop();
 
@@ -42,6 +48,7 @@ class SwitchParticipant {
   Task<void> check_paths(TransportSettings settings);
 
   Deps deps_;
+  DataPortCheck data_port_;
   PathChecker checker_;
   Progress progress_;
   Scope checks_;
