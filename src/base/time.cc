@@ -157,6 +157,9 @@ static std::optional<WallTime> parse_partial_date(std::string_view text) {
 std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now) {
   if (auto time = parse_rfc3339(text)) return time;
   if (auto time = parse_partial_date(text)) return time;
+  // A duration ends in a unit. Without one, "0" is a Unix time.
+  if (text.ends_with('s') || text.ends_with('m') || text.ends_with('h'))
+    return parse_duration(text).transform([now](Duration ago) { return now - ago; });
   const size_t dot = text.find('.');
   int64_t seconds = 0;
   const std::string_view integer_part = text.substr(0, dot);
@@ -174,7 +177,6 @@ std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now) {
       }
     return WallTime(Duration(seconds * 1'000'000'000 + ns));
   }
-  if (auto ago = parse_duration(text)) return now - *ago;
   return std::nullopt;
 }
 

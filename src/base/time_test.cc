@@ -38,6 +38,8 @@ TEST_CASE("out-of-range times are rejected or clamped, never wrapped") {
 
 TEST_CASE("parse_timestamp accepts Docker's since and until formats") {
   const WallTime now = *parse_rfc3339("2026-11-20T17:00:00Z");
+  CHECK(parse_timestamp("1.5h", now) == now - 90min);
+  CHECK(parse_timestamp("0", now) == WallTime());
   CHECK(parse_timestamp("1700000000", now) == WallTime(1'700'000'000s));
   CHECK(parse_timestamp("1700000000.000000001", now) == WallTime(1'700'000'000s + 1ns));
   CHECK(parse_timestamp("1700000000.5", now) == WallTime(1'700'000'000s + 500ms));
