@@ -122,11 +122,13 @@ bool natural_less(std::string_view a, std::string_view b) {
   return a.size() < b.size();
 }
 
-std::string format_labels(const JsonObject& labels) {
+std::vector<std::string> label_entries(const JsonObject& labels) {
   std::vector<std::string> entries;
   for (const auto& [key, value] : labels) entries.push_back(std::string(key) + "=" + str(value));
   std::ranges::sort(entries);
-  return join(entries, ",");
+  return entries;
 }
+
+std::string format_labels(const JsonObject& labels) { return join(label_entries(labels), ","); }
 
 }  // namespace panal::cli

@@ -35,6 +35,8 @@ std::string capitalize(std::string_view text);
 std::string go_quote(std::string_view text);
 // Compares runs of digits by their value, so "a2" comes before "a10".
 bool natural_less(std::string_view a, std::string_view b);
+// Returns "key=value" for each label, sorted.
+std::vector<std::string> label_entries(const JsonObject& labels);
 // Formats labels as a sorted list such as "k=v,k=v".
 std::string format_labels(const JsonObject& labels);
 

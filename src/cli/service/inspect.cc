@@ -52,7 +52,7 @@ class ServiceSummary {
     const auto& items = object_at(service_, {"Spec", "Labels"});
     if (items.empty()) return;
     add_line("Labels:");
-    for (const auto& label : split(format_labels(items), ',')) add_line(" " + label);
+    for (const auto& label : label_entries(items)) add_line(" " + label);
   }
 
   void add_mode() {

@@ -193,7 +193,7 @@ std::string format_node_summary(const Json& node) {
   if (const std::string name = get({"Spec", "Name"}); !name.empty()) out += "Name:\t\t\t" + name + "\n";
   if (const auto& labels = object_at(node, {"Spec", "Labels"}); !labels.empty()) {
     out += "Labels:\n";
-    for (const auto& label : split(format_labels(labels), ',')) out += " - " + label + "\n";
+    for (const auto& label : label_entries(labels)) out += " - " + label + "\n";
   }
   out += "Hostname:              \t" + get({"Description", "Hostname"}) + "\nJoined at:             \t" +
          lower(rfc3339_to_go_time(get({"CreatedAt"}))) + "\nStatus:\n State:\t\t\t" +
@@ -216,7 +216,7 @@ std::string format_node_summary(const Json& node) {
          get({"Description", "Engine", "EngineVersion"}) + "\n";
   if (const auto& labels = object_at(node, {"Description", "Engine", "Labels"}); !labels.empty()) {
     out += "Engine Labels:\n";
-    for (const auto& label : split(format_labels(labels), ',')) out += " - " + label + "\n";
+    for (const auto& label : label_entries(labels)) out += " - " + label + "\n";
   }
   if (const std::string root = get({"Description", "TLSInfo", "TrustRoot"}); !root.empty())
     out += "TLS Info:\n TrustRoot:\n" + root + "\n Issuer Subject:\t" +

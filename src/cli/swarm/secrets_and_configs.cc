@@ -88,7 +88,7 @@ void print_summary(const Json& object, bool is_secret) {
   std::string out = id + string_at(object, {"ID"}) + "\n" + name + string_at(object, {"Spec", "Name"}) + "\n";
   if (const auto& labels = object_at(object, {"Spec", "Labels"}); !labels.empty()) {
     out += "Labels:\n";
-    for (const auto& label : split(format_labels(labels), ',')) out += " - " + label + "\n";
+    for (const auto& label : label_entries(labels)) out += " - " + label + "\n";
   }
   if (is_secret) out += "Driver:            " + string_at(object, {"Spec", "Driver", "Name"}) + "\n";
   for (const auto& [title, key] :
