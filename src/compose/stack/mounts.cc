@@ -14,7 +14,7 @@ Result<JsonObject> convert_short_tmpfs(const std::string& text) {
     return fail(Code::kInvalid, "invalid option \"" + option + "\" for tmpfs " + text.substr(0, colon) +
                                     ": expected " + expected);
   };
-  JsonObject options;
+  JsonObject out{{"Type", "tmpfs"}, {"Target", text.substr(0, colon)}}, options;
   for (const std::string& option : split(colon == text.npos ? "" : text.substr(colon + 1), ',')) {
     if (option.starts_with("size=")) {
       const auto size = parse_bytes(option.substr(5));
@@ -25,9 +25,12 @@ Result<JsonObject> convert_short_tmpfs(const std::string& text) {
       if (mode.empty() || mode.size() > 6 || mode.find_first_not_of("01234567") != mode.npos)
         return invalid(option, "an octal mode such as 1777");
       options["Mode"] = std::strtol(mode.c_str(), nullptr, 8);
+    } else if (option == "exec" || option == "noexec") {
+      options["Options"] = JsonArray(1, JsonArray(1, Json(option)));
+    } else if (option == "ro" || option == "rw") {
+      out["ReadOnly"] = option == "ro";
     }
   }
-  JsonObject out{{"Type", "tmpfs"}, {"Target", text.substr(0, colon)}};
   if (!options.empty()) out["TmpfsOptions"] = std::move(options);
   return out;
 }

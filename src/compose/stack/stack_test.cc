@@ -33,6 +33,12 @@ TEST_CASE("an invalid tmpfs size or mode is rejected instead of becoming zero") 
   }
 }
 
+TEST_CASE("a short tmpfs entry keeps its exec and ro flags") {
+  const std::string mounts = container_field("tmpfs: ['/t:exec,ro']", "Mounts");
+  CHECK(mounts.contains(R"("TmpfsOptions":{"Options":[["exec"]]})"));
+  CHECK(mounts.contains(R"("ReadOnly":true)"));
+}
+
 TEST_CASE("a stack's service has the names and labels of docker stack deploy") {
   const JsonObject request_body = service_request(
       "labels: {c: label}, deploy: {replicas: 3, labels: {s: label}}, command: a b, entrypoint: [e]");
