@@ -141,7 +141,9 @@ class ServiceDevices(Devices, SwarmCase):
         for name, owner in (("sound/link", 0), ("link-of-a-user", 1000), ("other-link", 0)):
             os.symlink(secret, self.path(2, name))
             os.lchown(self.path(2, name), owner, owner)
-        self.configure(2, devices=[allowed, self.path(2, "link-*")], shared_devices=[self.path(2, "sound")])
+        os.symlink(os.path.dirname(secret), self.path(2, "directory-of-a-user"))
+        os.lchown(self.path(2, "directory-of-a-user"), 1000, 1000)
+        self.configure(2, devices=[allowed, self.path(2, "link-*"), self.path(2, "directory-*/*")], shared_devices=[self.path(2, "sound")])
         self.assertEqual(self.offered(2), [allowed, self.path(2, "sound"), self.path(2, "sound/card")])
         self.start_service("escape", "--device", self.path(2, "sound/../bus/secret"))
         self.cluster.wait_task_error("escape", "do not allow " + secret)

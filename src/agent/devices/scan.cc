@@ -134,10 +134,18 @@ class DeviceScan {
     return devices_at(files_, path).value_or(std::vector<DeviceNode>{});
   }
 
+  // Whether the path exists, and root owns each symlink among its components.
+  bool is_trusted_path(const std::string& path) {
+    for (std::string part = path; !part.empty(); part = directory_of(part)) {
+      const auto entry = files_.stat(part, HostFiles::Symlink::kNoFollow);
+      if (!entry || (entry->is_symlink() && entry->uid != 0)) return false;
+    }
+    return true;
+  }
+
   void allow_path(const std::string& path, Sharing sharing) {
-    // Otherwise, a user who may write to the directory could make any device match a wildcard.
-    const auto entry = files_.stat(path, HostFiles::Symlink::kNoFollow);
-    if (!entry || (entry->is_symlink() && entry->uid != 0)) return;
+    // Otherwise, a user who may write to a directory could make any device match a wildcard.
+    if (!is_trusted_path(path)) return;
 
     for (const DeviceNode& node : nodes_at(path)) {
       const std::string unit = unit_of(node), real_path = files_.real_path(node.path).value_or(node.path);
