@@ -252,7 +252,7 @@ Result<DockerfileSource> read_dockerfile(std::string_view bytes, const SourceFil
     }
     SourceLine line = read_line(raw_lines, i, out.escape);
     if (line.empty_continuation)
-      out.warnings.push_back("[Warning]: Empty continuation line found in:\n    " + line.text);
+      out.warnings.push_back("Empty continuation line found in:\n    " + line.text);
     TRYV(read_heredocs(raw_lines, i, out.escape, source_file, line));
     line.comments = std::exchange(comments, {});
     if (!trim(line.text).empty()) out.lines.push_back(std::move(line));
