@@ -16,21 +16,19 @@ static constexpr size_t kMaxAddressesPerJoinHost = 4;
 static constexpr Duration kAnnouncementLifetime = 15s;
 static constexpr Duration kFallbackInterval = 4s;
 
-static LanDiscovery::Deps lan_deps(const ManagerLocator& locator, const ManagerLocator::Deps& deps,
-                                   Scope& background, uint16_t port,
-                                   std::function<void(const LanDiscovery::Response&)> on_response) {
-  return {.loop = deps.loop,
-          .entropy = deps.entropy,
-          .crypto = deps.crypto,
-          .network = deps.network,
-          .identity = deps.identity,
+LanDiscovery::Deps ManagerLocator::lan_deps(Scope& background, uint16_t port) {
+  return {.loop = deps_.loop,
+          .entropy = deps_.entropy,
+          .crypto = deps_.crypto,
+          .network = deps_.network,
+          .identity = deps_.identity,
           .background = background,
           .port = port,
-          .make_response = [&locator]() -> std::optional<std::string> {
-            const auto location = locator.own_location();
+          .make_response = [this]() -> std::optional<std::string> {
+            const auto location = own_location();
             return location ? std::optional(encode(std::vector{*location})) : std::nullopt;
           },
-          .on_response = std::move(on_response)};
+          .on_response = std::bind_front(&ManagerLocator::on_lan_response, this)};
 }
 
 // Returns a random delay, which keeps the nodes of a large swarm from all asking at once.
@@ -38,57 +36,8 @@ static Duration search_spread(Entropy& entropy, size_t node_count) {
   return kSearchIntervalPerNode * (entropy.number() % (2 * node_count + 1));
 }
 
-namespace {
-
-// The part of a locator's state that run_fallback_search() depends on.
-struct FallbackInputs {
-  const bool& is_running;
-  const bool& has_peer_port;  // False while WireGuard has 7946/udp.
-  const size_t& node_count;
-  Event& stopped;
-  std::function<void(const LanDiscovery::Response&)> on_response;
-};
-
-}  // namespace
-
-// Searches the LAN on the UDP port with the number of the management port, until the locator stops. The usual
-// ports depend on the transport: both are taken during a switch, and a node that has missed a switch asks on
-// the wrong one. A node binds this port only while it has been without a session for a whole interval, or
-// while it manages a swarm that has ever had a tunnel.
-static Task<void> run_fallback_search(const ManagerLocator& locator, const ManagerLocator::Deps& deps,
-                                      FallbackInputs inputs) {
-  Scope receiving;
-  LanDiscovery lan(lan_deps(locator, deps, receiving, kManagementPort, std::move(inputs.on_response)));
-  std::optional<MonoTime> next_query;  // Set while the node has no session.
-  while (inputs.is_running) {
-    const bool was_stopped = co_await inputs.stopped.wait(deps.loop, kFallbackInterval);
-    if (was_stopped || !inputs.is_running) break;
-    const ManagerPtr& manager = deps.host.manager();
-    const bool serves =
-        manager && (!inputs.has_peer_port || manager->store().cluster.transport.generation != 0);
-    if (deps.is_connected() || deps.identity.is_sealed()) next_query.reset();
-    const bool searches = next_query.has_value();
-
-    if (serves || searches)
-      (void)lan.open();  // The next round tries again.
-    else
-      lan.close();
-    if (serves) lan.serve_queries();
-
-    const MonoTime now = deps.loop.now();
-    const bool is_due = searches && now >= *next_query;
-    if (is_due) lan.query();
-    if (is_due || (!searches && !deps.is_connected()))
-      next_query = now + search_spread(deps.entropy, inputs.node_count);
-  }
-  lan.close();
-  co_await receiving.join();
-}
-
 ManagerLocator::ManagerLocator(Deps deps)
-    : deps_(std::move(deps)),
-      lan_(lan_deps(*this, deps_, deps_.background, kPeerPort,
-                    std::bind_front(&ManagerLocator::on_lan_response, this))) {
+    : deps_(std::move(deps)), lan_(lan_deps(deps_.background, kPeerPort)) {
   deps_.transport.serve(kAnnounceMethod, {"manager"}, std::bind_front(&ManagerLocator::on_announce, this));
   deps_.transport.serve(kLocationMethod, {"worker", "manager"},
                         [this](Peer, std::string) { return on_location_request(); });
@@ -97,14 +46,7 @@ ManagerLocator::ManagerLocator(Deps deps)
 void ManagerLocator::start() {
   const bool was_running = std::exchange(running_, true);
   reconcile_socket();
-  if (was_running) return;
-  deps_.background.spawn(
-      run_fallback_search(*this, deps_,
-                          {.is_running = running_,
-                           .has_peer_port = enabled_,
-                           .node_count = node_count_,
-                           .stopped = wake_,
-                           .on_response = std::bind_front(&ManagerLocator::on_lan_response, this)}));
+  if (!was_running) deps_.background.spawn(run_fallback_search());
 }
 
 void ManagerLocator::stop() {
@@ -171,6 +113,38 @@ Task<void> ManagerLocator::search() {
   }
   deps_.client.set_preferred_addresses({});
   searching_ = false;
+}
+
+// Searches the LAN on the UDP port with the number of the management port, until the locator stops. The usual
+// ports depend on the transport: both are taken during a switch, and a node that has missed a switch asks on
+// the wrong one. A node binds this port only while it has been without a session for a whole interval, or
+// while it manages a swarm that has ever had a tunnel.
+Task<void> ManagerLocator::run_fallback_search() {
+  Scope receiving;
+  LanDiscovery lan(lan_deps(receiving, kManagementPort));
+  std::optional<MonoTime> next_query;  // Set while the node has no session.
+  while (running_) {
+    const bool was_stopped = co_await wake_.wait(deps_.loop, kFallbackInterval);
+    if (was_stopped || !running_) break;
+    const ManagerPtr& manager = deps_.host.manager();
+    const bool serves = manager && (!enabled_ || manager->store().cluster.transport.generation != 0);
+    if (deps_.is_connected() || deps_.identity.is_sealed()) next_query.reset();
+    const bool searches = next_query.has_value();
+
+    if (serves || searches)
+      (void)lan.open();  // The next round tries again.
+    else
+      lan.close();
+    if (serves) lan.serve_queries();
+
+    const MonoTime now = deps_.loop.now();
+    const bool is_due = searches && now >= *next_query;
+    if (is_due) lan.query();
+    if (is_due || (!searches && !deps_.is_connected()))
+      next_query = now + search_spread(deps_.entropy, node_count_);
+  }
+  lan.close();
+  co_await receiving.join();
 }
 
 Task<std::vector<std::string>> ManagerLocator::resolve_join_hosts() {

@@ -48,8 +48,10 @@ class ManagerLocator {
   void learn_unless_in_contact(const ManagerLocation& location);
 
  private:
+  LanDiscovery::Deps lan_deps(Scope& background, uint16_t port);
   bool should_search() const;
   Task<void> search();
+  Task<void> run_fallback_search();
   Task<std::vector<std::string>> resolve_join_hosts();
   Task<void> ask_managers();
   Task<void> ask_manager(std::string address);
@@ -63,7 +65,8 @@ class ManagerLocator {
   std::map<std::string, std::pair<ManagerLocation, MonoTime>> announced_;  // By node ID, with the time.
   std::vector<std::string> responsive_;  // The addresses that have responded in this round of the search.
   size_t node_count_ = 0;
-  bool running_ = false, enabled_ = true;
+  bool running_ = false;
+  bool enabled_ = true;  // False while WireGuard has 7946/udp.
   bool searching_ = false, asking_managers_ = false;
   bool has_logged_socket_error_ = false;
   Event wake_;
