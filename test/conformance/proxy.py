@@ -244,4 +244,7 @@ class Proxy:
         copy_stream(engine, client.sock, limit)
         disconnect(client.sock, engine.sock)
         upload.join()
+        # Closing a socket with unread input would give the client a reset instead of the end of the stream.
+        while client.sock.recv(1 << 16):
+            pass
         return False
