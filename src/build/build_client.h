@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "base/task.h"
 #include "build/cache/cache_image.h"
-#include "image/registry.h"
+#include "image/registry_auth.h"
 #include "io/stream.h"
 
 namespace panal {

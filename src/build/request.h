@@ -5,7 +5,7 @@
 #include <set>
 
 #include "image/index.h"
-#include "image/registry.h"
+#include "image/registry_auth.h"
 #include "model/container.h"
 
 namespace panal {

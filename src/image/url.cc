@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "image/registry.h"
 
 namespace panal {
 namespace {
@@ -44,6 +43,34 @@ std::string escape_location(std::string_view location) {
 }
 
 }  // namespace
+
+std::string origin_of(std::string_view url) {
+  const size_t scheme = url.find("://");
+  if (scheme == std::string_view::npos) return "";
+  std::string out = lower(url.substr(0, url.find_first_of("/?#", scheme + 3)));
+  if (const size_t pos = out.rfind('@'); pos != std::string::npos)
+    out = out.substr(0, scheme + 3) + out.substr(pos + 1);
+  // The default port is added if the last colon belongs to the scheme or to an IPv6 address.
+  const size_t colon = out.rfind(':');
+  if (colon == scheme || out.find(']', colon) != std::string::npos)
+    out += out.starts_with("https:") ? ":443" : ":80";
+  return out;
+}
+
+std::string resolve_location(const std::string& url, const std::string& location) {
+  if (location.starts_with("https://") || location.starts_with("http://")) return location;
+  if (location.starts_with("//")) return url.substr(0, url.find("://") + 1) + location;
+  const size_t path = url.find('/', url.find("://") + 3);
+  if (location.starts_with('/')) return url.substr(0, path) + location;
+  const size_t end = url.find_first_of("?#");
+  const std::string bare = url.substr(0, end);
+  return bare.substr(0, bare.rfind('/') + 1) + location;
+}
+
+std::string add_query(std::string url, const std::string& name, const std::string& value) {
+  const char* mark = url.find('?') == std::string::npos ? "?" : "&";
+  return std::move(url) + mark + name + "=" + url_encode(value);
+}
 
 std::string authority_of(std::string_view url) { return std::string(split_url(url).authority); }
 

@@ -15,6 +15,11 @@ std::string authority_of(std::string_view url);
 std::optional<HostPort> endpoint_of(std::string_view url);
 // The URL without credentials and query, for messages. The query of a signed URL grants access.
 std::string redacted_url(std::string_view url);
+// Returns the scheme://host:port of a URL.
+std::string origin_of(std::string_view url);
+// Resolves `location` against `url` (RFC 3986).
+std::string resolve_location(const std::string& url, const std::string& location);
+std::string add_query(std::string url, const std::string& name, const std::string& value);
 
 // The URL that a Location header names. Fails unless it is an HTTP or HTTPS URL.
 Result<std::string> redirect_target(const std::string& url, std::string_view location);

@@ -17,6 +17,19 @@ TEST_CASE("URLs: the target of a redirect") {
     CHECK_FALSE(redirect_target(url, location));
 }
 
+TEST_CASE("upload locations are resolved against the request URL") {
+  const std::string url = "http://host:5000/v2/a/blobs/uploads/";
+  CHECK(resolve_location(url, "https://other/x?y=z") == "https://other/x?y=z");
+  CHECK(resolve_location(url, "/v2/up?s=1") == "http://host:5000/v2/up?s=1");
+  CHECK(resolve_location(url, "//other/x") == "http://other/x");
+  CHECK(resolve_location(url, "id?s=1") == "http://host:5000/v2/a/blobs/uploads/id?s=1");
+  CHECK(add_query("http://h/u?s=1", "digest", "sha256:a").starts_with("http://h/u?s=1&digest=sha256%3"));
+  CHECK(origin_of("HTTPS://Host/x") == "https://host:443");
+  CHECK(origin_of("http://u:p@host:81/x") == "http://host:81");
+  CHECK(origin_of("http://[::1]/x") == "http://[::1]:80");
+  CHECK(origin_of("nothing").empty());
+}
+
 TEST_CASE("URLs: credentials stay with their origin") {
   const std::string url = "http://user:secret@host.test/a";
   CHECK(redirect_target(url, "/b").value() == "http://user:secret@host.test/b");

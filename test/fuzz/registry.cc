@@ -1,10 +1,12 @@
 // Fuzzes registry responses: challenges, tokens, errors, tags, indexes and redirects. An accepted URL must
 // use HTTP or HTTPS, and must not leak credentials to another origin.
-#include "image/registry.h"
 #include "base/json.h"
 #include "fuzz.h"
 #include "image/index_entries.h"
 #include "image/reference.h"
+#include "image/registry_auth.h"
+#include "image/registry_endpoints.h"
+#include "image/registry_responses.h"
 #include "image/url.h"
 #include "sys/http/proxy_settings.h"
 

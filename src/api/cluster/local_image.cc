@@ -5,7 +5,7 @@
 #include "api/cluster/image_platforms.h"
 #include "image/config.h"
 #include "image/reference.h"
-#include "image/registry.h"
+#include "image/registry_auth.h"
 #include "model/cluster_json.h"
 #include "node/swarm_node.h"
 #include "swarm/orchestrator/service_update.h"

@@ -11,7 +11,7 @@
 #include "api/cluster/spec_view.h"
 #include "base/text.h"
 #include "engine/containers/random_name.h"
-#include "image/registry.h"
+#include "image/registry_auth.h"
 #include "model/cluster_json.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_validation.h"

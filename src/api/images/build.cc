@@ -11,7 +11,7 @@
 #include "build/buildkit/server.h"
 #include "build/cache/filter.h"
 #include "build/classic_progress.h"
-#include "image/registry.h"
+#include "image/registry_auth.h"
 #include "model/container_json.h"
 
 namespace panal {

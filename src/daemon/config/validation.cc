@@ -9,7 +9,7 @@
 #include "container/logs/log_options.h"
 #include "daemon/config/options.h"
 #include "daemon/config/service_devices.h"
-#include "image/registry.h"
+#include "image/registry_endpoints.h"
 #include "network/address.h"
 #include "network/bridge_options.h"
 #include "network/subnet.h"

@@ -1,6 +1,7 @@
 #include "engine/images/pull_error.h"
 
 #include "engine/images/registry/request.h"
+#include "image/registry_responses.h"
 
 namespace panal {
 

@@ -1,6 +1,6 @@
 // Converts a registry's error to the one that dockerd reports for a pull, because clients match on its text.
 #pragma once
-#include "image/registry.h"
+#include "image/registry_auth.h"
 #include "model/image.h"
 
 namespace panal {

@@ -2,7 +2,7 @@
 // an uploaded context.
 #pragma once
 #include "build/buildkit/session/session.h"
-#include "image/registry.h"
+#include "image/registry_auth.h"
 #include "io/stream.h"
 
 namespace panal {

@@ -7,6 +7,8 @@
 #include "engine/images/registry/request.h"
 #include "image/reference.h"
 #include "image/registry_message.h"
+#include "image/registry_responses.h"
+#include "image/url.h"
 
 namespace panal {
 

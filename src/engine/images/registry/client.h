@@ -2,7 +2,8 @@
 // digest and converts statuses to Docker's errors. RegistryRequest handles redirects and authentication.
 #pragma once
 #include "image/index.h"
-#include "image/registry.h"
+#include "image/registry_auth.h"
+#include "image/registry_endpoints.h"
 #include "image/search.h"
 #include "io/http_client.h"
 #include "io/loop.h"

@@ -1,4 +1,5 @@
 #include "engine/images/registry/client_test.h"
+#include "image/registry_responses.h"
 #undef CHECK
 #include <doctest/doctest.h>
 

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "engine/images/registry/redirects.h"
+#include "image/registry_responses.h"
 #include "image/url.h"
 
 namespace panal {

@@ -1,6 +1,7 @@
 #include "engine/images/registry/uploader.h"
 
 #include "engine/images/registry/request.h"
+#include "image/url.h"
 
 namespace panal {
 
