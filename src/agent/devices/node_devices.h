@@ -4,7 +4,7 @@
 #pragma once
 #include <set>
 
-#include "agent/devices/scan.h"
+#include "agent/devices/allowed_devices.h"
 #include "engine/containers/containers.h"
 
 namespace panal {

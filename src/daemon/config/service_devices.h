@@ -1,6 +1,6 @@
 // Collects the settings that offer the node's devices to services.
 #pragma once
-#include "agent/devices/policy.h"
+#include "agent/devices/daemon_settings.h"
 #include "daemon/config/options.h"
 
 namespace panal {

@@ -1,4 +1,4 @@
-#include "agent/devices/scan.h"
+#include "agent/devices/allowed_devices.h"
 
 #include <fmt/core.h>
 

@@ -1,4 +1,4 @@
-#include "agent/devices/policy.h"
+#include "agent/devices/daemon_settings.h"
 
 #include "base/path.h"
 #include "container/devices/devices.h"

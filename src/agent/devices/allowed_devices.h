@@ -2,7 +2,7 @@
 // that leads only to allowed device nodes: its path, the symlinks that udev creates for it, and a directory
 // in which all devices are allowed.
 #pragma once
-#include "agent/devices/policy.h"
+#include "agent/devices/daemon_settings.h"
 #include "io/directory_watch.h"
 #include "io/host_files.h"
 #include "model/task_devices.h"
