@@ -30,6 +30,7 @@
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
 #include "daemon/userns_remap.h"
+#include "daemon/volume_storage.h"
 #include "engine/disk/disk_usage.h"
 #include "node/image_gc/image_collector.h"
 #include "node/swarm_node.h"
@@ -364,14 +365,13 @@ Result<> run(DaemonOptions options) {
   TRYV(images.load());
   Networks networks(loop, entropy, kernel, *db, events, network_settings(options));
   TRYV(networks.load());
-  Volumes volumes(loop, entropy, *db, events, layers, host_files, options.data_root + "/volumes", ids,
-                  set_directory_quota);
-  TRYV(volumes.load());
+  VolumeStorage storage(loop, entropy, *db, events, layers, host_files, runtime, options, ids);
+  TRYV(storage.load());
   SystemInfo info = collect_system_info(options, entropy);
   TRY(auto settings, prepare_container_settings(loop, options, ids, info));
   const WatchFile watcher = [&loop](const std::string& path) { return watch_file(loop, path); };
   Containers containers(
-      {loop, entropy, runtime, host_files, layers, files, *db, events, images, networks, volumes},
+      {loop, entropy, runtime, host_files, layers, files, *db, events, images, networks, storage.volumes},
       std::move(settings));
   TRYV(containers.load());
 
@@ -401,11 +401,11 @@ Result<> run(DaemonOptions options) {
        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
        options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel(),
        default_transport(options)});
-  Api api({loop, entropy, events, images, containers, networks, volumes, layers, watcher, info, http,
+  Api api({loop, entropy, events, images, containers, networks, storage.volumes, layers, watcher, info, http,
            registry.client, registry.pull, registry.push, build_services.builder, build_services.buildkit,
            &swarm, make_component_lookup(loop), make_http_handler(loop)});
   add_all_routes(api);
-  DiskUsage disk({loop, images, layers, containers, volumes, options.data_root});
+  DiskUsage disk({loop, images, layers, containers, storage.volumes, options.data_root});
   api.deps().disk = &disk;
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
@@ -433,6 +433,7 @@ int main(int argc, char** argv) {
   ::signal(SIGPIPE, SIG_IGN);
   use_single_malloc_arena();
   std::vector<std::string> args(argv + 1, argv + argc);
+  if (args.size() == 2 && args[0] == kWatchdogFlag) return watchdog_main(args[1]);
   // This must also work with invalid settings.
   if (std::erase(args, "--diagnose") > 0) return print_host_report(args);
   auto options = parse_options(args);

@@ -366,6 +366,7 @@ Task<Result<std::unique_ptr<RunningExec>>> CrunRuntime::exec(std::unique_ptr<Con
       if (auto fd = co_await connect_attach(loop_, spec.dir + "/attach"))
         attachment = std::make_unique<ConmonAttachment>(loop_, std::move(*fd), spec.open_stdin);
   }
+  const auto hold = co_await freezer_gate_.hold_for_command(spec.container_id);
   CO_TRYV(grow_pipe(pending->config, spec.process_json.size()));
   CO_TRYV(write_all(pending->config.get(), spec.process_json));
   pending->config.reset();

@@ -154,6 +154,7 @@ Task<Result<>> CrunRuntime::run_command(std::string id, std::vector<std::string>
   argv.insert(argv.end(), program.args.begin(), program.args.end());
   argv.insert(argv.end(), args.begin(), args.end());
   argv.push_back(id);
+  const auto hold = co_await freezer_gate_.hold_for_command(id);
   CO_TRY(const auto output, co_await run_program(loop_, argv, {}, 30s));
   if (output.status != 0)
     co_return fail(Code::kInternal, program.name + " " + args[0] + ": " + std::string(trim(output.err)));

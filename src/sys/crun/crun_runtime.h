@@ -9,6 +9,7 @@
 #include "sys/crun/cgroups.h"
 #include "sys/crun/custom_runtimes.h"
 #include "sys/crun/exit_watcher.h"
+#include "sys/crun/freezer_gate.h"
 #include "sys/crun/runtime_binary.h"
 #include "sys/crun/runtime_wrapper.h"
 #include "sys/crun/slim_library.h"
@@ -39,6 +40,9 @@ class CrunRuntime final : public Runtime {
   Task<Result<>> pause(const std::string& id) override;
   Task<Result<>> resume(const std::string& id) override;
   bool is_frozen(const std::string& cgroup) override { return is_cgroup_frozen(cgroup); }
+  bool is_fenced(const std::string& cgroup) override {
+    return fenced_cgroups && fenced_cgroups().contains(cgroup);
+  }
   Task<Result<>> update(Update update) override;
   Task<Result<>> remove(const std::string& id, const std::string& cgroup) override;
   Task<void> wait_for_orphaned_creates() override;
@@ -67,6 +71,9 @@ class CrunRuntime final : public Runtime {
   uint64_t process_start_time(int pid) override { return ExitWatcher::process_start_time(pid); }
   const std::vector<std::string>& capabilities() const override { return capabilities_; }
   const std::string& version() const override { return version_; }
+
+  FreezerGate& freezer_gate() { return freezer_gate_; }
+  std::function<std::set<std::string>()> fenced_cgroups;
 
   void stop() { exits_.stop(); }
   auto join() { return scope_.join(); }
@@ -102,6 +109,7 @@ class CrunRuntime final : public Runtime {
   std::map<std::string, std::string> compiled_filters_;  // base64 BPF programs by seccomp profile
   std::vector<std::string> capabilities_;
   std::string version_;
+  FreezerGate freezer_gate_{loop_};
   Scope scope_;
   SlimLibrary slim_;
 };

@@ -1,0 +1,101 @@
+#include "sys/volumes/deadlines.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <ctime>
+
+#include "base/fd.h"
+#include "base/json_codec.h"
+#include "base/text.h"
+
+namespace panal {
+
+struct DeadlineFile {
+  struct User {
+    std::string container_id, cgroup;
+    bool paused = false;
+  };
+  std::string boot_id;
+  int64_t deadline_ns = 0;
+  std::vector<User> users;
+};
+template <class A>
+void fields(A& a, DeadlineFile::User& user) {
+  a("ID", user.container_id);
+  a("Cgroup", user.cgroup);
+  a("Paused", user.paused);
+}
+template <class A>
+void fields(A& a, DeadlineFile& file) {
+  a("BootID", file.boot_id);
+  a("Deadline", file.deadline_ns);
+  a("Users", file.users);
+}
+
+static std::string file_prefix(Deadlines::Kind kind) {
+  return kind == Deadlines::Kind::kLease ? "lease." : "pause.";
+}
+
+BootTime boot_time() {
+  timespec now{};
+  ::clock_gettime(CLOCK_BOOTTIME, &now);
+  return std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec);
+}
+
+Deadlines::Deadlines(std::string dir, std::string cgroup_root)
+    : dir_(std::move(dir)),
+      cgroup_root_(std::move(cgroup_root)),
+      boot_id_(trim(read_file("/proc/sys/kernel/random/boot_id").value_or(""))) {}
+
+std::string Deadlines::path(Kind kind, const std::string& key) const {
+  return dir_ + "/" + file_prefix(kind) + key;
+}
+
+Result<> Deadlines::write(Kind kind, const Entry& entry) const {
+  DeadlineFile file{boot_id_, entry.deadline.count(), {}};
+  for (const auto& user : entry.users) file.users.push_back({user.container_id, user.cgroup, user.paused});
+  TRYV(make_dirs(dir_));
+  // The file is not synced, because it is of no use after a reboot.
+  const std::string temp = dir_ + "/new." + file_prefix(kind) + entry.key;
+  TRYV(write_file(temp, encode_json(file)));
+  if (::rename(temp.c_str(), path(kind, entry.key).c_str()) != 0)
+    return fail(sys_error(errno, "rename", temp));
+  return {};
+}
+
+void Deadlines::erase(Kind kind, const std::string& key) const { ::unlink(path(kind, key).c_str()); }
+
+std::optional<Deadlines::Entry> Deadlines::read(Kind kind, const std::string& key) const {
+  const auto text = read_file(path(kind, key));
+  if (!text) return std::nullopt;
+  const auto file = decode_json<DeadlineFile>(*text);
+  if (!file || file->boot_id != boot_id_) return std::nullopt;
+  Entry entry{key, BootTime(file->deadline_ns), {}};
+  for (const auto& user : file->users) entry.users.push_back({user.container_id, user.cgroup, user.paused});
+  return entry;
+}
+
+std::vector<Deadlines::Entry> Deadlines::list(Kind kind) const {
+  const std::string prefix = file_prefix(kind);
+  std::vector<Entry> entries;
+  for (const auto& name : list_dir(dir_))
+    if (name.starts_with(prefix))
+      if (auto entry = read(kind, name.substr(prefix.size()))) entries.push_back(std::move(*entry));
+  return entries;
+}
+
+std::set<std::string> Deadlines::fenced_cgroups(BootTime now) const {
+  std::set<std::string> cgroups;
+  for (const auto& lease : list(Kind::kLease))
+    if (lease.deadline <= now)
+      for (const auto& user : lease.users) cgroups.insert(user.cgroup);
+  return cgroups;
+}
+
+void Deadlines::thaw(const std::vector<VolumeUser>& users, BootTime now) const {
+  const auto fenced = fenced_cgroups(now);
+  for (const auto& user : users)
+    if (!user.paused && !fenced.contains(user.cgroup)) freezer(user.cgroup).thaw();
+}
+
+}  // namespace panal

@@ -1,0 +1,189 @@
+#include "sys/volumes/linux_volume_pool.h"
+
+#include <fcntl.h>
+
+#include <cstdio>
+
+#include "filetree/tree_scanner.h"
+
+namespace panal {
+
+// The name of a volume's directory while it is created or removed.
+static constexpr const char* kUnfinishedPrefix = ".unfinished-";
+// A failure with less free space than this is blamed on the space.
+static constexpr int64_t kNearlyFullBytes = 8 << 20;
+static constexpr int64_t kBytesPerStatBlock = 512;
+
+static Result<> check_file_name(const std::string& name) {
+  if (name.empty() || name.starts_with('.') || name.contains('/') || name.contains('\0'))
+    return fail(Code::kInvalid, "invalid name \"" + name + "\"");
+  return {};
+}
+
+static Result<> rename_path(const std::string& from, const std::string& to, unsigned flags = 0) {
+  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), flags) != 0)
+    return fail(sys_error(errno, "rename", from));
+  return sync_directory(to.substr(0, to.rfind('/')));
+}
+
+Error LinuxVolumePool::explain_full_pool(Error error) const {
+  if (error.code != Code::kInternal || error.reason ||
+      file_system_space(file_system_.root()).free_bytes >= kNearlyFullBytes)
+    return error;
+  return with_reason(kPoolFull, wrap("the volume pool is full", std::move(error)));
+}
+
+// What cannot be removed only takes space, until the next daemon tries again.
+void LinuxVolumePool::remove_leftovers() const {
+  for (const auto& name : list_dir(file_system_.root()))
+    (void)remove_tree(name.starts_with(kUnfinishedPrefix) ? dir(name) : staged_path(name));
+}
+
+Task<Result<>> LinuxVolumePool::open() {
+  CO_TRYV(co_await file_system_.open());
+  if (has_removed_leftovers_) co_return Result<>{};
+  const auto lock = co_await first_open_.lock(loop_);
+  if (!has_removed_leftovers_ && exists(file_system_.root())) {
+    const auto work = [this] {
+      remove_leftovers();
+      return true;
+    };
+    co_await blocking(loop_, work, Lane::kLong);
+    co_await file_system_.destroy_if_empty();
+  }
+  has_removed_leftovers_ = true;
+  co_return Result<>{};
+}
+
+Task<Result<>> LinuxVolumePool::check_exists(std::string id) {
+  CO_TRYV(check_file_name(id));
+  CO_TRYV(co_await open());
+  if (!exists(dir(id))) co_return fail(Code::kNotFound, "volume " + id + " is not in this node's pool");
+  co_return Result<>{};
+}
+
+// Runs `work` on a thread, after the earlier calls for the volume.
+Task<Result<>> LinuxVolumePool::change(std::string id, std::function<Result<>()> work) {
+  const auto lock = co_await locks_[id].lock(loop_);
+  CO_TRYV(co_await check_exists(id));
+  if (auto done = co_await blocking(loop_, work, Lane::kLong); !done)
+    co_return fail(explain_full_pool(done.error()));
+  co_return Result<>{};
+}
+
+Task<Result<std::vector<std::string>>> LinuxVolumePool::list() {
+  CO_TRYV(co_await open());
+  co_return file_system_.list_volumes();
+}
+
+Result<> LinuxVolumePool::create_data_directory(const std::string& path) const {
+  TRYV(remove_tree(path));
+  TRYV(make_dirs(path, 0755));
+  if (::chown(path.c_str(), ids_.root_uid(), ids_.root_gid()) != 0)
+    return fail(sys_error(errno, "chown", path));
+  return {};
+}
+
+Task<Result<>> LinuxVolumePool::create(std::string id) {
+  CO_TRYV(check_file_name(id));
+  CO_TRYV(co_await open());
+  const auto lock = co_await locks_[id].lock(loop_);
+  const auto work = [this, id]() -> Result<> {
+    if (exists(dir(id))) return {};
+    const std::string path = dir(kUnfinishedPrefix + id);
+    TRYV(remove_tree(path));
+    TRYV(make_dirs(path, 0701));  // The root of a user namespace must be able to reach the data.
+    TRYV(create_data_directory(path + "/data"));
+    TRYV(make_dirs(path + "/state"));
+    TRYV(SnapshotStore(path).create_directories());
+    TRYV(sync_directory(path));
+    return rename_path(path, dir(id));
+  };
+  if (auto created = co_await file_system_.create(work); !created)
+    co_return fail(explain_full_pool(created.error()));
+  co_return Result<>{};
+}
+
+Task<Result<>> LinuxVolumePool::remove(std::string id) {
+  CO_TRYV(check_file_name(id));
+  CO_TRYV(co_await open());
+  const auto lock = co_await locks_[id].lock(loop_);
+  const auto work = [this, id]() -> Result<> {
+    const std::string path = dir(kUnfinishedPrefix + id);
+    TRYV(remove_tree(path));
+    if (exists(dir(id))) TRYV(rename_path(dir(id), path));
+    return remove_tree(path);
+  };
+  CO_TRYV(co_await blocking(loop_, work, Lane::kLong));
+  co_await file_system_.destroy_if_empty();
+  co_return Result<>{};
+}
+
+Task<Result<VolumeUsage>> LinuxVolumePool::usage(std::string id) {
+  CO_TRYV(co_await check_exists(id));
+  const auto work = [path = data_path(id)]() -> Result<VolumeUsage> {
+    const Fd root(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!root) return fail(sys_error(errno, "open", path));
+    VolumeUsage usage;
+    TRYV(scan_tree(root.get(), [&](FileEntry& entry, int dir, const std::string& name) -> Result<> {
+      struct stat info{};
+      if (entry.is_directory() || ::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) return {};
+      // Each hard link counts for its share.
+      usage.size_bytes +=
+          info.st_blocks * kBytesPerStatBlock / std::max<int64_t>(1, static_cast<int64_t>(info.st_nlink));
+      ++usage.file_count;
+      return {};
+    }));
+    return usage;
+  };
+  co_return co_await blocking(loop_, work, Lane::kLong);
+}
+
+Task<Result<std::string>> LinuxVolumePool::stage(std::string id) {
+  CO_TRYV(co_await change(id, [&] { return create_data_directory(staged_path(id)); }));
+  co_return staged_path(id);
+}
+
+Task<Result<>> LinuxVolumePool::commit_staged(std::string id) {
+  co_return co_await change(id, [&]() -> Result<> {
+    TRYV(sync_file_system(staged_path(id)));
+    TRYV(rename_path(staged_path(id), data_path(id), RENAME_EXCHANGE));
+    (void)remove_tree(staged_path(id));  // The commit has succeeded, and the next stage() removes the rest.
+    return {};
+  });
+}
+
+Task<Result<>> LinuxVolumePool::discard_staged(std::string id) {
+  co_return co_await change(id, [&] { return remove_tree(staged_path(id)); });
+}
+
+Task<Result<SnapshotResult>> LinuxVolumePool::take_snapshot(std::string id, SnapshotOptions options) {
+  CO_TRYV(check_file_name(options.name));
+  if (!options.previous.empty()) CO_TRYV(check_file_name(options.previous));
+  const auto lock = co_await locks_[id].lock(loop_);
+  CO_TRYV(co_await check_exists(id));
+  if (const PoolStatus pool = status(); !pool.supports_snapshots())
+    co_return fail(Code::kUnsupported, kSnapshotsUnsupported,
+                   "this node cannot take snapshots: " + pool.fallback_reason);
+  auto taken = co_await snapshotter_.take(SnapshotStore(dir(id)), data_path(id), std::move(options));
+  if (!taken) co_return fail(explain_full_pool(taken.error()));
+  co_return taken;
+}
+
+Task<Result<>> LinuxVolumePool::copy_snapshot(std::string id, std::string from, std::string to) {
+  CO_TRYV(check_file_name(from));
+  CO_TRYV(check_file_name(to));
+  co_return co_await change(id, [&] { return SnapshotStore(dir(id)).copy(from, to); });
+}
+
+Task<Result<std::vector<std::string>>> LinuxVolumePool::list_snapshots(std::string id) {
+  CO_TRYV(co_await check_exists(id));
+  co_return SnapshotStore(dir(id)).list();
+}
+
+Task<Result<>> LinuxVolumePool::remove_snapshots(std::string id, std::vector<std::string> names) {
+  for (const auto& name : names) CO_TRYV(check_file_name(name));
+  co_return co_await change(id, [&] { return SnapshotStore(dir(id)).remove(names); });
+}
+
+}  // namespace panal

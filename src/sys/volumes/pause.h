@@ -1,0 +1,34 @@
+// Keeps the users of a volume frozen for the last step of a snapshot. The watchdog thaws them at the time
+// limit, even if this thread is stuck on the disk or the daemon has died. Containers that were frozen
+// already stay frozen. All calls block.
+#pragma once
+#include "sys/volumes/watchdog.h"
+
+namespace panal {
+
+class Pause {
+ public:
+  Pause(const Deadlines& deadlines, std::vector<VolumeUser> users, Duration limit)
+      : deadlines_(deadlines), users_(std::move(users)), limit_(limit) {}
+  Pause(const Pause&) = delete;
+  Pause& operator=(const Pause&) = delete;
+  ~Pause() { end(); }
+
+  // Returns false if the processes did not stop within a fifth of the limit, or 200 ms if that is longer.
+  Result<bool> begin(const StartWatchdog& start_watchdog);
+  // Returns true if the limit has not passed, and nothing else has thawed a user.
+  bool is_intact() const;
+  // Thaws the users, and returns how long they were frozen.
+  Duration end();
+
+ private:
+  bool are_all_frozen() const;
+
+  const Deadlines& deadlines_;
+  std::vector<VolumeUser> users_;
+  Duration limit_;
+  Deadlines::Entry entry_;  // Has the users that this pause freezes.
+  BootTime start_{};
+};
+
+}  // namespace panal

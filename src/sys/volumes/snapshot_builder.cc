@@ -1,0 +1,191 @@
+#include "sys/volumes/snapshot_builder.h"
+
+#include <fcntl.h>
+
+#include <cerrno>
+#include <ctime>
+#include <thread>
+
+#include "filetree/extent_diff.h"
+#include "filetree/tree_scanner.h"
+
+namespace panal {
+
+namespace {
+
+constexpr ErrorReason kFoundChange{"the scan found a change"};
+// A prefix of the manifest's random ID, which is repeated in every entry.
+constexpr size_t kGenerationNameLength = 16;
+
+FileTime read_clock(clockid_t clock) {
+  timespec now{};
+  ::clock_gettime(clock, &now);
+  return {now.tv_sec, static_cast<uint32_t>(now.tv_nsec)};
+}
+
+// Afterwards, the ctimes of all earlier writes can be recorded.
+void wait_for_clock_tick() {
+  timespec tick{};
+  ::clock_getres(CLOCK_REALTIME_COARSE, &tick);
+  const FileTime start = read_clock(CLOCK_REALTIME);
+  // The limit matters only if the clock is set back.
+  for (int attempt = 0; attempt < 8 && read_clock(CLOCK_REALTIME_COARSE) <= start; ++attempt)
+    std::this_thread::sleep_for(Duration(tick.tv_nsec) / 2);
+}
+
+// Follows a scan through an older manifest, which has the same order.
+class ManifestCursor {
+ public:
+  explicit ManifestCursor(const Fd& file) {
+    if (auto reader = ManifestReader::open(file.get())) reader_.emplace(std::move(*reader));
+    advance();
+  }
+
+  // Returns the manifest's entry if the scanned one has not changed since.
+  std::optional<FileEntry> take_unchanged(const FileEntry& scanned) {
+    while (entry_ && path_precedes(entry_->path, scanned.path)) advance();
+    if (!entry_ || entry_->path != scanned.path) return std::nullopt;
+    std::optional<FileEntry> old = std::move(entry_);
+    advance();
+    if (old->inode != scanned.inode || old->ctime != scanned.ctime || old->mode != scanned.mode ||
+        old->size != scanned.size)
+      return std::nullopt;
+    return old;
+  }
+  // Returns how many entries have been read, which includes one more than were taken unless it is at the end.
+  int64_t entries_read() const { return entries_read_; }
+
+ private:
+  void advance() {
+    entry_ = reader_ ? reader_->next().value_or(std::nullopt) : std::nullopt;
+    if (entry_) ++entries_read_;
+  }
+
+  std::optional<ManifestReader> reader_;
+  std::optional<FileEntry> entry_;
+  int64_t entries_read_ = 0;
+};
+
+// Opens the scanned file, and fails with kNotFound if its name now refers to something else. Opening a device
+// could have side effects, so the type is checked first.
+Result<Fd> open_scanned_file(const FileEntry& entry, int dir, const std::string& name) {
+  const Fd handle(::openat(dir, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  struct stat info{};
+  if (!handle || ::fstat(handle.get(), &info) != 0) return fail(sys_error(errno, "open", entry.path));
+  if (!S_ISREG(info.st_mode) || info.st_ino != entry.inode)
+    return fail(sys_error(ENOENT, "open", entry.path));
+  // O_NONBLOCK keeps a frozen process that holds a lease on the file from blocking this thread.
+  Fd file(::open(("/proc/self/fd/" + std::to_string(handle.get())).c_str(),
+                 O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC));
+  if (!file) return fail(sys_error(errno, "open", entry.path));
+  return file;
+}
+
+Result<> scan_directory(const std::string& path, const EntryVisitor& visit) {
+  const Fd root(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  if (!root) return fail(sys_error(errno, "open", path));
+  return scan_tree(root.get(), visit);
+}
+
+}  // namespace
+
+SnapshotBuilder::SnapshotBuilder(SnapshotStore store, std::string data_dir, const std::string& previous)
+    : store_(std::move(store)), data_dir_(std::move(data_dir)) {
+  if (!previous.empty())
+    manifest_ = Fd(::open(store_.tree(previous).manifest_path.c_str(), O_RDONLY | O_NOATIME | O_CLOEXEC));
+}
+
+void SnapshotBuilder::count(const FileEntry& entry) {
+  usage_.size_bytes += entry.size;
+  if (!entry.is_directory()) ++usage_.file_count;
+}
+
+Result<bool> SnapshotBuilder::is_unchanged() {
+  ManifestCursor previous(manifest_);
+  int64_t entry_count = 0;
+  const auto scanned = scan_directory(data_dir_, [&](FileEntry& entry, int, const std::string&) -> Result<> {
+    if (!previous.take_unchanged(entry)) return fail(Code::kCancelled, kFoundChange, "");
+    ++entry_count;
+    count(entry);
+    return {};
+  });
+  if (!scanned && !scanned.error().is(kFoundChange)) return fail(scanned.error());
+  return scanned && entry_count == previous.entries_read();
+}
+
+Result<> SnapshotBuilder::create_generation(const std::string& manifest_id) {
+  generation_ = manifest_id.substr(0, kGenerationNameLength);
+  const std::string path = store_.clones_dir() + "/" + generation_;
+  TRYV(make_dirs(path));
+  generation_dir_ = Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!generation_dir_) return fail(sys_error(errno, "open", path));
+  return {};
+}
+
+void SnapshotBuilder::discard() const {
+  // The next removal of a snapshot deletes whatever stays.
+  if (!generation_.empty()) (void)remove_tree(store_.clones_dir() + "/" + generation_);
+}
+
+// Returns false if the file changed meanwhile, in which case the clone may be incomplete.
+Result<bool> SnapshotBuilder::clone_file(FileEntry& entry, int dir, const std::string& name) {
+  TRY(const Fd source, open_scanned_file(entry, dir, name));
+  const std::string inode = std::to_string(entry.inode);
+  const Fd clone(::openat(generation_dir_.get(), inode.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!clone) return fail(sys_error(errno, "create the clone of", entry.path));
+  entry.content = generation_ + "/" + inode;
+  const Result<> cloned = update_clone(source.get(), clone.get());
+
+  struct stat info{};
+  if (::fstat(source.get(), &info) != 0) return fail(sys_error(errno, "stat", entry.path));
+  FileEntry after;
+  set_stat_fields(after, info);
+  if (after.ctime != entry.ctime || after.size != entry.size) return false;
+  if (!cloned) return fail(wrap(entry.path, cloned.error()));
+  return true;
+}
+
+// Completes the entry of a file that has changed. Returns false if the file has disappeared.
+Result<bool> SnapshotBuilder::capture(FileEntry& entry, int dir, const std::string& name) {
+  const FileTime tick = read_clock(CLOCK_REALTIME_COARSE);
+  Result<bool> is_stable = true;
+  if (auto read = read_entry_details(entry, dir, name); !read)
+    is_stable = fail(read.error());
+  else if (entry.size > 0)
+    is_stable = clone_file(entry, dir, name);
+  if (!is_stable && is_stable.error().code != Code::kNotFound) return is_stable;
+
+  const bool is_intact = is_stable.value_or(false);
+  if (!is_intact) was_disturbed_ = true;
+  // A ctime in the future is from before the clock was set back, so a later write changes it too.
+  const bool could_repeat = entry.ctime >= tick && entry.ctime <= read_clock(CLOCK_REALTIME);
+  if (!is_intact || could_repeat) entry.ctime = {};
+  return is_stable.has_value();
+}
+
+Result<bool> SnapshotBuilder::run_pass() {
+  TRY(Fd manifest, store_.create_manifest());
+  TRY(ManifestWriter writer, ManifestWriter::create(manifest.get()));
+  if (generation_.empty()) {
+    TRYV(create_generation(writer.id()));
+    wait_for_clock_tick();
+  }
+  usage_ = {};
+  was_disturbed_ = false;
+  ManifestCursor previous(manifest_);
+  TRYV(scan_directory(data_dir_, [&](FileEntry& entry, int dir, const std::string& name) -> Result<> {
+    if (auto unchanged = previous.take_unchanged(entry)) {
+      entry = std::move(*unchanged);
+    } else {
+      TRY(const bool exists, capture(entry, dir, name));
+      if (!exists) return {};
+    }
+    count(entry);
+    return writer.add(entry);
+  }));
+  TRYV(writer.finish());
+  manifest_ = std::move(manifest);
+  return !was_disturbed_;
+}
+
+}  // namespace panal

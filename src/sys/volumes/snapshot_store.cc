@@ -1,0 +1,86 @@
+#include "sys/volumes/snapshot_store.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+
+#include "filetree/manifest.h"
+
+namespace panal {
+
+Result<> sync_directory(const std::string& path) {
+  const Fd dir(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!dir || ::fsync(dir.get()) != 0) return fail(sys_error(errno, "fsync", path));
+  return {};
+}
+
+Result<> sync_file_system(const std::string& path) {
+  const Fd dir(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!dir || ::syncfs(dir.get()) != 0) return fail(sys_error(errno, "syncfs", path));
+  return {};
+}
+
+Result<> SnapshotStore::create_directories() const {
+  TRYV(make_dirs(manifests_dir_));
+  return make_dirs(clones_dir_);
+}
+
+Result<Fd> SnapshotStore::create_manifest() const {
+  Fd file(::open(manifests_dir_.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+  if (!file) return fail(sys_error(errno, "create a file in", manifests_dir_));
+  return file;
+}
+
+Result<> SnapshotStore::publish(const Fd& manifest, const std::string& name) const {
+  TRYV(sync_file_system(manifests_dir_));
+  const std::string source = "/proc/self/fd/" + std::to_string(manifest.get());
+  if (::linkat(AT_FDCWD, source.c_str(), AT_FDCWD, tree(name).manifest_path.c_str(), AT_SYMLINK_FOLLOW) != 0)
+    return fail(sys_error(errno, "create snapshot", name));
+  return sync_directory(manifests_dir_);
+}
+
+Result<> SnapshotStore::copy(const std::string& from, const std::string& to) const {
+  if (::link(tree(from).manifest_path.c_str(), tree(to).manifest_path.c_str()) != 0)
+    return fail(sys_error(errno, "copy snapshot", from + " to " + to));
+  return sync_directory(manifests_dir_);
+}
+
+// Hashes take a fraction of the memory of the paths. A collision only keeps a clone for longer.
+Result<std::vector<size_t>> SnapshotStore::hash_referenced_clones() const {
+  std::vector<size_t> hashes;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(manifests_dir_, error), end; !error && it != end;
+       it.increment(error)) {
+    const Fd file(::open(it->path().c_str(), O_RDONLY | O_NOATIME | O_CLOEXEC));
+    if (!file) return fail(sys_error(errno, "open", it->path().native()));
+    TRY(ManifestReader manifest, ManifestReader::open(file.get()));
+    for (;;) {
+      TRY(const auto entry, manifest.next());
+      if (!entry) break;
+      if (!entry->content.empty()) hashes.push_back(std::hash<std::string>{}(entry->content));
+    }
+    std::ranges::sort(hashes);
+    hashes.erase(std::ranges::unique(hashes).begin(), hashes.end());
+  }
+  // An incomplete listing would cost a snapshot its clones.
+  if (error) return fail(sys_error(error.value(), "list", manifests_dir_));
+  return hashes;
+}
+
+Result<> SnapshotStore::remove(const std::vector<std::string>& names) const {
+  for (const auto& name : names) TRYV(remove_tree(tree(name).manifest_path));
+  TRYV(sync_directory(manifests_dir_));
+  TRY(const auto referenced, hash_referenced_clones());
+  for (const auto& generation : list_dir(clones_dir_)) {
+    for (const auto& inode : list_dir(clones_dir_ + "/" + generation))
+      if (const std::string content = generation + "/" + inode;
+          !std::ranges::binary_search(referenced, std::hash<std::string>{}(content)))
+        ::unlink((clones_dir_ + "/" + content).c_str());
+    ::rmdir((clones_dir_ + "/" + generation).c_str());  // This fails unless it is empty.
+  }
+  return {};
+}
+
+}  // namespace panal
