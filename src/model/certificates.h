@@ -23,11 +23,9 @@ struct AcmeOrder {
   std::string url = {};  // empty until the CA has created the order
   std::string key = {};  // the private key of the future certificate, in PEM
   WallTime started{};
-  // The TXT record of a DNS-01 challenge. It is stored before the job creates it, and cleared after the job
-  // has removed it.
+  // The TXT record of a DNS-01 challenge, once the job has created it.
   std::string dns_name = {}, dns_value = {};
-  WallTime dns_created{};  // when the job finished creating the record; zero before that
-  bool is_over = false;    // the order has succeeded or failed, and only its DNS record is left to remove
+  bool is_over = false;  // the order has succeeded or failed, and only its DNS record is left to remove
   bool operator==(const AcmeOrder&) const = default;
 };
 

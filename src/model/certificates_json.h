@@ -19,7 +19,6 @@ void fields(A& a, AcmeOrder& o) {
   optional_time_field(a, "StartedAt", o.started);
   a.opt("DNSName", o.dns_name);
   a.opt("DNSValue", o.dns_value);
-  optional_time_field(a, "DNSCreatedAt", o.dns_created);
   a.opt("Over", o.is_over);
 }
 template <class A>
