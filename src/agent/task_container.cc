@@ -170,13 +170,7 @@ Result<> check_runnable(const ServiceSpec& spec) {
   HostFeatures any_machine;
   any_machine.apparmor = any_machine.recursive_read_only = true;
   TRYV(validate_container(container.config, container.host, any_machine));
-  for (const auto& mount : container.host.mounts) {
-    TRYV(check_mount(mount));
-    if (mount.type == "volume" && !mount.driver_name.empty() && mount.driver_name != "local")
-      return fail(Code::kUnsupported,
-                  "volume driver " + mount.driver_name +
-                      " is not supported yet: use the local driver, which can also mount NFS and CIFS");
-  }
+  for (const auto& mount : container.host.mounts) TRYV(check_mount(mount));
   return {};
 }
 

@@ -113,7 +113,7 @@ TEST_CASE("a spec that no node could run is rejected with the reason") {
   CHECK(error_of([](TaskSpec& t) {
           t.container.mounts = {mount("volume", "v", "/v")};
           t.container.mounts[0].driver_name = "rexray";
-        }).starts_with("volume driver rexray is not supported yet"));
+        }).empty());
   CHECK(error_of([](TaskSpec& t) { t.container.mounts = {mount("tmpfs", "x", "/v")}; }) ==
         "invalid mount config for type \"tmpfs\": field Source must not be specified");
 }

@@ -6,6 +6,7 @@
 #include "agent/task_readiness.h"
 #include "base/host_port.h"
 #include "base/log.h"
+#include "engine/volumes/plugins.h"
 #include "network/tunnel_address.h"
 #include "swarm/path_summary.h"
 #include "swarm/transport.h"
@@ -50,6 +51,7 @@ TaskExecutor::TaskExecutor(Deps deps)
 NodeDescription TaskExecutor::describe() {
   NodeDescription description = deps_.description;
   description.device_offer = deps_.devices.offer();
+  description.volume_plugins = deps_.plugins.names();
   // The managers avoid these subnets when they choose one for a network.
   description.routes = deps_.networks.external_routes();
   if (description.routes.size() > kMaxReportedRoutes) description.routes.resize(kMaxReportedRoutes);
@@ -65,6 +67,9 @@ void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t p
   interrupted_ = false;
   cluster_networks_.set_interrupted(false);
   reachability_.start();
+  deps_.plugins.watch([this] {
+    if (on_description_changed) on_description_changed();
+  });
   scope_.spawn(create_egress_bridge());
 }
 
@@ -99,6 +104,7 @@ SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
 }
 
 Task<void> TaskExecutor::leave() {
+  deps_.plugins.unwatch();
   co_await stops_.join();
   // This comes first, because a starting container holds its own lock while it waits for that of the
   // networks.

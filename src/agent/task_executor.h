@@ -10,6 +10,8 @@
 
 namespace panal {
 
+class VolumePlugins;
+
 class TaskExecutor final : public Executor {
  public:
   struct Deps {
@@ -20,6 +22,7 @@ class TaskExecutor final : public Executor {
     InterfaceMtus& interface_mtus;
     ImagePeers& images;
     NodeDevices& devices;
+    VolumePlugins& plugins;
     NodeDescription description;
     std::string secrets_dir;  // On a memory-backed file system.
     IdMap ids;                // The mapping of userns-remap.

@@ -393,7 +393,7 @@ Result<> run(DaemonOptions options) {
   NodeDevices devices({loop, host_files, *device_watch, containers, options.cdi_spec_dirs},
                       device_policy(options));
   TaskExecutor executor({loop, containers, networks, kernel.path_prober(), kernel.interface_mtus(), peers,
-                         devices, describe_node(info), secrets_dir, ids});
+                         devices, storage.plugins, describe_node(info), secrets_dir, ids});
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,

@@ -15,6 +15,7 @@ static constexpr std::array<const char*, kFilterCount> kDockerMessages = {
     "Panal release too old for this service",
     "unsupported platform",
     "scheduling constraints not satisfied",
+    "missing plugin",
     "devices not available",
     "insufficient resources",
     "max replicas per node limit exceed",

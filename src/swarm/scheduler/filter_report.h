@@ -19,6 +19,7 @@ enum class SchedulingFilter {
   kRelease,
   kPlatform,
   kConstraints,
+  kVolumePlugins,
   kDeviceOffer,
   kResources,
   kMaxReplicas,

@@ -11,15 +11,16 @@
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/scheduler.h"
+#include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/image_platforms.h"
 
 namespace panal {
 
 std::string_view name_of(ObstacleCode code) {
-  static constexpr std::string_view kNames[] = {"down",     "not-ready",  "drained",    "paused", "release",
-                                                "platform", "constraint", "processors", "memory", "resource",
-                                                "replicas", "port",       "device"};
+  static constexpr std::string_view kNames[] = {
+      "down",       "not-ready", "drained",  "paused",   "release", "platform", "constraint",
+      "processors", "memory",    "resource", "replicas", "port",    "device",   "volume-plugin"};
   return kNames[static_cast<size_t>(code)];
 }
 
@@ -79,6 +80,8 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
     out.push_back({ObstacleCode::kPlatform, node_platform(node.description).text()});
   for (const Constraint& constraint : requirements.constraints)
     if (!matches(constraint, node)) out.push_back({ObstacleCode::kConstraint, format_constraint(constraint)});
+  if (const std::string* plugin = find_missing_volume_plugin(task.spec, node))
+    out.push_back({ObstacleCode::kVolumePlugin, *plugin});
   if (reserves_resources(task)) add_resource_obstacles(out, task, node);
   // A limit of 0 means none. The task's own slot does not count, because it may start next to its
   // predecessor.

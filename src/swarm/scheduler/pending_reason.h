@@ -25,7 +25,8 @@ enum class ObstacleCode {
   kGenericResource,
   kMaxReplicas,
   kHostPort,
-  kDevice
+  kDevice,
+  kVolumePlugin
 };
 // The names of both kinds of code are part of GET /panal/changes.
 std::string_view name_of(ObstacleCode code);
@@ -33,8 +34,8 @@ std::string_view name_of(ObstacleCode code);
 // One reason why a node cannot run a task.
 struct Obstacle {
   ObstacleCode code = ObstacleCode::kNodeDown;
-  // The constraint ("node.labels.disk==ssd"), port ("80/tcp"), resource kind, platform or release. For a
-  // device, it is a phrase with the remedy.
+  // The constraint ("node.labels.disk==ssd"), port ("80/tcp"), resource kind, platform, release or plugin.
+  // For a device, it is a phrase with the remedy.
   std::string detail;
   double free = 0, needed = 0;  // in CPUs, bytes or items
   bool operator==(const Obstacle&) const = default;

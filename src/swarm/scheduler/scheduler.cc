@@ -9,6 +9,7 @@
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
 #include "swarm/scheduler/volume_affinity.h"
+#include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/spec/restart_policy.h"
@@ -281,6 +282,7 @@ class Scheduler {
     if (!supports_task(node, task)) return SchedulingFilter::kRelease;
     if (!supports_platform(task.spec.placement, node.description)) return SchedulingFilter::kPlatform;
     if (!matches_all(requirements_->constraints, node)) return SchedulingFilter::kConstraints;
+    if (find_missing_volume_plugin(task.spec, node)) return SchedulingFilter::kVolumePlugins;
     if (!offers_devices(node.description.device_offer, task.spec.devices))
       return SchedulingFilter::kDeviceOffer;
     const Reservations& reserved = draft_.inventory.reservations_on(node.meta.id);
@@ -397,6 +399,8 @@ class Scheduler {
         return "are " + node_platform(node.description).text() + ", which the image does not support";
       case SchedulingFilter::kConstraints:
         return explain_constraints(requirements_->constraints.value_or(std::vector<Constraint>{}), node);
+      case SchedulingFilter::kVolumePlugins:
+        return "lack the volume plugin " + *find_missing_volume_plugin(task.spec, node);
       case SchedulingFilter::kDeviceOffer:
         return explain_shortage(claim_devices_on(node, task, {}).error());
       case SchedulingFilter::kDevicesInUse:
