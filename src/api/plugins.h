@@ -1,19 +1,23 @@
-// The built-in drivers, in the forms that `docker info` and `docker node inspect` list.
+// A node's drivers, in the forms that `docker info` and `docker node inspect` list.
 #pragma once
+#include <algorithm>
+
 #include "base/json.h"
 
 namespace panal {
 
-inline JsonObject engine_plugins() {
-  return {{"Volume", JsonArray{"local"}},
+inline JsonObject engine_plugins(std::vector<std::string> volume_plugins) {
+  volume_plugins.insert(volume_plugins.end(), {"local", "panal"});
+  std::ranges::sort(volume_plugins);
+  return {{"Volume", to_json(volume_plugins)},
           {"Network", JsonArray{"bridge", "host", "ipvlan", "macvlan", "null", "overlay"}},
           {"Authorization", nullptr},
           {"Log", JsonArray{"fluentd", "gelf", "journald", "json-file", "local", "syslog"}}};
 }
 
-inline JsonArray node_plugins() {
+inline JsonArray node_plugins(const std::vector<std::string>& volume_plugins) {
   JsonArray out;
-  for (const auto& [type, names] : engine_plugins())
+  for (const auto& [type, names] : engine_plugins(volume_plugins))
     if (names.is_array())
       for (const Json& name : names.get_array()) out.push_back(JsonObject{{"Type", type}, {"Name", name}});
   return out;

@@ -54,7 +54,6 @@ class ServiceSpecTest(SwarmCase):
             (self.spec(container={"Hostname": "{{.Service.Name"}), "unclosed action"),
             (self.spec(container=mount(Source="v", VolumeOptions={"Labels": {"a": "{{fly}}"}})), 'function "fly" not defined'),
             (self.spec(container={"Healthcheck": {"Test": ["PING"]}}), "unknown type in Healthcheck"),
-            (self.spec(container=mount(Source="v", VolumeOptions={"DriverConfig": {"Name": "rexray"}})), "volume driver rexray is not supported yet"),
             (self.spec(container=mount(ClusterOptions={})), "ClusterOptions is not supported yet"),
             (self.spec(container=mount(Target="/proc/1")), "cannot be mounted because it is inside /proc"),
         ):

@@ -21,8 +21,9 @@ static Json swarm_tls_info(const SwarmNode& swarm) {
 }
 
 // The offered devices are also listed as plugins, because stock clients show only the fields that they know.
-static JsonArray sorted_plugins(const DeviceOffer& offer) {
-  JsonArray plugins = node_plugins();
+static JsonArray sorted_plugins(const NodeDescription& description) {
+  const DeviceOffer& offer = description.device_offer;
+  JsonArray plugins = node_plugins(description.volume_plugins);
   const auto add_device = [&](const std::string& name) {
     plugins.push_back(JsonObject{{"Type", "Device"}, {"Name", name}});
   };
@@ -49,7 +50,7 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
                   JsonObject{{"NanoCPUs", description.nano_cpus}, {"MemoryBytes", description.memory_bytes}}},
                  {"Engine", JsonObject{{"EngineVersion", description.engine_version},
                                        {"Labels", to_json(description.engine_labels)},
-                                       {"Plugins", sorted_plugins(description.device_offer)}}},
+                                       {"Plugins", sorted_plugins(description)}}},
                  {"TLSInfo", tls}};
   if (!description.generic_resources.empty())
     object["Description"].get_object()["Resources"].get_object()["GenericResources"] =

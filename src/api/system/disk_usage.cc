@@ -99,9 +99,10 @@ static Task<Json> container_usages(ApiDeps& deps, int minor) {
 
 static Task<Json> volume_usages(ApiDeps& deps) {
   std::vector<Volume> snapshot;
-  // Like Docker, skip volumes with driver options. They may be on an unresponsive server.
+  // Like Docker, skip volumes with driver options and those of plugins. They may be on an unresponsive
+  // server.
   for (const auto& [name, volume] : deps.volumes.all())
-    if (volume.options.empty()) snapshot.push_back(volume);
+    if (volume.options.empty() && !deps.volumes.is_plugin(volume.driver)) snapshot.push_back(volume);
   JsonArray out;
   for (const auto& volume : snapshot) {
     const int64_t size = co_await deps.layers.disk_usage(volume.mountpoint);

@@ -10,6 +10,7 @@
 #include "base/version.h"
 #include "engine/containers/host_devices.h"
 #include "engine/disk/disk_usage.h"
+#include "engine/volumes/plugins.h"
 #include "model/task_options_json.h"
 #include "node/swarm_info.h"
 #include "node/swarm_node.h"
@@ -254,6 +255,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   const auto external = co_await deps.components();
   const auto warnings = co_await current_warnings(deps);
+  const auto volume_plugins = co_await deps.volumes.plugins->refresh();
   const SystemInfo& system = deps.system_info;
   const bool forwarding = trim(read_file("/proc/sys/net/ipv4/ip_forward", 16).value_or("")) == "1";
   JsonObject out;
@@ -263,7 +265,7 @@ static Task<Result<>> info(Api& api, Call& call) {
   out["Driver"] = "overlay2";
   out["DriverStatus"] =
       JsonArray{JsonArray{"Backing Filesystem", system.file_system}, JsonArray{"Supports d_type", "true"}};
-  out["Plugins"] = engine_plugins();
+  out["Plugins"] = engine_plugins(volume_plugins);
   add_supported_limits(system, out);
   out["IPv4Forwarding"] = forwarding;
   out["Debug"] = system.debug;

@@ -4,9 +4,11 @@
 
 namespace panal {
 
-static Task<Result<>> reject_unsupported(Call&, const char* feature) {
-  co_return fail(Code::kUnsupported, std::string(feature) + " is not supported yet");
-}
+static constexpr const char* kNoManagedPlugins =
+    "managed plugins are not supported: run a volume plugin as a service that listens on "
+    "/run/docker/plugins/NAME.sock";
+
+static Task<Result<>> reject_unsupported(const char* message) { co_return fail(Code::kUnsupported, message); }
 
 static Task<Result<>> list_plugins(Call& call) {
   co_await call.http.reply(200, "[]");
@@ -14,23 +16,21 @@ static Task<Result<>> list_plugins(Call& call) {
 }
 
 void add_unsupported_routes(Api& api) {
-  struct UnsupportedRoute {
-    const char *method, *path, *feature;
-  };
-  for (const auto& [method, path, feature] : {UnsupportedRoute{"GET", "/plugins/privileges", "plugins"},
-                                              {"GET", "/containers/{}/checkpoints", "checkpoint"},
-                                              {"POST", "/containers/{}/checkpoints", "checkpoint"},
-                                              {"DELETE", "/containers/{}/checkpoints/{}", "checkpoint"},
-                                              {"POST", "/plugins/pull", "plugins"},
-                                              {"POST", "/plugins/create", "plugins"},
-                                              {"GET", "/plugins/{*}/json", "plugins"},
-                                              {"DELETE", "/plugins/{*}", "plugins"},
-                                              {"POST", "/plugins/{*}/enable", "plugins"},
-                                              {"POST", "/plugins/{*}/disable", "plugins"},
-                                              {"POST", "/plugins/{*}/upgrade", "plugins"},
-                                              {"POST", "/plugins/{*}/push", "plugins"},
-                                              {"POST", "/plugins/{*}/set", "plugins"}})
-    api.route(method, path, [feature](Call& call) { return reject_unsupported(call, feature); });
+  for (const auto& [method, path] : {std::pair{"GET", "/containers/{}/checkpoints"},
+                                     {"POST", "/containers/{}/checkpoints"},
+                                     {"DELETE", "/containers/{}/checkpoints/{}"}})
+    api.route(method, path, [](Call&) { return reject_unsupported("checkpoint is not supported yet"); });
+  for (const auto& [method, path] : {std::pair{"GET", "/plugins/privileges"},
+                                     {"POST", "/plugins/pull"},
+                                     {"POST", "/plugins/create"},
+                                     {"GET", "/plugins/{*}/json"},
+                                     {"DELETE", "/plugins/{*}"},
+                                     {"POST", "/plugins/{*}/enable"},
+                                     {"POST", "/plugins/{*}/disable"},
+                                     {"POST", "/plugins/{*}/upgrade"},
+                                     {"POST", "/plugins/{*}/push"},
+                                     {"POST", "/plugins/{*}/set"}})
+    api.route(method, path, [](Call&) { return reject_unsupported(kNoManagedPlugins); });
   api.route("GET", "/plugins", list_plugins);
 }
 

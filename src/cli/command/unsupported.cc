@@ -11,7 +11,9 @@ std::string_view explain_unsupported_command(const std::vector<std::string>& arg
       {"manifest", "use 'panal build --platform A,B --push -t NAME' to publish a multi-platform image"},
       {"trust",
        "Panal does not verify image signatures; use 'panal pull NAME@DIGEST' to pull an exact image"},
-      {"plugin", "Panal does not run daemon plugins; its network, volume and log drivers are built in"},
+      {"plugin",
+       "Panal does not install plugins; run a volume plugin as a service that listens on "
+       "/run/docker/plugins/NAME.sock"},
       {"checkpoint", "Panal cannot save a running container's processes to disk"},
       {"bake", "use 'panal compose build' to build several images"},
       {"buildx", "use 'panal build' and 'panal builder prune', or install Docker's buildx plugin"},

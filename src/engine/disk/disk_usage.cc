@@ -109,14 +109,19 @@ Task<void> DiskUsage::measure_volumes(std::vector<DiskConsumer>& consumers) {
                        "List them with docker system df -v, and delete the data that you do not need."};
   std::vector<Volume> local;
   for (const auto& [name, volume] : deps_.volumes.all())
-    // A volume with the option "device" mounts storage from elsewhere.
-    if (!volume.options.contains("device")) local.push_back(volume);
+    // A plugin's volume, or one with the option "device", mounts storage from elsewhere.
+    if (!volume.options.contains("device") && !deps_.volumes.is_plugin(volume.driver))
+      local.push_back(volume);
   for (const Volume& volume : local) {
     if (!is_on_same_disk(volume.mountpoint, deps_.data_root)) continue;
     const int64_t bytes = co_await deps_.layers.disk_usage(volume.mountpoint);
     volumes.add(volume.name, bytes);
   }
   consumers.push_back(std::move(volumes));
+  // The volumes in the pool's image are on a file system of their own, so they were skipped above.
+  DiskConsumer pool{"cluster volumes", "Remove the snapshots and replicas that you do not need."};
+  pool.size_bytes = allocated_bytes(deps_.data_root + "/pool/image");
+  if (pool.size_bytes > 0) consumers.push_back(std::move(pool));
 }
 
 }  // namespace panal

@@ -81,7 +81,7 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
   for (const Constraint& constraint : requirements.constraints)
     if (!matches(constraint, node)) out.push_back({ObstacleCode::kConstraint, format_constraint(constraint)});
   if (const std::string* plugin = find_missing_volume_plugin(task.spec, node))
-    out.push_back({ObstacleCode::kVolumePlugin, *plugin});
+    out.push_back({ObstacleCode::kVolumePlugin, "lacks the volume plugin " + *plugin});
   if (reserves_resources(task)) add_resource_obstacles(out, task, node);
   // A limit of 0 means none. The task's own slot does not count, because it may start next to its
   // predecessor.

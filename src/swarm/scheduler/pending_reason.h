@@ -34,8 +34,8 @@ std::string_view name_of(ObstacleCode code);
 // One reason why a node cannot run a task.
 struct Obstacle {
   ObstacleCode code = ObstacleCode::kNodeDown;
-  // The constraint ("node.labels.disk==ssd"), port ("80/tcp"), resource kind, platform, release or plugin.
-  // For a device, it is a phrase with the remedy.
+  // The constraint ("node.labels.disk==ssd"), port ("80/tcp"), resource kind, platform or release. For a
+  // device or a volume plugin, it is a phrase.
   std::string detail;
   double free = 0, needed = 0;  // in CPUs, bytes or items
   bool operator==(const Obstacle&) const = default;
