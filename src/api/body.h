@@ -17,6 +17,15 @@ Result<TerminalSize> terminal_size(const HttpRequest& request);
 // Returns the build cache entries for GET /system/df.
 Task<Json> build_cache_usages(ApiDeps& deps);
 
+// Returns a sink that sends status 200 with the first chunk, so that an earlier failure still gets an error
+// status.
+inline Sink response_sink(HttpExchange& http, const char* type) {
+  return [&http, type](std::string_view data) -> Task<Result<>> {
+    if (!http.has_started()) CO_TRYV(co_await http.begin_chunked(200, type));
+    co_return co_await http.write(data);
+  };
+}
+
 // Wraps data in a frame of Docker's multiplexed stream: the stream number, three zero bytes, the size as a
 // 32-bit big-endian integer, and the data.
 std::string stream_frame(int stream, std::string_view data);

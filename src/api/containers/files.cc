@@ -1,5 +1,6 @@
 // The endpoints for a container's files: archive (docker cp), export, and changes (docker diff).
 #include "api/api.h"
+#include "api/body.h"
 #include "base/text.h"
 
 namespace panal {
@@ -18,15 +19,6 @@ static Error describe_missing_file(Error error, const Call& call) {
   if (error.code == Code::kNotFound)
     error.message = "Could not find the file " + call.request().param("path") + " in container " + call.arg();
   return error;
-}
-
-// Returns a sink that sends status 200 with the first chunk, so that an earlier failure still gets an error
-// status.
-static Sink response_sink(HttpExchange& http, const char* type) {
-  return [&http, type](std::string_view data) -> Task<Result<>> {
-    if (!http.has_started()) CO_TRYV(co_await http.begin_chunked(200, type));
-    co_return co_await http.write(data);
-  };
 }
 
 static Task<Result<>> stat(Api& api, Call& call) {
