@@ -9,6 +9,7 @@ CommandTable container_stream_commands();
 CommandTable image_commands();
 CommandTable network_commands();
 CommandTable volume_commands();
+CommandTable cluster_volume_commands();
 CommandTable system_commands();
 CommandTable context_commands();
 CommandTable swarm_commands();

@@ -17,7 +17,9 @@ std::string_view explain_unsupported_command(const std::vector<std::string>& arg
       {"checkpoint", "Panal cannot save a running container's processes to disk"},
       {"bake", "use 'panal compose build' to build several images"},
       {"buildx", "use 'panal build' and 'panal builder prune', or install Docker's buildx plugin"},
-      {"volume update", "only cluster volumes can be updated, and Panal does not support them"},
+      {"volume update",
+       "it applies only to CSI volumes; to change the options of a panal volume, run 'panal volume create' "
+       "again"},
       {"compose publish",
        "keep Compose files in version control, and use 'panal compose push' to push their images"},
       {"compose bridge",
@@ -34,14 +36,15 @@ std::string_view explain_unsupported_flag(std::string_view command, std::string_
   struct UnsupportedFlags {
     std::string_view command, flags, reason;
   };
-  constexpr std::string_view kNoClusterVolumes =
-      "Panal has no cluster volumes; use an NFS volume ('--opt type=nfs') to share data between nodes";
+  constexpr std::string_view kNoCsiVolumes =
+      "Panal has no CSI volumes; use '--driver panal' for a volume that follows its service";
   constexpr UnsupportedFlags kUnsupported[] = {
       {"volume create",
        "availability group limit-bytes required-bytes scope secret sharing topology-preferred "
        "topology-required type",
-       kNoClusterVolumes},
-      {"volume ls", "cluster", kNoClusterVolumes},
+       kNoCsiVolumes},
+      {"volume ls", "cluster",
+       "Panal has no CSI volumes; 'panal volume status' lists the volumes of the panal driver"},
       {"builder prune", "builder", "the daemon's builder is the only one, so omit the flag"},
       {"builder prune", "debug verbose", "use 'panal system df -v' to list the build cache"},
       {"compose build", "print",

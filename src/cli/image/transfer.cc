@@ -1,5 +1,4 @@
 // Implements pull, push, save, load, import, login and logout.
-#include <fcntl.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -8,6 +7,7 @@
 
 #include "base/fd.h"
 #include "cli/files/download.h"
+#include "cli/files/input_file.h"
 #include "cli/format/json_progress.h"
 #include "cli/format/values.h"
 #include "cli/image/commands.h"
@@ -63,12 +63,6 @@ Result<int> save_images(Session& session) {
   };
   TRYV(download(source, session.args.get("output")));
   return 0;
-}
-
-static Result<Fd> open_input(const std::string& file) {
-  Fd fd(file.empty() || file == "-" ? ::dup(0) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!fd) return fail(sys_error(errno, "open", file));
-  return fd;
 }
 
 Result<int> load_images(Session& session) {

@@ -22,7 +22,8 @@ constexpr Flag kListFlags[] = {
     {"quiet", 'q', FlagType::kBool, "Print only names"},
 };
 constexpr Flag kCreateFlags[] = {
-    {"driver", 'd', FlagType::kString, "Volume driver; only \"local\" is supported", "local"},
+    {"driver", 'd', FlagType::kString,
+     "Volume driver: local, panal (follows its service between nodes) or a plugin", "local"},
     {"label", 0, FlagType::kStringList, "Add a label to the volume (KEY=VALUE)"},
     {"name", 0, FlagType::kString, "Name of the volume, as an alternative to the VOLUME argument"},
     {"opt", 'o', FlagType::kStringList, "Set a volume driver option (KEY=VALUE), such as type=nfs"},

@@ -1,0 +1,74 @@
+// The calls on volumes of the `panal` driver. They are a Panal extension, so Docker and releases before 0.8.0
+// fail them with kNotFound.
+#pragma once
+#include <optional>
+
+#include "client/client.h"
+#include "client/decode.h"
+
+namespace panal::client {
+
+struct VolumeReplica {
+  std::string node;
+  std::string state;
+  std::optional<int64_t> lag_seconds;  // unset until the replica is complete
+
+  static VolumeReplica decode(const Json& json);
+};
+
+struct ClusterVolumeInfo {
+  std::string name;
+  std::string state;
+  std::string message;
+  std::string primary;
+  int64_t size_bytes = 0;
+  std::vector<VolumeReplica> replicas;
+  std::vector<std::string> warnings;  // They also name the diverged volumes.
+
+  static ClusterVolumeInfo decode(const Json& json);
+};
+
+struct VolumeSnapshot {
+  std::string name;
+  std::optional<WallTime> created;
+
+  static VolumeSnapshot decode(const Json& json);
+};
+
+struct ReplicaVerification {
+  std::string node;
+  int64_t repaired_files = 0;
+  std::string error;
+
+  static ReplicaVerification decode(const Json& json);
+};
+
+// An empty node or snapshot name lets the daemon choose.
+class ClusterVolumeApi {
+ public:
+  enum class Wait { kUntilDone, kNo };
+
+  explicit ClusterVolumeApi(const Client& client) : client_(client) {}
+
+  Result<std::vector<ClusterVolumeInfo>> list() const;
+  Result<ClusterVolumeInfo> move(const std::string& volume, const std::string& node, Wait wait) const;
+  Result<ClusterVolumeInfo> fail_over(const std::string& volume, const std::string& node) const;
+  Result<> adopt(const std::string& volume, const std::string& node, const Json& options) const;
+
+  Result<VolumeSnapshot> create_snapshot(const std::string& volume, const std::string& name) const;
+  Result<std::vector<VolumeSnapshot>> list_snapshots(const std::string& volume) const;
+  Result<> remove_snapshot(const std::string& volume, const std::string& name) const;
+  Result<> back_up(const std::string& volume, const std::string& snapshot, const BodySink& sink) const;
+  Result<std::vector<ReplicaVerification>> verify(const std::string& volume) const;
+
+  // These return the name of the snapshot or local volume that keeps the replaced data.
+  Result<std::string> restore_snapshot(const std::string& volume, const std::string& snapshot) const;
+  Result<std::string> restore_local_volume(const std::string& volume, const std::string& source,
+                                           const std::string& node) const;
+  Result<std::string> restore_backup(const std::string& volume, int backup_fd) const;
+
+ private:
+  const Client& client_;
+};
+
+}  // namespace panal::client
