@@ -1,0 +1,59 @@
+// Condenses the store's record of a cluster volume and the nodes' reports into what a user needs to know.
+// `volume inspect`, `panal volume status`, the web UI, the metrics and `panal doctor` all show this summary,
+// so they agree with each other. It does no I/O.
+#pragma once
+#include "store/store.h"
+#include "swarm/volumes/report.h"
+
+namespace panal {
+
+enum class ReplicaState {
+  kCurrent,  // It has a snapshot that is as recent as the interval promises.
+  kLagging,  // Its snapshot is older than that.
+  kCopying,  // It is not known to have a complete snapshot.
+  kDown,     // Its node is down.
+};
+std::string_view name_of(ReplicaState state);
+
+struct ReplicaSummary {
+  std::string node_id, hostname;
+  ReplicaState state = ReplicaState::kCopying;
+  std::optional<WallTime> synced_at = {};  // It has every write before this time.
+  Duration lag = {};                       // the time since `synced_at`
+  std::string error = {};
+};
+
+enum class VolumeState {
+  kUnused,       // No task has needed the volume yet, so it has no data.
+  kHealthy,      // The primary is up, and all replicas are current.
+  kDegraded,     // The primary is up, but a replica is missing or not current.
+  kMoving,       // A planned move is in progress.
+  kUnavailable,  // No task can use the volume now.
+};
+std::string_view name_of(VolumeState state);
+
+struct VolumeSummary {
+  struct Diverged {
+    std::string node_id, hostname, volume;
+  };
+
+  ClusterVolume volume;
+  VolumeState state = VolumeState::kUnused;
+  std::string message = {};  // explains a state other than kHealthy
+  std::string primary_hostname = {};
+  bool is_primary_down = false;  // or removed
+  std::vector<ReplicaSummary> replicas = {};
+  std::vector<Diverged> diverged = {};
+  std::vector<std::string> services = {};  // the names of those that mount the volume
+  std::vector<std::string> warnings = {};
+  VolumeReport primary_report = {};  // empty if the leader has none
+  uint64_t size_bytes = 0;
+  Duration interval = {};  // in effect
+};
+
+VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, WallTime now);
+
+// Returns the replica that a failover would promote, or null if no running node has a complete snapshot.
+const ReplicaSummary* best_replica(const VolumeSummary& summary);
+
+}  // namespace panal
