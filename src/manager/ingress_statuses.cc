@@ -10,7 +10,7 @@ static constexpr const char* kListMethod = "/panal.Manager/IngressStatuses";
 static constexpr const char* kProblemsRequest = "problems";  // Any other request selects all nodes.
 // `docker info` waits for this call, and must stay usable while the leader hangs.
 static constexpr Duration kListTimeout = 1s;
-static constexpr size_t kMaxProblems = 32, kMaxLocalHosts = 256;
+static constexpr size_t kMaxProblems = 32;
 static constexpr size_t kMaxTextBytes = 512;
 
 // The text ends up in terminals, so it must not contain control characters.
@@ -30,11 +30,9 @@ Task<void> IngressStatuses::join() { co_await transport_.stop_serving(kListMetho
 void IngressStatuses::record(const std::string& node_id, IngressStatus status) {
   if (status == IngressStatus{}) return forget(node_id);
   if (status.problems.size() > kMaxProblems) status.problems.resize(kMaxProblems);
-  if (status.local_hosts.size() > kMaxLocalHosts) status.local_hosts.resize(kMaxLocalHosts);
   sanitize(status.error);
   for (RouteProblem& problem : status.problems)
     for (std::string* text : {&problem.route_id, &problem.route, &problem.error}) sanitize(*text);
-  for (std::string& host : status.local_hosts) sanitize(host);
   reports_[node_id] = status;  // Unlike a move, a copy drops the unused capacity.
 }
 

@@ -23,7 +23,6 @@ struct IngressStatus {
   bool is_serving = false;  // The proxy listens on ports 80 and 443.
   std::string error;        // Why the proxy does not run or is outdated, and the remedy.
   std::vector<RouteProblem> problems;
-  std::vector<std::string> local_hosts;  // The TLS hosts in the routes of standalone containers.
 
   bool has_problems() const { return !error.empty() || !problems.empty(); }
   bool operator==(const IngressStatus&) const = default;
@@ -43,7 +42,6 @@ void fields(A& a, IngressStatus& status) {
   a.opt("Serving", status.is_serving);
   a.opt("Error", status.error);
   a.opt("Problems", status.problems);
-  a.opt("LocalHosts", status.local_hosts);
 }
 
 }  // namespace panal

@@ -1,0 +1,34 @@
+// What the HTTP ingress needs from the host besides the container engine: the HAProxy program, its control
+// socket and the packet filter in its network namespace. sys/network implements it.
+#pragma once
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "base/result.h"
+#include "base/task.h"
+#include "base/time.h"
+
+namespace panal {
+
+struct ProxyTarget {
+  std::string address;  // IPv4
+  uint16_t port = 0;    // TCP
+  auto operator<=>(const ProxyTarget&) const = default;
+};
+
+class ProxyHost {
+ public:
+  virtual ~ProxyHost() = default;
+  // Returns the path of haproxy without symlinks, or an empty string if it is not installed.
+  virtual std::string find_haproxy() = 0;
+  // Sends `request` to a Unix socket, and returns everything that arrives until the server closes the
+  // connection. The proxy owns the socket's directory, so a symlink at `path` is not followed.
+  virtual Task<Result<std::string>> exchange(std::string path, std::string request, Duration timeout) = 0;
+  // Installs the filter that keeps a namespace from opening connections, unless it is installed already.
+  virtual Task<Result<>> install_filter(std::string ns_path) = 0;
+  // Atomically replaces the exceptions to that filter. Established connections are not affected.
+  virtual Task<Result<>> allow_targets(std::string ns_path, std::set<ProxyTarget> targets) = 0;
+};
+
+}  // namespace panal
