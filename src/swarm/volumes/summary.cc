@@ -105,7 +105,7 @@ VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, W
   out.is_primary_down = !volume.primary.empty() && is_down(store, volume.primary);
   if (const auto report = status.reports.find(volume.primary); report != status.reports.end())
     out.primary_report = report->second;
-  out.size_bytes = out.primary_report.size_bytes != 0 ? out.primary_report.size_bytes : volume.size_bytes;
+  out.size_bytes = out.primary_report.size_bytes;
   out.interval = std::max(out.primary_report.interval, volume.options.interval);
   out.warnings = out.primary_report.warnings;
 
