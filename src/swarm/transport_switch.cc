@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/terminal_text.h"
+#include "model/cluster_state.h"
 #include "network/tunnel_address.h"
 #include "swarm/spec/feature_gates.h"
 
@@ -71,10 +72,6 @@ const Node* find_pending_node(const Store& store) {
 Duration transport_phase_timeout(const Store& store) {
   return 3 * Duration(store.cluster.heartbeat_ns) + kPhaseTimeoutMargin +
          kPhaseTimeoutPerNode * static_cast<int64_t>(store.nodes.size());
-}
-
-static std::string display_name(const Node& node) {
-  return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
 }
 
 static std::string missing_path_message(const Store& store, const Node& from, const Node& to) {
