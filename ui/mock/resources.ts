@@ -1,4 +1,5 @@
 // The mock's networks, secrets, configs and volumes.
+import type { ClusterVolume } from '../src/resources/cluster_volumes';
 import type { Change, NetworkRow, SecretRow, VolumeRow } from '../src/state/rows';
 import type { MockResponse } from './routes';
 import type { World } from './world';
@@ -23,6 +24,7 @@ export class MockResources {
   private readonly secrets: SecretRow[] = [{ id: 'sec1', name: 'db-password', created: now - 900_000, updated: now - 4000 }];
   private readonly configs: SecretRow[] = [{ id: 'con1', name: 'nginx.conf', created: now - 900_000 }];
   private volumes: VolumeRow[] | undefined;
+  clusterVolumes: ClusterVolume[] = [];
   /** The requests received so far, for tests to inspect. */
   readonly sent: unknown[] = [];
 
@@ -58,11 +60,13 @@ export class MockResources {
       return { status: 201, body: { Name } };
     }
     if (method === 'GET') return { status: 200, body: this.volumes };
+    this.clusterVolumes = this.clusterVolumes.filter((volume) => volume.Name !== name);
     this.volumes = this.volumes.filter((row) => row.name !== name || row.node !== me);
     return { status: 204 };
   }
 
   handle(method: string, path: string, query: URLSearchParams, body: unknown, world: World): MockResponse | null {
+    if (path === '/panal/cluster-volumes') return { status: 200, body: this.clusterVolumes };
     if (path === '/panal/volumes') return this.handleVolumes('GET', '', body, world);
     const [, kind, id = ''] = /^\/(volumes|networks|secrets|configs)(?:\/(.+))?$/.exec(decodeURIComponent(path)) ?? [];
     if (!kind) return null;

@@ -17,6 +17,7 @@ const msg = defineMessages({
   network: ['Services on this network can reach each other by name, across all nodes.', 'Los servicios de esta red se comunican por nombre, en todos los nodos.'],
   bridge: ['Containers on this network can reach each other by name, on this node only.', 'Los contenedores de esta red se comunican por nombre, solo en este nodo.'],
   volume: ['The volume will be created on {node}, the node that the web UI is connected to. Other nodes create their own when a task needs it.', 'El volumen se creará en {node}, el nodo al que está conectada la interfaz. Los demás nodos crean el suyo cuando una tarea lo necesita.'],
+  clusterVolume: ['The volume will be created on the node of the first task that needs it, and will follow its service.', 'El volumen se creará en el nodo de la primera tarea que lo necesite, y seguirá a su servicio.'],
   attachable: ['Allow standalone containers to attach', 'Permitir contenedores independientes'],
   internal: ['Internal (no external access)', 'Interna (sin acceso al exterior)'],
   encrypted: ['Encrypt traffic between nodes', 'Cifrar el tráfico entre nodos'],
@@ -125,7 +126,7 @@ function NewVolume({ title, close }: Props) {
   const execute = () => refreshAfter(cluster.engine.post('/volumes/create', { Name: name, Driver: driver, DriverOpts: Object.fromEntries(pairs) }));
   return (
     <ConfirmForm
-      title={title} effects={[msg('volume', { node: cluster.nodeName(cluster.info.value?.me) })]} warnings={invalid ? [msg('badOption', { line: invalid })] : []}
+      title={title} effects={[msg(driver === 'panal' && cluster.info.value?.swarm === 'manager' ? 'clusterVolume' : 'volume', { node: cluster.nodeName(cluster.info.value?.me) })]} warnings={invalid ? [msg('badOption', { line: invalid })] : []}
       command={args.join(' ')} submitLabel={msg('go', { name: name || '\u2026' })} isReady={name !== '' && driver !== '' && !invalid} execute={execute} close={close}
     >
       <Entry label={msg('name')} value={name} change={setName} />

@@ -5,6 +5,7 @@ import { useViewState } from '../state/view_state';
 import type { VolumeRow } from '../state/rows';
 import { defineMessages } from '../text/messages';
 import { useResourceList } from './use_resource_list';
+import { ClusterVolumes } from './cluster_volumes';
 import { Images } from './images';
 import { CreateForm } from './create_forms';
 import { removalOf } from './removal';
@@ -38,7 +39,7 @@ export function ResourcesView() {
   const { cluster } = useViewState();
   const ago = (time: number | undefined) => (time ? <Age since={time} format={(t) => msg('ago', { t })} /> : '');
   const isSwarm = cluster.info.value?.swarm === 'manager';
-  const { rows: clusterVolumes } = useResourceList<VolumeRow>('/panal/volumes', isSwarm);
+  const { rows: nodeVolumes } = useResourceList<VolumeRow>('/panal/volumes', isSwarm);
   const usersOf = useResourceUsers();
   const canCreate = cluster.info.value?.swarm !== 'worker';
   const row = (kind: ResourceKind, id: string, name: string, cells: ComponentChildren[], node?: string): Row => {
@@ -46,12 +47,14 @@ export function ResourcesView() {
     const removal = removalOf(cluster, kind, id, name, node);
     return { key: `${node ?? ''}/${id}`, text: [name, cluster.nodeName(node), ...users].join(' '), cells: [...cells, users.join(', ')], users, ...(removal && { removal }) };
   };
-  const volumes = (isSwarm ? clusterVolumes : cluster.volumes.value).map((item) => row('volume', item.name, item.name, [item.name, cluster.nodeName(item.node), item.driver], item.node));
+  // A manager lists the volumes of the panal driver in their own table.
+  const volumes = (isSwarm ? nodeVolumes.filter((item) => item.driver !== 'panal') : cluster.volumes.value).map((item) => row('volume', item.name, item.name, [item.name, cluster.nodeName(item.node), item.driver], item.node));
   const networks = cluster.networks.value.map((item) => row('network', item.id, item.name, [<a href={`#/network/${encodeURIComponent(item.id)}`}>{item.name}</a>, <span class="whole">{item.driver}</span>, <span class="whole">{item.subnet}</span>]));
   const named = (kind: 'secret' | 'config', rows: typeof cluster.secrets.value) => rows.map((item) => row(kind, item.id, item.name, [item.name, ago(item.updated ?? item.created)]));
   return (
     <div class="resources">
       <Images />
+      <ClusterVolumes />
       <Table title={msg('volumes')} headings={[msg('name'), msg('node'), msg('driver'), msg('usedBy')]} rows={volumes} forms={createForms('volume')} />
       <Table title={msg('networks')} headings={[msg('name'), msg('driver'), msg('subnet'), msg('usedBy')]} rows={networks} forms={canCreate ? createForms('network') : []} />
       <Table title={msg('secrets')} headings={[msg('name'), msg('changed'), msg('usedBy')]} rows={named('secret', cluster.secrets.value)} note={msg('onlyNames')} forms={isSwarm ? createForms('secret') : []} />

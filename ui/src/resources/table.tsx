@@ -34,6 +34,8 @@ interface TableProps {
   rows: readonly Row[];
   note?: string;
   forms?: readonly Form[];
+  /** The table spans both columns of the tab. */
+  isWide?: boolean;
   /** Shown between the title and the rows. */
   children?: ComponentChildren;
 }
@@ -58,13 +60,13 @@ function Line({ row, headings }: { row: Row; headings: readonly string[] }) {
   );
 }
 
-export function Table({ title, headings, rows, note, forms = [], children }: TableProps) {
+export function Table({ title, headings, rows, note, forms = [], isWide = false, children }: TableProps) {
   const filter = useViewState().filter.value.toLowerCase();
   const open = useSignal('');
   const shown = rows.filter((row) => row.text.toLowerCase().includes(filter));
   const close = () => { open.value = ''; };
   return (
-    <section>
+    <section class={isWide ? 'full-width' : undefined}>
       <div class="title">
         <h2>{title} <span class="muted">{rows.length}</span></h2>
         <div>

@@ -14,25 +14,31 @@ export async function refreshAfter(call: Promise<unknown>): Promise<void> {
 /** A list is fetched again this long after a cluster event, and immediately after a change from this tab. */
 const debounceMs = 2000;
 
-export function useResourceList<T>(path: string, isEnabled = true) {
+/** With `pollMs`, a list that is not empty is also fetched at that interval while the document is visible. */
+export function useResourceList<T>(path: string, isEnabled = true, pollMs = 0) {
   const { cluster } = useViewState();
   const rows = useSignal<readonly T[]>([]);
   const loadError = useSignal('');
   const latest = cluster.events.value[0]?.time;
   const version = changes.value;
   const seen = useRef(version);
+  const read = () => cluster.engine.get<T[]>(path).then(
+    (found) => {
+      rows.value = found;
+      loadError.value = '';
+    },
+    (error: unknown) => { loadError.value = error instanceof Error ? error.message : String(error); },
+  );
   useEffect(() => {
     if (!isEnabled) return undefined;
-    const read = () => cluster.engine.get<T[]>(path).then(
-      (found) => {
-        rows.value = found;
-        loadError.value = '';
-      },
-      (error: unknown) => { loadError.value = error instanceof Error ? error.message : String(error); },
-    );
     const timer = setTimeout(() => void read(), rows.peek().length && seen.current === version ? debounceMs : 0);
     seen.current = version;
     return () => clearTimeout(timer);
   }, [latest, version, isEnabled]);
+  useEffect(() => {
+    if (!isEnabled || !pollMs) return undefined;
+    const timer = setInterval(() => { if (rows.peek().length && !document.hidden) void read(); }, pollMs);
+    return () => clearInterval(timer);
+  }, [isEnabled]);
   return { rows: rows.value, lastError: loadError.value };
 }

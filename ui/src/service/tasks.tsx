@@ -49,6 +49,7 @@ function Row({ card, stats, isNodeView }: RowProps) {
         <span class={`cut ${shape === 'fail' ? 'bad' : 'muted'}`}>{note.tone === 'from' ? '← ' : shape === 'gone' ? '→ ' : ''}{note.text}</span>
         <span class="muted small">{task.since ? <Age since={task.since} /> : null}</span>
       </button>
+      {task.warning && shape !== 'gone' && <p class="bad small">{task.warning}</p>}
       {isOpen && (
         <div class="about">
           <dl>

@@ -110,6 +110,8 @@ export interface TaskRow {
   health?: string;
   message?: string;
   error?: string;
+  /** Set if the task runs without the data of its local volumes. */
+  warning?: string;
   exit?: number;
   why?: PendingReason;
 }
