@@ -32,8 +32,8 @@ using RouteServers = std::map<std::string, std::vector<RouteServer>>;  // by rou
 // Returns the contents of the configuration, its maps and the certificate list, by file name. Each route has
 // one backend, which is named after its ID. The caller writes each PEM to its certificate_file_name().
 //
-// `servers` only adds `server` lines to kHaproxyConfigFile. The hosts of `certificates` affect only
-// kHaproxyCertificateList, and their thumbprints only kHaproxyConfigFile and the maps.
+// `servers` only adds `server` lines to kHaproxyConfigFile. Of `certificates`, only the thumbprints affect
+// other files than kHaproxyCertificateList.
 std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> routes,
                                                   const RouteServers& servers,
                                                   std::span<const ServedCertificate> certificates,

@@ -37,15 +37,16 @@ struct RouteSource {
 
 enum class PathMatch {
   kSegments,  // "/api" matches "/api" and "/api/users", but not "/apis"
-  kPrefix,    // "/api" also matches "/apis"
-  kExact,
+  kPrefix,    // Traefik's PathPrefix: "/api" also matches "/apis"
+  kExact,     // Traefik's Path
 };
 
 struct RouteMatch {
   std::string host = {};  // lowercase; "*.example.org" stands for one label; empty: any host
   std::string path = "/";
   PathMatch kind = PathMatch::kSegments;
-  int64_t priority = 0;  // the highest one wins among the matches of a request
+  int64_t priority = 0;   // only among Traefik's rules, where the highest one wins
+  bool is_taken = false;  // a source of a lower rank has the same host and path, and receives their requests
   bool operator==(const RouteMatch&) const = default;
 };
 
@@ -117,6 +118,7 @@ struct HttpRoute {
   PlainHttp plain_http = PlainHttp::kServe;
   bool serves_https = true;  // with RouteTls::kOff, only if another route provides the host's certificate
   RouteTls tls = RouteTls::kOff;
+  bool has_explicit_tls = false;
   std::string tls_secret = {};
   std::vector<Middleware> middlewares = {};  // in the order in which they run
 
@@ -128,6 +130,9 @@ struct HttpRoute {
   std::string error = {};  // if set, all matching requests receive 503
   bool operator==(const HttpRoute&) const = default;
 };
+
+// Returns true if the route rejects some requests or all of them.
+bool is_protected(const HttpRoute& route);
 
 // Returns the route's hosts and paths for messages, such as "example.org/api, www.example.org".
 std::string describe_route(const HttpRoute& route);

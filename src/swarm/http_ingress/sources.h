@@ -11,7 +11,14 @@ std::set<std::string> routed_services(const Store& store);
 std::optional<RouteSource> route_source(const Store& store, const Service& service);
 std::vector<RouteSource> route_sources(const Store& store);
 
+// Returns true if the spec has routes to its tasks, but no overlay network on which a proxy can reach them.
+bool needs_http_network(const Store& store, const ServiceSpec& spec);
+// Returns the names of the services whose routes take a certificate or passwords from the secret.
+std::vector<std::string> services_routing_with_secret(const Store& store, const std::string& secret_name);
+
 // Returns true unless the node's label turns its proxy off, or its release has none.
 bool runs_http_ingress(const Node& node);
+// Fails unless the label is absent, "yes" or "no".
+Result<> check_http_ingress_node_label(const Labels& labels);
 
 }  // namespace panal

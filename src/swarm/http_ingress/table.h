@@ -17,7 +17,13 @@ struct HttpIngressTable {
   std::vector<ServedCertificate> certificates;  // sorted by host
 };
 
-// Encodes a source as the value of its row.
-std::string encode_route_source(const RouteSource& source);
+struct HttpIngressRow {
+  std::string key, json;  // An empty `json` deletes the row.
+};
+HttpIngressRow http_ingress_row(const IngressSettings& settings);
+HttpIngressRow http_ingress_row(RouteSource source);
+HttpIngressRow http_ingress_row(const ServedCertificate& certificate);
+// Ignores a row of an unknown kind, which comes from a newer manager.
+Result<> apply_http_ingress_row(HttpIngressTable& table, const HttpIngressRow& row);
 
 }  // namespace panal

@@ -1,0 +1,226 @@
+#include "swarm/http_ingress/haproxy_config.h"
+
+#include <fmt/core.h>
+
+#include "swarm/http_ingress/haproxy_backends.h"
+#include "swarm/http_ingress/route_maps.h"
+#include "swarm/http_ingress/values.h"
+
+// The frontend sets these variables for each request:
+// - txn.scheme is "http" or "https", as the client sees it.
+// - txn.host is the Host header in lowercase, without its port. The name in the TLS handshake selects only
+// the
+//   certificate, and every restriction belongs to a backend, so a different name gains nothing.
+// - txn.client is the client's address behind trusted proxies. It is set only if there are any.
+// - txn.route is the name of the backend.
+// Rules cost time even if they do not apply, so each group of them is rendered only if a route needs it.
+
+namespace panal {
+
+static constexpr const char* kSitesMap = "sites.map";
+static constexpr const char* kPathsMap = "paths.map";
+static constexpr const char* kZonesMap = "zones.map";
+static constexpr const char* kThumbprintsMap = "thumbprints.map";
+// The client's address is found behind this many trusted proxies.
+static constexpr int kMaxTrustedProxies = 4;
+
+// The keep-alive timeout also bounds how long an old worker forwards requests after a reload. The other
+// timeouts are long, because gRPC streams, server-sent events and WebSockets may be idle.
+static std::string render_haproxy_globals(const HaproxyOptions& options) {
+  std::string out = fmt::format("global\n  maxconn {}\n", options.max_connections);
+  if (options.threads > 0) out += fmt::format("  nbthread {}\n", options.threads);
+  return out + R"(  hard-stop-after 24h
+  tune.maxrewrite 4096
+  ssl-default-bind-options ssl-min-ver TLSv1.2
+  ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20
+  ssl-load-extra-files none
+
+defaults
+  mode http
+  balance roundrobin
+  option idle-close-on-response
+  option redispatch 1
+  retries 3
+  timeout connect 2s
+  timeout http-request 15s
+  timeout http-keep-alive 15s
+  timeout client 1h
+  timeout server 1h
+  timeout tunnel 24h
+  timeout client-fin 30s
+)";
+}
+
+static std::string render_binds(const HaproxyOptions& options, const std::string& directory) {
+  const std::string tls =
+      fmt::format("ssl strict-sni alpn h2,http/1.1 crt-list {}/{}", directory, kHaproxyCertificateList);
+  std::string out =
+      fmt::format("  bind ipv4@:{}\n  bind ipv4@:{} {}\n", options.http_port, options.https_port, tls);
+  if (options.listens_on_ipv6)
+    out += fmt::format("  bind ipv6@:{} v6only\n  bind ipv6@:{} v6only {}\n", options.http_port,
+                       options.https_port, tls);
+  return out;
+}
+
+// CGI and its successors do not distinguish underscores from dashes in a header's name.
+static constexpr std::string_view kDeleteForwardingHeaders =
+    "http-request del-header '^(forwarded$|x[-_]forwarded[-_]|x[-_]real[-_]ip$)' -m reg";
+
+static std::string render_forwarding_headers() {
+  return fmt::format(R"(  {}
+  http-request add-header x-forwarded-for %[src]
+  http-request add-header x-real-ip %[src]
+  http-request add-header x-forwarded-proto %[var(txn.scheme)]
+  http-request add-header x-forwarded-host %[req.fhdr(host)]
+)",
+                     kDeleteForwardingHeaders);
+}
+
+// The client is the last address in X-Forwarded-For that a trusted proxy has written.
+static std::string render_trusted_forwarding_headers(const std::vector<std::string>& ranges) {
+  std::string out;
+  const auto add_acl = [&](const std::string& name, const std::string& address) {
+    for (const std::string& range : ranges)
+      out += fmt::format("  acl {} {} -m ip {}\n", name, address, haproxy_word(range));
+  };
+  add_acl("trusted", "src");
+  out +=
+      fmt::format("  {} unless trusted\n  http-request set-var(txn.client) src\n", kDeleteForwardingHeaders);
+  std::string conditions = "trusted";
+  for (int hop = 1; hop <= kMaxTrustedProxies; ++hop) {
+    const std::string address = fmt::format("req.hdr_ip(x-forwarded-for,-{})", hop);
+    out += fmt::format("  http-request set-var(txn.client) {} if {}\n", address, conditions);
+    add_acl(fmt::format("trusted{}", hop), address);
+    conditions += fmt::format(" trusted{}", hop);
+  }
+  return out +
+         R"(  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https }
+  http-request set-header x-forwarded-for '%[req.fhdr(x-forwarded-for)], %[src]' if { req.fhdr(x-forwarded-for) -m found }
+  http-request add-header x-forwarded-for %[src] unless { req.fhdr(x-forwarded-for) -m found }
+  http-request add-header x-real-ip %[var(txn.client)] unless { req.fhdr(x-real-ip) -m found }
+  http-request add-header x-forwarded-proto %[var(txn.scheme)] unless { req.fhdr(x-forwarded-proto) -m found }
+  http-request add-header x-forwarded-host %[req.fhdr(host)] unless { req.fhdr(x-forwarded-host) -m found }
+)";
+}
+
+// A malformed host must not reach a wildcard, because the application might read it as a protected one.
+static std::string render_site_lookup(const RouteMaps& maps, const std::string& directory) {
+  const auto lookup = [&](std::string_view host) {
+    return fmt::format("  http-request set-var(txn.route) var(txn.scheme),concat({}),map_str({}/{})", host,
+                       directory, kSitesMap);
+  };
+  std::string out =
+      "  acl routed var(txn.route) -m found\n  http-request set-var(txn.host) req.fhdr(host),lower\n";
+  out += lookup(":,txn.host") + "\n";
+  out += R"(  http-request set-var(txn.host) 'var(txn.host),regsub("[.]*(:[0-9]*)?$",)' unless routed)"
+         "\n";
+  out += lookup(":,txn.host") + " unless routed\n";
+  if (maps.has_wildcard_hosts || maps.has_any_host)
+    out +=
+        R"(  http-request deny deny_status 400 unless routed || { var(txn.host) -m reg '^([a-z0-9_-][a-z0-9_.-]*|\[[0-9a-f:.]+\])$' })"
+        "\n";
+  if (maps.has_wildcard_hosts) {
+    out += R"(  http-request set-var(txn.wildcard) 'var(txn.host),regsub("^[^.]+[.]",*.)' unless routed)"
+           "\n";
+    out += lookup(":,txn.wildcard") + " unless routed\n";
+  }
+  if (maps.has_any_host) out += lookup(":*") + " unless routed\n";
+  return out;
+}
+
+// HTTP-01 (RFC 8555, section 8.3) comes before the routes, so that no redirect or password stops the CA.
+static std::string render_acme_response(const std::string& directory) {
+  return fmt::format(
+      "  http-request return status 200 content-type text/plain lf-string '%[path,field(4,/)].%[{0}]' "
+      "if {{ path_beg /.well-known/acme-challenge/ }} {{ {0} -m found }} "
+      "{{ path_reg '^/[.]well-known/acme-challenge/[A-Za-z0-9_-]{{1,128}}$' }}\n",
+      fmt::format("var(txn.host),map_str({}/{})", directory, kThumbprintsMap));
+}
+
+// Routes by the path as it was sent, and forwards it unchanged. Browsers resolve dot segments themselves, so
+// a request that has one in any encoding is rejected: the application might resolve it to another route's
+// path.
+static std::string render_path_lookup(const std::string& directory) {
+  return fmt::format(R"(  acl by_path var(txn.site) -m found
+  acl ambiguous path -m sub %00 '#'
+  acl ambiguous var(txn.decoded) -m reg '\x00|[/\x5c][.][.]?([/\x5c;?#[:space:]]|$)'
+  http-request set-var(txn.site) var(txn.route),bytes(1) if {{ var(txn.route) -m beg @ }}
+  http-request set-var(txn.path) path if by_path
+  http-request set-var(txn.decoded) path,url_dec if by_path
+  http-request set-var(txn.decoded) var(txn.decoded),url_dec if by_path
+  http-request deny deny_status 400 if by_path ambiguous || by_path !{{ var(txn.decoded) -m found }} || by_path !{{ url -m beg -i / http:// https:// }}
+  http-request set-var(txn.route) var(txn.site),concat(,txn.path,?),map_beg({}/{},unrouted) if by_path
+)",
+                     directory, kPathsMap);
+}
+
+// Computes the most lenient reading of the path: decoded twice, with backslashes as slashes, in lowercase,
+// and without parameters, white space and repeated slashes. See RouteMaps::zones. A parameter with an encoded
+// slash has no single such reading, and some frameworks take the path from the two headers.
+static std::string render_zone_check(const std::string& directory) {
+  return fmt::format(R"(  acl has_zones var(txn.zone) -m found
+  http-request set-var(txn.zone) var(txn.route),field(2,:) if {{ var(txn.route) -m sub : }}
+  http-request set-var(txn.route) var(txn.route),field(1,:) if has_zones
+  http-request set-var(txn.lenient) 'var(txn.decoded),regsub("\x5c",/,g),regsub("[;#][^/]*|[[:space:][:cntrl:]]",,g),regsub(//+,/,g),lower' if has_zones
+  http-request deny deny_status 400 if has_zones !{{ var(txn.site),concat(,txn.lenient,?),map_beg({}/{},0),strcmp(txn.zone) eq 0 }}
+  http-request deny deny_status 400 if has_zones {{ path -m reg -i '(;|%3b)[^/]*(%2f|%5c|%25|\x5c)' }}
+  http-request del-header '^x[-_](original|rewrite)[-_]url$' -m reg if has_zones
+)",
+                     directory, kZonesMap);
+}
+
+static std::string render_map(const std::map<std::string, std::string>& entries) {
+  std::string out;
+  for (const auto& [key, value] : entries) out.append(key).append(" ").append(value).append("\n");
+  return out;
+}
+
+static bool is_plain_host(const std::string& host) { return parse_route_host(host) == host; }
+
+// No DNS name has a plus sign.
+std::string certificate_file_name(const std::string& host) {
+  return (host.starts_with('*') ? "+" + host.substr(1) : host) + ".pem";
+}
+
+std::string certificate_list_entry(const std::string& host, const HaproxyOptions& options) {
+  return options.directory + "/" + certificate_file_name(host) + " " + host;
+}
+
+std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> routes,
+                                                  const RouteServers& servers,
+                                                  std::span<const ServedCertificate> certificates,
+                                                  const HaproxyOptions& options) {
+  std::string certificate_list;
+  std::map<std::string, std::string> thumbprints;
+  for (const ServedCertificate& certificate : certificates) {
+    if (!is_plain_host(certificate.host)) continue;
+    certificate_list += certificate_list_entry(certificate.host, options) + "\n";
+    if (!certificate.acme_thumbprint.empty() && is_alphanumeric_or(certificate.acme_thumbprint, "-_"))
+      thumbprints[certificate.host] = certificate.acme_thumbprint;
+  }
+
+  const RouteMaps maps = build_route_maps(routes);
+  const std::string directory = haproxy_word(options.directory);
+  std::string config =
+      render_haproxy_globals(options) + "\nfrontend ingress\n" + render_binds(options, directory);
+  config += "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n";
+  config += options.trusted_ranges.empty() ? render_forwarding_headers()
+                                           : render_trusted_forwarding_headers(options.trusted_ranges);
+  config += render_site_lookup(maps, directory);
+  if (!thumbprints.empty()) config += render_acme_response(directory);
+  if (!maps.paths.empty()) config += render_path_lookup(directory);
+  if (!maps.zones.empty()) config += render_zone_check(directory);
+  config += R"(  use_backend %[var(txn.route)]
+  default_backend unrouted
+
+backend unrouted
+  http-request deny deny_status 404
+)";
+  config += render_haproxy_backends(routes, servers, options);
+
+  return {{kHaproxyConfigFile, std::move(config)}, {kHaproxyCertificateList, std::move(certificate_list)},
+          {kSitesMap, render_map(maps.sites)},     {kPathsMap, render_map(maps.paths)},
+          {kZonesMap, render_map(maps.zones)},     {kThumbprintsMap, render_map(thumbprints)}};
+}
+
+}  // namespace panal

@@ -1,0 +1,247 @@
+#include "swarm/http_ingress/panal_labels.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include "base/suggest.h"
+#include "base/text.h"
+#include "network/address.h"
+#include "swarm/http_ingress/values.h"
+
+namespace panal {
+
+static constexpr size_t kMaxRouteLabelBytes = 64 << 10;
+static constexpr size_t kMaxRouteNameBytes = 63;
+static constexpr std::string_view kNamedRoutePrefix = "panal.ingress.";
+static constexpr std::string_view kTlsSecretPrefix = "secret:";
+
+using RouteFields = std::map<std::string, std::string>;
+
+bool is_http_route_label(std::string_view key) {
+  return key == kHttpIngressLabel || key.starts_with(kNamedRoutePrefix);
+}
+
+// Splits a label at white space. A word that ends with a comma continues with the next one.
+static std::vector<std::string> route_label_words(std::string text) {
+  std::ranges::replace_if(text, [](char c) { return c == '\t' || c == '\n' || c == '\r'; }, ' ');
+  std::vector<std::string> words;
+  for (std::string& word : split(text, ' ')) {
+    if (word.empty()) continue;
+    if (!words.empty() && words.back().ends_with(','))
+      words.back() += word;
+    else
+      words.push_back(std::move(word));
+  }
+  return words;
+}
+
+static Result<std::vector<RouteMatch>> parse_route_targets(const std::vector<std::string>& words) {
+  if (words.empty() || words.front().substr(0, words.front().find('/')).contains('='))
+    return fail(Code::kInvalid, "it must start with a host name, as in \"shop.example.org port=3000\"");
+  std::vector<RouteMatch> matches;
+  for (const std::string& target : split(words.front(), ',')) {
+    const size_t slash = target.find('/');
+    TRY(std::string host, parse_route_host(target.substr(0, slash)));
+    TRY(std::string path, parse_route_path(slash == std::string::npos ? "/" : target.substr(slash)));
+    matches.push_back({.host = std::move(host), .path = without_trailing_slash(std::move(path))});
+  }
+  return matches;
+}
+
+static const std::vector<std::string>& route_field_names() {
+  static const std::vector<std::string> kNames = {"port",  "network",  "protocol", "tls",
+                                                  "strip", "redirect", "allow",    "auth"};
+  return kNames;
+}
+
+static Result<RouteFields> parse_route_fields(std::span<const std::string> words) {
+  const std::vector<std::string>& names = route_field_names();
+  RouteFields fields;
+  for (const std::string& word : words) {
+    const size_t equals = word.find('=');
+    if (equals == std::string::npos)
+      return fail(Code::kInvalid,
+                  "expected FIELD=VALUE, not " + quote_label_text(word) + "; separate hosts with commas");
+    const std::string name = word.substr(0, equals);
+    if (!std::ranges::count(names, name))
+      return fail(Code::kInvalid, "unknown field " + quote_label_text(name) +
+                                      did_you_mean(name.substr(0, kMaxRouteNameBytes), names) +
+                                      ": the fields are " + join(names, ", "));
+    if (equals + 1 == word.size()) return fail(Code::kInvalid, name + "= needs a value");
+    if (!fields.emplace(name, word.substr(equals + 1)).second)
+      return fail(Code::kInvalid, name + "= is given twice");
+  }
+  return fields;
+}
+
+// Returns an empty string if the field is absent.
+static std::string route_field(const RouteFields& fields, const std::string& name) {
+  const auto field = fields.find(name);
+  return field == fields.end() ? "" : field->second;
+}
+
+static Result<> apply_tls_field(const std::string& value, const IngressSettings& settings, HttpRoute& route) {
+  // Clients send no server name for an address, so the proxy cannot select a certificate for it.
+  const bool has_only_addresses =
+      std::ranges::all_of(route.matches, [](const RouteMatch& m) { return parse_ip4(m.host).has_value(); });
+  route.has_explicit_tls = !value.empty();
+  if (value == "off" || (value.empty() && has_only_addresses)) {
+    route.tls = RouteTls::kOff;
+  } else if (has_only_addresses) {
+    return fail(Code::kInvalid, "HTTPS needs a host name instead of an address");
+  } else if (value.empty()) {
+    route.tls = default_route_tls(settings);
+  } else if (value == "internal" || value == "acme") {
+    route.tls = value == "acme" ? RouteTls::kAcme : RouteTls::kInternal;
+  } else if (value.starts_with(kTlsSecretPrefix) && value != kTlsSecretPrefix &&
+             is_alphanumeric_or(value, ":._-")) {
+    route.tls = RouteTls::kSecret;
+    route.tls_secret = value.substr(kTlsSecretPrefix.size());
+  } else {
+    return fail(Code::kInvalid,
+                "invalid tls=" + quote_label_text(value) + ": use acme, secret:NAME, internal or off");
+  }
+  // Browsers do not trust the internal CA, so its hosts also stay available over HTTP.
+  if (route.tls == RouteTls::kAcme || route.tls == RouteTls::kSecret) route.plain_http = PlainHttp::kRedirect;
+  return {};
+}
+
+static Result<> apply_server_fields(const RouteFields& fields, const RouteSource& source, HttpRoute& route) {
+  if (const std::string port = route_field(fields, "port"); !port.empty()) {
+    TRY(route.port, parse_route_port(port));
+  }
+  const std::string protocol = route_field(fields, "protocol");
+  if (!protocol.empty() && protocol != "http" && protocol != "h2c")
+    return fail(Code::kInvalid,
+                "invalid protocol=" + quote_label_text(protocol) + ": use http, or h2c for gRPC");
+  if (protocol == "h2c") route.protocol = RouteProtocol::kH2c;
+
+  route.has_servers = !fields.contains("redirect");
+  if (!route.has_servers) return {};
+  const std::string name = route_field(fields, "network");
+  if (name.empty()) {
+    TRY(route.network_id, default_route_network(source));
+    return {};
+  }
+  const RouteNetwork* network = find_route_network(source, name);
+  if (!network)
+    return fail(Code::kInvalid, source.name + " is not attached to a network " + quote_label_text(name) +
+                                    " that the proxy can join");
+  route.network_id = network->id;
+  return {};
+}
+
+static Result<middleware::BasicAuth> parse_auth_field(const std::string& name, const RouteSource& source) {
+  const auto secret = source.secrets.find(name);
+  if (secret == source.secrets.end())
+    return fail(Code::kInvalid, "secret " + quote_label_text(name) + " not found");
+  auto users = parse_password_entries(split(secret->second, '\n'));
+  if (!users) return fail(wrap("secret " + name, users.error()));
+  return middleware::BasicAuth{.secret = name, .users = std::move(*users)};
+}
+
+static Result<middleware::RedirectToHost> parse_redirect_field(const std::string& value,
+                                                               const HttpRoute& route) {
+  TRY(std::string host, parse_route_host(value));
+  if (host.starts_with('*')) return fail(Code::kInvalid, "redirect= cannot be a wildcard");
+  if (std::ranges::count(route.matches, host, &RouteMatch::host))
+    return fail(Code::kInvalid, "redirect=" + host + " would redirect the host to itself");
+  return middleware::RedirectToHost{std::move(host)};
+}
+
+// The proxy strips by the path alone, so a request must not start with two of the prefixes.
+static Result<middleware::StripPrefix> prefixes_to_strip(const HttpRoute& route) {
+  std::set<std::string> directories;
+  for (const RouteMatch& match : route.matches) {
+    if (match.path == "/")
+      return fail(Code::kInvalid, "strip=yes needs a path after every host, as in example.org/api");
+    directories.insert(match.path + "/");
+  }
+  const auto is_parent = [](const std::string& a, const std::string& b) { return b.starts_with(a); };
+  if (std::ranges::adjacent_find(directories, is_parent) != directories.end())
+    return fail(Code::kInvalid, "strip=yes needs a separate label for a path that lies below another one");
+  middleware::StripPrefix strip;
+  for (const std::string& directory : directories)
+    strip.prefixes.push_back(without_trailing_slash(directory));
+  return strip;
+}
+
+static Result<> apply_middleware_fields(const RouteFields& fields, const RouteSource& source,
+                                        HttpRoute& route) {
+  if (fields.contains("allow")) {
+    TRY(route.middlewares.emplace_back(), parse_allow_list(fields.at("allow")));
+  }
+  if (fields.contains("auth")) {
+    TRY(route.middlewares.emplace_back(), parse_auth_field(fields.at("auth"), source));
+  }
+  const std::string strip = route_field(fields, "strip");
+  if (strip == "yes" || strip == "true") {
+    TRY(route.middlewares.emplace_back(), prefixes_to_strip(route));
+  } else if (!strip.empty() && strip != "no" && strip != "false") {
+    return fail(Code::kInvalid, "invalid strip=" + quote_label_text(strip) + ": use yes or no");
+  }
+  if (fields.contains("redirect")) {
+    TRY(route.middlewares.emplace_back(), parse_redirect_field(fields.at("redirect"), route));
+  }
+  return {};
+}
+
+static Result<> parse_route_label(const std::string& value, const RouteSource& source,
+                                  const IngressSettings& settings, HttpRoute& route) {
+  if (value.size() > kMaxRouteLabelBytes) return fail(Code::kInvalid, "it is too long");
+  if (route.label != kHttpIngressLabel) {
+    const std::string name = route.label.substr(kNamedRoutePrefix.size());
+    if (name.empty() || name.size() > kMaxRouteNameBytes || !is_alphanumeric_or(name, "._-"))
+      return fail(Code::kInvalid,
+                  "the name of a route must have 1 to 63 letters, digits, dots, dashes or underscores");
+    // "panal.ingress.auth=admins" would otherwise be a route for the host "admins", and protect nothing.
+    const std::string field = split(name, '.').back();
+    if (std::ranges::count(route_field_names(), field) && (field == "allow" || !value.contains('.')))
+      return fail(Code::kInvalid, "write " + field + "=VALUE after the host, in the same label");
+  }
+  const std::vector<std::string> words = route_label_words(value);
+  TRY(route.matches, parse_route_targets(words));
+  route.tls = RouteTls::kInternal;  // If a field is invalid, the route needs a certificate for its 503.
+  TRY(const RouteFields fields, parse_route_fields(std::span(words).subspan(1)));
+  TRYV(apply_tls_field(route_field(fields, "tls"), settings, route));
+  TRYV(apply_server_fields(fields, source, route));
+  return apply_middleware_fields(fields, source, route);
+}
+
+std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const IngressSettings& settings) {
+  std::vector<HttpRoute> routes;
+  std::string source_error;
+  for (const auto& [key, value] : source.labels) {
+    if (!is_http_route_label(key)) continue;
+    HttpRoute& route = routes.emplace_back(new_route(source, key));
+    const auto parsed = parse_route_label(value, source, settings, route);
+    if (parsed) continue;
+    route.error = "invalid label " + quote_label_text(key) + ": " + parsed.error().message;
+    if (route.matches.empty()) source_error = route.error;
+  }
+  for (HttpRoute& route : routes)
+    if (route.error.empty()) route.error = source_error;
+  return routes;
+}
+
+// Returns the rest of each field that starts with `prefix`.
+static std::vector<std::string> route_field_values(const std::map<std::string, std::string>& labels,
+                                                   std::string_view prefix) {
+  std::vector<std::string> values;
+  for (const auto& [key, value] : labels)
+    if (is_http_route_label(key) && value.contains(prefix))
+      for (const std::string& word : route_label_words(value))
+        if (word.starts_with(prefix)) values.push_back(word.substr(prefix.size()));
+  return values;
+}
+
+std::vector<std::string> password_secrets(const std::map<std::string, std::string>& labels) {
+  return route_field_values(labels, "auth=");
+}
+
+std::vector<std::string> certificate_secrets(const std::map<std::string, std::string>& labels) {
+  return route_field_values(labels, "tls=secret:");
+}
+
+}  // namespace panal

@@ -1,0 +1,21 @@
+// Parses the labels "panal.ingress" and "panal.ingress.NAME". Their value is "HOST[/PATH],...
+// FIELD=VALUE...", and docs/reference/http-ingress.md lists the fields. Pure.
+#pragma once
+#include <string_view>
+
+#include "model/ingress_settings.h"
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+bool is_http_route_label(std::string_view key);
+
+// Returns one route for each such label. An invalid label yields a route with an error. If not even its
+// hosts and paths are known, all routes of the source fail, because it may have protected any of them.
+std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const IngressSettings& settings);
+
+// Returns the secrets that the labels name, without validating the labels.
+std::vector<std::string> password_secrets(const std::map<std::string, std::string>& labels);
+std::vector<std::string> certificate_secrets(const std::map<std::string, std::string>& labels);
+
+}  // namespace panal

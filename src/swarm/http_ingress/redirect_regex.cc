@@ -1,0 +1,143 @@
+#include "swarm/http_ingress/redirect_regex.h"
+
+#include <algorithm>
+
+#include "swarm/http_ingress/values.h"
+
+namespace panal {
+
+namespace {
+
+constexpr size_t kMaxRegexBytes = 512;
+constexpr int kMaxRegexGroups = 7;  // HAProxy has nine, and two capture the text around the match.
+constexpr int kMaxRegexLoops = 4;
+constexpr int kMaxRegexChoices = 12;  // Each "?" and "|" may double the time.
+
+bool is_visible_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+bool is_supported_escape(std::string_view letter) {
+  return !letter.empty() && (!is_alphanumeric_or(letter, "") || std::string_view("dDwWsS").contains(letter));
+}
+
+// Returns the length of the character class at the start of `text`, or 0 if it is not supported.
+size_t character_class_length(std::string_view text) {
+  const size_t first = text.starts_with("[^") ? 2 : 1;
+  // PCRE reads these as the start of a POSIX class or of a collating element.
+  if (text.starts_with("[:") || text.starts_with("[=") ||
+      (text.starts_with("[.") && !text.starts_with("[.]")))
+    return 0;
+  for (size_t i = first; i < text.size(); ++i) {
+    const std::string_view three = text.substr(i, 3);
+    const bool is_range = three.size() == 3 && three[1] == '-' && is_alphanumeric_or(three, "-") &&
+                          three[0] != '-' && three[0] <= three[2];
+    if (text[i] == ']') return i == first ? 0 : i + 1;
+    if (text[i] == '[' || (text[i] == '-' && i != first && !three.starts_with("-]"))) return 0;
+    if (is_range) i += 2;
+    if (text[i] == '\\' && !is_supported_escape(text.substr(++i, 1))) return 0;
+  }
+  return 0;
+}
+
+// Reads an expression token by token, and counts its groups.
+class RegexChecker {
+ public:
+  // Returns the number of capturing groups, or nullopt if the expression is not supported.
+  std::optional<int> check(std::string_view regex) {
+    while (!regex.empty()) {
+      const size_t length = read_token(regex);
+      if (length == 0) return std::nullopt;
+      regex.remove_prefix(length);
+    }
+    const bool is_valid =
+        depth_ == 0 && groups_ <= kMaxRegexGroups && loops_ <= kMaxRegexLoops && choices_ <= kMaxRegexChoices;
+    return is_valid ? std::optional(groups_) : std::nullopt;
+  }
+
+ private:
+  enum class Token { kOther, kCharacter, kGroup };
+
+  // Returns the length of the first token, or 0 if it is not supported.
+  size_t read_token(std::string_view text) {
+    const Token previous = std::exchange(last_, Token::kOther);
+    const size_t quantifier_length = text.substr(1).starts_with('?') ? 2 : 1;
+    switch (text.front()) {
+      case '*':
+      case '+':
+        ++loops_;
+        return previous == Token::kCharacter ? quantifier_length : 0;
+      case '?':
+        ++choices_;
+        return previous == Token::kOther ? 0 : quantifier_length;
+      case '(':
+        ++depth_;
+        if (text.starts_with("(?:")) return 3;
+        ++groups_;
+        return 1;
+      case ')':
+        last_ = Token::kGroup;
+        return --depth_ < 0 ? 0 : 1;
+      case '|':
+        ++choices_;
+        return 1;
+      case '^':
+      case '$':
+        return 1;
+      case '{':
+        return 0;
+      default:
+        last_ = Token::kCharacter;
+        if (text.front() == '\\') return is_supported_escape(text.substr(1, 1)) ? 2 : 0;
+        return text.front() == '[' ? character_class_length(text) : 1;
+    }
+  }
+
+  Token last_ = Token::kOther;
+  int depth_ = 0, groups_ = 0, loops_ = 0, choices_ = 0;
+};
+
+// Rewrites "$1" and "${1}". The numbers grow by one, because the first group is the text before the match.
+std::optional<std::string> translate_replacement(std::string_view text, int groups) {
+  std::string out;
+  while (!text.empty()) {
+    if (text.front() == '\\') return std::nullopt;
+    if (text.front() != '$' || text.starts_with("$$")) {
+      out += text.front();
+      text.remove_prefix(text.front() == '$' ? 2 : 1);
+      continue;
+    }
+    const bool is_braced = text.size() >= 4 && text[1] == '{' && text[3] == '}';
+    // Go reads "$1x" as a group with the name "1x".
+    const bool is_plain =
+        text.size() == 2 || (text.size() > 2 && !is_alphanumeric_or(text.substr(2, 1), "_"));
+    const int group = is_braced ? text[2] - '0' : is_plain ? text[1] - '0' : 0;
+    if (group < 1 || group > groups) return std::nullopt;
+    out += "\\" + std::to_string(group + 1);
+    text.remove_prefix(is_braced ? 4 : 2);
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<UrlRewrite> translate_redirect_regex(const middleware::RedirectRegex& redirect) {
+  const auto is_plausible = [](const std::string& text) {
+    return !text.empty() && text.size() <= kMaxRegexBytes && is_visible_ascii(text);
+  };
+  const auto groups = is_plausible(redirect.regex) ? RegexChecker().check(redirect.regex) : std::nullopt;
+  if (!groups)
+    return fail(Code::kInvalid, "the regular expression " + quote_label_text(redirect.regex) +
+                                    " is invalid, too complex, or has flags, counts or repeated groups");
+  const auto replacement = is_plausible(redirect.replacement)
+                               ? translate_replacement(redirect.replacement, *groups)
+                               : std::nullopt;
+  if (!replacement)
+    return fail(Code::kInvalid, "the replacement " + quote_label_text(redirect.replacement) +
+                                    " is not supported: write a URL, with ${1} for the first group");
+  // Go replaces only the text that matches.
+  return UrlRewrite{"^(.*?)(?:" + redirect.regex + ")(.*)$",
+                    "\\1" + *replacement + "\\" + std::to_string(*groups + 2)};
+}
+
+}  // namespace panal

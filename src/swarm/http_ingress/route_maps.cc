@@ -1,0 +1,140 @@
+#include "swarm/http_ingress/route_maps.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace panal {
+
+namespace {
+
+struct RouteCandidate {
+  const HttpRoute* route = nullptr;
+  const RouteMatch* match = nullptr;
+  bool only_redirects = false;  // It sends the request on to HTTPS.
+};
+using RouteCandidates = std::vector<RouteCandidate>;
+using WinnersByKey = std::map<std::string, const HttpRoute*>;
+
+std::vector<std::string> path_keys(const RouteMatch& match) {
+  if (match.kind == PathMatch::kExact) return {match.path + "?"};
+  if (match.kind == PathMatch::kPrefix || match.path == "/") return {match.path};
+  return {match.path + "?", match.path + "/"};
+}
+
+// Calls `visit` with the value of each key in `map` that is a prefix of `key`, or equal to it.
+template <class Map, class Visit>
+void for_each_prefix(const Map& map, std::string_view key, const Visit& visit) {
+  for (size_t length = 1; length <= key.size(); ++length)
+    if (const auto entry = map.find(key.substr(0, length)); entry != map.end()) visit(entry->second);
+}
+
+// In a tie between these orders, the safer route wins.
+auto specificity_order(const RouteCandidate& c) {
+  const std::string& host = c.match->host;
+  return std::tuple(!host.empty(), !host.starts_with('*'), c.match->path.size(), !c.only_redirects,
+                    is_protected(*c.route));
+}
+auto priority_order(const RouteCandidate& c) {
+  return std::tuple(c.match->priority, !c.only_redirects, is_protected(*c.route));
+}
+
+// Traefik's rules first compete by priority. Then the most specific host wins, and then the longest path.
+const HttpRoute* select_route(const RouteCandidates& matching) {
+  const auto yields = [&matching](const RouteMatch& match) {
+    return match.is_taken && std::ranges::any_of(matching, [&match](const RouteCandidate& other) {
+             return !other.match->is_taken && other.match->host == match.host &&
+                    other.match->path == match.path;
+           });
+  };
+  RouteCandidates finalists, rules;
+  for (const RouteCandidate& candidate : matching)
+    if (!yields(*candidate.match))
+      (candidate.match->kind == PathMatch::kSegments ? finalists : rules).push_back(candidate);
+  if (!rules.empty()) finalists.push_back(std::ranges::max(rules, {}, priority_order));
+  return std::ranges::max(finalists, {}, specificity_order).route;
+}
+
+WinnersByKey select_routes(const RouteCandidates& candidates) {
+  std::map<std::string, RouteCandidates, std::less<>> by_key;
+  for (const RouteCandidate& candidate : candidates)
+    for (std::string& key : path_keys(*candidate.match)) by_key[std::move(key)].push_back(candidate);
+  WinnersByKey winners;
+  for (const auto& [key, unused] : by_key) {
+    RouteCandidates matching;
+    for_each_prefix(by_key, key, [&matching](const RouteCandidates& more) {
+      matching.insert(matching.end(), more.begin(), more.end());
+    });
+    winners[key] = select_route(matching);
+  }
+  return winners;
+}
+
+// Returns the zone of each lowercase key, or nothing if no route is protected.
+std::map<std::string, size_t> assign_zones(const WinnersByKey& winners) {
+  std::map<std::string, bool, std::less<>> protects;
+  for (const auto& [key, route] : winners) protects[lower(key)] |= is_protected(*route);
+  std::map<std::string, size_t> zones;
+  size_t count = 0;
+  for (const auto& [key, unused] : protects) {
+    bool is_inside = false;
+    for_each_prefix(protects, key, [&is_inside](bool is_protected_key) { is_inside |= is_protected_key; });
+    zones[key] = is_inside ? ++count : 0;
+  }
+  if (count == 0) zones.clear();
+  return zones;
+}
+
+// A dot segment in a request could escape from an added prefix, and the proxy checks only the paths that it
+// looks up.
+bool adds_prefix(const HttpRoute& route) {
+  return std::ranges::any_of(route.middlewares, [](const Middleware& step) {
+    return std::holds_alternative<middleware::AddPrefix>(step);
+  });
+}
+
+void add_site(const std::string& site, const RouteCandidates& candidates, RouteMaps& maps) {
+  const WinnersByKey winners = select_routes(candidates);
+  if (winners.size() == 1 && winners.contains("/") && !adds_prefix(*winners.at("/"))) {
+    maps.sites[site] = winners.at("/")->id;
+    return;
+  }
+  maps.sites[site] = "@" + site;
+  const auto zones = assign_zones(winners);
+  for (const auto& [key, route] : winners)
+    maps.paths[site + key] = route->id + (zones.empty() ? "" : ":" + std::to_string(zones.at(lower(key))));
+  for (const auto& [key, zone] : zones) maps.zones[site + key] = std::to_string(zone);
+}
+
+void add_sites(const std::string& scheme, const std::map<std::string, RouteCandidates>& by_host,
+               RouteMaps& maps) {
+  for (const auto& [host, own] : by_host) {
+    RouteCandidates candidates = own;
+    const auto inherit = [&](const std::string& pattern) {
+      if (const auto more = by_host.find(pattern); pattern != host && more != by_host.end())
+        candidates.insert(candidates.end(), more->second.begin(), more->second.end());
+    };
+    if (host.contains('.')) inherit("*" + host.substr(host.find('.')));
+    inherit("");
+    add_site(scheme + ":" + (host.empty() ? "*" : host), candidates, maps);
+    maps.has_wildcard_hosts |= host.starts_with('*');
+    maps.has_any_host |= host.empty();
+  }
+}
+
+}  // namespace
+
+RouteMaps build_route_maps(std::span<const HttpRoute> routes) {
+  std::map<std::string, RouteCandidates> http, https;  // by host
+  for (const HttpRoute& route : routes)
+    for (const RouteMatch& match : route.matches) {
+      http[match.host].push_back({&route, &match, route.plain_http == PlainHttp::kRedirect});
+      if (route.serves_https) https[match.host].push_back({.route = &route, .match = &match});
+    }
+  RouteMaps maps;
+  add_sites("http", http, maps);
+  add_sites("https", https, maps);
+  return maps;
+}
+
+}  // namespace panal

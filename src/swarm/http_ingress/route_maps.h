@@ -1,0 +1,27 @@
+// Decides ahead of time which route serves each host and path, so that the proxy needs one lookup by host
+// and, only if the host's routes differ by path, a second one by the longest prefix. Pure.
+#pragma once
+#include <span>
+
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+// A site is "SCHEME:HOST". Its host may be a wildcard, or "*" for the rules that name no host. A path key is
+// a site followed by a prefix of "PATH?", so a key that ends with the question mark matches one path exactly.
+struct RouteMaps {
+  // By site: the ID of the route for all paths, or else "@" followed by the site.
+  std::map<std::string, std::string> sites;
+  // By path key: the ID of the route. If the site has a protected route, a colon and the key's zone follow.
+  std::map<std::string, std::string> paths;
+  // By lowercase path key, for the sites with a protected route: a number that is 0 outside the protected
+  // paths, and different for each key inside. An application may read a path differently than the proxy, for
+  // example by ignoring its case. A request is safe if even its most lenient reading is in the same zone.
+  std::map<std::string, std::string> zones;
+
+  bool has_wildcard_hosts = false, has_any_host = false;
+};
+
+RouteMaps build_route_maps(std::span<const HttpRoute> routes);
+
+}  // namespace panal

@@ -1,0 +1,207 @@
+#include "swarm/http_ingress/routes.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "swarm/http_ingress/traefik_labels.h"
+
+namespace panal {
+
+namespace {
+
+// Derives the routes of any of a set of sources, which share their Traefik middlewares.
+class RouteParser {
+ public:
+  explicit RouteParser(const IngressSettings& settings) : settings_(settings) {}
+
+  void add(const RouteSource& source) {
+    if (!settings_.traefik_labels || !is_traefik_enabled(source.labels)) return;
+    middlewares_.add(traefik_labels_[&source] = group_traefik_labels(source.labels));
+  }
+  // Returns null unless the source uses Traefik's labels.
+  const TraefikLabels* traefik_labels(const RouteSource& source) const {
+    const auto labels = traefik_labels_.find(&source);
+    return labels == traefik_labels_.end() ? nullptr : &labels->second;
+  }
+  std::vector<HttpRoute> parse(const RouteSource& source) const {
+    std::vector<HttpRoute> routes = parse_panal_routes(source, settings_);
+    if (const TraefikLabels* labels = traefik_labels(source))
+      std::ranges::move(parse_traefik_routes(source, *labels, middlewares_, settings_),
+                        std::back_inserter(routes));
+    for (HttpRoute& route : routes) route.has_servers &= route.error.empty();
+    return routes;
+  }
+
+ private:
+  const IngressSettings& settings_;
+  std::map<const RouteSource*, TraefikLabels> traefik_labels_;
+  TraefikMiddlewares middlewares_;
+};
+
+// Records which route has each host and path.
+class RouteClaims {
+ public:
+  // Adds the route, and marks the matches that an earlier route has. Returns the conflict, or an empty
+  // string.
+  std::string add(HttpRoute& route) {
+    std::string conflict;
+    for (RouteMatch& match : route.matches)
+      for (std::string& key : keys_of(route, match)) {
+        const auto claim =
+            claims_.try_emplace(std::move(key), route.source_id, route.source_name, route.label);
+        const Claim& first = claim.first->second;
+        if (first.source_id != route.source_id) {
+          conflict = describe_match(match) + " is already routed to " + first.source_name;
+          match.is_taken = true;
+        } else if (first.label != route.label && is_http_route_label(route.label)) {
+          // Only Traefik's routers have priorities that decide between them.
+          conflict = describe_match(match) + " is already in the label " + first.label;
+        }
+      }
+    return conflict;
+  }
+
+ private:
+  struct Claim {
+    std::string source_id, source_name, label;
+  };
+
+  static std::vector<std::string> keys_of(const HttpRoute& route, const RouteMatch& match) {
+    const std::string key = match.host + match.path + (match.kind == PathMatch::kExact ? " exact" : "") +
+                            (route.has_explicit_priority ? " " + std::to_string(match.priority) : "");
+    std::vector<std::string> keys;
+    if (route.plain_http == PlainHttp::kServe) keys.push_back("http " + key);
+    if (route.serves_https) keys.push_back("https " + key);
+    return keys;
+  }
+
+  std::map<std::string, Claim> claims_;
+};
+
+}  // namespace
+
+std::map<std::string, std::string> routing_labels(const std::map<std::string, std::string>& labels,
+                                                  const IngressSettings& settings) {
+  const bool uses_traefik = settings.traefik_labels && is_traefik_enabled(labels);
+  std::map<std::string, std::string> out;
+  for (const auto& [key, value] : labels)
+    if (is_http_route_label(key) || (uses_traefik && is_traefik_label(key))) out.emplace(key, value);
+  return out;
+}
+
+std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, const IngressSettings& settings) {
+  RouteParser parser(settings);
+  std::vector<const RouteSource*> by_rank;
+  for (const RouteSource& source : sources) {
+    parser.add(source);
+    by_rank.push_back(&source);
+  }
+  std::ranges::sort(by_rank, {},
+                    [](const RouteSource* source) { return std::tie(source->rank, source->id); });
+
+  RouteClaims claims;
+  std::vector<HttpRoute> routes;
+  for (const RouteSource* source : by_rank)
+    for (HttpRoute& route : parser.parse(*source)) {
+      if (std::string conflict = claims.add(route); route.error.empty()) route.error = std::move(conflict);
+      routes.push_back(std::move(route));
+    }
+  return routes;
+}
+
+// ---- Checking a write
+
+// A quick test that spares most sources from being parsed.
+static bool may_share_host(const RouteSource& other, const std::vector<HttpRoute>& routes) {
+  std::string text;
+  for (const auto& [key, value] : other.labels) text += lower(value);
+  return std::ranges::any_of(routes, [&text](const HttpRoute& route) {
+    return std::ranges::any_of(route.matches, [&text](const RouteMatch& m) { return text.contains(m.host); });
+  });
+}
+
+// A host has one certificate, so its routes must not ask for different ones.
+static Result<> check_same_certificate(std::span<const HttpRoute> routes, std::span<const HttpRoute> others) {
+  const auto chooses = [](const HttpRoute& route) {
+    return route.has_explicit_tls && route.tls != RouteTls::kOff && route.error.empty();
+  };
+  std::map<std::string, const HttpRoute*> by_host;
+  for (const HttpRoute& other : others)
+    for (const RouteMatch& match : other.matches)
+      if (chooses(other)) by_host.emplace(match.host, &other);
+  for (const HttpRoute& route : routes) {
+    if (!chooses(route)) continue;
+    for (const RouteMatch& match : route.matches) {
+      const HttpRoute& first = *by_host.emplace(match.host, &route).first->second;
+      if (first.tls != route.tls || first.tls_secret != route.tls_secret)
+        return fail(Code::kConflict, "label " + route.label + ": the label " + first.label + " of " +
+                                         first.source_name + " requests another certificate for " +
+                                         match.host);
+    }
+  }
+  return {};
+}
+
+static std::string route_warning(const HttpRoute& route, const IngressSettings& settings) {
+  const auto is_wildcard = [](const RouteMatch& match) { return match.host.starts_with('*'); };
+  if (!route.error.empty())
+    return describe_route(route) + (route.matches.empty() ? " is not served: " : " returns 503: ") +
+           route.error;
+  if (route.tls != RouteTls::kAcme) return {};
+  if (!settings.acme.is_enabled())
+    return describe_route(route) + " uses the internal CA until you set up ACME with `panal ingress acme`";
+  if (settings.acme.dns_job.empty() && std::ranges::any_of(route.matches, is_wildcard))
+    return describe_route(route) +
+           " uses the internal CA, because a wildcard needs `panal ingress acme --dns-job`";
+  return {};
+}
+
+Result<std::vector<std::string>> check_routes(const RouteSource& source, std::span<const RouteSource> others,
+                                              const IngressSettings& settings) {
+  RouteParser parser(settings);
+  parser.add(source);
+  if (parser.traefik_labels(source))
+    for (const RouteSource& other : others) parser.add(other);
+  std::vector<HttpRoute> routes = parser.parse(source);
+  for (const HttpRoute& route : routes)
+    if (!route.error.empty() && is_http_route_label(route.label)) return fail(Code::kInvalid, route.error);
+
+  RouteClaims claims;
+  std::vector<HttpRoute> neighbors;
+  for (const RouteSource& other : others) {
+    if (other.id == source.id || !may_share_host(other, routes)) continue;
+    parser.add(other);
+    std::ranges::move(parser.parse(other), std::back_inserter(neighbors));
+  }
+  for (HttpRoute& neighbor : neighbors) claims.add(neighbor);
+  TRYV(check_same_certificate(routes, neighbors));
+
+  std::vector<std::string> warnings;
+  for (HttpRoute& route : routes) {
+    // The matches of a failed router are only an estimate, so its conflicts reject nothing.
+    if (const std::string conflict = claims.add(route); !conflict.empty() && route.error.empty())
+      return fail(Code::kConflict, "label " + route.label + ": " + conflict);
+    warnings.push_back(route_warning(route, settings));
+  }
+  if (const TraefikLabels* labels = parser.traefik_labels(source); labels && labels->has_tcp_or_udp)
+    warnings.emplace_back("Traefik's TCP and UDP routers are ignored: publish the port instead");
+  std::erase(warnings, "");
+  return warnings;
+}
+
+std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes) {
+  std::map<std::string, TlsRequest> requests;
+  // An explicit choice wins over a default. RouteTls is ordered by precedence.
+  std::map<std::string, std::pair<bool, RouteTls>> precedences;
+  for (const HttpRoute& route : routes)
+    for (const RouteMatch& match : route.matches) {
+      const std::pair precedence(route.has_explicit_tls, route.tls);
+      if (route.tls == RouteTls::kOff || match.host.empty() || precedence <= precedences[match.host])
+        continue;
+      precedences[match.host] = precedence;
+      requests[match.host] = {route.tls, route.tls_secret};
+    }
+  return requests;
+}
+
+}  // namespace panal

@@ -1,0 +1,86 @@
+#include "swarm/http_ingress/sources.h"
+
+#include <algorithm>
+
+#include "store/rules.h"
+#include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/traefik_labels.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal {
+
+std::set<std::string> routed_services(const Store& store) {
+  std::set<std::string> ids;
+  const auto& by_label = store.indexes.services_by_label.all();
+  for (auto entry = by_label.lower_bound(kHttpIngressLabel);
+       entry != by_label.end() && entry->first.starts_with(kHttpIngressLabel); ++entry)
+    if (is_http_route_label(entry->first)) ids.insert(entry->second.begin(), entry->second.end());
+  if (store.cluster.ingress.traefik_labels)
+    for (const std::string& id : store.indexes.services_by_label(kTraefikEnableLabel))
+      if (is_traefik_enabled(store.service(id)->spec.labels)) ids.insert(id);
+  return ids;
+}
+
+static std::vector<RouteNetwork> overlay_networks_of(const Store& store, const TaskSpec& task) {
+  std::vector<RouteNetwork> networks;
+  const auto add = [&](const std::string& target) {
+    if (const ClusterNetwork* network = find_network(store, target); network && spans_nodes(*network))
+      networks.push_back({network->meta.id, network->network.name});
+  };
+  for (const NetworkAttachment& attachment : task.networks) add(attachment.target);
+  if (task.joins_http_network) add(kHttpIngressNetwork);
+  return networks;
+}
+
+std::optional<RouteSource> route_source(const Store& store, const Service& service) {
+  RouteSource source{.labels = routing_labels(service.spec.labels, store.cluster.ingress)};
+  if (source.labels.empty()) return std::nullopt;
+  source.id = service.meta.id;
+  source.name = service.spec.name;
+  source.rank = service.meta.create_index;
+  source.networks = overlay_networks_of(store, service.spec.task);
+  for (const std::string& name : password_secrets(source.labels))
+    for (const std::string& id : store.indexes.secrets_by_name(name))
+      source.secrets[name] = store.secrets.at(id).data;
+  return source;
+}
+
+std::vector<RouteSource> route_sources(const Store& store) {
+  std::vector<RouteSource> sources;
+  for (const std::string& id : routed_services(store))
+    if (auto source = route_source(store, *store.service(id))) sources.push_back(std::move(*source));
+  return sources;
+}
+
+bool needs_http_network(const Store& store, const ServiceSpec& spec) {
+  if (routing_labels(spec.labels, store.cluster.ingress).empty()) return false;
+  // A task on the "host" or the "none" network cannot join another one.
+  return std::ranges::none_of(spec.task.networks, [&store](const NetworkAttachment& attachment) {
+    const ClusterNetwork* network = find_network(store, attachment.target);
+    return attachment.target == "host" || attachment.target == "none" || (network && spans_nodes(*network));
+  });
+}
+
+std::vector<std::string> services_routing_with_secret(const Store& store, const std::string& secret_name) {
+  std::vector<std::string> names;
+  for (const std::string& id : routed_services(store)) {
+    const ServiceSpec& spec = store.service(id)->spec;
+    if (std::ranges::count(password_secrets(spec.labels), secret_name) ||
+        std::ranges::count(certificate_secrets(spec.labels), secret_name))
+      names.push_back(spec.name);
+  }
+  return names;
+}
+
+bool runs_http_ingress(const Node& node) {
+  const auto label = node.spec.labels.find(kHttpIngressLabel);
+  return (label == node.spec.labels.end() || label->second == "yes") && !is_older(node, kRelease8);
+}
+
+Result<> check_http_ingress_node_label(const Labels& labels) {
+  const auto label = labels.find(kHttpIngressLabel);
+  if (label == labels.end() || label->second == "yes" || label->second == "no") return {};
+  return fail(Code::kInvalid, "the node label " + label->first + " must be yes or no");
+}
+
+}  // namespace panal

@@ -1,0 +1,18 @@
+// Parses the rule of a Traefik router, such as "Host(`example.org`) && PathPrefix(`/api`)", in the syntax of
+// Traefik 2 and 3. Pure.
+#pragma once
+#include <string_view>
+
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+struct TraefikRule {
+  // With an error, these match at least the requests that the rule matches: a condition that is not
+  // understood counts as true.
+  std::vector<RouteMatch> matches;
+  std::string error;
+};
+TraefikRule parse_traefik_rule(std::string_view text);
+
+}  // namespace panal
