@@ -66,6 +66,8 @@ class Executor {
   virtual std::vector<PortConfig> host_ports(const std::string&) { return {}; }
   // Returns true if the container also listens on its published ports over IPv6.
   virtual bool serves_ipv6(const std::string&) { return false; }
+  // Returns the only TCP port that the container's image exposes, or 0.
+  virtual uint16_t exposed_port(const std::string&) { return 0; }
   // Returns nullopt if the usage is unknown.
   virtual std::optional<TaskUsage> usage(const std::string&) { return std::nullopt; }
   // Returns how many requests the container has served since the first call, or nullopt if that is not known

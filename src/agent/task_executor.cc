@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "engine/volumes/plugins.h"
 #include "network/tunnel_address.h"
+#include "swarm/http_ingress/route.h"
 #include "swarm/path_summary.h"
 #include "swarm/transport.h"
 
@@ -333,6 +334,11 @@ std::vector<PortConfig> TaskExecutor::host_ports(const std::string& container_id
       ports.push_back(std::move(port));  // Once for both families.
   }
   return ports;
+}
+
+uint16_t TaskExecutor::exposed_port(const std::string& container_id) {
+  const auto live = deps_.containers.find(container_id);
+  return live ? only_exposed_port((*live)->record.config) : 0;
 }
 
 bool TaskExecutor::serves_ipv6(const std::string& container_id) {

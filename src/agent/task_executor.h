@@ -47,6 +47,7 @@ class TaskExecutor final : public Executor {
   Stage stage(const std::string& container_id) override;
   bool is_waiting_for_devices(const std::string& container_id) override;
   std::vector<PortConfig> host_ports(const std::string& container_id) override;
+  uint16_t exposed_port(const std::string& container_id) override;
   bool serves_ipv6(const std::string& container_id) override;
   std::optional<TaskUsage> usage(const std::string& container_id) override {
     return meter_.usage(container_id);

@@ -187,6 +187,7 @@ void Worker::on_health(LocalTask& local, bool healthy, int pid) {
   status.pid = pid;
   status.ports = executor_.host_ports(local.container_id);
   status.ipv6 = executor_.serves_ipv6(local.container_id);
+  status.exposed_port = executor_.exposed_port(local.container_id);
   // As in SwarmKit, a task with a health check is running from its first successful check.
   if (healthy || is_running) set_status(local, TaskState::kRunning, "started");
 }

@@ -6,6 +6,9 @@
 #include "network/overlay_options.h"
 #include "store/rules.h"
 #include "swarm/assignments_json.h"
+#include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/sources.h"
+#include "swarm/http_ingress/table.h"
 #include "swarm/orchestrator/service_update.h"
 #include "swarm/spec/task_template.h"
 #include "wire.pb.h"
@@ -108,6 +111,12 @@ static void add_rows(const Store& store, const ClusterTask& t, Rows& rows) {
       row.stack = stack_of(t.spec.container);
       row.starting = t.status.state < TaskState::kRunning && t.desired_state <= TaskState::kRunning;
       row.ipv6_disabled = disables_ipv6(t.spec.container.sysctls);
+      row.exposed_port = t.status.exposed_port;
+    }
+    // Unrelated services share the network of the HTTP ingress, so they must not resolve each other's names.
+    if (t.spec.joins_http_network && network && network->network.name == kHttpIngressNetwork) {
+      row.names.clear();
+      row.hostnames.clear();
     }
     rows[{"network/" + n.network_id, "task/" + t.meta.id}] = encode_json(row);
     if (is_ingress)
@@ -170,6 +179,18 @@ static void add_rows(const ClusterNetwork& n, Rows& rows) {
     rows[{kGlobalScope, "mesh-mtu"}] = encode_json(options->mtu);
 }
 
+// Adds the object's row in the table of the HTTP ingress, if it has one.
+static void add_http_row(const Store& store, Kind kind, const std::string& id, Rows& rows) {
+  const auto add = [&rows](HttpIngressRow row) { rows[{kHttpIngressScope, row.key}] = std::move(row.json); };
+  if (kind == Kind::kCluster && store.cluster.ingress.is_configured)
+    add(http_ingress_row(store.cluster.ingress));
+  if (const Service* service = kind == Kind::kService ? store.service(id) : nullptr)
+    if (auto source = route_source(store, *service)) add(http_ingress_row(std::move(*source)));
+  if (kind == Kind::kCertificate && store.certificates.contains(id))
+    if (const auto served = as_served(store.certificates.at(id), store.issuer()))
+      add(http_ingress_row(*served));
+}
+
 // Derives the rows and subscriptions of one object again, and deletes those that it no longer has.
 void AssignmentCache::update_rows(const Store& store, Kind kind, const std::string& id) {
   Rows rows;
@@ -190,6 +211,8 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
     if (auto it = table.find(id); it != table.end())
       rows[{std::string(name_of(kind)) + "/" + id, std::string(name_of(kind))}] = encode_json(it->second);
   }
+  add_http_row(store, kind, id, rows);
+  if (kind == Kind::kNode) update_http_access(id, store.node(id));
   auto& source = sources_[{kind, id}];
   for (const auto& row_key : source.row_keys)
     if (!rows.contains(row_key)) set_row(store.index, row_key.first, row_key.second, "");
@@ -225,7 +248,15 @@ void AssignmentCache::unsubscribe(const std::string& node_scope, const std::stri
   affected_.nodes.insert(node_of(node_scope));
 }
 
+// `node` is null if the node has been removed.
+void AssignmentCache::update_http_access(const std::string& node_id, const Node* node) {
+  const bool has_changed = node && !runs_http_ingress(*node) ? nodes_without_http_.insert(node_id).second
+                                                             : nodes_without_http_.erase(node_id) > 0;
+  if (has_changed && scopes_.contains(kHttpIngressScope)) affected_.nodes.insert(node_id);
+}
+
 void AssignmentCache::mark_affected(const std::string& scope, const std::string& key) {
+  if (scope == kHttpIngressScope) affected_.all_nodes = true;
   if (scope == kGlobalScope) {
     // A change of the node list is not urgent, so the dispatcher may delay its broadcast for longer.
     (key.starts_with("mesh-node/") ? affected_.all_nodes_deferred : affected_.all_nodes) = true;
@@ -296,6 +327,8 @@ void AssignmentCache::rebuild(const Store& store) {
   sources_.clear();
   subscriptions_.clear();
   subscribers_.clear();
+  nodes_without_http_.clear();
+  reads_traefik_labels_ = store.cluster.ingress.traefik_labels;
   global_rows_.clear();
   global_changes_.reset();
   ++generation_;
@@ -311,6 +344,7 @@ void AssignmentCache::rebuild(const Store& store) {
   add_table(Kind::kTask, store.tasks);
   add_table(Kind::kSecret, store.secrets);
   add_table(Kind::kConfig, store.configs);
+  add_table(Kind::kCertificate, store.certificates);
   compact();
 }
 
@@ -319,6 +353,24 @@ void AssignmentCache::update_cluster_rows(const Store& store, std::set<std::stri
   update_rows(store, Kind::kCluster, "");
   if (std::exchange(log_driver_, store.cluster.log_driver) == store.cluster.log_driver) return;
   for (const auto& [id, task] : store.tasks) tasks.insert(id);
+}
+
+// The routes of a service also depend on the swarm's settings, on secrets and on the network of the HTTP
+// ingress.
+void AssignmentCache::update_dependent_routes(const Store& store, const Touched& touched) {
+  const bool reads_traefik_labels = store.cluster.ingress.traefik_labels;
+  if (std::exchange(reads_traefik_labels_, reads_traefik_labels) != reads_traefik_labels)
+    for (const auto& id : store.indexes.services_by_label(kTraefikEnableLabel))
+      update_rows(store, Kind::kService, id);
+  if (touched.contains(Kind::kSecret))
+    for (const auto& id : routed_services(store))
+      if (!password_secrets(store.service(id)->spec.labels).empty()) update_rows(store, Kind::kService, id);
+  const auto networks = touched.find(Kind::kNetwork);
+  const ClusterNetwork* http_network =
+      networks == touched.end() ? nullptr : find_network(store, kHttpIngressNetwork);
+  if (http_network && networks->second.contains(http_network->meta.id))
+    for (const auto& id : store.indexes.services_by_network(kHttpIngressNetwork))
+      update_rows(store, Kind::kService, id);
 }
 
 void AssignmentCache::update(const Store& store, const Touched& touched) {
@@ -333,6 +385,7 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
     else
       for (const auto& id : ids) update_rows(store, kind, id);
   }
+  update_dependent_routes(store, touched);
   // A task's rows include data of its node.
   if (auto nodes = touched.find(Kind::kNode); nodes != touched.end())
     for (const auto& node : nodes->second) {
@@ -351,7 +404,7 @@ const AssignmentCache::Scope* AssignmentCache::find_readable(const std::string& 
   auto it = scopes_.find(name);
   if (it == scopes_.end()) return nullptr;
   const std::string head = name.starts_with("node/") ? "role" : name.substr(0, name.find('/'));
-  if (name == kGlobalScope) return &it->second;
+  if (name == kGlobalScope || name == kHttpIngressScope) return &it->second;
   auto row = it->second.rows.find(head);
   return row == it->second.rows.end() || row->second.json_bytes == 0 ? nullptr : &it->second;
 }
@@ -404,6 +457,8 @@ std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t
   };
   add_scope(kGlobalScope);
   add_scope(node_scope);
+  if (wanted.contains(node_scope) && !nodes_without_http_.contains(cursor.node_id))
+    add_scope(kHttpIngressScope);
   if (auto subscriptions = subscriptions_.find(node_scope);
       subscriptions != subscriptions_.end() && wanted.contains(node_scope))
     for (const auto& [name, count] : subscriptions->second) add_scope(name);

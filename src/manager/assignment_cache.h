@@ -4,7 +4,8 @@
 //
 // Each row belongs to a scope. A node reads "all" (managers and routing mesh), "node/ID" (its role and
 // tasks), and the "network/ID", "secret/ID" and "config/ID" scopes that its tasks need. A scope is not sent
-// while its head row, such as the role or the network itself, is missing.
+// while its head row, such as the role or the network itself, is missing. Every node that runs the HTTP
+// ingress also reads "http" (routes and certificates).
 #pragma once
 #include "store/store.h"
 
@@ -63,6 +64,8 @@ class AssignmentCache {
 
   void update_rows(const Store& store, Kind kind, const std::string& id);
   void update_cluster_rows(const Store& store, std::set<std::string>& tasks);
+  void update_dependent_routes(const Store& store, const Touched& touched);
+  void update_http_access(const std::string& node_id, const Node* node);
   void set_row(uint64_t index, const std::string& scope, const std::string& key, const std::string& json);
   void subscribe(const std::string& node_scope, const std::string& scope);
   void unsubscribe(const std::string& node_scope, const std::string& scope);
@@ -77,6 +80,8 @@ class AssignmentCache {
   std::map<std::string, std::map<std::string, size_t>>
       subscriptions_;  // By node scope: how many of its tasks need each scope.
   std::map<std::string, std::set<std::string>> subscribers_;  // The node IDs by scope.
+  std::set<std::string> nodes_without_http_;                  // These must not receive its private keys.
+  bool reads_traefik_labels_ = false;
   Affected affected_;
   // Caches for the "all" scope, which is the same for every node: all its rows, and the changes since one
   // index.

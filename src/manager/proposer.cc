@@ -5,12 +5,16 @@
 #include "io/dial_error.h"
 #include "manager/leader_errors.h"
 #include "store/rules.h"
+#include "swarm/control/http_routes.h"
 
 namespace panal {
 
 // Both respond with the index of the leader's store in decimal.
 static constexpr const char* kProposeMethod = "/panal.Manager/Propose";
 static constexpr const char* kIndexMethod = "/panal.Manager/Index";
+
+// Stands for all HTTP routes in References. It is not a valid ID or name.
+static constexpr const char* kRoutesReference = "*routes";
 
 static constexpr Duration kProposeTimeout = 15s;
 static constexpr Duration kProposeRetryDelay = 300ms;
@@ -86,7 +90,12 @@ Task<Result<std::string>> Proposer::on_propose(std::string bytes) {
 
 // The check is valid only after all conflicting writes are applied, including those of the previous leader.
 Task<Result<>> Proposer::commit(Command command) {
-  const References references = references_of(raft_.store(), command);
+  References references = references_of(raft_.store(), command);
+  // Any two changes of HTTP routes may claim the same host, so each one conflicts with all others.
+  if (control::changes_routes(raft_.store(), command)) {
+    references.added.insert(kRoutesReference);
+    references.removed.insert(kRoutesReference);
+  }
   // Most commands neither reference nor remove a secret, config or network, and need no check.
   if (references.empty()) co_return co_await raft_.append(std::move(command));
 
@@ -100,6 +109,7 @@ Task<Result<>> Proposer::commit(Command command) {
     (void)co_await raft_.changed().wait(loop_, deadline - loop_.now());
   }
   CO_TRYV(check_references(raft_.store(), command));
+  CO_TRYV(control::recheck_routes(raft_.store(), command));
 
   const auto entry = in_flight_.insert(in_flight_.end(), references);
   auto appended = co_await raft_.append(std::move(command));

@@ -37,6 +37,7 @@ void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
     for (const auto& p : *ports)
       if (p.published) visit(services_by_port, published_key(p));
   for (const auto& n : s.spec.task.networks) visit(services_by_network, n.target);
+  if (s.spec.task.joins_http_network) visit(services_by_network, kHttpIngressNetwork);
   for (const auto& r : s.spec.task.container.secrets) visit(services_by_secret, r.id);
   for (const auto& r : s.spec.task.container.configs) visit(services_by_config, r.id);
   for (const auto& mount : s.spec.task.container.mounts)
@@ -45,6 +46,7 @@ void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
   for (auto label = s.spec.labels.lower_bound(std::string(kExtensionPrefix));
        label != s.spec.labels.end() && label->first.starts_with(kExtensionPrefix); ++label)
     visit(services_by_label, label->first);
+  if (s.spec.labels.contains("traefik.enable")) visit(services_by_label, "traefik.enable");
   const bool is_rebalancing = s.rebalance && s.rebalance->completed == WallTime{};
   if (is_rebalancing) visit(services_by_label, "panal.rebalance");  // A manual rebalance needs no label.
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "swarm/assignments_json.h"
+#include "swarm/http_ingress/table.h"
 #include "wire.pb.h"
 
 namespace panal {
@@ -77,6 +78,7 @@ void AssignmentView::drop_scope(const std::string& scope) {
   if (scope_kind == "secret") erase_by_id(current_.secrets, owner);
   if (scope_kind == "config") erase_by_id(current_.configs, owner);
   if (scope_kind == "network") erase_by_id(current_.networks, owner);
+  if (scope == kHttpIngressScope) current_.http.reset();
   if (scope_kind == "node") {
     current_.tasks.clear();
     current_.volumes.clear();
@@ -84,11 +86,21 @@ void AssignmentView::drop_scope(const std::string& scope) {
   }
 }
 
+// Readers may still hold the previous table, so the first row of an update copies it.
+Result<> AssignmentView::apply_http_row(const std::string& key, const std::string& json) {
+  if (!changed_http_) {
+    changed_http_ = std::make_shared<HttpIngressTable>(current_.http ? *current_.http : HttpIngressTable{});
+    current_.http = changed_http_;
+  }
+  return apply_http_ingress_row(*changed_http_, {key, json});
+}
+
 // manager/assignment_cache.cc defines the scopes and keys. An empty `json` is a tombstone.
 Result<> AssignmentView::apply_row(const std::string& scope, const std::string& key,
                                    const std::string& json) {
   const auto [scope_kind, owner] = split_key(scope);
   const auto [kind, id] = split_key(key);
+  if (scope == kHttpIngressScope) return apply_http_row(key, json);
   if (scope_kind == "secret") return apply_json(current_.secrets, owner, json);
   if (scope_kind == "config") return apply_json(current_.configs, owner, json);
   if (scope_kind == "network") {
@@ -144,6 +156,7 @@ Result<> AssignmentView::apply(const std::string& bytes) {
   // `base` is the index that the update builds on. An update with the base 0 is a full snapshot.
   if (update.base() == 0) current_ = {};
   if (update.base() != current_.index) return fail(Code::kConflict, "assignments arrived out of sequence");
+  changed_http_.reset();
   for (const auto& scope : update.dropped()) drop_scope(scope);
   for (const auto& row : update.rows()) TRYV(apply_row(row.scope(), row.key(), row.json()));
   current_.index = update.index();

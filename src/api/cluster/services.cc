@@ -13,9 +13,11 @@
 #include "engine/containers/random_name.h"
 #include "image/registry_auth.h"
 #include "model/cluster_json.h"
+#include "swarm/control/http_routes.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_validation.h"
 #include "swarm/control/services.h"
+#include "swarm/http_ingress/route.h"
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/spec/policies.h"
@@ -155,6 +157,16 @@ static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store,
   return warnings;
 }
 
+// Adds the warnings about the service's HTTP routes. Unlike the control API, this knows the manager's images.
+static Result<> check_http_routes(ApiDeps& deps, const Store& store, const ServiceSpec& spec,
+                                  const Service* current, std::vector<std::string>& warnings) {
+  const auto image = deps.images.find_content(spec.task.container.image);
+  const auto image_port = image ? std::optional(only_exposed_port((*image)->config)) : std::nullopt;
+  TRY(const auto more, control::check_service_routes(store, spec, current, image_port));
+  warnings.insert(warnings.end(), more.begin(), more.end());
+  return {};
+}
+
 // Drops empty strings, which stand for "no warning", and returns null if nothing is left.
 static Json warnings_json(std::vector<std::string> warnings) {
   std::erase(warnings, "");
@@ -174,6 +186,7 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
   CO_TRY(service.registry_auth, registry_auth_header(call));
 
   std::vector<std::string> warnings = spec_warnings(deps, manager->store(), service.spec);
+  CO_TRYV(check_http_routes(deps, manager->store(), service.spec, nullptr, warnings));
   if (const auto first_run = next_job_run(service))
     warnings.push_back("the job runs for the first time at " + rfc3339(*first_run));
   std::string& image = service.spec.task.container.image;
@@ -229,6 +242,7 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
   if (update.spec) {
     CO_TRY(update.spec, parse_updated_spec(control_context(deps, *manager), json, before));
     warnings = spec_warnings(deps, manager->store(), *update.spec);
+    CO_TRYV(check_http_routes(deps, manager->store(), *update.spec, &before, warnings));
     std::string& image = update.spec->task.container.image;
     const std::string& auth = update.registry_auth.empty() ? before.registry_auth : update.registry_auth;
     if (daemon_resolves_digest(call.request()) && image != before.spec.task.container.image)

@@ -110,6 +110,7 @@ Json spec_view(ServiceSpec spec, Defaults defaults) {
   const auto sent = std::exchange(spec.sent_sections, std::nullopt);
   spec.task.placement.image_platforms.clear();
   spec.task.devices = {};  // Clients see them as labels.
+  spec.task.joins_http_network = false;
   Json out = to_json(spec);
   JsonObject& object = out.get_object();
   // A spec that release 0.5.0 or earlier stored has no such list, and is shown in full.

@@ -27,7 +27,7 @@ static std::vector<Cidr> routed_ranges(const Store& store, const std::vector<std
 }
 
 // Returns a free subnet of the default pools. It overlaps the nodes' routes only if there is no other.
-static std::optional<Cidr> default_subnet(const Store& store, const std::vector<Cidr>& taken,
+static std::optional<Cidr> default_subnet(const Store& store, int prefix, const std::vector<Cidr>& taken,
                                           const std::vector<std::string>& local_routes) {
   std::vector<Cidr> default_pools;
   for (const auto& text : store.cluster.default_pool)
@@ -40,15 +40,15 @@ static std::optional<Cidr> default_subnet(const Store& store, const std::vector<
     };
     if (std::ranges::none_of(default_pools, is_covered)) avoided.push_back(range);
   }
-  const auto found = find_free_subnet(default_pools, store.cluster.subnet_size, avoided);
-  return found ? found : find_free_subnet(default_pools, store.cluster.subnet_size, taken);
+  const auto found = find_free_subnet(default_pools, prefix, avoided);
+  return found ? found : find_free_subnet(default_pools, prefix, taken);
 }
 
 // Validates `pool` and fills in its subnet and gateway if they are missing. Returns the subnet.
-static Result<Cidr> choose_pool(const Store& store, const std::vector<Cidr>& taken,
+static Result<Cidr> choose_pool(const Store& store, int prefix, const std::vector<Cidr>& taken,
                                 const std::vector<std::string>& local_routes, IpamPool& pool) {
   if (pool.subnet.empty()) {
-    const auto found = default_subnet(store, taken, local_routes);
+    const auto found = default_subnet(store, prefix, taken, local_routes);
     if (!found) return fail(Code::kInvalid, "no available network address pool");
     pool.subnet = format_cidr(*found);
   }
@@ -67,7 +67,7 @@ static Result<Cidr> choose_pool(const Store& store, const std::vector<Cidr>& tak
 }
 
 Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
-                               const std::vector<std::string>& local_routes) {
+                               const std::vector<std::string>& local_routes, std::optional<int> prefix) {
   std::vector<Cidr> taken;
   std::set<uint32_t> vnis;
   for (const auto& [id, other] : store.networks) {
@@ -83,7 +83,8 @@ Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
     network.vni = network.vni + 1 < kFirstVni + kVniCount ? network.vni + 1 : kFirstVni;
   if (network.network.pools.empty()) network.network.pools.emplace_back();
   for (auto& pool : network.network.pools) {
-    TRY(const Cidr subnet, choose_pool(store, taken, local_routes, pool));
+    TRY(const Cidr subnet,
+        choose_pool(store, prefix.value_or(store.cluster.subnet_size), taken, local_routes, pool));
     taken.push_back(subnet);
   }
   return {};
@@ -273,7 +274,9 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
                           [](const PortConfig& port) { return port.mode == PublishMode::kIngress; }) &&
       !attach(ingress->meta.id, {}))
     return keep_waiting("no free address on the ingress network");
-  for (const auto& attachment : task.spec.networks) {
+  std::vector<NetworkAttachment> attachments = task.spec.networks;
+  if (task.spec.joins_http_network) attachments.push_back({kHttpIngressNetwork, {}});
+  for (const auto& attachment : attachments) {
     if (is_predefined_network(attachment.target)) continue;
     const auto* network = find_network(draft.base, attachment.target);
     if (!network) return keep_waiting("network " + attachment.target + " not found");

@@ -17,8 +17,10 @@ void allocate(Draft& draft, std::set<std::string>& nodes);
 
 // Chooses a VNI and subnets for a new overlay network, or validates the requested subnets. A default subnet
 // avoids the nodes' addresses and routes and `local_routes`, as long as the address pool has room elsewhere.
+// `prefix` overrides the swarm's length of default subnets.
 Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
-                               const std::vector<std::string>& local_routes = {});
+                               const std::vector<std::string>& local_routes = {},
+                               std::optional<int> prefix = std::nullopt);
 bool uses_ingress(const ServiceSpec& spec);
 
 }  // namespace panal

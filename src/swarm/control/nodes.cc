@@ -1,6 +1,7 @@
 #include "swarm/control/nodes.h"
 
 #include "swarm/control/lookup.h"
+#include "swarm/http_ingress/sources.h"
 #include "swarm/policy/manager_count.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/spec/feature_gates.h"
@@ -22,6 +23,7 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   TRYV(check_label_scope(spec.labels, current->spec.labels, LabelScope::kNode));
   // This only validates the value of the label panal.manager.
   if (spec.labels != current->spec.labels) TRYV(is_manager_candidate(spec.labels));
+  if (spec.labels != current->spec.labels) TRYV(check_http_ingress_node_label(spec.labels));
   Node node = *current;
   node.spec = spec;
   return replacement(context, Kind::kNode, std::move(node), version);

@@ -2,10 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "base/path.h"
 #include "base/text.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/secret_versions.h"
+#include "swarm/http_ingress/sources.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 #include "swarm/spec/task_template.h"
@@ -99,6 +102,9 @@ Result<SecretRemoval> remove_secret(const Context& context, Kind kind, const std
   std::vector<std::string> services;
   for (const auto& service_id : users(secret->meta.id))
     services.push_back(store.service(service_id)->spec.name);
+  if (kind == Kind::kSecret)
+    for (std::string& service : services_routing_with_secret(store, secret->name))
+      if (!std::ranges::count(services, service)) services.push_back(std::move(service));
   if (!services.empty())
     return invalid_argument(fmt::format("{} '{}' is in use by the following service{}: {}", name_of(kind),
                                         secret->name, services.size() > 1 ? "s" : "", join(services, ", ")));

@@ -9,6 +9,7 @@
 #include "network/endpoint_options.h"
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
+#include "swarm/control/http_routes.h"
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/filter_report.h"
@@ -303,6 +304,7 @@ Result<> validate_service(const Context& context, const ServiceSpec& spec, const
   TRYV(current ? check_spec_change(context, current->spec, spec) : check_tasks_can_start(context, spec));
   if (is_job(spec.mode)) TRYV(check_job_spec(context.store, spec));
   TRYV(check_policy_labels(context.store, spec, current ? &current->spec : nullptr));
+  TRYV(check_service_routes(context.store, spec, current));
   if (uses_ingress(spec) && !find_ingress(context.store))
     return failed_precondition("service needs ingress network, but no ingress network is present");
   return {};

@@ -2,8 +2,10 @@
 
 #include "base/text.h"
 #include "store/rules.h"
+#include "swarm/control/http_routes.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_validation.h"
+#include "swarm/http_ingress/sources.h"
 #include "swarm/orchestrator/service_update.h"
 #include "swarm/policy/rebalance.h"
 #include "swarm/spec/feature_gates.h"
@@ -39,6 +41,7 @@ void normalize_service_spec(const Context& context, ServiceSpec& spec) {
     const Network* local = context.local_network(attachment.target);
     if (local && is_predefined_network(local->name)) attachment.target = local->name;
   }
+  task.joins_http_network = needs_http_network(context.store, spec);
 }
 
 ServiceSpec with_network_ids(const Store& store, ServiceSpec spec) {
@@ -58,7 +61,7 @@ Result<Service> new_service(const Context& context, ServiceSpec spec) {
 
 Result<Command> create_service(const Context& context, const Service& service) {
   TRYV(check_service_spec(context, service.spec, ""));
-  return creation(context, Kind::kService, service);
+  return with_http_network(context, creation(context, Kind::kService, service));
 }
 
 Result<Command> update_service(const Context& context, const std::string& name, const ServiceUpdate& update) {
@@ -77,7 +80,8 @@ Result<Command> update_service(const Context& context, const std::string& name, 
     service.registry_auth = update.registry_auth;
   else if (update.uses_previous_auth)
     service.registry_auth = current->previous_auth;
-  return replacement(context, Kind::kService, std::move(service), update.version);
+  TRY(Command command, replacement(context, Kind::kService, std::move(service), update.version));
+  return with_http_network(context, std::move(command));
 }
 
 Result<Command> rebalance_service(const Context& context, const std::string& name) {

@@ -87,6 +87,8 @@ Result<> check_managers_support(const Store& store, const ServiceSpec& spec) {
 static std::string feature_in_use(const Store& store, const Release& release) {
   if (release == kRelease8) {
     if (!store.volumes.empty()) return kClusterVolumesFeature;
+    for (const auto& [label, services] : store.indexes.services_by_label.all())
+      if (label.starts_with("panal.ingress")) return kHttpIngressFeature;
     if (uses_required_affinity(store)) return kRequiredAffinityFeature;
     return {};
   }

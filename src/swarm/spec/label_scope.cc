@@ -21,7 +21,7 @@ struct ScopeLabels {
 static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
   static const std::map<LabelScope, ScopeLabels> kScopes = {
       {LabelScope::kService, {"services", service_labels()}},
-      {LabelScope::kNode, {"nodes", {kManagerCandidateLabel}}},
+      {LabelScope::kNode, {"nodes", {kManagerCandidateLabel, "panal.ingress"}}},
       {LabelScope::kSecret, {"secrets and configs", {kVersionsLabel, kVersionOfLabel}}},
       {LabelScope::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},
   };
@@ -31,6 +31,12 @@ static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
 std::string explain_ineffective_label(const std::string& label, LabelScope scope) {
   const std::string lowercase = lower(label);
   if (!lowercase.starts_with("panal.")) return {};
+  // The name of a route follows this prefix, so the whole label is in no list.
+  if (constexpr std::string_view kRoute = "panal.ingress."; lowercase.starts_with(kRoute)) {
+    if (scope != LabelScope::kService)
+      return "label " + label + " has no effect here: it applies only to services";
+    return label.starts_with(kRoute) ? "" : "unknown label " + label + ": did you mean " + lowercase + "?";
+  }
   const auto& allowed = labels_by_scope().at(scope).labels;
   if (std::ranges::find(allowed, label) != allowed.end()) return {};
   const bool is_allowed = std::ranges::find(allowed, lowercase) != allowed.end();

@@ -235,6 +235,7 @@ const std::vector<std::string>& service_labels() {
     std::vector<std::string> labels = policy_labels();
     labels.insert(labels.end(), std::begin(kDeviceLabels), std::end(kDeviceLabels));
     labels.emplace_back(kVolumeAffinityLabel);
+    labels.emplace_back("panal.ingress");
     return labels;
   }();
   return kKnown;

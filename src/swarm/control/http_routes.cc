@@ -1,0 +1,127 @@
+#include "swarm/control/http_routes.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "store/rules.h"
+#include "swarm/allocator/allocator.h"
+#include "swarm/control/networks.h"
+#include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/sources.h"
+#include "swarm/http_ingress/traefik_labels.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal::control {
+
+// The network holds the tasks of many services and the proxy of every node.
+static constexpr int kHttpNetworkPrefix = 20;
+
+static Result<> check_route_defaults(const Store& store, const RouteSource& source, const ServiceSpec& spec,
+                                     std::optional<uint16_t> image_port) {
+  for (const std::string& name : certificate_secrets(source.labels))
+    if (store.indexes.secrets_by_name(name).empty())
+      return fail(Code::kInvalid, "secret " + name + " not found");
+  if (image_port != 0) return {};
+  for (const HttpRoute& route : parse_panal_routes(source, store.cluster.ingress))
+    if (route.has_servers && route.port == 0)
+      return fail(Code::kInvalid, "label " + route.label + " needs port=PORT, because the image " +
+                                      spec.task.container.image + " does not expose exactly one TCP port");
+  return {};
+}
+
+static Result<std::vector<std::string>> check_spec_routes(const Store& store, const ServiceSpec& spec,
+                                                          const std::string& id,
+                                                          std::optional<uint16_t> image_port) {
+  for (const auto& [key, value] : spec.task.container.labels)
+    if (is_http_route_label(key))
+      return fail(Code::kInvalid, "label " + key +
+                                      " must be a service label, not a container label: use --label, or "
+                                      "deploy.labels in a stack file");
+  if (routing_labels(spec.labels, store.cluster.ingress).empty()) return std::vector<std::string>{};
+  if (is_job(spec.mode)) return fail(Code::kInvalid, "a job cannot have HTTP routes");
+  TRYV(check_managers_support(store, kHttpIngressFeature, kRelease8));
+
+  Service service;
+  service.meta.id = id;
+  service.spec = spec;
+  RouteSource source = route_source(store, service).value_or(RouteSource{});
+  if (spec.task.joins_http_network && !find_network(store, kHttpIngressNetwork))
+    source.networks.push_back({kHttpIngressNetwork, kHttpIngressNetwork});  // The same command creates it.
+  TRY(std::vector<std::string> warnings, check_routes(source, route_sources(store), store.cluster.ingress));
+  TRYV(check_route_defaults(store, source, spec, image_port));
+  return warnings;
+}
+
+// Returns a warning if Traefik's routers in the spec are ignored although the swarm reads such labels.
+static std::string ignored_routers_warning(const Store& store, const ServiceSpec& spec) {
+  if (!store.cluster.ingress.traefik_labels || spec.labels.contains(kTraefikEnableLabel)) return {};
+  if (!group_traefik_labels(spec.labels).routers.empty())
+    return "Traefik's routers have no effect without the label traefik.enable=true";
+  if (!group_traefik_labels(spec.task.container.labels).routers.empty())
+    return "Traefik's routers have no effect as container labels: use --label, or deploy.labels in a stack "
+           "file";
+  return {};
+}
+
+Result<std::vector<std::string>> check_service_routes(const Store& store, const ServiceSpec& spec,
+                                                      const Service* current,
+                                                      std::optional<uint16_t> image_port) {
+  const std::string id = current ? current->meta.id : "";
+  auto checked = check_spec_routes(store, spec, id, image_port);
+  if (checked) {
+    if (std::string warning = ignored_routers_warning(store, spec); !warning.empty())
+      checked->push_back(std::move(warning));
+    return checked;
+  }
+  const std::string& message = checked.error().message;
+  if (current)
+    if (const auto before = check_spec_routes(store, current->spec, id, image_port);
+        !before && before.error().message == message)
+      return std::vector{message};
+  if (checked.error().code == Code::kInvalid) return invalid_argument(message);
+  return checked;
+}
+
+Result<Command> with_http_network(const Context& context, Command command) {
+  const Service& service = std::get<Service>(*command.changes.front().object);
+  if (!service.spec.task.joins_http_network || find_network(context.store, kHttpIngressNetwork))
+    return command;
+
+  Network requested;
+  requested.name = kHttpIngressNetwork;
+  TRY(ClusterNetwork network, new_network(context, std::move(requested)));
+  const auto local_routes = context.local_routes ? context.local_routes() : std::vector<std::string>{};
+  const int prefix = std::min(kHttpNetworkPrefix, context.store.cluster.subnet_size);
+  // A small address pool may have room only for a subnet of the default size.
+  if (!choose_overlay_subnet(context.store, network, local_routes, prefix))
+    TRYV(choose_overlay_subnet(context.store, network, local_routes));
+  command.put(Kind::kNetwork, std::move(network), 0);
+  // If a concurrent request creates the network first, this one is retried instead of failing on its name.
+  command.base_index = context.store.index;
+  return command;
+}
+
+// Returns the service that a user's change writes with new routing labels, or null.
+static const Service* service_with_new_routes(const Store& store, const Change& change) {
+  if (change.kind != Kind::kService || !change.object || !change.base_version) return nullptr;
+  const Service& service = std::get<Service>(*change.object);
+  const auto labels = routing_labels(service.spec.labels, store.cluster.ingress);
+  const Service* current = store.service(change.id);
+  const bool is_unchanged = current && labels == routing_labels(current->spec.labels, store.cluster.ingress);
+  return labels.empty() || is_unchanged ? nullptr : &service;
+}
+
+bool changes_routes(const Store& store, const Command& command) {
+  return std::ranges::any_of(command.changes, [&store](const Change& change) {
+    return service_with_new_routes(store, change) != nullptr;
+  });
+}
+
+Result<> recheck_routes(const Store& store, const Command& command) {
+  for (const Change& change : command.changes)
+    if (const Service* service = service_with_new_routes(store, change))
+      TRYV(check_service_routes(store, service->spec, store.service(change.id)));
+  return {};
+}
+
+}  // namespace panal::control
