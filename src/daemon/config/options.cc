@@ -91,6 +91,7 @@ void fields(A& a, DaemonOptions& options) {
   a("shutdown-timeout", options.shutdown_timeout_seconds);
   a("disk-watermark", options.disk_watermark_percent);
   a("swarm-transport", options.swarm_transport);
+  a("volume-rate", options.volume_rate);
   a("log-driver", options.log_driver);
   a("log-opts", options.log_opts);
   a("dns", options.dns);
@@ -334,7 +335,9 @@ Result<DaemonOptions> merge_with_config_file(const DaemonOptions& invocation, Js
   for (const auto& [key, value] : flags) values[key] = value;
   TRY(std::vector<std::string> warnings, filter_unsupported_settings(values));
   expand_runtime_paths(values);
-  if (Json* size = values.if_contains("default-shm-size"); size && size->is_string()) {
+  for (const char* key : {"default-shm-size", "volume-rate"}) {
+    Json* size = values.if_contains(key);
+    if (!size || !size->is_string()) continue;
     const auto bytes = parse_bytes(str(*size));
     if (!bytes) return fail(Code::kInvalid, "invalid size: '" + str(*size) + "'");
     *size = *bytes;

@@ -35,6 +35,7 @@ struct DaemonOptions {
   int shutdown_timeout_seconds = 15;
   int disk_watermark_percent = 85;
   std::string swarm_transport = "plain";
+  int64_t volume_rate = 0;   // in bytes per second; 0: unlimited
   std::string metrics_addr;  // "IP:PORT"; empty: off
   std::string log_level = "info", log_format = "text";
   // What the node offers to services. The device lists hold paths and CDI names, which may have wildcards.

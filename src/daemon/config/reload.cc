@@ -23,6 +23,7 @@ void apply_reloadable_options(DaemonOptions& current, const DaemonOptions& reloa
   current.max_download_attempts = reloaded.max_download_attempts;
   current.shutdown_timeout_seconds = reloaded.shutdown_timeout_seconds;
   current.disk_watermark_percent = reloaded.disk_watermark_percent;
+  current.volume_rate = reloaded.volume_rate;
 }
 
 static std::string runtime_list(const NamedRuntimes& runtimes) {

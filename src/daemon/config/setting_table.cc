@@ -72,6 +72,9 @@ constexpr SettingDescription kSettings[] = {
     {"disk-watermark", "disk-watermark", 0, SettingKind::kNumber, "int",
      "Disk usage in percent at which unused images that the swarm fetched are removed; 100 turns this off "
      "(default 85)"},
+    {"volume-rate", "volume-rate", 0, SettingKind::kString, "bytes",
+     "Bytes per second at which this node may send cluster volumes, and likewise receive them, such as 10m "
+     "(default: unlimited)"},
     {"swarm-transport", "swarm-transport", 0, SettingKind::kString, "string",
      "Transport of a swarm that this node creates, unless the request names one: plain or wireguard (default "
      "\"plain\")"},

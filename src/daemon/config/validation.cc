@@ -236,6 +236,9 @@ Result<> normalize_options(DaemonOptions& options) {
   if (options.disk_watermark_percent < 1 || options.disk_watermark_percent > 100)
     return fail(Code::kInvalid, "invalid disk-watermark " + std::to_string(options.disk_watermark_percent) +
                                     ": it must be a percentage from 1 to 100");
+  if (options.volume_rate != 0 && options.volume_rate < 64 << 10)
+    return fail(Code::kInvalid, "invalid volume-rate " + std::to_string(options.volume_rate) +
+                                    ": it must be at least 64k bytes per second, or 0 for no limit");
   if (!is_one_of(options.swarm_transport, {"plain", "wireguard"}))
     return fail(Code::kInvalid,
                 "invalid swarm-transport \"" + options.swarm_transport + "\": it must be plain or wireguard");
