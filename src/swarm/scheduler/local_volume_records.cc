@@ -33,15 +33,11 @@ std::optional<Record> find_record(const Store& store, const std::string& volume,
   return best;
 }
 
-std::string hostname_of(const Node& node) {
-  return node.description.hostname.empty() ? node.meta.id : node.description.hostname;
-}
-
 VolumeLocation location_of(const Store& store, const Record& record) {
-  if (record.node) return {record.use->volume, hostname_of(*record.node), record.node};
+  if (record.node) return {record.use->volume, display_name(*record.node), record.node};
   // A machine that joins again gets a new node ID, but it still has its volumes.
   const auto rejoined = std::ranges::find_if(
-      store.nodes, [&](const auto& entry) { return hostname_of(entry.second) == record.use->hostname; });
+      store.nodes, [&](const auto& entry) { return display_name(entry.second) == record.use->hostname; });
   return {record.use->volume, record.use->hostname,
           rejoined == store.nodes.end() ? nullptr : &rejoined->second};
 }
@@ -155,7 +151,7 @@ void keep_local_volume_records(const Store& store, const Node& removed, Command&
   // The node's own records must all fit, however many it has.
   if (lost.size() > kMaxUnusedRecords) lost.erase(lost.begin(), lost.end() - kMaxUnusedRecords);
   for (LocalVolumeUse use : removed.local_volumes) {
-    use.hostname = hostname_of(removed);
+    use.hostname = display_name(removed);
     lost.push_back(std::move(use));
   }
   command.put(Kind::kCluster, std::move(settings), store.cluster.meta.version);
