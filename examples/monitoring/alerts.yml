@@ -69,6 +69,12 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The update of {{ $labels.service }} is paused."}
 
+      - alert: VolumeAtRisk
+        expr: panal_volume_info{state=~"degraded|unavailable"}
+        for: 15m
+        labels: {severity: critical}
+        annotations: {summary: "Cluster volume {{ $labels.volume }} is {{ $labels.state }}."}
+
       - alert: NightlyJobOverdue
         # Match the names of your jobs, and allow a little more than their interval.
         expr: time() - panal_service_last_job_success_timestamp_seconds{service=~".*backup.*"} > 26 * 3600

@@ -107,6 +107,7 @@ class GuidesTest(SwarmCase, PageRunner):
     def test_guides(self):
         pages = [page for page in sorted(glob.glob(os.path.join(lab.REPO, "docs", "guides", "*.md"))) if self.blocks(page)]
         pages.remove(os.path.join(lab.REPO, "docs", "guides", "internet.md"))  # It starts a lab; test_lab_sites.py runs it.
+        pages.remove(os.path.join(lab.REPO, "docs", "guides", "volumes.md"))  # It starts a lab; test_volume_guide.py runs it.
         self.assertGreater(len(pages), 5)
         for page in pages:
             with self.subTest(os.path.basename(page)):

@@ -43,8 +43,7 @@ std::string_view explain_unsupported_flag(std::string_view command, std::string_
        "availability group limit-bytes required-bytes scope secret sharing topology-preferred "
        "topology-required type",
        kNoCsiVolumes},
-      {"volume ls", "cluster",
-       "Panal has no CSI volumes; 'panal volume status' lists the volumes of the panal driver"},
+      {"volume ls", "cluster", kNoCsiVolumes},
       {"builder prune", "builder", "the daemon's builder is the only one, so omit the flag"},
       {"builder prune", "debug verbose", "use 'panal system df -v' to list the build cache"},
       {"compose build", "print",
