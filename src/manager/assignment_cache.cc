@@ -191,6 +191,23 @@ static void add_http_row(const Store& store, Kind kind, const std::string& id, R
       add(http_ingress_row(*served));
 }
 
+// Every node learns the name, so that it never creates a local volume in its place.
+static void add_rows(const ClusterVolume& v, Rows& rows) {
+  if (!v.is_removed) rows[{kGlobalScope, "volume-name/" + v.meta.id}] = encode_json(v.name);
+  // Fields that only the leader and the API use must not cause an update.
+  ClusterVolume trimmed = v;
+  trimmed.meta = Meta{.id = v.meta.id, .created = v.meta.created};
+  trimmed.failures.clear();
+  trimmed.wait_reason.clear();
+  trimmed.replica_warning.clear();
+  if (trimmed.operation) {
+    trimmed.operation->copied_bytes = trimmed.operation->total_bytes = 0;
+    trimmed.operation->error.clear();
+  }
+  const std::string json = encode_json(trimmed);
+  for (const std::string& node_id : member_nodes(v)) rows[{"node/" + node_id, "volume/" + v.meta.id}] = json;
+}
+
 // Derives the rows and subscriptions of one object again, and deletes those that it no longer has.
 void AssignmentCache::update_rows(const Store& store, Kind kind, const std::string& id) {
   Rows rows;
@@ -201,6 +218,7 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
   if (const auto* n = kind == Kind::kNode ? store.node(id) : nullptr) add_rows(*n, rows);
   if (const auto* s = kind == Kind::kService ? store.service(id) : nullptr) add_rows(store, *s, rows);
   if (const auto* n = kind == Kind::kNetwork ? store.network(id) : nullptr) add_rows(*n, rows);
+  if (const auto* v = kind == Kind::kVolume ? store.volume(id) : nullptr) add_rows(*v, rows);
   if (const auto* t = kind == Kind::kTask ? store.task(id) : nullptr) {
     add_rows(store, *t, rows);
     next.node_scope = "node/" + t->node_id;
@@ -344,6 +362,7 @@ void AssignmentCache::rebuild(const Store& store) {
   add_table(Kind::kTask, store.tasks);
   add_table(Kind::kSecret, store.secrets);
   add_table(Kind::kConfig, store.configs);
+  add_table(Kind::kVolume, store.volumes);
   add_table(Kind::kCertificate, store.certificates);
   compact();
 }

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-constexpr const char* kRenewLeasesMethod = "/panal.Volumes/RenewLeases";
+constexpr const char* kRenewLeasesMethod = "/panal.Dispatcher/RenewLeases";
 
 struct LeaseClaim {
   std::string volume_id;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "node/volume_events.h"
+
 namespace panal {
 
 namespace {
@@ -115,6 +117,7 @@ std::vector<EngineEvent> cluster_events(const Store& store) {
     if (change.kind == Kind::kNetwork) append_event(store.networks, change, out);
     if (change.kind == Kind::kSecret) append_event(store.secrets, change, out);
     if (change.kind == Kind::kConfig) append_event(store.configs, change, out);
+    if (change.kind == Kind::kVolume) append_volume_events(store, change, out);
   }
   return out;
 }

@@ -16,6 +16,7 @@
 #include "swarm/control/http_routes.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_validation.h"
+#include "swarm/control/service_volumes.h"
 #include "swarm/control/services.h"
 #include "swarm/http_ingress/route.h"
 #include "swarm/orchestrator/replica_count.h"
@@ -153,6 +154,7 @@ static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store,
   std::vector<std::string> warnings = control::ignored_options(spec);
   warnings.push_back(control::device_warning(store, spec));
   warnings.push_back(local_volume_warning(store, spec));
+  warnings.push_back(control::replica_warning(store, spec));
   for (auto& warning : port_warnings(deps, spec)) warnings.push_back(std::move(warning));
   return warnings;
 }

@@ -12,6 +12,7 @@
 #include "swarm/control/lookup.h"
 #include "swarm/orchestrator/replica_count.h"
 #include "swarm/spec/restart_policy.h"
+#include "swarm/volumes/task_rules.h"
 
 namespace panal {
 
@@ -31,6 +32,8 @@ static std::string displayed_error(const Manager& manager, const ClusterTask& ta
   // A stranded task is a global service's task on a node that is down. The orchestrator keeps it in case the
   // node returns, but the API shows it as shut down.
   if (is_stranded(manager.store(), task)) return "node is down";
+  if (std::string note = volume_task_note(manager.store(), task); !note.empty() && task.status.error.empty())
+    return note;
   if (!task.status.error.empty() || task.attempt == 0 || task.status.state > TaskState::kPending)
     return task.status.error;
   // The predecessor is the last task that ended in the same slot, or on the same node for a global service,

@@ -10,6 +10,7 @@
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
 #include "swarm/control/http_routes.h"
+#include "swarm/control/service_volumes.h"
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
 #include "swarm/scheduler/filter_report.h"
@@ -257,6 +258,7 @@ Result<> check_service_spec(const Context& context, const ServiceSpec& spec, con
   TRYV(check_platforms(spec.task.placement.platforms));
   TRYV(check_network_attachments(context, spec));
   TRYV(check_managers_support(context.store, spec));
+  TRYV(check_service_volumes(context.store, spec));
   TRYV(check_secrets_exist(context.store, spec.task.container));
   TRYV(check_templated_files(context.store, spec));
   return check_mount_paths(spec.task.container.mounts);

@@ -5,6 +5,7 @@
 #include "swarm/control/http_routes.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/service_validation.h"
+#include "swarm/control/service_volumes.h"
 #include "swarm/http_ingress/sources.h"
 #include "swarm/orchestrator/service_update.h"
 #include "swarm/policy/rebalance.h"
@@ -61,7 +62,9 @@ Result<Service> new_service(const Context& context, ServiceSpec spec) {
 
 Result<Command> create_service(const Context& context, const Service& service) {
   TRYV(check_service_spec(context, service.spec, ""));
-  return with_http_network(context, creation(context, Kind::kService, service));
+  Command command = creation(context, Kind::kService, service);
+  TRYV(add_volume_changes(context, service.spec, nullptr, command));
+  return with_http_network(context, std::move(command));
 }
 
 Result<Command> update_service(const Context& context, const std::string& name, const ServiceUpdate& update) {
@@ -81,12 +84,13 @@ Result<Command> update_service(const Context& context, const std::string& name, 
   else if (update.uses_previous_auth)
     service.registry_auth = current->previous_auth;
   TRY(Command command, replacement(context, Kind::kService, std::move(service), update.version));
+  TRYV(add_volume_changes(context, spec, current, command));
   return with_http_network(context, std::move(command));
 }
 
 Result<Command> rebalance_service(const Context& context, const std::string& name) {
   TRY(const Service* current, find_service(context.store, name));
-  TRYV(check_rebalanceable(*current));
+  TRYV(check_rebalanceable(context.store, *current));
   TRYV(check_managers_support(context.store, "task rebalancing", kRelease5));
   Service service = *current;
   service.rebalance = RebalanceStatus{.started = context.now};

@@ -13,31 +13,29 @@ struct VolumeRequest {
   std::string name;
   Labels labels = {};
   std::map<std::string, std::string> options = {};
+  // Where to create the volume, usually the manager that got the request. Empty: the leader chooses.
+  std::string preferred_node_id = {};
 };
 // If the volume exists, this changes its options to the given ones, or does nothing if none are given. The
-// command may thus be empty. The volume gets a primary when a task needs it.
+// command may thus be empty.
 Result<Command> create_volume(const Context& context, const VolumeRequest& request);
-// Converts the local volume of the same name on `node`, which is a name or an ID. Services that mount it are
+// Converts the local volume of the same name on a node, given by name or ID. Services that mount it are
 // stopped meanwhile. If the conversion fails, the cluster volume is removed again.
-Result<Command> adopt_volume(const Context& context, const VolumeRequest& request, const std::string& node);
+Result<Command> adopt_volume(const Context& context, const VolumeRequest& request,
+                             const std::string& node_name);
 // Fails while a service or an unfinished task uses the volume. The nodes then delete their copies.
 Result<Command> remove_volume(const Context& context, const std::string& name);
 
-// Moves the volume, and those that share a service with it, without data loss. If `node` is empty, the leader
-// chooses one.
-Result<Command> move_volume(const Context& context, const std::string& name, const std::string& node);
-// Promotes a replica of a volume whose primary is down. If `node` is empty, the newest one is chosen.
+// Moves the volume, and those that share a service with it, without data loss. If `target_name` is empty, a
+// replica is preferred.
+Result<Command> move_volume(const Context& context, const std::string& name, const std::string& target_name);
+// Promotes a replica of a volume whose primary is down. If `target_name` is empty, the newest one is chosen.
 // `statuses` comes from VolumeServer::statuses(). The leader has finished when the epoch has increased, and
 // has given up if `failover_target` is empty without that.
-Result<Command> fail_over_volume(const Context& context, const std::string& name, const std::string& node,
-                                 const std::vector<VolumeStatus>& statuses);
+Result<Command> fail_over_volume(const Context& context, const std::string& name,
+                                 const std::string& target_name, const std::vector<VolumeStatus>& statuses);
 
 // Returns the ID of the operation that one of the commands above starts on the named volume, or 0.
 uint64_t started_operation(const Command& command, const std::string& name);
-
-// Validates the spec's use of cluster volumes, and adds the creation or the new options of each to `command`.
-// `current` is null for a new service.
-Result<> prepare_service_volumes(const Context& context, const ServiceSpec& spec, const Service* current,
-                                 Command& command);
 
 }  // namespace panal::control

@@ -4,6 +4,7 @@
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/restart_policy.h"
+#include "swarm/volumes/task_rules.h"
 
 namespace panal {
 
@@ -81,6 +82,8 @@ Slot& ServiceSlots::slot_by_node(const std::string& node_id) {
 bool ServiceSlots::is_lost(const ClusterTask& task) const {
   if (task.node_id.empty()) return false;
   const Node* node = draft.node(task.node_id);
+  if (is_fenced(draft, task)) return true;
+  if (node && is_guarded_by_lease(draft, task)) return false;
   if (node && is_singleton_service() && is_in_restart_grace(*node, draft.now)) {
     draft.wake_at(service.meta.id, node->restart_grace_until);
     return false;
@@ -91,6 +94,8 @@ bool ServiceSlots::is_lost(const ClusterTask& task) const {
 bool ServiceSlots::can_stay(const ClusterTask& task) const {
   if (task.node_id.empty()) return true;
   const Node* node = draft.node(task.node_id);
+  if (const VolumeDemand demand = volume_demand(draft, task); demand != VolumeDemand::kNone)
+    return demand == VolumeDemand::kStay;
   return node && node->spec.availability != Availability::kDrain && satisfies_constraints(task.spec, *node);
 }
 

@@ -33,7 +33,7 @@ class ServiceSlots {
 
   bool is_current(const ClusterTask& task) const { return task.spec_version == service.spec_version; }
   // Whether the task's node is down or was removed. A singleton is not lost during its node's restart grace
-  // period.
+  // period. The cluster volumes of a task can override this and can_stay(); see swarm/volumes/task_rules.h.
   bool is_lost(const ClusterTask& task) const;
   bool is_finished(const ClusterTask& task) const { return is_terminal(task.status.state) || is_lost(task); }
   // Whether the task may stay on its node: the node is not drained, and still satisfies the constraints.

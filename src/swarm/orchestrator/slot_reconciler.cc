@@ -4,6 +4,7 @@
 
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/restart_policy.h"
+#include "swarm/volumes/task_rules.h"
 
 namespace panal {
 
@@ -197,6 +198,8 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
   stop_all_tasks(slots, slot, live.outdated, survivor);
   stop_all_tasks(slots, slot, live.misplaced);
   if (!survivor || is_rollout_paused(slots.service)) return;
+  // The task keeps serving while its volumes are copied to the node of its successor.
+  if (volume_demand(slots.draft, *survivor) == VolumeDemand::kStay) return;
   if (slots.current_task(slot))  // the step was taken, but its new task failed
     fill_empty_slot(slots, slot);
   else if (!budget.try_acquire())

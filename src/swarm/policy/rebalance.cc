@@ -3,19 +3,36 @@
 #include "swarm/orchestrator/service_slots.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/spec/policies.h"
+#include "swarm/volumes/mounts.h"
+#include "swarm/volumes/transitions.h"
 
 namespace panal {
 
 static constexpr Duration kFailureCooldown = 5min;
 
-Result<> check_rebalanceable(const Service& service) {
+// Returns one of the service's cluster volumes, or null. Moving it moves the others, and the task follows.
+static const ClusterVolume* find_cluster_volume(const Store& store, const Service& service) {
+  const auto names = cluster_volume_names(store, service.spec.task);
+  return names.empty() ? nullptr : store.volume_by_name(names.front());
+}
+
+Result<> check_rebalanceable(const Store& store, const Service& service) {
   if (service.spec.mode != ServiceMode::kReplicated)
     return fail(Code::kInvalid, "only replicated services can be rebalanced");
   if (desired_replicas(service) != 1) return {};
-  const auto has_local_data = [](const Mount& mount) { return mount.type != "tmpfs"; };
+  const auto has_local_data = [&](const Mount& mount) {
+    return mount.type != "tmpfs" && !is_cluster_mount(store, mount);
+  };
   if (std::ranges::any_of(service.spec.task.container.mounts, has_local_data))
     return fail(Code::kInvalid, "the only task of service " + service.spec.name +
                                     " is not moved, because it mounts files on its node");
+  // Such a service cannot use start-first, so asking for a rebalance accepts the short interruption.
+  if (const ClusterVolume* volume = find_cluster_volume(store, service)) {
+    if (find_shared_volumes(store, *volume).service_ids.size() == 1) return {};
+    return fail(Code::kInvalid, "the only task of service " + service.spec.name +
+                                    " is not moved, because it shares a volume with another service: use "
+                                    "panal volume move");
+  }
   if (is_singleton(service))
     return fail(Code::kInvalid, "the only task of service " + service.spec.name +
                                     " is not moved, because that would interrupt the service: set "
@@ -26,6 +43,8 @@ Result<> check_rebalanceable(const Service& service) {
 // Whether each slot has exactly one live task, which is current, healthy and on a ready node.
 static bool is_converged(const Draft& draft, const Service& service) {
   if (has_unfinished_update(service)) return false;
+  if (const ClusterVolume* volume = find_cluster_volume(draft.base, service); volume && volume->operation)
+    return false;
   uint64_t healthy = 0;
   for (const auto& id : draft.tasks_of(service.meta.id)) {
     const ClusterTask& task = *draft.task(id);
@@ -40,9 +59,16 @@ static bool is_converged(const Draft& draft, const Service& service) {
   return healthy == desired_replicas(service);
 }
 
+// Returns the error of a failed attempt to move the service's cluster volume since the given time, or "".
+static std::string find_failed_move(const Draft& draft, const Service& service, WallTime since) {
+  const ClusterVolume* volume = find_cluster_volume(draft.base, service);
+  return volume && volume->last_result.time >= since ? volume->last_result.error : "";
+}
+
 // Whether the node has been unchanged for `stable_for`, and no task of the service has failed on it recently.
 static bool is_stable_target(Draft& draft, const Service& service, const std::string& node_id,
                              Duration stable_for) {
+  if (!find_failed_move(draft, service, draft.now - kFailureCooldown).empty()) return false;
   if (!draft.has_elapsed(service.meta.id, draft.node(node_id)->meta.updated, stable_for)) return false;
   return std::ranges::all_of(draft.tasks_of(service.meta.id), [&](const std::string& id) {
     const ClusterTask& task = *draft.task(id);
@@ -55,6 +81,12 @@ static bool is_stable_target(Draft& draft, const Service& service, const std::st
 // Creates a replacement on the target node. Once that is healthy, the orchestrator stops the old task.
 static void start_move(Draft& draft, const AgentProgress& agents, const Service& service,
                        const TaskMove& task_move) {
+  if (const ClusterVolume* stored = find_cluster_volume(draft.base, service)) {
+    ClusterVolume volume = *stored;
+    start_move(volume, task_move.node_id, draft.now);
+    volume.operation->is_requested = true;
+    return draft.put(std::move(volume));
+  }
   ServiceSlots slots(draft, agents, service);
   const ClusterTask& old = *draft.task(task_move.task_id);
   ClusterTask next;
@@ -93,11 +125,13 @@ static const ClusterTask* find_failed_task(const Draft& draft, const Service& se
 // Starts the next move or ends the rebalance. It waits while an update is in progress or a task is not
 // healthy.
 static void step_manual_rebalance(Draft& draft, const AgentProgress& agents, const Service& service) {
-  if (const auto allowed = check_rebalanceable(service); !allowed)
+  if (const auto allowed = check_rebalanceable(draft.base, service); !allowed)
     return finish_rebalance(draft, service, allowed.error().message);
   if (has_unfinished_update(service) && is_rollout_paused(service))
     return finish_rebalance(draft, service, "the service's update is paused");
   if (!is_converged(draft, service)) return;
+  if (const std::string error = find_failed_move(draft, service, service.rebalance->started); !error.empty())
+    return finish_rebalance(draft, service, "failed to move its volume: " + error);
   const auto task_move = find_better_node(draft, service);
   if (!task_move) return finish_rebalance(draft, service, "");
   if (const ClusterTask* failed = find_failed_task(draft, service, task_move->node_id))
@@ -121,7 +155,8 @@ void rebalance_services(Draft& draft, const AgentProgress& agents) {
       if (!draft.empty()) return;
       continue;
     }
-    if (desired_replicas(service) == 0 || !check_rebalanceable(service) || !is_converged(draft, service))
+    if (desired_replicas(service) == 0 || !check_rebalanceable(draft.base, service) ||
+        !is_converged(draft, service))
       continue;
     const auto policies = parse_policies(service.spec);
     if (!policies || !policies->rebalance) continue;

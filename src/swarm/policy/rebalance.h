@@ -10,7 +10,7 @@
 namespace panal {
 
 // Fails with kInvalid and the reason if the service's tasks must not be moved.
-Result<> check_rebalanceable(const Service& service);
+Result<> check_rebalanceable(const Store& store, const Service& service);
 
 void rebalance_services(Draft& draft, const AgentProgress& agents);
 

@@ -195,15 +195,15 @@ TEST_CASE("manual rebalance: a task that may be a database is not moved, and the
   Cluster c;
   Service db;
   db.spec = c.make_spec("db", 1);
-  CHECK(check_rebalanceable(db).error().message.contains("--update-order start-first"));
+  CHECK(check_rebalanceable(Store(), db).error().message.contains("--update-order start-first"));
   db.spec.update = UpdateConfig{.order = UpdateOrder::kStartFirst};
-  CHECK(check_rebalanceable(db).has_value());
+  CHECK(check_rebalanceable(Store(), db).has_value());
   db.spec.task.container.mounts.emplace_back().type = "volume";
-  CHECK(check_rebalanceable(db).error().message.contains("it mounts files on its node"));
+  CHECK(check_rebalanceable(Store(), db).error().message.contains("it mounts files on its node"));
   db.spec.replicas = 2;
-  CHECK(check_rebalanceable(db).has_value());
+  CHECK(check_rebalanceable(Store(), db).has_value());
   db.spec.mode = ServiceMode::kGlobal;
-  CHECK(!check_rebalanceable(db).has_value());
+  CHECK(!check_rebalanceable(Store(), db).has_value());
 }
 
 }  // namespace panal

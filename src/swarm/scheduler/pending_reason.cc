@@ -14,6 +14,7 @@
 #include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/image_platforms.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -35,6 +36,9 @@ std::optional<PendingReason> PendingReasons::explain(const ClusterTask& task) {
   if (task.not_before > now_)
     return PendingReason{.code = PendingCode::kRestartDelay, .until = task.not_before};
   if (task.status.error.empty()) return std::nullopt;
+  // Only the leader knows what a cluster volume is waiting for.
+  if (!cluster_volume_names(store_, task.spec).empty())
+    return PendingReason{.code = PendingCode::kOther, .text = task.status.error};
   if (const ClusterTask* other = find_blocking_task(task))
     return PendingReason{.code = PendingCode::kPreviousTask, .node_id = other->node_id};
   // A global task is bound to one node, so the node is part of the key.

@@ -13,6 +13,7 @@
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/image_platforms.h"
 #include "swarm/spec/restart_policy.h"
+#include "swarm/volumes/task_rules.h"
 
 namespace panal {
 
@@ -54,6 +55,18 @@ void release_devices(const ClusterTask& task, HeldDevices& held) {
     if (const auto it = held.find(device); it != held.end()) held.erase(it);
 }
 
+// Returns a task with the fields that the filters read.
+ClusterTask make_next_task(const Service& service, uint64_t slot) {
+  ClusterTask next;
+  next.service_id = service.meta.id;
+  next.service_name = service.spec.name;
+  next.service_labels = service.spec.labels;
+  next.slot = slot;
+  next.spec = service.spec.task;
+  next.ports = service.ports;
+  return next;
+}
+
 class Scheduler {
  public:
   explicit Scheduler(Draft& draft) : draft_(draft) {}
@@ -61,12 +74,11 @@ class Scheduler {
   void schedule_task(ClusterTask task) {
     if (const ClusterTask* other = find_blocking_task(task)) {
       const Node* node = draft_.node(other->node_id);
-      return keep_pending(
-          std::move(task),
-          "waiting for the previous task to stop on " +
-              (node->description.hostname.empty() ? node->meta.id : node->description.hostname));
+      return keep_pending(std::move(task), "waiting for the previous task to stop on " + display_name(*node));
     }
     cache_requirements(task);
+    if (auto placement = find_volume_placement(draft_, task.spec))
+      return schedule_on_primary(std::move(task), std::move(*placement));
     if (const std::string reason = explain_local_volume_wait(task); !reason.empty())
       return wait_for_node(std::move(task), reason);
     const Node* node = is_known_unschedulable(task) ? nullptr : choose_node(task);
@@ -79,14 +91,8 @@ class Scheduler {
 
   // Chooses the node that the slot's next task would get if this task had already stopped.
   void choose_next_node(ClusterTask task) {
-    const Service& service = *draft_.service(task.service_id);
-    ClusterTask next;
-    next.service_id = task.service_id;
-    next.service_name = service.spec.name;
-    next.service_labels = service.spec.labels;
-    next.slot = task.slot;
-    next.spec = service.spec.task;
-    next.ports = service.ports;
+    ClusterTask next = make_next_task(*draft_.service(task.service_id), task.slot);
+    if (const auto placement = find_volume_placement(draft_, next.spec)) next.node_id = placement->node_id;
 
     // Mark the task as stopped for the search, which frees its resources. The last put() restores it.
     ClusterTask stopped = task;
@@ -138,7 +144,26 @@ class Scheduler {
     return TaskMove{candidate->meta.id, target->meta.id};
   }
 
+  std::optional<ClusterTask> try_place(ClusterTask task, const Node& node) {
+    cache_requirements(task);
+    if (failed_filter(task, node)) return std::nullopt;
+    claim_node(task, node);
+    return task;
+  }
+
  private:
+  // If the primary fails a filter, the volumes cannot move either, so the task gets the usual explanation.
+  void schedule_on_primary(ClusterTask task, VolumePlacement placement) {
+    const Node* primary = draft_.node(placement.node_id);
+    if (!placement.wait_reason.empty()) return wait_for_node(std::move(task), placement.wait_reason);
+    if (!primary || failed_filter(task, *primary)) {
+      const std::string reason = explain_no_node(task);
+      return wait_for_node(std::move(task), reason);
+    }
+    task.volumes = std::move(placement.volumes);
+    assign(std::move(task), *primary);
+  }
+
   // Whether `next` waits for devices that an earlier update of another service is about to release. That
   // update may in turn wait for the devices of `old`, so the later update gives way.
   bool waits_for_earlier_update(const ClusterTask& next, const ClusterTask& old) {
@@ -159,8 +184,7 @@ class Scheduler {
     });
   }
 
-  void assign(ClusterTask task, const Node& node) {
-    task.volume_warning = local_volumes_of(task).warning_on(node);
+  void claim_node(ClusterTask& task, const Node& node) {
     task.node_id = node.meta.id;
     task.next_node.clear();
     task.generic_resources = claim_generic_resources(node, task).value_or(std::vector<GenericResource>{});
@@ -168,7 +192,11 @@ class Scheduler {
                        .value_or(std::vector<NamedDevice>{});
     task.status = {
         .state = TaskState::kAssigned, .time = draft_.now, .message = "scheduler assigned task to node"};
+  }
 
+  void assign(ClusterTask task, const Node& node) {
+    task.volume_warning = local_volumes_of(task).warning_on(node);
+    claim_node(task, node);
     distribution_of(task.service_id).add(task.node_id, task.slot);
     if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
       tree->second.add(task.node_id);
@@ -271,7 +299,9 @@ class Scheduler {
     for (const auto& id : draft_.tasks_of(task.service_id)) {
       const ClusterTask* other = draft_.task(id);
       const Node* node = other ? draft_.node(other->node_id) : nullptr;
-      if (id != task.meta.id && node && may_be_running(*other, *node, draft_.now)) return other;
+      if (id != task.meta.id && node && may_be_running(*other, *node, draft_.now) &&
+          !is_fenced(draft_, *other))
+        return other;
     }
     return nullptr;
   }
@@ -457,6 +487,10 @@ class Scheduler {
 
 bool is_blocked_by(Draft& draft, const ClusterTask& next, const ClusterTask& old) {
   return Scheduler(draft).is_blocked_by(next, old);
+}
+
+std::optional<ClusterTask> try_place(Draft& draft, const Service& service, const Node& node) {
+  return Scheduler(draft).try_place(make_next_task(service, /*slot=*/1), node);
 }
 
 std::optional<TaskMove> find_better_node(Draft& draft, const Service& service) {

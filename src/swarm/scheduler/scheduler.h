@@ -19,6 +19,10 @@ inline constexpr const char* kNoNextNode = "none";
 // Assigns each pending task of the draft's subjects to a node, or records why it stays pending.
 void schedule(Draft& draft);
 
+// Returns the task that the service would get on the node, with the resources that it would claim, or nullopt
+// if a filter rejects the node. This ignores cluster volumes, and leaves the draft unchanged.
+std::optional<ClusterTask> try_place(Draft& draft, const Service& service, const Node& node);
+
 // Whether a start-first update has to stop `old` first, because `next` would otherwise wait forever for the
 // host ports or the devices that `old` holds.
 bool is_blocked_by(Draft& draft, const ClusterTask& next, const ClusterTask& old);

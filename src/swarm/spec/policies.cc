@@ -8,6 +8,7 @@
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/label_scope.h"
 #include "swarm/spec/local_volumes.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -235,6 +236,7 @@ const std::vector<std::string>& service_labels() {
     std::vector<std::string> labels = policy_labels();
     labels.insert(labels.end(), std::begin(kDeviceLabels), std::end(kDeviceLabels));
     labels.emplace_back(kVolumeAffinityLabel);
+    labels.insert(labels.end(), {kPreSnapshotLabel, kPostSnapshotLabel});
     labels.emplace_back("panal.ingress");
     return labels;
   }();

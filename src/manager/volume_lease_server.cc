@@ -1,0 +1,173 @@
+#include "manager/volume_lease_server.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "manager/leader_errors.h"
+#include "store/rules.h"
+#include "swarm/volumes/observations.h"
+
+namespace panal {
+
+// The request is the Raft ID of the manager that restarts.
+static constexpr const char* kRestartMethod = "/panal.Manager/PrepareRestart";
+static constexpr Duration kRestartTimeout = 5s;
+static constexpr Duration kHandoutTimeout = 2s;
+// Renewals stay extended for this long, because the daemon needs some time to stop.
+static constexpr Duration kHandoutPeriod = 10s;
+static constexpr Duration kResponseFlushDelay = 100ms;  // lets the last grant leave before the daemon stops
+static constexpr Duration kApplyTimeout = 1s;
+static constexpr int kMaxCommitAttempts = 3;
+static constexpr size_t kMaxRequestBytes = 1 << 20;
+
+void VolumeLeaseServer::start() {
+  leadership_.start();
+  deps_.transport.serve(kRenewLeasesMethod, {"manager", "worker"}, [this](Peer peer, std::string bytes) {
+    return on_renew(std::move(peer), std::move(bytes));
+  });
+  deps_.transport.serve(kRestartMethod, {"manager"},
+                        [this](Peer, std::string raft_id) { return on_manager_restart(std::move(raft_id)); });
+}
+
+Task<void> VolumeLeaseServer::join() {
+  co_await deps_.transport.stop_serving(kRenewLeasesMethod);
+  co_await deps_.transport.stop_serving(kRestartMethod);
+  co_await leadership_.join();
+}
+
+// A primary that a user wants to replace gets no further lease.
+const ClusterVolume* VolumeLeaseServer::find_leased(const std::string& node_id,
+                                                    const LeaseClaim& claim) const {
+  const ClusterVolume* volume = deps_.raft.store().volume(claim.volume_id);
+  const bool is_valid = volume && volume->primary == node_id && volume->epoch == claim.epoch &&
+                        volume->options.failover == FailoverMode::kAuto && volume->failover_target.empty();
+  return is_valid ? volume : nullptr;
+}
+
+// The log may end with a failover that was planned before the request arrived.
+Task<Result<>> VolumeLeaseServer::confirm_state() {
+  RaftNode& raft = deps_.raft;
+  const raft::Index last_index = raft.replica().last_index();
+  const raft::Term term = raft.replica().term();
+  if (!co_await leadership_.confirm()) co_return fail(Code::kUnavailable, "the leader has no quorum");
+  const MonoTime deadline = deps_.loop.now() + kApplyTimeout;
+  while (raft.is_leader() && raft.replica().applied() < last_index && deps_.loop.now() < deadline)
+    (void)co_await raft.changed().wait(deps_.loop, deadline - deps_.loop.now());
+  if (!raft.is_leader() || raft.replica().term() != term || raft.replica().applied() < last_index)
+    co_return fail(Code::kUnavailable, "the leader has not committed its latest writes");
+  co_return Result<>{};
+}
+
+// Returns the new extension. It is derived from the store's index, so it is higher than all earlier ones.
+Task<Result<uint64_t>> VolumeLeaseServer::commit_extension(std::set<std::string> volume_ids) {
+  const Store& store = deps_.raft.store();
+  for (int attempt = 1;; ++attempt) {
+    if (!deps_.raft.is_leader()) co_return not_leader();
+    const uint64_t extension = store.index + 1;
+    Command command;
+    command.time = deps_.loop.wall_now();
+    for (const std::string& id : volume_ids) {
+      if (!store.volume(id)) continue;
+      ClusterVolume volume = *store.volume(id);
+      volume.lease_extension = extension;
+      command.put(Kind::kVolume, volume, volume.meta.version);
+    }
+    if (command.empty()) co_return extension;
+    const auto committed = co_await deps_.proposer.commit(std::move(command));
+    if (committed) co_return extension;
+    if (!committed.error().is(kOutOfSequence) || attempt == kMaxCommitAttempts)
+      co_return fail(committed.error());
+  }
+}
+
+bool VolumeLeaseServer::is_handing_out() const {
+  return handout_.term == deps_.raft.replica().term() && deps_.loop.now() < handout_.until;
+}
+
+// An ordinary grant names the extension that it ends, and no extended lease follows under that number. When
+// the node repeats the number, it therefore holds no extended lease.
+LeaseGrant VolumeLeaseServer::make_grant(const ClusterVolume& volume, uint64_t own_extension) {
+  const bool is_handed_out =
+      is_handing_out() && handout_.extension != 0 && volume.lease_extension == handout_.extension;
+  if (is_handed_out) handout_.waiting.erase(volume.meta.id);
+  if (is_handed_out || (own_extension != 0 && volume.lease_extension >= own_extension))
+    return {.volume_id = volume.meta.id, .duration_ms = kExtendedLeaseDuration / 1ms};
+  return {.volume_id = volume.meta.id,
+          .duration_ms = kLeaseDuration / 1ms,
+          .ends_extension = is_handing_out() ? 0 : volume.lease_extension};
+}
+
+Task<Result<std::string>> VolumeLeaseServer::on_renew(Peer peer, std::string bytes) {
+  if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
+  if (bytes.size() > kMaxRequestBytes) co_return fail(Code::kTooLarge, "the lease request is too large");
+  CO_TRY(const LeaseRequest request, decode_json<LeaseRequest>(bytes));
+
+  // The renewal is recorded first. From here on, the planner starts no failover for the length of a lease.
+  std::set<std::string> renewed;
+  for (const LeaseClaim& claim : request.claims) {
+    const ClusterVolume* volume = find_leased(peer.node_id, claim);
+    if (!volume) continue;
+    renewed.insert(claim.volume_id);
+    if (deps_.observations.record_renewal(*volume, claim.ended_extension, deps_.loop.now()))
+      deps_.wake_leader.notify(deps_.loop);
+  }
+  if (renewed.empty()) co_return encode_json(LeaseResponse{});
+
+  const raft::Term term = deps_.raft.replica().term();
+  uint64_t extension = 0;
+  if (request.is_restarting) {
+    CO_TRY(extension, co_await commit_extension(renewed));
+  }
+  CO_TRYV(co_await confirm_state());
+  if (deps_.raft.replica().term() != term) co_return not_leader();
+
+  LeaseResponse response;
+  for (const LeaseClaim& claim : request.claims)
+    if (const ClusterVolume* volume = find_leased(peer.node_id, claim);
+        volume && renewed.contains(claim.volume_id))
+      response.grants.push_back(make_grant(*volume, extension));
+  granted_.notify(deps_.loop);
+  co_return encode_json(response);
+}
+
+// ---- The restart of a manager
+
+Task<void> VolumeLeaseServer::extend_before_restart() {
+  const auto is_automatic = [](const auto& entry) {
+    return entry.second.options.failover == FailoverMode::kAuto;
+  };
+  if (std::ranges::none_of(deps_.raft.store().volumes, is_automatic)) co_return;
+  const std::string raft_id = std::to_string(deps_.raft.id());
+  const std::string leader = deps_.raft.leader_address();
+  Result<std::string> result = not_leader();
+  if (deps_.raft.is_leader())
+    result = co_await on_manager_restart(raft_id);
+  else if (!leader.empty())
+    result = co_await deps_.transport.call(leader, kRestartMethod, raft_id, kRestartTimeout);
+  if (!result)
+    log::warn("failed to extend the leases of cluster volumes", {{"error", result.error().message}});
+}
+
+// Each primary sees the extension in its assignments, and renews its lease at once.
+Task<Result<std::string>> VolumeLeaseServer::on_manager_restart(std::string raft_id) {
+  if (!deps_.raft.is_leader()) co_return not_leader();
+  if (co_await leadership_.confirm(std::strtoull(raft_id.c_str(), nullptr, 10))) co_return "";
+
+  // A primary whose lease has run out is left alone, so that its failover is not delayed.
+  std::set<std::string> volume_ids;
+  deps_.observations.set_time(deps_.loop.now());
+  for (const auto& [id, volume] : deps_.raft.store().volumes)
+    if (volume.is_lease_enforced && deps_.observations.lease_remaining(volume) > kLeaseMargin)
+      volume_ids.insert(id);
+  handout_ = {
+      .term = deps_.raft.replica().term(), .until = deps_.loop.now() + kHandoutPeriod, .waiting = volume_ids};
+  const MonoTime until = handout_.until;
+  CO_TRY(const uint64_t extension, co_await commit_extension(std::move(volume_ids)));
+  if (handout_.until == until) handout_.extension = extension;  // Otherwise, a later restart has taken over.
+  const MonoTime deadline = deps_.loop.now() + kHandoutTimeout;
+  while (!handout_.waiting.empty() && deps_.raft.is_leader() && deps_.loop.now() < deadline)
+    (void)co_await granted_.wait(deps_.loop, deadline - deps_.loop.now());
+  co_await deps_.loop.sleep(kResponseFlushDelay);
+  co_return "";
+}
+
+}  // namespace panal

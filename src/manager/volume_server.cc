@@ -1,0 +1,66 @@
+#include "manager/volume_server.h"
+
+#include "manager/leader_errors.h"
+#include "swarm/volumes/observations.h"
+
+namespace panal {
+
+// The request is the name of a volume, or empty for all.
+static constexpr const char* kStatusesMethod = "/panal.Manager/VolumeStatuses";
+static constexpr Duration kStatusesTimeout = 1s;
+
+// A follower has no observations, so its statuses have no reports.
+static std::vector<VolumeStatus> local_statuses(const Store& store, const VolumeObservations& observations,
+                                                const std::string& name) {
+  std::vector<VolumeStatus> statuses;
+  if (const ClusterVolume* volume = store.volume_by_name(name))
+    statuses.push_back(observations.status(*volume));
+  if (!name.empty()) return statuses;
+  for (const auto& [volume_name, ids] : store.indexes.volumes_by_name.all())
+    statuses.push_back(observations.status(*store.volume_by_name(volume_name)));
+  return statuses;
+}
+
+void VolumeServer::start() {
+  transport_.serve(kStatusesMethod, {"manager"},
+                   [this](Peer, std::string name) { return on_statuses(std::move(name)); });
+}
+
+Task<void> VolumeServer::join() { co_await transport_.stop_serving(kStatusesMethod); }
+
+Task<Result<std::string>> VolumeServer::on_statuses(std::string name) {
+  if (!raft_.is_leader()) co_return not_leader();
+  co_return encode(local_statuses(raft_.store(), observations_, name));
+}
+
+Task<std::vector<VolumeStatus>> VolumeServer::statuses(std::string name) {
+  const std::string leader = raft_.leader_address();
+  if (!raft_.store().volumes.empty() && !raft_.is_leader() && !leader.empty()) {
+    const auto response = co_await transport_.call(leader, kStatusesMethod, name, kStatusesTimeout);
+    if (auto decoded = decode_volume_statuses(response.value_or("")); response && decoded)
+      co_return std::move(*decoded);
+  }
+  co_return local_statuses(raft_.store(), observations_, name);
+}
+
+Task<Result<>> VolumeServer::wait_for_operation(std::string volume_id, uint64_t operation_id,
+                                                Duration timeout) {
+  const MonoTime deadline = loop_.now() + timeout;
+  for (;;) {
+    const ClusterVolume* volume = raft_.store().volume(volume_id);
+    if (!volume) co_return fail(Code::kNotFound, "the volume was removed");
+    const VolumeOperationResult& result = volume->last_result;
+    if (result.id == operation_id && result.error.empty()) co_return Result<>{};
+    if (result.id == operation_id)
+      co_return fail(Code::kConflict, "failed to " + std::string(name_of(result.kind)) + " volume " +
+                                          volume->name + ": " + result.error);
+    if (result.id > operation_id)
+      co_return fail(Code::kConflict, "another operation on volume " + volume->name + " has finished since");
+    if (raft_.is_stopping()) co_return fail(Code::kUnavailable, "this manager is stopping");
+    if (loop_.now() >= deadline)
+      co_return fail(Code::kTimeout, "the operation on volume " + volume->name + " is still in progress");
+    (void)co_await raft_.changed().wait(loop_, std::min<Duration>(deadline - loop_.now(), 1s));
+  }
+}
+
+}  // namespace panal

@@ -1,0 +1,140 @@
+#include "swarm/control/service_volumes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/spec/policies.h"
+#include "swarm/volumes/mounts.h"
+#include "swarm/volumes/options.h"
+
+namespace panal::control {
+
+using DriverOptions = std::map<std::string, std::string>;
+
+// Returns why the service could run two tasks at once, or an empty string.
+static std::string explain_several_tasks(const ServiceSpec& spec) {
+  if (spec.mode == ServiceMode::kGlobal || spec.mode == ServiceMode::kGlobalJob) return "it is global";
+  if (spec.mode == ServiceMode::kReplicatedJob && spec.max_concurrent > 1)
+    return fmt::format("it runs {} tasks at once", spec.max_concurrent);
+  if (spec.mode == ServiceMode::kReplicated && spec.replicas > 1)
+    return fmt::format("it has {} replicas", spec.replicas);
+  if (spec.labels.contains(kAutoscaleLabel)) return "it is autoscaled";
+  if (spec.update && spec.update->order == UpdateOrder::kStartFirst) return "its update order is start-first";
+  if (spec.rollback && spec.rollback->order == UpdateOrder::kStartFirst)
+    return "its rollback order is start-first";
+  return {};
+}
+
+static Result<> check_single_task(const ServiceSpec& spec, const std::string& volume) {
+  const std::string reason = explain_several_tasks(spec);
+  if (reason.empty()) return {};
+  return invalid_argument(fmt::format(
+      "service {} cannot use the cluster volume {}, because {}: such a service runs only one task at a time",
+      spec.name, volume, reason));
+}
+
+static Result<> check_mount(const Store& store, const ServiceSpec& spec, const Mount& mount) {
+  if (mount.type != "volume") return {};
+  if (!is_cluster_mount(store, mount)) {
+    if (!store.volume_by_name(mount.source) && !mounts_volume(store, spec.task, mount.source)) return {};
+    return invalid_argument("volume " + mount.source +
+                            " is a cluster volume: mount it with the driver panal");
+  }
+  if (mount.source.empty()) return invalid_argument("a volume with the driver panal must have a name");
+  if (const auto volume = make_volume(mount.source, {}, mount.driver_options); !volume)
+    return invalid_argument(volume.error().message);
+  for (const Mount& other : spec.task.container.mounts)
+    if (other.type == "volume" && other.source == mount.source && !other.driver_options.empty() &&
+        !mount.driver_options.empty() && other.driver_options != mount.driver_options)
+      return invalid_argument("volume " + mount.source + " is mounted twice with different options");
+  TRYV(check_single_task(spec, mount.source));
+  return check_managers_support(store, kClusterVolumesFeature, kRelease8);
+}
+
+Result<> check_service_volumes(const Store& store, const ServiceSpec& spec) {
+  for (const Mount& mount : spec.task.container.mounts) TRYV(check_mount(store, spec, mount));
+  return {};
+}
+
+Result<> check_name_is_unused(const Store& store, const std::string& name) {
+  for (const auto& id : store.indexes.services_by_volume(name))
+    if (const Service& service = *store.service(id); !mounts_volume(store, service.spec.task, name))
+      return fail(
+          Code::kConflict,
+          fmt::format("service {} already uses a volume named {} that is not a cluster volume: to convert "
+                      "a local volume with its data, run: panal volume adopt {}",
+                      service.spec.name, name, name));
+  return {};
+}
+
+Result<> check_services_can_adopt(const Store& store, const std::string& name) {
+  for (const auto& id : store.indexes.services_by_volume(name)) {
+    const ServiceSpec& spec = store.service(id)->spec;
+    TRYV(check_single_task(spec, name));
+    for (const Mount& mount : spec.task.container.mounts)
+      if (mount.type == "volume" && mount.source == name && mount.driver_name != kClusterVolumeDriver &&
+          (!mount.driver_name.empty() || !mount.driver_options.empty()))
+        return fail(Code::kConflict, fmt::format("service {} mounts volume {} with a driver or with options: "
+                                                 "remove them from the service first",
+                                                 spec.name, name));
+  }
+  return {};
+}
+
+// Returns the mount that describes the volume: the first one with options, or else the first one.
+static const Mount* find_describing_mount(const Store& store, const ServiceSpec& spec,
+                                          const std::string& name) {
+  const Mount* found = nullptr;
+  for (const Mount& mount : spec.task.container.mounts)
+    if (mount.source == name && is_cluster_mount(store, mount) && (!found || found->driver_options.empty()))
+      found = &mount;
+  return found;
+}
+
+Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, const Service* current,
+                            Command& command) {
+  const Store& store = context.store;
+  for (const std::string& name : cluster_volume_names(store, spec.task)) {
+    const Mount& mount = *find_describing_mount(store, spec, name);
+    const ClusterVolume* stored = store.volume_by_name(name);
+    if (!stored) {
+      TRYV(check_name_is_unused(store, name));
+      TRY(ClusterVolume volume, make_volume(name, mount.volume_labels, mount.driver_options));
+      volume.meta.id = context.entropy.swarm_id();
+      command.put(Kind::kVolume, std::move(volume), 0);
+      continue;
+    }
+    // Only a change of the mount's options applies, so that other updates keep what `volume create` has set.
+    const Mount* before = current ? find_describing_mount(store, current->spec, name) : nullptr;
+    const bool is_external = mount.driver_name.empty() && mount.driver_options.empty();
+    if (is_external || mount.driver_options == (before ? before->driver_options : DriverOptions{}) ||
+        mount.driver_options == stored->driver_options)
+      continue;
+    ClusterVolume volume = *stored;
+    TRYV(set_volume_options(volume, mount.driver_options));
+    command.put(Kind::kVolume, std::move(volume), stored->meta.version);
+  }
+  return {};
+}
+
+std::string replica_warning(const Store& store, const ServiceSpec& spec) {
+  for (const std::string& name : cluster_volume_names(store, spec.task)) {
+    const DriverOptions& options = find_describing_mount(store, spec, name)->driver_options;
+    const ClusterVolume* stored = store.volume_by_name(name);
+    const auto parsed = parse_volume_options(options.empty() && stored ? stored->driver_options : options);
+    const auto eligible = std::ranges::count_if(store.nodes, [&](const auto& entry) {
+      const Node& node = entry.second;
+      return node.spec.availability == Availability::kActive && !is_older(node, kRelease8) &&
+             satisfies_placement(spec.task, node);
+    });
+    if (parsed && eligible > 0 && eligible <= parsed->replicas)
+      return fmt::format("volume {} will have {} of {} replicas, because too few nodes can run service {}",
+                         name, eligible - 1, parsed->replicas, spec.name);
+  }
+  return {};
+}
+
+}  // namespace panal::control

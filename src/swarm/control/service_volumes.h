@@ -1,0 +1,22 @@
+// Validates how services use cluster volumes. A cluster volume has one primary node and one writer, so its
+// services have at most one task at a time.
+#pragma once
+#include "swarm/control/context.h"
+
+namespace panal::control {
+
+// Rejects a spec that cannot use its cluster volumes.
+Result<> check_service_volumes(const Store& store, const ServiceSpec& spec);
+// Adds the writes that create the spec's missing volumes and apply changed options to a command that writes
+// the service. `current` is null for a new service.
+Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, const Service* current,
+                            Command& command);
+// Returns a warning if the service's volumes cannot get their replicas, or an empty string.
+std::string replica_warning(const Store& store, const ServiceSpec& spec);
+
+// Fails if a service mounts another kind of volume with this name, which a new cluster volume would hide.
+Result<> check_name_is_unused(const Store& store, const std::string& name);
+// Fails if a service that mounts the local volume could not use it as a cluster volume.
+Result<> check_services_can_adopt(const Store& store, const std::string& name);
+
+}  // namespace panal::control

@@ -1,0 +1,244 @@
+#include "swarm/control/volumes.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "model/cluster_state.h"
+#include "swarm/control/lookup.h"
+#include "swarm/control/service_volumes.h"
+#include "swarm/scheduler/scheduler.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/volumes/mounts.h"
+#include "swarm/volumes/options.h"
+#include "swarm/volumes/transitions.h"
+
+namespace panal::control {
+
+Result<const ClusterVolume*> find_volume(const Store& store, const std::string& name) {
+  if (const ClusterVolume* volume = store.volume_by_name(name)) return volume;
+  return fail(Code::kNotFound, "no such cluster volume: " + name);
+}
+
+// A new volume has the version 0, which requires that it does not exist yet.
+static Command write_volume(const Context& context, ClusterVolume volume) {
+  Command command;
+  command.time = context.now;
+  const uint64_t version = volume.meta.version;
+  command.put(Kind::kVolume, std::move(volume), version);
+  return command;
+}
+
+static Result<const Node*> find_ready_node(const Store& store, const std::string& name) {
+  TRY(const Node* node, find_node(store, name));
+  if (node->state != NodeState::kReady)
+    return fail(Code::kConflict, "node " + display_name(*node) + " is down");
+  if (is_older(*node, kRelease8))
+    return fail(Code::kUnsupported, display_name(*node) + " runs Panal " + node->description.engine_version +
+                                        ", which does not support cluster volumes: upgrade it first");
+  return node;
+}
+
+// ---- Creation and removal
+
+static Result<ClusterVolume> new_volume(const Context& context, const VolumeRequest& request) {
+  TRY(ClusterVolume volume, make_volume(request.name, request.labels, request.options));
+  TRYV(check_managers_support(context.store, kClusterVolumesFeature, kRelease8));
+  volume.meta.id = context.entropy.swarm_id();
+  return volume;
+}
+
+Result<Command> create_volume(const Context& context, const VolumeRequest& request) {
+  if (const ClusterVolume* current = context.store.volume_by_name(request.name)) {
+    if (request.options.empty() || request.options == current->driver_options) return Command{};
+    ClusterVolume volume = *current;
+    TRYV(set_volume_options(volume, request.options));
+    return write_volume(context, std::move(volume));
+  }
+  TRY(ClusterVolume volume, new_volume(context, request));
+  TRYV(check_name_is_unused(context.store, request.name));
+  const Node* node = context.store.node(request.preferred_node_id);
+  if (node && is_schedulable(*node) && context.store.indexes.nodes_by_local_volume(request.name).empty())
+    start_creation(volume, node->meta.id, VolumeOperationKind::kCreate, context.now);
+  return write_volume(context, std::move(volume));
+}
+
+Result<Command> adopt_volume(const Context& context, const VolumeRequest& request,
+                             const std::string& node_name) {
+  const ClusterVolume* current = context.store.volume_by_name(request.name);
+  if (current && current->has_data)
+    return fail(Code::kConflict, "volume " + request.name + " is already a cluster volume");
+  // Another adoption may have converted its local volume already, which must not be retired.
+  if (current && current->operation && current->operation->kind == VolumeOperationKind::kAdopt)
+    return fail(Code::kConflict, "volume " + request.name + " is already being adopted");
+  TRY(const Node* node, find_ready_node(context.store, node_name));
+  TRY(ClusterVolume volume, current ? Result<ClusterVolume>(*current) : new_volume(context, request));
+  if (!request.options.empty()) TRYV(set_volume_options(volume, request.options));
+  TRYV(check_services_can_adopt(context.store, request.name));
+  start_creation(volume, node->meta.id, VolumeOperationKind::kAdopt, context.now);
+  return write_volume(context, std::move(volume));
+}
+
+Result<Command> remove_volume(const Context& context, const std::string& name) {
+  const Store& store = context.store;
+  TRY(const ClusterVolume* current, find_volume(store, name));
+  std::vector<std::string> users;
+  for (const Service* service : services_mounting(store, name))
+    users.push_back("service " + service->spec.name);
+  const Node* primary = store.node(current->primary);
+  for (const auto& id : store.indexes.tasks_by_node(current->primary))
+    if (const ClusterTask& task = *store.task(id); users.empty() && primary &&
+                                                   may_be_running(task, *primary, context.now) &&
+                                                   mounts_volume(store, task.spec, name))
+      users.push_back("task " + id);
+  if (!users.empty())
+    return fail(Code::kConflict, "remove " + name + ": volume is in use - [" + join(users, ", ") + "]");
+  ClusterVolume volume = *current;
+  mark_removed(volume, context.now);
+  return write_volume(context, std::move(volume));
+}
+
+// ---- Moves
+
+// Returns why the node cannot take the services, or an empty string. The leader also checks its resources.
+static std::string explain_unsuitable(const Store& store, const SharedVolumes& shared, const Node& node) {
+  if (node.state != NodeState::kReady) return "it is down";
+  if (is_older(node, kRelease8)) return "it runs Panal " + node.description.engine_version;
+  if (!is_schedulable(node)) return "its availability is " + std::string(name_of(node.spec.availability));
+  for (const std::string& id : shared.service_ids)
+    if (const Service& service = *store.service(id);
+        !is_job(service.spec.mode) && !satisfies_placement(service.spec.task, node))
+      return "it does not satisfy the placement of service " + service.spec.name;
+  return {};
+}
+
+// Prefers a replica, which has the least to copy, and then the node with the fewest tasks.
+static Result<const Node*> choose_target(const Store& store, const ClusterVolume& volume,
+                                         const SharedVolumes& shared) {
+  const auto rank = [&](const Node& node) {
+    return std::pair(role_of(volume, node.meta.id) != VolumeRole::kReplica,
+                     store.indexes.tasks_by_node(node.meta.id).size());
+  };
+  const Node* best = nullptr;
+  for (const auto& [id, node] : store.nodes)
+    if (id != volume.primary && (!best || rank(node) < rank(*best)) &&
+        explain_unsuitable(store, shared, node).empty())
+      best = &node;
+  if (!best)
+    return fail(Code::kConflict,
+                "cannot move volume " + volume.name + ": no other node can run its services");
+  return best;
+}
+
+Result<Command> move_volume(const Context& context, const std::string& name, const std::string& target_name) {
+  const Store& store = context.store;
+  TRY(const ClusterVolume* current, find_volume(store, name));
+  const auto refuse = [&](const std::string& reason) {
+    return fail(Code::kConflict, "cannot move volume " + name + reason);
+  };
+  const SharedVolumes shared = find_shared_volumes(store, *current);
+  for (const std::string& id : shared.volume_ids) {
+    const ClusterVolume& volume = *store.volume(id);
+    if (volume.operation || !volume.failover_target.empty())
+      return refuse(": another operation on volume " + volume.name + " is in progress");
+    if (const Node* primary = store.node(volume.primary);
+        volume.has_data && (!primary || primary->state != NodeState::kReady))
+      return refuse(": " + node_name(store, volume.primary) +
+                    " is down; to use a replica instead, run: panal volume failover " + volume.name);
+  }
+  TRY(const Node* target,
+      target_name.empty() ? choose_target(store, *current, shared) : find_node(store, target_name));
+  if (target->meta.id == current->primary) return refuse(": it is already on " + display_name(*target));
+  if (const std::string reason = explain_unsuitable(store, shared, *target); !reason.empty())
+    return refuse(" to " + display_name(*target) + ": " + reason);
+
+  ClusterVolume volume = *current;
+  if (volume.has_data)
+    start_move(volume, target->meta.id, context.now);
+  else
+    start_creation(volume, target->meta.id, VolumeOperationKind::kCreate, context.now);
+  volume.operation->is_requested = true;
+  return write_volume(context, std::move(volume));
+}
+
+uint64_t started_operation(const Command& command, const std::string& name) {
+  for (const Change& change : command.changes)
+    if (const auto* volume = change.object ? std::get_if<ClusterVolume>(&*change.object) : nullptr;
+        volume && volume->name == name && volume->operation)
+      return volume->operation->id;
+  return 0;
+}
+
+// ---- Failover
+
+static const VolumeReport* find_report(const std::vector<VolumeStatus>& statuses, const ClusterVolume& volume,
+                                       const std::string& node_id) {
+  for (const VolumeStatus& status : statuses)
+    if (const auto report = status.reports.find(node_id);
+        status.volume.meta.id == volume.meta.id && report != status.reports.end())
+      return &report->second;
+  return nullptr;
+}
+
+static bool has_working_primary(const Store& store, const ClusterVolume& volume,
+                                const std::vector<VolumeStatus>& statuses) {
+  const Node* primary = store.node(volume.primary);
+  const VolumeReport* report = find_report(statuses, volume, volume.primary);
+  return primary && primary->state == NodeState::kReady &&
+         (!report || (report->error.empty() && report->epoch <= volume.epoch));
+}
+
+// Returns `preferred` if it has a complete replica, or else the newest replica, or else an empty string.
+static std::string choose_replica(const Store& store, const ClusterVolume& volume,
+                                  const std::string& preferred, const std::vector<VolumeStatus>& statuses) {
+  std::string best;
+  std::tuple<bool, bool, SnapshotId> best_rank;
+  for (const std::string& id : member_nodes(volume)) {
+    const Node* node = store.node(id);
+    const VolumeReport* report = find_report(statuses, volume, id);
+    if (role_of(volume, id) != VolumeRole::kReplica || !node || node->state != NodeState::kReady || !report ||
+        !report->snapshot.is_set())
+      continue;
+    const bool is_current = report->snapshot.epoch > volume.epoch || descends_from(volume, report->snapshot);
+    if (const std::tuple rank(id == preferred, is_current, report->snapshot);
+        best.empty() || rank > best_rank) {
+      best = id;
+      best_rank = rank;
+    }
+  }
+  return best;
+}
+
+Result<Command> fail_over_volume(const Context& context, const std::string& name,
+                                 const std::string& target_name, const std::vector<VolumeStatus>& statuses) {
+  const Store& store = context.store;
+  TRY(const ClusterVolume* named, find_volume(store, name));
+  const auto refuse = [&](const std::string& reason) {
+    return fail(Code::kConflict, "cannot fail over volume " + name + ": " + reason);
+  };
+  if (!named->has_data) return refuse("it has no data yet");
+  if (has_working_primary(store, *named, statuses))
+    return refuse("its primary " + node_name(store, named->primary) +
+                  " is running; to move it without data loss, run: panal volume move " + name);
+  std::string preferred;
+  if (!target_name.empty()) {
+    TRY(const Node* node, find_ready_node(store, target_name));
+    preferred = node->meta.id;
+    if (choose_replica(store, *named, preferred, statuses) != preferred)
+      return refuse(display_name(*node) + " has no complete replica");
+  }
+
+  // The services cannot start before all their volumes have a primary again.
+  Command command;
+  command.time = context.now;
+  for (const std::string& id : find_shared_volumes(store, *named).volume_ids) {
+    ClusterVolume volume = *store.volume(id);
+    if (!volume.has_data || has_working_primary(store, volume, statuses)) continue;
+    volume.failover_target = choose_replica(store, volume, preferred, statuses);
+    if (volume.failover_target.empty() && id == named->meta.id)
+      return refuse("no complete replica is reachable");
+    if (!volume.failover_target.empty()) command.put(Kind::kVolume, volume, volume.meta.version);
+  }
+  return command;
+}
+
+}  // namespace panal::control

@@ -1,0 +1,75 @@
+#include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/scheduler/local_volume_records.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/volumes/transitions.h"
+
+namespace panal {
+
+static void follow_operation(const VolumeGroup& group, ClusterVolume& volume) {
+  VolumeOperation& operation = *volume.operation;
+  if (operation.phase == VolumeOperationPhase::kStopping && !group.has_live_task(volume))
+    operation.phase = VolumeOperationPhase::kExecuting;
+  const OperationProgress* progress = group.progress_of(volume);
+  if (!progress) return;
+  if (progress->state == OperationState::kDone) {
+    volume.has_data = true;
+    volume.failures.clear();
+    return finish_operation(volume, "", group.draft.now);
+  }
+  if (progress->state != OperationState::kFailed) return;
+
+  const std::string error = progress->error.empty() ? "the node gave no reason" : progress->error;
+  const bool is_adoption = operation.kind == VolumeOperationKind::kAdopt;
+  finish_operation(volume, error, group.draft.now);
+  if (!is_adoption) return group.record_failure(volume, volume.primary, error);
+  // The local volume is unchanged, so the node has nothing to delete.
+  mark_removed(volume, group.draft.now);
+  volume.retired.clear();
+}
+
+// Returns the node on which a service last used a local volume of this name, or null. The managers cannot
+// know whether that volume still exists, so the creation starts there and fails if it does.
+static const Node* find_local_namesake(const VolumeGroup& group, const ClusterVolume& volume) {
+  const auto location = find_local_volume(group.draft.base, volume.name, "");
+  return location ? location->node : nullptr;
+}
+
+// Whether the volume should be created on another node. A node that has failed for any reason but its disk
+// space keeps the volume, because it may have a local volume with the data that the user expects.
+static bool needs_other_node(const VolumeGroup& group, const ClusterVolume& volume) {
+  if (!group.draft.node(volume.primary)) return true;
+  const VolumeReport* report = group.observations.report(volume, volume.primary);
+  if (!volume.operation) return report && report->is_out_of_space;
+  return volume.operation->kind == VolumeOperationKind::kCreate && !group.is_ready(volume.primary) &&
+         !group.recent_failure(volume, volume.primary) && !find_local_namesake(group, volume);
+}
+
+void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
+  const WallTime now = group.draft.now;
+  if (volume.operation) follow_operation(group, volume);
+  if (volume.has_data || volume.is_removed) return;
+  if (volume.operation && volume.operation->kind == VolumeOperationKind::kAdopt &&
+      !group.draft.node(volume.primary)) {
+    finish_operation(volume, "its node was removed from the swarm", now);
+    return mark_removed(volume, now);
+  }
+
+  if (needs_other_node(group, volume)) {
+    const Node* node = volume.primary.empty() ? find_local_namesake(group, volume) : nullptr;
+    if (!node || is_older(*node, kRelease8)) node = choose_primary(group);
+    if (node) start_creation(volume, node->meta.id, VolumeOperationKind::kCreate, now);
+  }
+  if (!group.draft.node(volume.primary)) return;  // The scheduler explains why no node fits.
+
+  if (!volume.operation && !group.is_backing_off(volume, volume.primary))
+    start_creation(volume, volume.primary, VolumeOperationKind::kCreate, now);
+  const std::string primary = group.name_of(volume.primary);
+  const bool is_adopting = volume.operation && volume.operation->kind == VolumeOperationKind::kAdopt;
+  if (const VolumeNodeFailure* failure = group.recent_failure(volume, volume.primary);
+      failure && !is_adopting)
+    volume.wait_reason = "cannot create volume " + volume.name + " on " + primary + ": " + failure->error;
+  else if (!group.is_ready(volume.primary))
+    volume.wait_reason = "volume " + volume.name + " is waiting for " + primary + ", which is down";
+}
+
+}  // namespace panal

@@ -1,0 +1,113 @@
+#include <algorithm>
+
+#include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/volumes/transitions.h"
+
+namespace panal {
+
+// How long an automatic failover waits for a replica that is offline but newer than the others.
+static constexpr Duration kNewerReplicaTimeout = 2min;
+
+// Returns the reachable replica with the newest complete snapshot, or an empty string. A replica that cannot
+// run the services still wins, because a planned move can follow without further loss.
+static std::string choose_replica(const VolumeGroup& group, const ClusterVolume& volume) {
+  std::string best;
+  std::tuple<bool, SnapshotId, bool> best_rank;
+  for (const std::string& id : member_nodes(volume)) {
+    if (!volume.failover_target.empty() && id != volume.failover_target) continue;
+    if (role_of(volume, id) != VolumeRole::kReplica || !group.is_ready(id) ||
+        !group.observations.is_connected(id))
+      continue;
+    const SnapshotId snapshot = group.snapshot_on(volume, id);
+    const std::tuple rank(descends_from(volume, snapshot), snapshot,
+                          group.is_eligible(*group.draft.node(id)));
+    // The ID breaks ties, so that the volumes of a group end up on the same node.
+    if (!snapshot.is_set() || (!best.empty() && std::tie(rank, best) <= std::tie(best_rank, id))) continue;
+    best = id;
+    best_rank = rank;
+  }
+  return best;
+}
+
+// Returns an unreachable replica that is newer than the chosen one, or an empty string.
+static std::string find_newer_replica(const VolumeGroup& group, const ClusterVolume& volume,
+                                      const std::string& chosen) {
+  for (const std::string& id : volume.replicas)
+    if (const SnapshotId snapshot = group.snapshot_on(volume, id);
+        snapshot > group.snapshot_on(volume, chosen) && descends_from(volume, snapshot))
+      return id;
+  return {};
+}
+
+static void promote(const VolumeGroup& group, ClusterVolume& volume, const std::string& node_id) {
+  const VolumeStatus status = group.observations.status(volume);
+  EpochStart start{.node_id = node_id,
+                   .cause = EpochCause::kFailover,
+                   .base = group.snapshot_on(volume, node_id),
+                   .time = group.draft.now,
+                   .data_time = replica_synced_at(status, node_id).value_or(WallTime{})};
+  // The nodes are ahead of the store after the swarm was restored from a backup.
+  for (const auto& [id, report] : status.reports) start.epoch = std::max(start.epoch, report.epoch + 1);
+  finish_operation(volume, "the volume has failed over", group.draft.now);
+  start_epoch(volume, std::move(start));
+}
+
+// Returns what is wrong with the primary as the end of a sentence, or an empty string.
+static std::string explain_primary(const VolumeGroup& group, const ClusterVolume& volume) {
+  if (!group.draft.node(volume.primary)) return "was removed from the swarm";
+  if (!group.is_ready(volume.primary)) return "is down";
+  if (volume.is_lease_enforced && group.observations.lease_remaining(volume) <= 0s)
+    return "does not renew its lease";
+  const VolumeReport* report = group.observations.report(volume, volume.primary);
+  if (report && report->epoch > volume.epoch) return "has seen a newer primary than the swarm's records";
+  return report && !report->error.empty() ? "cannot use it: " + report->error : "";
+}
+
+// Returns what the failover is waiting for, or an empty string after it has taken place.
+static std::string try_failover(const VolumeGroup& group, ClusterVolume& volume) {
+  const std::string replica = choose_replica(group, volume);
+  const bool is_requested = !volume.failover_target.empty();
+  const bool is_auto = volume.options.failover == FailoverMode::kAuto;
+  const bool is_removed = !group.draft.node(volume.primary);
+  if (replica.empty()) {
+    // A new leader first has to hear from the replica.
+    if (group.observations.is_connected(volume.failover_target) || !group.is_ready(volume.failover_target))
+      volume.failover_target.clear();
+    return "no complete replica is reachable";
+  }
+
+  // A replica is promoted only for a service that needs it, because the primary may return with newer data.
+  const bool is_needed = !group.active_services.empty() && (is_removed || volume.is_lease_enforced);
+  const Duration remaining = group.observations.lease_remaining(volume);
+  const bool is_renewing = group.is_ready(volume.primary) && remaining > 0s;
+  if (!is_requested && (!is_needed || is_renewing))
+    return "wait for it, or accept the loss of its latest writes with: panal volume failover " + volume.name;
+  if (is_auto && remaining > 0s) return "waiting for its lease to expire";
+
+  if (const std::string newer = find_newer_replica(group, volume, replica);
+      is_auto && !is_requested && !newer.empty() && -remaining < kNewerReplicaTimeout) {
+    group.wake_after(kNewerReplicaTimeout + remaining);
+    return "waiting for the newer replica on " + group.name_of(newer);
+  }
+  promote(group, volume, replica);
+  return {};
+}
+
+bool reconcile_failover(const VolumeGroup& group, ClusterVolume& volume) {
+  if (volume.options.failover == FailoverMode::kAuto) {
+    volume.is_lease_enforced |= group.observations.last_renewal(volume).has_value();
+    if (group.observations.has_extension_ended(volume)) volume.lease_extension = 0;
+    group.wake_after(group.observations.lease_remaining(volume));
+  }
+  const std::string problem = explain_primary(group, volume);
+  if (problem.empty() && volume.failover_target.empty()) return true;
+
+  const std::string primary = group.name_of(volume.primary);
+  const std::string outlook = try_failover(group, volume);
+  if (outlook.empty()) return true;
+  volume.wait_reason = "volume " + volume.name + " is on " + primary + ", which " +
+                       (problem.empty() ? "is being replaced" : problem) + "; " + outlook;
+  return false;
+}
+
+}  // namespace panal

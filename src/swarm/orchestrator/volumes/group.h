@@ -1,0 +1,55 @@
+// A VolumeGroup holds the volumes and services that must be on one node, for the duration of a planning pass.
+// The steps in this directory change its copies of the volumes, and write_changes() puts them into the draft.
+#pragma once
+#include "swarm/plan/draft.h"
+#include "swarm/volumes/mounts.h"
+#include "swarm/volumes/observations.h"
+
+namespace panal {
+
+class VolumeGroup {
+ public:
+  VolumeGroup(Draft& draft, const VolumeObservations& observations, const SharedVolumes& shared);
+
+  Draft& draft;
+  const VolumeObservations& observations;
+  std::vector<ClusterVolume> volumes;
+  std::vector<const Service*> services;
+  std::vector<const Service*> active_services;  // those that want a task now
+
+  void write_changes();
+  // Schedules another pass over the group.
+  void wake_after(Duration delay) const { draft.wake_at(subject(), draft.now + delay); }
+  // Schedules another pass for when a node changes or a task releases resources.
+  void wait_for_nodes() const;
+  const std::string& subject() const { return volumes.front().meta.id; }
+
+  std::string name_of(const std::string& node_id) const { return node_name(draft.base, node_id); }
+  bool is_ready(const std::string& node_id) const;
+  // Whether the node could run the services some day: it is not drained, and meets their placement.
+  bool is_eligible(const Node& node) const;
+  // Whether the scheduler would place the tasks of all active services on the node now.
+  bool can_run_services(const Node& node) const;
+  // Whether a task that mounts the volume may be running on its primary.
+  bool has_live_task(const ClusterVolume& volume) const;
+
+  // Returns the newest complete snapshot that the node is known to have. It is unset if there is none.
+  SnapshotId snapshot_on(const ClusterVolume& volume, const std::string& node_id) const;
+  // Returns the primary's progress with the volume's current operation, or null.
+  const OperationProgress* progress_of(const ClusterVolume& volume) const;
+  // These are true for a node that has not reported, too. The node itself refuses a copy that does not fit.
+  bool supports_snapshots(const std::string& node_id) const;
+  bool has_room(const ClusterVolume& volume, const std::string& node_id) const;
+
+  // Returns the node's recent failure with the volume, or null.
+  const VolumeNodeFailure* recent_failure(const ClusterVolume& volume, const std::string& node_id) const;
+  void record_failure(ClusterVolume& volume, const std::string& node_id, const std::string& error) const;
+  // Whether the node has failed too recently for another attempt. If so, schedules a pass for that attempt.
+  bool is_backing_off(const ClusterVolume& volume, const std::string& node_id) const;
+};
+
+// Returns the best node for the group's primary, or null if no node can run its services or all are backing
+// off. It prefers the nodes with the least to copy, and then the least loaded one.
+const Node* choose_primary(const VolumeGroup& group);
+
+}  // namespace panal

@@ -1,0 +1,19 @@
+// The steps that reconcile a group of cluster volumes, in the order in which they run. Each one changes only
+// the group's copies of the volumes. A step that keeps tasks from starting sets the volume's `wait_reason`.
+#pragma once
+#include "swarm/orchestrator/volumes/group.h"
+
+namespace panal {
+
+// Places a volume that has no data yet, and follows its creation or adoption.
+void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume);
+// Completes the group's move if all its data has arrived. This needs nothing more from the old primary.
+void complete_move(VolumeGroup& group);
+// Promotes a replica if the primary is lost. Returns whether the volume then has a working primary.
+bool reconcile_failover(const VolumeGroup& group, ClusterVolume& volume);
+// Starts, advances or cancels the move of the whole group. Every volume must have a working primary.
+void reconcile_move(VolumeGroup& group);
+// Adds and retires replicas. The volume must have a working primary.
+void reconcile_replicas(const VolumeGroup& group, ClusterVolume& volume);
+
+}  // namespace panal

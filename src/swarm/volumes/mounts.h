@@ -1,0 +1,28 @@
+// Finds the cluster volumes that services mount. A mount without a driver refers to a cluster volume if one
+// has that name, which is how a stack file uses an external volume.
+#pragma once
+#include "store/store.h"
+
+namespace panal {
+
+// Service labels with a command that runs in the container before and after each snapshot.
+constexpr const char* kPreSnapshotLabel = "panal.snapshot.pre";
+constexpr const char* kPostSnapshotLabel = "panal.snapshot.post";
+
+bool is_cluster_mount(const Store& store, const Mount& mount);
+// Returns the names in order and without duplicates. A volume may not exist yet.
+std::vector<std::string> cluster_volume_names(const Store& store, const TaskSpec& spec);
+bool mounts_volume(const Store& store, const TaskSpec& spec, const std::string& name);
+// Returns the services whose current spec mounts the cluster volume.
+std::vector<const Service*> services_mounting(const Store& store, const std::string& name);
+
+// Volumes and services that are connected by mounts. They must all be on one node.
+struct SharedVolumes {
+  std::set<std::string> volume_ids, service_ids;
+};
+SharedVolumes find_shared_volumes(const Store& store, const ClusterVolume& volume);
+
+// Returns the node's name for a message, or its ID if it was removed.
+std::string node_name(const Store& store, const std::string& node_id);
+
+}  // namespace panal

@@ -1,0 +1,80 @@
+// What the leader knows about cluster volumes beyond the store: the nodes' reports, and when each lease was
+// last renewed. It exists only in memory and does no I/O. A new leader assumes that every lease was renewed
+// at the start of its term, so forgetting this state is always safe.
+#pragma once
+#include "store/store.h"
+#include "swarm/volumes/report.h"
+
+namespace panal {
+
+class VolumeObservations {
+ public:
+  // The input that the planner has not seen yet.
+  struct Changes {
+    std::set<std::string> volume_ids;
+    bool has_node_changes = false;  // A node may now be able to take a copy.
+  };
+  struct NodeStorage {
+    uint64_t free_bytes = 0, total_bytes = 0;
+    std::string snapshot_error;
+    bool is_connected = true;
+    std::vector<std::string> volume_ids;
+  };
+
+  explicit VolumeObservations(const Store& store) : store_(store) {}
+
+  // Restarts all lease timers. The leader also calls it after a stall.
+  void begin_term(MonoTime now);
+  void end_term();
+  // Sets the time to which lease_remaining() and stalled_for() refer.
+  void set_time(MonoTime now) { now_ = now; }
+
+  // Truncates the report, so that a node cannot exhaust the leader's memory. Returns whether the planner has
+  // new input.
+  bool record_report(const std::string& node_id, NodeVolumeReport report, MonoTime now);
+  void on_disconnected(const std::string& node_id);
+  // Call these two after each write or removal of such an object.
+  void on_volume_written(const std::string& volume_id, MonoTime now);
+  void on_node_written(const std::string& node_id);
+  // Records that the primary has asked for a lease. Returns whether the planner has new input.
+  bool record_renewal(const ClusterVolume& volume, uint64_t ended_extension, MonoTime now);
+  Changes take_changes() { return std::exchange(changes_, {}); }
+
+  // Both return null if the node has not reported it in this term.
+  const NodeStorage* storage(const std::string& node_id) const;
+  const VolumeReport* report(const ClusterVolume& volume, const std::string& node_id) const;
+  bool is_connected(const std::string& node_id) const;
+  VolumeStatus status(const ClusterVolume& volume) const;
+
+  // Returns the time until the primary has certainly stopped its tasks. It is negative from then on.
+  Duration lease_remaining(const ClusterVolume& volume) const;
+  // Returns when the primary last asked this leader for a lease in the current epoch and failover mode.
+  std::optional<MonoTime> last_renewal(const ClusterVolume& volume) const;
+  // Whether the primary has confirmed that it no longer holds the volume's extended lease.
+  bool has_extension_ended(const ClusterVolume& volume) const;
+  // Returns for how long the current phase of the volume's operation has made no progress.
+  Duration stalled_for(const ClusterVolume& volume) const;
+
+ private:
+  struct VolumeState {
+    std::map<std::string, VolumeReport> reports;  // by node ID
+    std::pair<uint64_t, FailoverMode> lease_key;  // the epoch and the mode that the next three belong to
+    MonoTime lease_start;
+    std::optional<MonoTime> last_renewal;
+    uint64_t ended_extension = 0;
+    std::pair<uint64_t, VolumeOperationPhase> operation_key;  // the step that the next two belong to
+    MonoTime last_progress;
+    uint64_t most_copied_bytes = 0;
+  };
+
+  const VolumeState* find(const ClusterVolume& volume) const;
+  void record_volume(const std::string& node_id, VolumeReport report, MonoTime now);
+
+  const Store& store_;
+  std::map<std::string, VolumeState> volumes_;  // by ID; has every volume of the store during a term
+  std::map<std::string, NodeStorage> nodes_;
+  Changes changes_;
+  MonoTime now_;
+};
+
+}  // namespace panal

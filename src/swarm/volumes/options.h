@@ -1,0 +1,18 @@
+// Parses and validates the name and the driver options of a cluster volume. docs/guides/volumes.md lists the
+// options. Each error names the option and says what it accepts.
+#pragma once
+#include "base/result.h"
+#include "model/cluster_volume.h"
+
+namespace panal {
+
+Result<> check_volume_name(const std::string& name);
+Result<VolumeOptions> parse_volume_options(const std::map<std::string, std::string>& options);
+
+// Returns a volume that has neither an ID nor a primary.
+Result<ClusterVolume> make_volume(const std::string& name, const Labels& labels,
+                                  const std::map<std::string, std::string>& options);
+// Replaces all options of the volume.
+Result<> set_volume_options(ClusterVolume& volume, const std::map<std::string, std::string>& options);
+
+}  // namespace panal

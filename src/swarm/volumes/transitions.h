@@ -1,0 +1,28 @@
+// The changes of a volume's record that both users' requests and the leader make. They keep the record
+// consistent: a node has one role, epochs only increase, and no node with a copy is forgotten.
+#pragma once
+#include "model/cluster_volume.h"
+
+namespace panal {
+
+// Makes `start.node_id` the primary. The previous primary becomes a replica, or is retired if the volume has
+// no data yet. Any operation must have been finished. The new epoch is at least `start.epoch`.
+void start_epoch(ClusterVolume& volume, EpochStart start);
+// Has `node_id` create or adopt a volume that has no data yet.
+void start_creation(ClusterVolume& volume, const std::string& node_id, VolumeOperationKind kind,
+                    WallTime now);
+void start_move(ClusterVolume& volume, const std::string& target, WallTime now);
+// Ends the current operation, if any. An empty `error` means success. The target of a move remains a replica,
+// because it may have the only other copy.
+void finish_operation(ClusterVolume& volume, std::string error, WallTime now);
+
+void add_replica(ClusterVolume& volume, const std::string& node_id);
+void retire_node(ClusterVolume& volume, const std::string& node_id);
+// Frees the volume's name, and retires all its nodes.
+void mark_removed(ClusterVolume& volume, WallTime now);
+
+inline bool is_moving(const ClusterVolume& volume) {
+  return volume.operation && volume.operation->kind == VolumeOperationKind::kMove;
+}
+
+}  // namespace panal
