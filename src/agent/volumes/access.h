@@ -1,0 +1,54 @@
+// Decides whether a task or a container may use a `panal` volume on this node, and creates and removes the
+// volumes that no swarm manages. A volume is usable only on its primary, with the data of the current epoch
+// and a valid lease, and while no move or restore needs it.
+#pragma once
+#include "agent/volumes/lease_guard.h"
+#include "io/entropy.h"
+
+namespace panal {
+
+class VolumeAccess {
+ public:
+  // `run_copy` starts the reconciler of a new copy.
+  VolumeAccess(const VolumeContext& context, Entropy& entropy, LeaseGuard& leases,
+               std::function<void(CopyPtr)> run_copy)
+      : context_(context), entropy_(entropy), leases_(leases), run_copy_(std::move(run_copy)) {}
+
+  // Call it once the node knows whether it is in a swarm. Requests wait until then.
+  void open();
+
+  // Returns what the task has to wait for, or an empty string if it may start.
+  std::string wait_reason(const ClusterTask& task) const;
+  // Returns why a restore has stopped this container, or an empty string.
+  std::string stop_reason(const std::string& container_id) const;
+
+  // Returns true if the name belongs to a copy on this node or to a cluster volume.
+  bool owns(const std::string& name) const;
+  // Admits a container that is about to start, and returns the volume's ID. The host must count the container
+  // as a user before it yields to the event loop.
+  Task<Result<std::string>> acquire(std::string name, VolumeUser user);
+  // Waits briefly until this node's copy is a ready primary. The first use of an orphaned copy makes it a
+  // standalone volume.
+  Task<Result<CopyPtr>> find_primary(std::string name);
+
+  // Returns the copy of that name. Outside a swarm it creates the volume, and on a manager it claims it.
+  Task<Result<CopyPtr>> ensure(std::string name, Labels labels, Labels options);
+  Task<Result<>> adopt(std::string name, Labels options);
+  // Removes a copy that no swarm manages.
+  Task<Result<>> remove(std::string name);
+
+ private:
+  std::string obstacle(const VolumeCopy& copy) const;
+  Error not_here_error(const std::string& name) const;
+  Task<Result<CopyPtr>> create_standalone(std::string name, Labels labels, Labels options,
+                                          VolumeOperationKind kind);
+  Task<bool> wait_until(std::function<bool()> condition, Duration timeout);
+
+  const VolumeContext& context_;
+  Entropy& entropy_;
+  LeaseGuard& leases_;
+  const std::function<void(CopyPtr)> run_copy_;
+  bool is_open_ = false;
+};
+
+}  // namespace panal

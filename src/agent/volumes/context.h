@@ -1,0 +1,49 @@
+// What the components of this directory share. NodeVolumes owns or references all of it.
+#pragma once
+#include "agent/volumes/copies.h"
+#include "agent/volumes/host.h"
+#include "agent/volumes/transfer_limits.h"
+#include "io/rpc/transport.h"
+#include "io/volume_streams.h"
+#include "store/store.h"
+
+namespace panal {
+
+// This node's view of its swarm. It is empty outside a swarm.
+struct VolumeSwarm {
+  struct Peer {
+    std::string address, hostname;
+  };
+
+  std::string hostname_of(const std::string& id) const {
+    const auto it = peers.find(id);
+    return it == peers.end() ? id : it->second.hostname;
+  }
+
+  std::string node_id;
+  std::function<std::vector<std::string>()> managers = nullptr;  // their addresses
+  // Returns null on a worker.
+  std::function<const Store*()> store = [] { return nullptr; };
+  // On a manager, creates the cluster volume unless it exists, and makes this node its primary if it has
+  // none.
+  std::function<Task<Result<>>(std::string name, Labels labels, Labels options)> claim = nullptr;
+  std::set<std::string> volume_names = {};  // of all cluster volumes
+  std::map<std::string, Peer> peers = {};   // by ID; only the nodes that share a volume with this one
+};
+
+struct VolumeContext {
+  Loop& loop;
+  Transport& transport;
+  VolumePool& pool;
+  VolumeStreams& streams;
+  VolumeHost& host;
+  DurableFiles& files;
+  VolumeCopies& copies;
+  const VolumeSwarm& swarm;
+  TransferLimits& sends;
+  TransferLimits& receives;
+};
+
+using Term = std::shared_ptr<CancelToken>;  // See VolumeCopy::term.
+
+}  // namespace panal

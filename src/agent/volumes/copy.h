@@ -1,0 +1,145 @@
+// This node's copy of one `panal` volume: the record that survives a reboot, and the state in memory that the
+// components of this directory share. docs/internals/volumes.md describes the protocol.
+#pragma once
+#include <set>
+
+#include "io/async_mutex.h"
+#include "io/cancel_token.h"
+#include "swarm/volumes/report.h"
+
+namespace panal {
+
+// Describes the files of a copy. A replica stores it atomically with them, as the label of a transfer.
+struct DataVersion {
+  // The number is 0 for a new volume that has no snapshot yet.
+  SnapshotId snapshot = {};
+  WallTime time = {};
+  uint64_t size_bytes = 0;
+  // False for a pre-copy, and for an old named snapshot that a new replica receives on its way to the latest.
+  bool is_promotable = false;
+  uint64_t sender_epoch = 0;
+};
+
+// A snapshot that a user or a schedule has named.
+struct KeptSnapshot {
+  std::string name;
+  SnapshotId id = {};
+  WallTime time = {};
+  std::string rule = {};  // the retention rule that removes it; empty if a user has taken it
+  bool operator==(const KeptSnapshot&) const = default;
+};
+
+enum class Ownership {
+  kAssigned,    // The leader decides the copy's role.
+  kOrphaned,    // It was assigned, but the node has left or the swarm no longer lists it. Its data stays.
+  kStandalone,  // Only this node knows the volume, and is its primary.
+};
+
+struct CopyRecord {
+  ClusterVolume volume;
+  Ownership ownership = Ownership::kAssigned;
+  std::string node_id;  // under which the copy was assigned
+  // Nonzero if the data directory has been the primary's since it last equalled `version`.
+  uint64_t primary_epoch = 0;
+  // The move for which the primary has taken its final snapshot. Nothing writes to the data while it is set.
+  uint64_t sealed_by = 0;
+  bool was_standalone = false;  // Its snapshot IDs mean nothing to a swarm.
+  bool is_adopting = false;     // The volume from which the data was copied still exists.
+  // The primary's latest snapshot. On a replica, the label of a transfer takes precedence.
+  DataVersion version;
+  std::vector<KeptSnapshot> named;  // oldest first
+  std::string saving_to;            // the local volume that is being filled with diverged data
+  std::vector<std::string> diverged;
+  WallTime last_backup = {}, last_verified = {};
+};
+
+// The primary's connection to one replica. A request is a number, which a later attempt satisfies.
+struct ReplicaLink {
+  ReplicaProgress progress;
+  uint64_t requested = 1, attempted = 0, completed = 0;
+  MonoTime retry_at = {};
+  bool has_responded = false;  // since this node became the primary or restarted
+  SnapshotId sending = {};     // The replica may have it although its acknowledgement was lost.
+  uint64_t copied_bytes = 0, total_bytes = 0;
+  Duration last_duration = {};  // of the latest incremental transfer
+  bool needs_verification = false;
+  int64_t repaired_files = 0;  // by the latest verification
+  bool is_late = false;        // It has missed the recovery point objective.
+  bool is_closed = false;
+  std::shared_ptr<CancelToken> transfer = std::make_shared<CancelToken>();
+
+  uint64_t request() {
+    retry_at = {};
+    return ++requested;
+  }
+};
+using LinkPtr = std::shared_ptr<ReplicaLink>;
+
+struct VolumeCopy {
+  const std::string& id() const { return volume.meta.id; }
+  VolumeRole role() const;
+  // Whether the data directory holds the data of the current epoch, for which this node is the primary.
+  bool is_primary() const { return is_ready && role() == VolumeRole::kPrimary; }
+  // Whether the data directory is that of a primary whose epoch has ended.
+  bool is_deposed() const;
+  bool needs_lease() const;
+  // Returns the current move, or null.
+  const VolumeOperation* move() const;
+  // Whether a move forbids all writes.
+  bool is_sealed() const;
+
+  // These three are the latest that the node has learned. Each write of the record includes them.
+  ClusterVolume volume;
+  Ownership ownership = Ownership::kAssigned;
+  std::string node_id;
+
+  CopyRecord record;       // Only VolumeCopies changes it, after the change is durable.
+  std::string saved_text;  // the record's file; empty if there is none
+  AsyncMutex record_mutex;
+
+  // Cancelled and replaced whenever the role or the epoch changes. All work for the role uses it.
+  std::shared_ptr<CancelToken> term = std::make_shared<CancelToken>();
+  bool is_inspected = false;  // The node has tried to read the data, so that a report is meaningful.
+  bool is_ready = false;      // The data fits the role.
+  std::string error;          // Why it does not.
+  Event changed;
+
+  // Held to change the data directory or the list of snapshots.
+  AsyncMutex mutex;
+  AsyncMutex staging_mutex, hook_mutex;
+  bool has_directory = false;
+  DataVersion version;
+  std::set<std::string> trees;            // the names of the pool's snapshots
+  std::set<std::string> inherited_trees;  // those from before a restart, of which replicas may have any
+  std::multiset<std::string> pinned_trees;
+
+  // On the primary:
+  std::map<std::string, LinkPtr> links;  // by node ID
+  WallTime unchanged_until = {};         // The latest snapshot has every write before this time.
+  Duration last_pause = {};
+  OperationProgress operation;
+  std::string busy_reason;                      // Set while a command needs the data to itself.
+  std::set<std::string> interrupted;            // the containers that were last stopped for a restore
+  std::map<std::string, std::string> warnings;  // by the kind of work that has failed
+
+  // On a replica:
+  std::shared_ptr<CancelToken> reception;
+  bool is_out_of_space = false;
+};
+using CopyPtr = std::shared_ptr<VolumeCopy>;
+
+// Keeps a snapshot in the pool while something reads it.
+class TreePin {
+ public:
+  TreePin(CopyPtr copy, const std::string& tree)
+      : copy_(std::move(copy)), pin_(copy_->pinned_trees.insert(tree)) {}
+  TreePin(const TreePin&) = delete;
+  TreePin& operator=(const TreePin&) = delete;
+  ~TreePin() { copy_->pinned_trees.erase(pin_); }
+
+ private:
+  CopyPtr copy_;
+  std::multiset<std::string>::iterator pin_;
+};
+
+}  // namespace panal

@@ -1,0 +1,48 @@
+#include "agent/volumes/copy_report.h"
+
+#include "agent/volumes/decisions.h"
+
+namespace panal {
+
+static void add_primary_fields(const VolumeCopy& copy, VolumeReport& report) {
+  report.operation = copy.operation;
+  report.last_pause = copy.last_pause;
+  report.interval = effective_interval(copy);
+  report.last_backup = copy.record.last_backup;
+  report.last_verified = copy.record.last_verified;
+  for (const auto& [work, warning] : copy.warnings) report.warnings.push_back(warning);
+  for (const auto& [node_id, link] : copy.links) {
+    report.replicas.push_back(link->progress);
+    if (!copy.move() || copy.move()->target != node_id) continue;
+    report.operation.copied_bytes = link->copied_bytes;
+    report.operation.total_bytes = link->total_bytes;
+  }
+}
+
+VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host) {
+  VolumeReport report;
+  report.volume_id = copy.id();
+  report.epoch = copy.volume.epoch;
+  // A pool that cannot be opened may still have the data.
+  report.has_copy = copy.has_directory ||
+                    (!copy.error.empty() && copy.role() != VolumeRole::kPrimary && !copy.saved_text.empty());
+  const bool is_foreign = copy.record.was_standalone && copy.ownership == Ownership::kAssigned;
+  if (copy.version.is_promotable && !is_foreign) {
+    report.snapshot = copy.version.snapshot;
+    report.snapshot_time = copy.version.time;
+  }
+  report.size_bytes = copy.version.size_bytes;
+  report.is_out_of_space = copy.is_out_of_space;
+  report.error = copy.error;
+  for (const std::string& name : copy.record.diverged)
+    if (!copy.volume.is_removed && host.has_other_volume(name)) report.diverged.push_back(name);
+  for (const KeptSnapshot& kept : copy.record.named) report.named_snapshots.push_back({kept.name, kept.time});
+  if (copy.role() == VolumeRole::kPrimary) add_primary_fields(copy, report);
+  return report;
+}
+
+std::string snapshot_error(const PoolStatus& status) {
+  return status.kind == PoolStatus::Kind::kDirectories ? status.fallback_reason : "";
+}
+
+}  // namespace panal

@@ -1,0 +1,13 @@
+// Describes this node's copies for the leader.
+#pragma once
+#include "agent/volumes/copy.h"
+#include "agent/volumes/host.h"
+
+namespace panal {
+
+// The report names a snapshot only if the copy could be promoted with it.
+VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host);
+// Returns why the pool cannot take snapshots, or an empty string if it can or does not exist yet.
+std::string snapshot_error(const PoolStatus& status);
+
+}  // namespace panal

@@ -1,0 +1,147 @@
+#include "agent/volumes/decisions.h"
+
+#include <algorithm>
+
+#include "base/path.h"
+#include "base/text.h"
+
+namespace panal {
+
+static constexpr size_t kMaxSnapshotNameLength = 128;
+
+// An operation passes through its phases in order, and then disappears.
+static auto position_of(const ClusterVolume& volume) {
+  const int ended = static_cast<int>(VolumeOperationPhase::kExecuting) + 1;
+  const int phase = volume.operation ? static_cast<int>(volume.operation->phase) : ended;
+  return std::tuple(volume.is_removed, volume.epoch, volume.operation_count, phase, volume.meta.version);
+}
+
+bool is_outdated(const ClusterVolume& assigned, const ClusterVolume& known) {
+  return position_of(assigned) < position_of(known);
+}
+
+bool starts_new_term(const ClusterVolume& assigned, const ClusterVolume& known, const std::string& node_id) {
+  const auto term_of = [&node_id](const ClusterVolume& volume) {
+    // Until the volume has data, each step of its creation is a new term.
+    const bool is_creating = !volume.has_data && volume.operation;
+    return std::tuple(role_of(volume, node_id), volume.epoch, volume.is_removed, volume.has_data,
+                      is_creating ? volume.operation->id : 0,
+                      is_creating ? volume.operation->phase : VolumeOperationPhase::kPreparing);
+  };
+  return term_of(assigned) != term_of(known);
+}
+
+bool has_diverged(const ClusterVolume& volume, const DataVersion& version) {
+  return version.is_promotable && version.sender_epoch != volume.epoch &&
+         !descends_from(volume, version.snapshot);
+}
+
+std::string tree_name(const SnapshotId& id) {
+  return std::to_string(id.epoch) + "-" + std::to_string(id.number);
+}
+
+std::string tree_name(const KeptSnapshot& snapshot) { return tree_name(snapshot.id) + "." + snapshot.name; }
+
+std::optional<SnapshotId> parse_tree_name(const std::string& name) {
+  const auto parts = split(name, '-');
+  if (parts.size() != 2) return std::nullopt;
+  const auto epoch = parse_int(parts[0]);
+  const auto number = parse_int(parts[1]);
+  if (!epoch || !number) return std::nullopt;
+  return SnapshotId{static_cast<uint64_t>(*epoch), static_cast<uint64_t>(*number)};
+}
+
+std::string find_tree(const VolumeCopy& copy, const SnapshotId& id) {
+  if (copy.trees.contains(tree_name(id))) return tree_name(id);
+  for (const KeptSnapshot& snapshot : copy.record.named)
+    if (snapshot.id == id && copy.trees.contains(tree_name(snapshot))) return tree_name(snapshot);
+  return "";
+}
+
+std::vector<std::string> unused_trees(const VolumeCopy& copy) {
+  std::set<std::string> used(copy.pinned_trees.begin(), copy.pinned_trees.end());
+  for (const KeptSnapshot& snapshot : copy.record.named) used.insert(tree_name(snapshot));
+  if (copy.record.primary_epoch != 0) used.insert(tree_name(copy.record.version.snapshot));
+  for (const auto& [node_id, link] : copy.links) {
+    used.insert(tree_name(link->progress.snapshot));
+    used.insert(tree_name(link->sending));
+    if (link->has_responded) continue;
+    for (const std::string& tree : copy.inherited_trees)
+      if (parse_tree_name(tree)) used.insert(tree);
+  }
+  std::vector<std::string> unused;
+  std::ranges::set_difference(copy.trees, used, std::back_inserter(unused));
+  return unused;
+}
+
+bool is_valid_snapshot_name(const std::string& name) {
+  return name.size() <= kMaxSnapshotNameLength && is_valid_name(name, /*min_length=*/1);
+}
+
+SnapshotId next_snapshot_id(const VolumeCopy& copy) {
+  const SnapshotId& latest = copy.record.version.snapshot;
+  const uint64_t epoch = copy.record.primary_epoch;
+  return {epoch, latest.epoch == epoch ? latest.number + 1 : 1};
+}
+
+Duration effective_interval(const VolumeCopy& copy) {
+  Duration interval = copy.volume.options.interval;
+  for (const auto& [node_id, link] : copy.links)
+    if (2 * link->last_duration > interval)
+      interval = std::chrono::ceil<std::chrono::seconds>(2 * link->last_duration);
+  return interval;
+}
+
+std::optional<DataVersion> next_version_to_send(const VolumeCopy& copy, const ReplicaContents& replica) {
+  const DataVersion& latest = copy.record.version;
+  for (const KeptSnapshot& snapshot : copy.record.named) {
+    const bool is_ahead = replica.version.snapshot < snapshot.id && snapshot.id < latest.snapshot;
+    if (replica.supports_snapshots && is_ahead && !std::ranges::count(replica.named, snapshot) &&
+        copy.trees.contains(tree_name(snapshot)))
+      return DataVersion{snapshot.id, snapshot.time, latest.size_bytes, replica.version.is_promotable};
+  }
+  const bool is_current = replica.version.snapshot == latest.snapshot && replica.version.is_promotable;
+  if (is_current || find_tree(copy, latest.snapshot).empty()) return std::nullopt;
+  return latest;
+}
+
+WallTime period_start(WallTime time, Duration period) { return time - time.time_since_epoch() % period; }
+
+std::string minute_stamp(WallTime time) {
+  const std::string text = rfc3339(time);  // 2026-12-18T10:02:03Z
+  return text.substr(0, 4) + text.substr(5, 2) + text.substr(8, 2) + "-" + text.substr(11, 2) +
+         text.substr(14, 2);
+}
+
+std::string unused_name(const std::string& name, const std::function<bool(const std::string&)>& is_taken) {
+  std::string candidate = name;
+  for (int number = 2; is_taken(candidate); ++number) candidate = name + "-" + std::to_string(number);
+  return candidate;
+}
+
+std::vector<std::string> expired_snapshots(const std::vector<KeptSnapshot>& named,
+                                           const std::vector<RetentionRule>& rules) {
+  std::vector<std::string> expired;
+  for (const RetentionRule& rule : rules) {
+    auto remaining = static_cast<size_t>(std::ranges::count(named, rule.name, &KeptSnapshot::rule));
+    for (const KeptSnapshot& snapshot : named)
+      if (snapshot.rule == rule.name && remaining-- > rule.count) expired.push_back(snapshot.name);
+  }
+  return expired;
+}
+
+std::string backup_file_name(const std::string& volume_name, const RetentionRule& rule, WallTime time) {
+  return volume_name + "-" + rule.name + "-" + minute_stamp(period_start(time, rule.period)) + ".tar.zst";
+}
+
+std::vector<std::string> expired_backups(std::vector<std::string> files, const std::string& volume_name,
+                                         const RetentionRule& rule) {
+  const std::string pattern =
+      volume_name + "-" + rule.name + "-" + std::string(8, '?') + "-" + std::string(4, '?') + ".tar.zst";
+  std::erase_if(files, [&pattern](const std::string& file) { return !glob_match(pattern, file); });
+  std::ranges::sort(files);
+  files.resize(files.size() - std::min<size_t>(files.size(), rule.count));
+  return files;
+}
+
+}  // namespace panal

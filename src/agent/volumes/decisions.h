@@ -1,0 +1,63 @@
+// The decisions that a node makes about its copy of a volume. These functions do no I/O.
+#pragma once
+#include "agent/volumes/copy.h"
+
+namespace panal {
+
+// ---- Assignments
+
+// Whether `assigned` precedes `known`. A deposed leader can still send such a state, which must not reopen a
+// volume that a move has sealed.
+bool is_outdated(const ClusterVolume& assigned, const ClusterVolume& known);
+// Whether the work for the node's current role must end.
+bool starts_new_term(const ClusterVolume& assigned, const ClusterVolume& known, const std::string& node_id);
+// Whether a replica holds writes that a failover has left behind.
+bool has_diverged(const ClusterVolume& volume, const DataVersion& version);
+
+// ---- Snapshots
+
+// These are the names in the pool. A named snapshot's starts with its ID, so a name is never reused for other
+// data.
+std::string tree_name(const SnapshotId& id);
+std::string tree_name(const KeptSnapshot& snapshot);
+// Returns the ID from a name of the first kind.
+std::optional<SnapshotId> parse_tree_name(const std::string& name);
+// Returns any tree with this snapshot's data, or an empty string.
+std::string find_tree(const VolumeCopy& copy, const SnapshotId& id);
+// Returns the trees that are neither named, nor being read, nor a possible base of the next transfer.
+std::vector<std::string> unused_trees(const VolumeCopy& copy);
+bool is_valid_snapshot_name(const std::string& name);
+SnapshotId next_snapshot_id(const VolumeCopy& copy);
+
+// Returns the time between snapshots. It grows so that transfers take at most half of it.
+Duration effective_interval(const VolumeCopy& copy);
+
+// ---- Transfers
+
+// What a replica has.
+struct ReplicaContents {
+  DataVersion version;
+  std::vector<KeptSnapshot> named;
+  bool supports_snapshots = false;
+};
+// Returns the version that the replica should receive next, or nullopt if it is current. Named snapshots
+// come first and in order, so that the replica can keep them without ever going back in time.
+std::optional<DataVersion> next_version_to_send(const VolumeCopy& copy, const ReplicaContents& replica);
+
+// ---- Schedules
+
+// Returns the start of the period that contains `time`. Periods are aligned to the Unix epoch in UTC.
+WallTime period_start(WallTime time, Duration period);
+// Formats a time for a name, as in "20261218-1002".
+std::string minute_stamp(WallTime time);
+// Appends "-2", "-3" and so on until the name is free.
+std::string unused_name(const std::string& name, const std::function<bool(const std::string&)>& is_taken);
+// Returns the names of the scheduled snapshots that exceed the count of their rule.
+std::vector<std::string> expired_snapshots(const std::vector<KeptSnapshot>& named,
+                                           const std::vector<RetentionRule>& rules);
+std::string backup_file_name(const std::string& volume_name, const RetentionRule& rule, WallTime time);
+// Returns those of a directory's files that are backups of this volume and exceed the count of the rule.
+std::vector<std::string> expired_backups(std::vector<std::string> files, const std::string& volume_name,
+                                         const RetentionRule& rule);
+
+}  // namespace panal

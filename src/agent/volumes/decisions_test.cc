@@ -1,0 +1,133 @@
+#include "agent/volumes/decisions.h"
+
+#include <doctest/doctest.h>
+
+namespace panal {
+namespace {
+
+using Names = std::vector<std::string>;
+
+ClusterVolume volume_in_move(uint64_t operation, std::optional<VolumeOperationPhase> phase) {
+  ClusterVolume volume;
+  volume.primary = "a";
+  volume.epoch = 1;
+  volume.has_data = true;
+  volume.operation_count = operation;
+  if (phase) volume.operation = VolumeOperation{operation, VolumeOperationKind::kMove, *phase, "b"};
+  return volume;
+}
+
+// A primary of epoch 1 with the named snapshots 2 and 4, and the latest snapshot 5.
+void make_primary(VolumeCopy& copy) {
+  copy.record.primary_epoch = 1;
+  copy.record.version = {{1, 5}, {}, 0, true};
+  copy.record.named = {{"two", {1, 2}}, {"four", {1, 4}}};
+  copy.trees = {"1-2.two", "1-4.four", "1-5"};
+}
+
+TEST_CASE("volume decisions: an older assignment cannot reopen a sealed volume") {
+  const ClusterVolume sealed = volume_in_move(2, VolumeOperationPhase::kExecuting);
+  CHECK(is_outdated(volume_in_move(1, std::nullopt), sealed));
+  CHECK(is_outdated(volume_in_move(2, VolumeOperationPhase::kStopping), sealed));
+  CHECK(!is_outdated(sealed, sealed));
+  CHECK(!is_outdated(volume_in_move(2, std::nullopt), sealed));
+  CHECK(!is_outdated(volume_in_move(3, VolumeOperationPhase::kPreparing), sealed));
+
+  ClusterVolume moved = volume_in_move(2, std::nullopt);
+  moved.epoch = 2;
+  CHECK(is_outdated(volume_in_move(9, std::nullopt), moved));
+}
+
+TEST_CASE("volume decisions: a move starts a new term only when a role or the epoch changes") {
+  const ClusterVolume idle = volume_in_move(0, std::nullopt);
+  const ClusterVolume moving = volume_in_move(1, VolumeOperationPhase::kExecuting);
+  CHECK(!starts_new_term(moving, idle, "a"));
+  CHECK(starts_new_term(moving, idle, "b"));
+  ClusterVolume next_epoch = idle;
+  ++next_epoch.epoch;
+  CHECK(starts_new_term(next_epoch, idle, "a"));
+}
+
+TEST_CASE("volume decisions: a replica that is ahead of a failover has diverged") {
+  ClusterVolume volume;
+  volume.epoch = 2;
+  volume.history = {{1, "a"}, {2, "b", EpochCause::kFailover, {1, 8}}};
+  CHECK(!has_diverged(volume, {{1, 8}, {}, 0, true, 1}));
+  CHECK(has_diverged(volume, {{1, 9}, {}, 0, true, 1}));
+  CHECK(!has_diverged(volume, {{1, 9}, {}, 0, true, 2}));  // the new primary has sent it
+  CHECK(!has_diverged(volume, {}));
+}
+
+TEST_CASE("volume decisions: a new replica receives the named snapshots in order") {
+  VolumeCopy copy;
+  make_primary(copy);
+  ReplicaContents replica{{}, {}, true};
+  std::vector<std::pair<uint64_t, bool>> received;
+  while (const auto version = next_version_to_send(copy, replica)) {
+    received.emplace_back(version->snapshot.number, version->is_promotable);
+    replica.version = *version;
+  }
+  CHECK(received == std::vector<std::pair<uint64_t, bool>>{{2, false}, {4, false}, {5, true}});
+}
+
+TEST_CASE("volume decisions: a replica never goes back in time") {
+  VolumeCopy copy;
+  make_primary(copy);
+  const auto next = next_version_to_send(copy, {{{1, 3}, {}, 0, true}, {}, true}).value_or(DataVersion{});
+  CHECK(next.snapshot == SnapshotId{1, 4});
+  CHECK(next.is_promotable);
+  CHECK(next_version_to_send(copy, {}).value_or(DataVersion{}).snapshot == SnapshotId{1, 5});
+  CHECK(!next_version_to_send(copy, {{{1, 5}, {}, 0, true}, {}, true}));
+}
+
+TEST_CASE("volume decisions: snapshots stay while a replica or a reader may need them") {
+  VolumeCopy copy;
+  make_primary(copy);
+  copy.trees.insert({"1-1", "1-2", "1-3", "1-4", "1-1.removed"});
+  copy.inherited_trees = {"1-1", "1-1.removed"};
+  copy.pinned_trees = {"1-2"};
+  const LinkPtr link = copy.links["b"] = std::make_shared<ReplicaLink>();
+  link->sending = {1, 4};
+  CHECK(unused_trees(copy) == Names{"1-1.removed", "1-3"});
+
+  link->has_responded = true;
+  link->progress.snapshot = {1, 3};
+  CHECK(unused_trees(copy) == Names{"1-1", "1-1.removed"});
+}
+
+TEST_CASE("volume decisions: the interval grows to twice the slowest transfer") {
+  VolumeCopy copy;
+  copy.volume.options.interval = 10s;
+  const LinkPtr link = copy.links["b"] = std::make_shared<ReplicaLink>();
+  link->last_duration = 5s;
+  CHECK(effective_interval(copy) == 10s);
+  link->last_duration = 7200ms;
+  CHECK(effective_interval(copy) == 15s);
+}
+
+TEST_CASE("volume decisions: retention removes only what its own rule has made") {
+  const RetentionRule daily{"daily", 24h, 2};
+  const std::vector<KeptSnapshot> named = {{"daily-by-hand"},
+                                           {"a", {}, {}, "daily"},
+                                           {"b", {}, {}, "hourly"},
+                                           {"c", {}, {}, "daily"},
+                                           {"d", {}, {}, "daily"}};
+  CHECK(expired_snapshots(named, {daily}) == Names{"a"});
+
+  const WallTime time = parse_rfc3339("2026-12-18T10:02:03Z").value_or(WallTime{});
+  CHECK(minute_stamp(time) == "20261218-1002");
+  CHECK(backup_file_name("db", daily, time) == "db-daily-20261218-0000.tar.zst");
+  const Names files = {"db-daily-20261218-0000.tar.zst",  "db-daily-20261216-0000.tar.zst",
+                       "db-daily-20261217-0000.tar.zst",  "db-weekly-20200101-0000.tar.zst",
+                       "db2-daily-20200101-0000.tar.zst", "db-daily-notes.txt"};
+  CHECK(expired_backups(files, "db", daily) == Names{"db-daily-20261216-0000.tar.zst"});
+}
+
+TEST_CASE("volume decisions: snapshot names are safe as file names") {
+  for (const char* name : {"1", "before-upgrade_1.2"}) CHECK(is_valid_snapshot_name(name));
+  for (const char* name : {"", ".", "..", "a/b", "-f", "a\n"}) CHECK(!is_valid_snapshot_name(name));
+  CHECK(!is_valid_snapshot_name(std::string(129, 'a')));
+}
+
+}  // namespace
+}  // namespace panal

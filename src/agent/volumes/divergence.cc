@@ -1,0 +1,132 @@
+#include "agent/volumes/divergence.h"
+
+#include <algorithm>
+
+#include "agent/volumes/decisions.h"
+#include "base/log.h"
+
+namespace panal {
+
+// The snapshot that only serves to compare a former primary's data with its latest snapshot.
+static constexpr const char* kComparisonTree = "comparison";
+
+static void end_primary_role(CopyRecord& record) {
+  if (record.was_standalone) record.named.clear();
+  record.primary_epoch = 0;
+  record.sealed_by = 0;
+  record.was_standalone = false;
+}
+
+Task<Result<>> VolumeDivergence::demote(CopyPtr copy) {
+  CO_TRY(const bool has_diverged, co_await has_unsent_writes(copy));
+  if (!has_diverged) co_return co_await context_.copies.update(copy, end_primary_role);
+
+  const DataVersion latest = copy->record.version;
+  const bool can_roll_back = !copy->record.was_standalone && copy->role() != VolumeRole::kRetired;
+  CO_TRYV(co_await save_diverged(copy));
+  if (!can_roll_back) co_return Result<>{};
+  // Otherwise the copy has no version until the primary has sent one.
+  if (const auto rolled_back = co_await roll_back(copy, latest); !rolled_back)
+    log::warn("failed to return a former primary to its last replicated snapshot",
+              {{"volume", copy->volume.name}, {"error", rolled_back.error().message}});
+  co_return Result<>{};
+}
+
+Task<Result<>> VolumeDivergence::reset_replica(CopyPtr copy) {
+  CO_TRYV(co_await save_diverged(copy));
+  co_return co_await context_.streams.detach(copy->id());
+}
+
+Task<Result<bool>> VolumeDivergence::has_unsent_writes(CopyPtr copy) {
+  const CopyRecord& record = copy->record;
+  if (!copy->has_directory) co_return false;
+  if (record.was_standalone || !record.version.is_promotable ||
+      !descends_from(copy->volume, record.version.snapshot))
+    co_return true;
+  if (record.sealed_by != 0) co_return false;
+
+  SnapshotOptions options;
+  options.name = kComparisonTree;
+  options.previous = find_tree(*copy, record.version.snapshot);
+  if (options.previous.empty()) co_return true;
+  const std::vector<std::string> comparison = {kComparisonTree};
+  CO_TRYV(co_await context_.pool.remove_snapshots(copy->id(), comparison));
+  CO_TRY(const SnapshotResult result, co_await context_.pool.take_snapshot(copy->id(), options));
+  if (result.changed) copy->trees.insert(kComparisonTree);
+  co_return result.changed;
+}
+
+Task<Result<>> VolumeDivergence::export_data(CopyPtr copy, std::string local_name, Labels labels) {
+  CO_TRY(const std::string dir, co_await context_.host.create_local(local_name, std::move(labels)));
+  auto copied = co_await context_.streams.copy_tree(copy->id(), context_.pool.live_tree(copy->id()), dir,
+                                                    VolumeStreams::Destination::kOutsidePool, copy->term);
+  if (!copied) (void)co_await context_.host.remove_local(local_name);  // the original still has everything
+  context_.host.unlock_local(local_name);
+  co_return copied;
+}
+
+// Afterwards the copy is a replica without a version.
+Task<Result<>> VolumeDivergence::save_diverged(CopyPtr copy) {
+  const std::string volume_name = copy->volume.name;
+  std::string name = copy->record.saving_to;
+  if (name.empty()) {
+    const auto is_taken = [&](const std::string& candidate) {
+      return context_.host.has_other_volume(candidate) ||
+             std::ranges::count(copy->volume.diverged, candidate, &DivergedVolume::name) > 0;
+    };
+    name = unused_name(volume_name + "-diverged-" + minute_stamp(context_.loop.wall_now()), is_taken);
+    CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.saving_to = name; }));
+  } else {
+    CO_TRYV(co_await context_.host.remove_local(name));  // an interrupted attempt may have left a part
+  }
+
+  const Labels labels = {{kDivergedFromLabel, volume_name}};
+  if (const auto exported = co_await export_data(copy, name, labels); !exported)
+    co_return fail(wrap("save diverged data as " + name, exported.error()));
+  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
+    end_primary_role(record);
+    record.version = {};
+    record.saving_to.clear();
+    record.diverged.push_back(name);
+  }));
+  copy->version = {};
+  log::warn("saved writes that a failover left behind", {{"volume", volume_name}, {"local_volume", name}});
+  context_.host.emit_event(volume_name, "diverged", {{"saved-as", name}});
+  co_return Result<>{};
+}
+
+// Returns the data to the newest snapshot from which the new primary's data descends, so that the copy can be
+// promoted at once.
+Task<Result<>> VolumeDivergence::roll_back(CopyPtr copy, DataVersion latest) {
+  SnapshotId newest;
+  for (const std::string& tree : copy->trees)
+    if (const auto id = parse_tree_name(tree);
+        id && *id <= latest.snapshot && descends_from(copy->volume, *id))
+      newest = std::max(newest, *id);
+  // A restore that waits for its client may hold the staging directory for any time.
+  if (!newest.is_set() || copy->staging_mutex.locked()) co_return Result<>{};
+  DataVersion version = latest;
+  if (newest != latest.snapshot) {
+    const auto start = std::ranges::find(copy->volume.history, newest, &EpochStart::base);
+    if (start == copy->volume.history.end()) co_return Result<>{};
+    version = {newest, start->data_time, latest.size_bytes, true};
+  }
+
+  const std::string& id = copy->id();
+  const auto lock = co_await copy->staging_mutex.lock(context_.loop);
+  const TreePin pin(copy, tree_name(newest));
+  CO_TRY(const std::string dir, co_await context_.pool.stage(id));
+  if (auto copied =
+          co_await context_.streams.copy_tree(id, context_.pool.snapshot_tree(id, tree_name(newest)), dir,
+                                              VolumeStreams::Destination::kStaged, copy->term);
+      !copied) {
+    (void)co_await context_.pool.discard_staged(id);  // the next stage() discards it otherwise
+    co_return copied;
+  }
+  CO_TRYV(co_await context_.pool.commit_staged(id));
+  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; }));
+  copy->version = version;
+  co_return Result<>{};
+}
+
+}  // namespace panal

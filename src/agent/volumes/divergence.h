@@ -1,0 +1,31 @@
+// Turns a former primary, or a replica that is ahead of the new primary, into an ordinary replica. Writes
+// that a failover has left behind are first copied to a `local` volume, and nothing changes until that copy
+// is durable.
+#pragma once
+#include "agent/volumes/snapshots.h"
+
+namespace panal {
+
+// The label of such a `local` volume. Its value is the name of the cluster volume.
+constexpr const char* kDivergedFromLabel = "panal.diverged-from";
+
+// The caller holds the copy's mutex, and no container uses the volume.
+class VolumeDivergence {
+ public:
+  explicit VolumeDivergence(const VolumeContext& context) : context_(context) {}
+
+  Task<Result<>> demote(CopyPtr copy);
+  Task<Result<>> reset_replica(CopyPtr copy);
+
+  // Copies the data directory into a new `local` volume, which is removed again after a failure.
+  Task<Result<>> export_data(CopyPtr copy, std::string local_name, Labels labels);
+
+ private:
+  Task<Result<bool>> has_unsent_writes(CopyPtr copy);
+  Task<Result<>> save_diverged(CopyPtr copy);
+  Task<Result<>> roll_back(CopyPtr copy, DataVersion latest);
+
+  const VolumeContext& context_;
+};
+
+}  // namespace panal

@@ -1,0 +1,218 @@
+#include "agent/volumes/engine_volumes.h"
+
+#include <algorithm>
+
+#include "agent/task_container.h"
+#include "agent/volumes/access.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "container/cgroup_path.h"
+
+namespace panal {
+
+static constexpr Duration kHookTimeout = 30s;
+// How long a start or a `docker cp` may keep the volume mounted after its containers have stopped.
+static constexpr Duration kReleaseTimeout = 1min;
+
+static VolumeUser as_user(const Container& container) {
+  const std::string cgroup = is_up(container.state.phase)
+                                 ? cgroup_of(container)
+                                 : cgroup_path(container.host.cgroup_parent, container.id);
+  return {container.id, cgroup, container.state.phase == Phase::kPaused};
+}
+
+static bool mounts_path(const Container& container, const std::string& path) {
+  return std::ranges::any_of(container.mounts, [&path](const MountPoint& mount) {
+    return mount.type == "volume" && mount.source == path;
+  });
+}
+
+void EngineVolumes::connect(VolumeAccess& access) {
+  access_ = &access;
+  // The driver lives as long as the daemon, so the pointer owns nothing.
+  deps_.volumes.add_driver(kClusterVolumeDriver,
+                           std::shared_ptr<VolumeDriver>(std::shared_ptr<void>(), this));
+  deps_.containers.on_change = [this,
+                                next = std::move(deps_.containers.on_change)](const Container& container) {
+    if (next) next(container);
+    on_container_changed(container);
+  };
+}
+
+void EngineVolumes::on_container_changed(const Container& container) {
+  for (const std::string& id : watched_) {
+    if (!mounts_path(container, deps_.pool.data_path(id))) continue;
+    if (const auto it = mounted_.find(id); it != mounted_.end() && is_up(container.state.phase))
+      it->second.starting.erase(container.id);
+    on_users_changed(id);
+    changed_.notify(deps_.loop);
+  }
+}
+
+// ---- Containers
+
+std::vector<LivePtr> EngineVolumes::containers_of(const std::string& id) const {
+  const std::string path = deps_.pool.data_path(id);
+  const auto mounted = mounted_.find(id);
+  std::vector<LivePtr> containers;
+  for (const auto& [container_id, live] : deps_.containers.all())
+    if ((is_up(live->record.state.phase) && mounts_path(live->record, path)) ||
+        (mounted != mounted_.end() && mounted->second.starting.contains(container_id)))
+      containers.push_back(live);
+  return containers;
+}
+
+std::vector<VolumeUser> EngineVolumes::users(const std::string& id) {
+  watched_.insert(id);
+  std::vector<VolumeUser> users;
+  for (const LivePtr& live : containers_of(id)) users.push_back(as_user(live->record));
+  return users;
+}
+
+Task<Result<>> EngineVolumes::stop_users(std::string id) {
+  watched_.insert(id);
+  Result<> outcome;
+  const auto stop = [&](LivePtr live) -> Task<void> {
+    auto stopped = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
+    if (!stopped && is_up(live->record.state.phase))
+      outcome = fail(wrap("stop container " + live->record.name, stopped.error()));
+  };
+  // A stop waits for a start that is in progress.
+  Scope stops;
+  for (const LivePtr& live : containers_of(id)) stops.spawn(stop(live));
+  co_await stops.join();
+  CO_TRYV(outcome);
+
+  const MonoTime deadline = deps_.loop.now() + kReleaseTimeout;
+  while (mounted_.contains(id) || !containers_of(id).empty()) {
+    if (deps_.loop.now() >= deadline)
+      co_return fail(Code::kTimeout, "a container still has the volume mounted");
+    (void)co_await changed_.wait(deps_.loop, deadline - deps_.loop.now());
+  }
+  co_return Result<>{};
+}
+
+Task<void> EngineVolumes::restart(std::string container_id) {
+  const LivePtr live = deps_.containers.records().get(container_id);
+  if (!live || live->record.managed_by_swarm) co_return;
+  const auto started = co_await deps_.containers.lifecycle().start(live);
+  if (!started && started.error().code != Code::kNotModified)
+    log::warn("failed to start a container again after a restore",
+              {{"container", container_id}, {"error", started.error().message}});
+}
+
+Task<void> EngineVolumes::unpause(std::string container_id) {
+  const LivePtr live = deps_.containers.records().get(container_id);
+  if (!live || live->record.state.phase != Phase::kPaused) co_return;
+  if (const auto resumed = co_await deps_.containers.lifecycle().unpause(live); !resumed)
+    log::warn("failed to resume a container whose volume has a lease again",
+              {{"container", container_id}, {"error", resumed.error().message}});
+}
+
+Task<Result<>> EngineVolumes::run_hook(std::string id, std::string service_id, std::string command) {
+  for (const LivePtr& live : containers_of(id)) {
+    const Labels& labels = live->record.config.labels;
+    const auto service = labels.find(kServiceLabel);
+    if (live->record.state.phase != Phase::kRunning || !live->record.managed_by_swarm ||
+        service == labels.end() || service->second != service_id)
+      continue;
+    ExecConfig config;
+    config.cmd = {"/bin/sh", "-c", command};
+    const auto result = co_await deps_.containers.execs().run_probe(live, std::move(config), kHookTimeout);
+    if (!is_up(live->record.state.phase)) continue;  // A container that has stopped needs no hook.
+    if (!result && result.error().code == Code::kTimeout)
+      co_return fail(Code::kTimeout, "the command did not finish within " + format_go_duration(kHookTimeout));
+    CO_TRYV(result);
+    if (result->exit_code == 0) continue;
+    const std::string_view output = trim(result->output);
+    co_return fail(Code::kInternal, "the command exited with code " + std::to_string(result->exit_code) +
+                                        (output.empty() ? "" : ": " + std::string(output)));
+  }
+  co_return Result<>{};
+}
+
+// ---- The engine's volumes
+
+Task<Result<>> EngineVolumes::publish(std::string name) {
+  bool created = false;
+  CO_TRYV(co_await deps_.volumes.ensure(std::move(name), kClusterVolumeDriver, {}, {}, created));
+  co_return Result<>{};
+}
+
+void EngineVolumes::unpublish(const std::string& name) {
+  if (has_other_volume(name)) return;
+  if (const auto forgotten = deps_.volumes.forget(name); !forgotten)
+    log::warn("failed to remove the record of a volume",
+              {{"volume", name}, {"error", forgotten.error().message}});
+}
+
+bool EngineVolumes::has_other_volume(const std::string& name) {
+  const auto it = deps_.volumes.all().find(name);
+  return it != deps_.volumes.all().end() && it->second.driver != kClusterVolumeDriver;
+}
+
+Result<std::string> EngineVolumes::lock_local(const std::string& name) {
+  TRY(const Volume* volume, deps_.volumes.find(name));
+  if (volume->driver != "local" || volume->options.contains("device"))
+    return fail(Code::kInvalid, "volume " + name + " is not a local volume in the data root");
+  const Records& records = deps_.containers.records();
+  for (const auto& [id, live] : records.all())
+    if (is_running(live->record.state.phase) && mounts_path(live->record, volume->mountpoint))
+      return fail(Code::kConflict, "volume " + name + " is in use by running container " + live->record.name);
+  return volume->mountpoint;
+}
+
+Task<Result<std::string>> EngineVolumes::create_local(std::string name, Labels labels) {
+  bool created = false;
+  CO_TRYV(co_await deps_.volumes.ensure(name, "local", std::move(labels), {}, created));
+  if (!created) co_return fail(Code::kConflict, "volume " + name + " already exists");
+  CO_TRYV(co_await deps_.volumes.sync());
+  co_return lock_local(name);
+}
+
+Task<Result<>> EngineVolumes::remove_local(std::string name) {
+  if (!has_other_volume(name)) co_return Result<>{};
+  CO_TRYV(lock_local(name));  // This fails if a container is using it.
+  unlock_local(name);
+  CO_TRYV(co_await deps_.volumes.remove(name, /*force=*/true));
+  co_return co_await deps_.volumes.sync();
+}
+
+void EngineVolumes::emit_event(const std::string& name, const std::string& action, Labels attributes) {
+  attributes["driver"] = kClusterVolumeDriver;
+  deps_.events.publish("volume", action, name, std::move(attributes));
+}
+
+// ---- The driver
+
+bool EngineVolumes::owns(const std::string& name) const { return access_->owns(name); }
+
+Task<Result<Volume>> EngineVolumes::create(Volume volume) {
+  if (volume.anonymous) co_return fail(Code::kInvalid, "a volume of the driver panal needs a name");
+  CO_TRY(const CopyPtr copy, co_await access_->ensure(volume.name, volume.labels, volume.options));
+  volume.mountpoint = deps_.pool.data_path(copy->id());
+  volume.labels = copy->volume.labels;
+  volume.options = copy->volume.driver_options;
+  volume.created = copy->volume.meta.created;
+  co_return volume;
+}
+
+Task<Result<>> EngineVolumes::remove(Volume volume) { return access_->remove(std::move(volume.name)); }
+
+Task<Result<std::string>> EngineVolumes::mount(Volume volume, std::string container_id) {
+  CO_TRY(const LivePtr live, deps_.containers.find(container_id));
+  CO_TRY(const std::string id, co_await access_->acquire(volume.name, as_user(live->record)));
+  watched_.insert(id);
+  Mounted& mounted = mounted_[id];
+  mounted.name = volume.name;
+  if (!is_up(live->record.state.phase)) mounted.starting.insert(container_id);
+  co_return deps_.pool.data_path(id);
+}
+
+Task<Result<>> EngineVolumes::unmount(Volume volume) {
+  std::erase_if(mounted_, [&volume](const auto& entry) { return entry.second.name == volume.name; });
+  changed_.notify(deps_.loop);
+  co_return Result<>{};
+}
+
+}  // namespace panal

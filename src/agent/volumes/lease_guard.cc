@@ -1,0 +1,147 @@
+#include "agent/volumes/lease_guard.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+
+namespace panal {
+
+static void log_failure(const std::string& id, const Result<>& armed) {
+  if (!armed)
+    log::error("failed to put a volume under the lease watchdog",
+               {{"id", id}, {"error", armed.error().message}});
+}
+
+void LeaseGuard::load() {
+  for (const LeaseWatchdog::Lease& stored : watchdog_.leases()) {
+    const CopyPtr copy = context_.copies.find(stored.key);
+    Lease& lease =
+        leases_[stored.key] = {copy ? copy->record.primary_epoch : 0, stored.deadline, stored.users};
+    for (const VolumeUser& user : context_.host.users(stored.key))
+      if (user.paused && std::ranges::count(stored.users, VolumeUser{user.container_id, user.cgroup}) > 0)
+        lease.frozen_at_start.insert(user.container_id);
+  }
+}
+
+void LeaseGuard::start_renewing() {
+  client_ = std::make_unique<VolumeLeaseClient>(VolumeLeaseClient::Deps{
+      context_.loop, context_.transport, context_.swarm.node_id, context_.swarm.managers,
+      [this] { return watchdog_.now(); }, std::bind_front(&LeaseGuard::on_granted, this)});
+  client_->start();
+  reconcile();
+}
+
+void LeaseGuard::stop_renewing() {
+  if (client_) client_->stop();
+}
+
+Task<void> LeaseGuard::join() {
+  if (const auto client = std::move(client_)) co_await client->join();
+  co_await scope_.join();
+}
+
+Task<void> LeaseGuard::extend_for_restart() {
+  const bool has_users = std::ranges::any_of(
+      leases_, [this](const auto& entry) { return !context_.host.users(entry.first).empty(); });
+  if (client_ && has_users) co_await client_->extend_for_restart();
+}
+
+void LeaseGuard::reconcile() {
+  for (auto it = leases_.begin(); it != leases_.end();) {
+    auto& [id, lease] = *it;
+    const CopyPtr copy = context_.copies.find(id);
+    const bool is_held = copy && copy->role() == VolumeRole::kPrimary && copy->volume.epoch == lease.epoch;
+    if (is_held && copy->needs_lease()) {
+      ++it;
+      continue;
+    }
+    if (is_held) {  // The volume has changed to manual failover.
+      watchdog_.disarm(id, current_users(id, lease));
+      unpause_frozen(lease);
+    } else {
+      watchdog_.kill(id);
+    }
+    it = leases_.erase(it);
+  }
+
+  std::vector<ClusterVolume> leased;
+  for (const auto& [id, copy] : context_.copies.all()) {
+    if (!copy->needs_lease()) continue;
+    // The volume has changed to automatic failover while its task runs. If the leader already relies on the
+    // lease, the task must wait for one.
+    if (!leases_.contains(id) && !context_.host.users(id).empty() && !copy->is_deposed()) {
+      const BootTime deadline = watchdog_.now() + (copy->volume.is_lease_enforced ? 0s : kLeaseDuration);
+      const auto armed = arm(id, {copy->volume.epoch, deadline, {}});
+      log_failure(id, armed);
+      if (!armed) continue;
+    }
+    leased.push_back(copy->volume);
+  }
+  if (client_) client_->assign(leased);
+}
+
+std::vector<VolumeUser> LeaseGuard::current_users(const std::string& id, const Lease& lease) const {
+  std::vector<VolumeUser> users = context_.host.users(id);
+  for (VolumeUser& user : users)
+    if (lease.frozen_at_start.contains(user.container_id)) user.paused = false;
+  return users;
+}
+
+// The users are the current ones and those that `lease` lists.
+Result<> LeaseGuard::arm(const std::string& id, Lease lease) {
+  for (VolumeUser& user : current_users(id, lease))
+    if (std::ranges::count(lease.users, user.container_id, &VolumeUser::container_id) == 0)
+      lease.users.push_back(std::move(user));
+  TRYV(watchdog_.arm({id, lease.deadline, lease.users}));
+  leases_[id] = std::move(lease);
+  return {};
+}
+
+void LeaseGuard::on_users_changed(const std::string& id) {
+  const auto it = leases_.find(id);
+  if (it == leases_.end() || current_users(id, it->second) == it->second.users) return;
+  Lease lease = it->second;
+  lease.users.clear();
+  log_failure(id, arm(id, std::move(lease)));
+}
+
+Result<> LeaseGuard::on_granted(const std::string& id, uint64_t epoch, BootTime deadline) {
+  const CopyPtr copy = context_.copies.find(id);
+  if (!copy || !copy->needs_lease() || copy->volume.epoch != epoch)
+    return fail(Code::kConflict, "this node is no longer the primary of that epoch");
+  const bool was_permitted = permits_writes(*copy);
+  Lease lease{epoch, deadline, {}};
+  if (leases_.contains(id)) lease.frozen_at_start = leases_.at(id).frozen_at_start;
+  TRYV(arm(id, std::move(lease)));
+  if (!permits_writes(*copy)) return {};
+
+  unpause_frozen(leases_.at(id));
+  if (was_permitted) return {};
+  if (!leases_.at(id).users.empty()) {
+    log::info("resumed the containers of a volume whose lease had expired", {{"volume", copy->volume.name}});
+    context_.host.emit_event(copy->volume.name, "lease-regained", {});
+  }
+  context_.copies.notify(*copy);
+  return {};
+}
+
+void LeaseGuard::unpause_frozen(Lease& lease) {
+  for (const std::string& container_id : std::exchange(lease.frozen_at_start, {}))
+    scope_.spawn(context_.host.unpause(container_id));
+}
+
+bool LeaseGuard::permits_writes(const VolumeCopy& copy) const {
+  if (!copy.needs_lease()) return true;
+  const auto it = leases_.find(copy.id());
+  return it != leases_.end() && watchdog_.now() < it->second.deadline;
+}
+
+Result<> LeaseGuard::guard(const VolumeCopy& copy, const VolumeUser& user) {
+  const auto it = leases_.find(copy.id());
+  if (it == leases_.end()) return {};
+  Lease lease = it->second;
+  lease.users = {user};
+  return arm(copy.id(), std::move(lease));
+}
+
+}  // namespace panal

@@ -1,0 +1,143 @@
+#include "agent/volumes/mover.h"
+
+#include "base/log.h"
+
+namespace panal {
+
+// A round of the pre-copy that is this short leaves little to send after the stop.
+static constexpr Duration kShortRound = 700ms;
+// If the tasks write too fast for that, more rounds would not help.
+static constexpr int kMaxRounds = 4;
+// The pause after a failure, and between further rounds while the leader waits for something else.
+static constexpr Duration kRoundPause = 2s;
+static constexpr Duration kMaxTransferTime = 7 * 24h;
+
+Task<void> VolumeMover::run(CopyPtr copy, Term term) {
+  while (!term->is_cancelled()) {
+    const VolumeOperation* move = copy->move();
+    const uint64_t id = move ? move->id : 0;
+    if (copy->operation.id != id) {
+      copy->operation = {id};
+      context_.copies.notify(*copy);
+    }
+
+    if (copy->record.sealed_by != 0 && copy->record.sealed_by != id) {
+      const auto unsealed = co_await unseal(copy);
+      if (unsealed) continue;
+      log::warn("failed to reopen a volume after a cancelled move",
+                {{"volume", copy->volume.name}, {"error", unsealed.error().message}});
+      if (!term->is_cancelled()) (void)co_await copy->changed.wait(context_.loop, kRoundPause);
+    } else if (move) {
+      co_await follow_phase(copy, *move, [copy, term, id, phase = move->phase] {
+        return term->is_cancelled() || !copy->move() || copy->move()->id != id ||
+               copy->move()->phase != phase;
+      });
+    } else {
+      (void)co_await copy->changed.wait(context_.loop);
+    }
+  }
+}
+
+Task<void> VolumeMover::follow_phase(CopyPtr copy, VolumeOperation move, std::function<bool()> has_ended) {
+  Loop& loop = context_.loop;
+  OperationProgress& progress = copy->operation;
+  const bool is_final = move.phase == VolumeOperationPhase::kExecuting;
+  int rounds = 0;
+  while (!has_ended()) {
+    if (move.phase == VolumeOperationPhase::kStopping || progress.state == OperationState::kDone) {
+      (void)co_await copy->changed.wait(loop);
+      continue;
+    }
+
+    const MonoTime start = loop.now();
+    const auto result =
+        co_await (is_final ? copy_rest(copy, move, has_ended) : copy_ahead(copy, move, has_ended));
+    if (has_ended()) break;
+    const bool was_prepared = progress.state == OperationState::kPrepared;
+    progress.error = result ? "" : result.error().message;
+    if (result && is_final)
+      progress.state = OperationState::kDone;
+    else if (result && (++rounds >= kMaxRounds || loop.now() - start <= kShortRound))
+      progress.state = OperationState::kPrepared;
+    context_.copies.notify(*copy);
+
+    const bool pauses = !result || was_prepared || progress.state == OperationState::kPrepared;
+    const MonoTime resume_at = loop.now() + (pauses ? kRoundPause : 0s);
+    while (!has_ended() && loop.now() < resume_at)
+      (void)co_await copy->changed.wait(loop, resume_at - loop.now());
+  }
+}
+
+// The hooks are skipped, because only the final snapshot becomes the volume's data.
+Task<Result<>> VolumeMover::copy_ahead(CopyPtr copy, const VolumeOperation& move,
+                                       std::function<bool()> has_ended) {
+  if (snapshots_.check_supported()) {
+    const auto lock = co_await copy->mutex.lock(context_.loop);
+    // Without a new snapshot, the final copy has more to send, but the move can go on.
+    snapshots_.set_outcome(*copy, "snapshot", co_await snapshots_.take_locked(copy));
+  }
+  co_return co_await send_latest(copy, move, has_ended);
+}
+
+Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
+                                      std::function<bool()> has_ended) {
+  if (copy->record.sealed_by != move.id) {
+    // The leader has stopped only the tasks.
+    CO_TRYV(co_await context_.host.stop_users(copy->id()));
+    const auto lock = co_await copy->mutex.lock(context_.loop);
+    if (has_ended()) co_return fail(Code::kCancelled, "the move was cancelled");
+    CO_TRYV(co_await seal(copy, move.id));
+  }
+  CO_TRYV(co_await send_latest(copy, move, has_ended));
+  const auto link = copy->links.find(move.target);
+  if (link == copy->links.end() || link->second->progress.snapshot != copy->version.snapshot)
+    co_return fail(Code::kUnavailable, "the target does not have the final snapshot yet");
+  co_return Result<>{};
+}
+
+Task<Result<>> VolumeMover::send_latest(CopyPtr copy, const VolumeOperation& move,
+                                        std::function<bool()> has_ended) {
+  // The sender creates the link when it sees the same assignment.
+  while (!copy->links.contains(move.target)) {
+    if (has_ended()) co_return fail(Code::kCancelled, "the move was cancelled");
+    (void)co_await copy->changed.wait(context_.loop);
+  }
+  const LinkPtr link = copy->links.at(move.target);
+  // A new snapshot has already made its request.
+  const bool has_pending_request = link->attempted < link->requested && snapshots_.check_supported();
+  const uint64_t request = has_pending_request ? link->requested : link->request();
+  co_return co_await sender_.wait_for_attempt(copy, link, request, kMaxTransferTime, has_ended);
+}
+
+Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
+  DataVersion version;
+  if (snapshots_.check_supported()) {
+    CO_TRYV(co_await snapshots_.take_locked(copy));
+    version = copy->version;
+  } else {  // The data directory itself serves as the final snapshot.
+    version = {next_snapshot_id(*copy), context_.loop.wall_now(), copy->version.size_bytes, true};
+  }
+  if (!copy->is_primary() || !copy->is_sealed()) co_return fail(Code::kCancelled, "the move was cancelled");
+  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
+    record.version = version;
+    record.sealed_by = operation_id;
+  }));
+  copy->version = version;
+  co_return Result<>{};
+}
+
+Task<Result<>> VolumeMover::unseal(CopyPtr copy) {
+  const bool has_snapshot = snapshots_.check_supported().has_value();
+  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
+    record.sealed_by = 0;
+    record.version.is_promotable = has_snapshot;
+  }));
+  copy->version = copy->record.version;
+  // A transfer of the data directory would otherwise pass off new writes as the final snapshot.
+  if (!has_snapshot)
+    for (const auto& [node_id, link] : copy->links) link->transfer->cancel();
+  context_.copies.notify(*copy);
+  co_return Result<>{};
+}
+
+}  // namespace panal

@@ -1,0 +1,209 @@
+#include "agent/volumes/node_volumes.h"
+
+#include <algorithm>
+
+#include "agent/volumes/copy_report.h"
+#include "base/log.h"
+#include "swarm/transport.h"
+
+namespace panal {
+
+static constexpr Duration kMinReconcileDelay = 1s;
+static constexpr Duration kMaxReconcileDelay = 1min;
+// The reported free space changes only in steps of this fraction of the disk, so that a busy disk does not
+// cause a report with every heartbeat.
+static constexpr int64_t kSpaceSteps = 100;
+
+NodeVolumes::NodeVolumes(Deps deps)
+    : deps_(std::move(deps)),
+      copies_(deps_.loop, deps_.files, deps_.dir),
+      sends_(deps_.loop),
+      receives_(deps_.loop),
+      context_{deps_.loop,   deps_.transport, deps_.pool, deps_.streams, deps_.host,
+               *deps_.files, copies_,         swarm_,     sends_,        receives_},
+      snapshots_(context_),
+      sender_(context_, snapshots_),
+      receiver_(context_, snapshots_),
+      mover_(context_, snapshots_, sender_),
+      schedules_(context_, snapshots_, sender_),
+      divergence_(context_),
+      reconciler_(context_, snapshots_, receiver_, divergence_),
+      leases_(context_, deps_.watchdog),
+      access_(context_, deps_.entropy, leases_, std::bind_front(&NodeVolumes::run_copy, this)),
+      commands_(context_, snapshots_, sender_, schedules_, divergence_),
+      router_(context_, access_, commands_) {
+  copies_.load();
+  deps_.host.on_users_changed = std::bind_front(&LeaseGuard::on_users_changed, &leases_);
+}
+
+void NodeVolumes::start() {
+  if (std::exchange(is_started_, true)) return;
+  if (!copies_.all().empty()) leases_.load();
+  if (swarm_.node_id.empty()) leave_swarm();  // A crash may have interrupted it.
+  const auto copies = copies_.all();
+  for (const auto& [id, copy] : copies) run_copy(copy);
+  access_.open();
+}
+
+void NodeVolumes::shutdown() {
+  is_stopping_ = true;
+  leases_.stop_renewing();
+  for (const auto& [id, copy] : copies_.all()) copies_.end_term(*copy);
+}
+
+Task<void> NodeVolumes::join() {
+  co_await leases_.join();
+  co_await scope_.join();
+}
+
+void NodeVolumes::set_rate(int64_t rate) {
+  sends_.set_rate(rate);
+  receives_.set_rate(rate);
+}
+
+// ---- The swarm
+
+void NodeVolumes::enter_swarm(VolumeSwarm swarm, const std::optional<Assignments>& saved) {
+  swarm_ = std::move(swarm);
+  reported_space_.reset();
+  if (saved) set_peers(*saved);
+  orphan_copies([this](const VolumeCopy& copy) { return copy.node_id == swarm_.node_id; });
+  start();
+  if (!is_stopping_) leases_.start_renewing();
+}
+
+Task<void> NodeVolumes::disconnect() {
+  leases_.stop_renewing();
+  co_await leases_.join();
+}
+
+void NodeVolumes::leave_swarm() {
+  swarm_ = {};
+  orphan_copies([](const VolumeCopy&) { return false; });
+  leases_.reconcile();
+}
+
+void NodeVolumes::set_peers(const Assignments& assignments) {
+  swarm_.volume_names.clear();
+  for (const auto& [id, name] : assignments.volume_names) swarm_.volume_names.insert(name);
+  swarm_.peers.clear();
+  for (const auto& [id, copy] : copies_.all())
+    for (const std::string& node_id : member_nodes(copy->volume))
+      if (const Node* node = find_mesh_node(assignments, node_id))
+        swarm_.peers[node_id] = {peer_address(assignments.transport, *node), node->description.hostname};
+}
+
+void NodeVolumes::assign(const Assignments& assignments) {
+  if (is_stopping_) return;
+  std::set<std::string> assigned;
+  for (const ClusterVolume& volume : assignments.volumes) {
+    assigned.insert(volume.meta.id);
+    assign_volume(volume);
+  }
+  orphan_copies([&assigned](const VolumeCopy& copy) { return assigned.contains(copy.id()); });
+  set_peers(assignments);
+  leases_.reconcile();
+  sends_.reconsider();
+  receives_.reconsider();
+}
+
+void NodeVolumes::assign_volume(const ClusterVolume& volume) {
+  const CopyPtr copy = copies_.find(volume.meta.id);
+  if (!copy) return run_copy(copies_.add(volume, Ownership::kAssigned, swarm_.node_id));
+  const bool is_known = copy->ownership != Ownership::kStandalone && copy->node_id == swarm_.node_id;
+  if (is_known && is_outdated(volume, copy->volume)) return;
+  const bool was_assigned = is_known && copy->ownership == Ownership::kAssigned;
+  if (was_assigned && volume == copy->volume) return;
+
+  const bool is_new_term = !was_assigned || starts_new_term(volume, copy->volume, swarm_.node_id);
+  copy->volume = volume;
+  copy->ownership = Ownership::kAssigned;
+  copy->node_id = swarm_.node_id;
+  if (is_new_term) {
+    copies_.end_term(*copy);
+  } else {
+    copies_.notify(*copy);
+    // The seal of a move saves the assignment in any case, and must not wait for a second write.
+    if (!copy->is_sealed()) scope_.spawn(save_assignment(copy));
+  }
+}
+
+void NodeVolumes::orphan_copies(const std::function<bool(const VolumeCopy&)>& is_still_assigned) {
+  for (const auto& [id, copy] : copies_.all()) {
+    if (copy->ownership != Ownership::kAssigned || is_still_assigned(*copy)) continue;
+    copy->ownership = Ownership::kOrphaned;
+    copies_.end_term(*copy);
+    scope_.spawn(save_assignment(copy));
+  }
+}
+
+// Every step that depends on a durable assignment writes the record itself.
+Task<void> NodeVolumes::save_assignment(CopyPtr copy) {
+  if (copy->saved_text.empty()) co_return;
+  if (const auto saved = co_await copies_.update(copy); !saved && saved.error().code != Code::kNotFound)
+    log::warn("failed to save the assignment of a volume",
+              {{"volume", copy->volume.name}, {"error", saved.error().message}});
+}
+
+std::optional<NodeVolumeReport> NodeVolumes::report() {
+  NodeVolumeReport report;
+  for (const auto& [id, copy] : copies_.all()) {
+    if (!copy->is_inspected) return std::nullopt;
+    if (copy->ownership != Ownership::kStandalone) report.volumes.push_back(report_copy(*copy, deps_.host));
+  }
+  if (!reported_space_ || !swarm_.volume_names.empty()) {
+    const PoolStatus status = deps_.pool.status();
+    if (!reported_space_ || status.kind != reported_space_->kind ||
+        std::abs(status.free_bytes - reported_space_->free_bytes) > status.total_bytes / kSpaceSteps)
+      reported_space_ = status;
+  }
+  report.free_bytes = static_cast<uint64_t>(reported_space_->free_bytes);
+  report.total_bytes = static_cast<uint64_t>(reported_space_->total_bytes);
+  report.snapshot_error = snapshot_error(*reported_space_);
+  return report;
+}
+
+// ---- The life of a copy
+
+void NodeVolumes::run_copy(CopyPtr copy) { scope_.spawn(follow_roles(std::move(copy))); }
+
+Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
+  Loop& loop = deps_.loop;
+  co_await loop.yield();  // The caller is still applying the assignments.
+  Duration retry_delay = kMinReconcileDelay;
+  while (!is_stopping_ && copies_.find(copy->id()) == copy) {
+    const Term term = copy->term;
+    Result<> result = co_await reconciler_.reconcile(copy, term);
+    const bool is_gone = copy->ownership != Ownership::kAssigned && !copy->has_directory &&
+                         (copy->volume.is_removed || copy->record.primary_epoch == 0);
+    if (result && is_gone && !term->is_cancelled()) result = co_await copies_.erase(copy);
+    if (term->is_cancelled() || copies_.find(copy->id()) != copy) continue;
+
+    copy->is_inspected = true;
+    const std::string error = result ? "" : result.error().message;
+    if (std::exchange(copy->error, error) != error && !result)
+      log::error("failed to prepare a volume", {{"volume", copy->volume.name}, {"error", error}});
+    copies_.notify(*copy);
+
+    if (result && copy->is_primary()) co_await act_as_primary(copy, term);
+    if (result && copy->role() == VolumeRole::kReplica) scope_.spawn(receiver_.announce(copy, term));
+    const MonoTime retry_at = loop.now() + retry_delay;
+    while (!term->is_cancelled() && (result || loop.now() < retry_at))
+      (void)co_await copy->changed.wait(loop, result ? std::nullopt : std::optional(retry_at - loop.now()));
+    retry_delay = result ? kMinReconcileDelay : std::min(2 * retry_delay, kMaxReconcileDelay);
+  }
+}
+
+Task<void> NodeVolumes::act_as_primary(CopyPtr copy, Term term) {
+  Scope work;
+  work.spawn(sender_.run(copy, term));
+  work.spawn(mover_.run(copy, term));
+  work.spawn(schedules_.run_interval(copy, term));
+  work.spawn(schedules_.run_calendar(copy, term));
+  co_await work.join();
+  copy->operation = {};
+  copy->warnings.clear();
+  copy->unchanged_until = {};
+}
+
+}  // namespace panal

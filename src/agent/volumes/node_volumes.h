@@ -1,0 +1,88 @@
+// This node's side of the `panal` volume driver. It owns the components of this directory, gives each copy a
+// coroutine that follows its role, and reports to the leader. It lives as long as the daemon, across any
+// number of swarm memberships, and does nothing while the node has no copy.
+//
+// The constructor reads the records. Call enter_swarm() if the node is a member, and then start().
+#pragma once
+#include "agent/volumes/command_router.h"
+#include "agent/volumes/mover.h"
+#include "agent/volumes/reconciler.h"
+#include "swarm/assignments.h"
+
+namespace panal {
+
+class NodeVolumes {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    Transport& transport;
+    VolumePool& pool;
+    VolumeStreams& streams;
+    LeaseWatchdog& watchdog;
+    VolumeHost& host;
+    std::shared_ptr<DurableFiles> files;
+    std::string dir;  // For the records. It must survive when the node leaves its swarm.
+  };
+  explicit NodeVolumes(Deps deps);
+
+  // The engine must have adopted its containers.
+  void start();
+  // Stops all work. The containers keep running, under the leases that they have.
+  void shutdown();
+  Task<void> join();
+  // Asks the leader for leases that outlast a restart of the daemon.
+  Task<void> extend_leases_for_restart() { return leases_.extend_for_restart(); }
+  // In bytes per second for each direction. 0 means no limit.
+  void set_rate(int64_t rate);
+
+  // These two bracket the life of an agent. `saved` has the addresses of the other nodes until a manager
+  // responds.
+  void enter_swarm(VolumeSwarm swarm, const std::optional<Assignments>& saved);
+  Task<void> disconnect();
+  // Keeps all data, as orphaned copies.
+  void leave_swarm();
+  // Call it before the worker sees the tasks of the same assignments.
+  void assign(const Assignments& assignments);
+  // Returns nullopt until the node knows the state of all its copies.
+  std::optional<NodeVolumeReport> report();
+  // Sets the function that is called when the report or the wait reason of a task may have changed.
+  void set_listener(std::function<void()> listener) { copies_.on_change = std::move(listener); }
+
+  VolumeAccess& access() { return access_; }
+  VolumeOperations& operations() { return router_; }
+
+ private:
+  void set_peers(const Assignments& assignments);
+  void assign_volume(const ClusterVolume& volume);
+  void orphan_copies(const std::function<bool(const VolumeCopy&)>& is_still_assigned);
+  Task<void> save_assignment(CopyPtr copy);
+  void run_copy(CopyPtr copy);
+  Task<void> follow_roles(CopyPtr copy);
+  Task<void> act_as_primary(CopyPtr copy, Term term);
+
+  const Deps deps_;
+  VolumeSwarm swarm_;
+  VolumeCopies copies_;
+  TransferLimits sends_, receives_;
+  const VolumeContext context_;
+
+  // Each component refers only to those above it.
+  VolumeSnapshots snapshots_;
+  VolumeSender sender_;
+  VolumeReceiver receiver_;
+  VolumeMover mover_;
+  VolumeSchedules schedules_;
+  VolumeDivergence divergence_;
+  CopyReconciler reconciler_;
+  LeaseGuard leases_;
+  VolumeAccess access_;
+  VolumeCommands commands_;
+  CommandRouter router_;
+
+  std::optional<PoolStatus> reported_space_;
+  bool is_started_ = false, is_stopping_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal

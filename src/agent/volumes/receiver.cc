@@ -1,0 +1,155 @@
+#include "agent/volumes/receiver.h"
+
+#include <algorithm>
+
+#include "agent/volumes/sender.h"
+#include "agent/volumes/transfer_messages.h"
+#include "agent/volumes/volume_call.h"
+#include "base/log.h"
+
+namespace panal {
+
+static constexpr Duration kAnnounceTimeout = 5s;
+static constexpr Duration kMinAnnounceDelay = 1s;
+static constexpr Duration kMaxAnnounceDelay = 1min;
+
+// The names become file names on this node.
+static Result<> check_names(const std::vector<KeptSnapshot>& named) {
+  const auto is_valid = [](const KeptSnapshot& snapshot) {
+    return is_valid_snapshot_name(snapshot.name) && snapshot.id.is_set();
+  };
+  if (named.size() <= kMaxNamedSnapshots && std::ranges::all_of(named, is_valid)) return {};
+  return fail(Code::kInvalid, "invalid list of named snapshots");
+}
+
+VolumeReceiver::VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots)
+    : context_(context), snapshots_(snapshots) {
+  context_.transport.serve_stream(kReceiveVolumeMethod, {"manager", "worker"},
+                                  std::bind_front(&VolumeReceiver::on_call, this));
+}
+
+Task<Result<>> VolumeReceiver::recover(CopyPtr copy) {
+  const auto label = co_await context_.streams.recover(copy->id());
+  if (!label) {
+    copy->version = {};
+    co_return fail(wrap("complete an interrupted update", label.error()));
+  }
+  copy->version =
+      label->empty() ? copy->record.version : decode_json<DataVersion>(*label).value_or(DataVersion{});
+  co_return Result<>{};
+}
+
+Task<void> VolumeReceiver::announce(CopyPtr copy, Term term) {
+  Loop& loop = context_.loop;
+  for (Duration delay = kMinAnnounceDelay; !term->is_cancelled();
+       delay = std::min(2 * delay, kMaxAnnounceDelay)) {
+    const auto primary = context_.swarm.peers.find(copy->volume.primary);
+    if (primary != context_.swarm.peers.end() &&
+        co_await context_.transport.call(primary->second.address, kSyncVolumeMethod, copy->id(),
+                                         kAnnounceTimeout))
+      co_return;
+    const MonoTime retry_at = loop.now() + delay;
+    while (!term->is_cancelled() && loop.now() < retry_at)
+      (void)co_await copy->changed.wait(loop, retry_at - loop.now());
+  }
+}
+
+// The primary may have received its assignment first, so this waits for a moment.
+Task<Result<CopyPtr>> VolumeReceiver::authorize(Peer peer, const TransferOffer& offer) {
+  const MonoTime deadline = context_.loop.now() + kOfferWait;
+  for (;;) {
+    const CopyPtr copy = context_.copies.find(offer.volume_id);
+    if (copy && offer.epoch < copy->volume.epoch)
+      co_return fail(Code::kConflict,
+                     "the volume has had another primary since epoch " + std::to_string(offer.epoch));
+    const bool is_current = copy && offer.epoch == copy->volume.epoch;
+    if (is_current && peer.node_id != copy->volume.primary)
+      co_return fail(Code::kForbidden, "only the primary of a volume may update its replicas");
+    const bool is_replica = is_current && copy->role() == VolumeRole::kReplica;
+    if (is_replica && copy->is_ready) co_return copy;
+    if (is_replica && !copy->error.empty()) co_return fail(Code::kUnavailable, copy->error);
+    if (context_.loop.now() >= deadline)
+      co_return fail(Code::kUnavailable, "the node is not ready to receive this volume");
+    (void)co_await context_.copies.changed().wait(context_.loop, deadline - context_.loop.now());
+  }
+}
+
+Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
+  const auto reception = std::make_shared<CancelToken>();
+  Result<std::string> request;
+  {
+    VolumeCall call(context_.loop, stream, reception, kOfferWait);
+    request = co_await call.read_message();
+  }
+  CO_TRYV(request);
+  CO_TRY(const auto offer, decode_json<TransferOffer>(*request));
+  CO_TRYV(check_names(offer.named));
+  CO_TRY(const CopyPtr copy, co_await authorize(peer, offer));
+
+  // The primary makes one offer at a time, so an earlier call belongs to a connection that it has given up.
+  if (const auto earlier = std::exchange(copy->reception, reception)) earlier->cancel();
+  const Term term = copy->term;
+  term->on_cancel(reception.get(), [reception] { reception->cancel(); });
+  auto result = co_await serve_offer(copy, offer, stream, reception);
+  term->remove_callback(reception.get());
+
+  const bool is_out_of_space = !result && result.error().is(kPoolFull);
+  if (result || is_out_of_space) copy->is_out_of_space = is_out_of_space;
+  context_.copies.notify(*copy);
+  co_return result;
+}
+
+Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& offer, RpcStream& stream,
+                                           Term reception) {
+  const auto priority = [&] {
+    return TransferLimits::Priority{transfer_urgency(*copy, copy->node_id), copy->version.time};
+  };
+  const auto slot = co_await context_.receives.acquire(priority, reception, kOfferWait);
+  if (!slot) co_return fail(Code::kUnavailable, "the node is busy receiving other volumes");
+  const auto lock = co_await copy->mutex.lock(context_.loop);
+  if (reception->is_cancelled()) co_return fail(Code::kCancelled, "the transfer was cancelled");
+
+  CO_TRYV(co_await prepare_directory(copy, offer));
+  // The latest data matters more than a named snapshot, so the transfer goes on.
+  if (const auto followed = co_await snapshots_.follow_named(copy, offer.named); !followed)
+    log::warn("failed to keep a named snapshot",
+              {{"volume", copy->volume.name}, {"error", followed.error().message}});
+
+  VolumeCall call(context_.loop, stream, reception, kOfferTimeout);
+  const ReplicaContents state{copy->version, copy->record.named, snapshots_.check_supported().has_value()};
+  CO_TRYV(co_await call.write_message(encode_json(state)));
+  if (co_await call.read_message() != kTransferFollows) co_return Result<>{};
+  // A pre-copy changes the files without giving them a version.
+  if (offer.is_live)
+    CO_TRYV(co_await context_.copies.update(copy, [](CopyRecord& record) { record.version = {}; }));
+  co_return co_await receive(copy, call, reception);
+}
+
+Task<Result<>> VolumeReceiver::prepare_directory(CopyPtr copy, const TransferOffer& offer) {
+  if (copy->has_directory) co_return Result<>{};
+  const auto free_bytes = static_cast<uint64_t>(context_.pool.status().free_bytes);
+  if (offer.size_bytes > free_bytes)
+    co_return fail(Code::kUnavailable, kPoolFull,
+                   "the volume needs " + human_size(static_cast<double>(offer.size_bytes)) +
+                       ", but the node has only " + human_size(static_cast<double>(free_bytes)) + " free");
+  CO_TRYV(co_await context_.pool.create(copy->id()));
+  copy->has_directory = true;
+  co_return Result<>{};
+}
+
+Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term reception) {
+  call.set_timeout(kTransferTimeout);
+  call.limit_reads(context_.receives);
+  const auto label = co_await context_.streams.receive(copy->id(), call, reception);
+  if (label) {
+    copy->version = decode_json<DataVersion>(*label).value_or(DataVersion{});
+    context_.copies.notify(*copy);
+  } else if (!co_await recover(copy) && copy->is_ready) {
+    context_.copies.end_term(*copy);  // The reconciler reports the error, and retries.
+  }
+  co_await call.join();
+  CO_TRYV(label);
+  co_return Result<>{};
+}
+
+}  // namespace panal

@@ -1,0 +1,31 @@
+// A replica's end of replication. It accepts data only from the node that its own assignment names as the
+// primary, and only for that epoch. A new term cancels a transfer before the data changes its role.
+#pragma once
+#include "agent/volumes/snapshots.h"
+
+namespace panal {
+
+class VolumeCall;
+struct TransferOffer;
+
+class VolumeReceiver {
+ public:
+  VolumeReceiver(const VolumeContext& context, VolumeSnapshots& snapshots);
+
+  // Completes an interrupted update, and sets the copy's version. The caller holds the copy's mutex.
+  Task<Result<>> recover(CopyPtr copy);
+  // Asks the primary for an offer, and retries until that succeeds or the term ends.
+  Task<void> announce(CopyPtr copy, Term term);
+
+ private:
+  Task<Result<>> on_call(Peer peer, RpcStream& stream);
+  Task<Result<CopyPtr>> authorize(Peer peer, const TransferOffer& offer);
+  Task<Result<>> serve_offer(CopyPtr copy, const TransferOffer& offer, RpcStream& stream, Term reception);
+  Task<Result<>> prepare_directory(CopyPtr copy, const TransferOffer& offer);
+  Task<Result<>> receive(CopyPtr copy, VolumeCall& call, Term reception);
+
+  const VolumeContext& context_;
+  VolumeSnapshots& snapshots_;
+};
+
+}  // namespace panal

@@ -1,0 +1,226 @@
+#include "agent/volumes/reconciler.h"
+
+#include <algorithm>
+
+#include "agent/volumes/decisions.h"
+#include "base/log.h"
+
+namespace panal {
+
+static std::unexpected<Error> term_has_ended() { return fail(Code::kCancelled, "the role has changed"); }
+
+static void forget_data(CopyRecord& record) {
+  record.primary_epoch = 0;
+  record.sealed_by = 0;
+  record.was_standalone = false;
+  record.is_adopting = false;
+  record.version = {};
+  record.named.clear();
+}
+
+static Result<> check_promotable(const VolumeCopy& copy) {
+  const DataVersion& version = copy.version;
+  const bool is_new = version.snapshot == SnapshotId{copy.volume.epoch, 0};
+  const EpochStart* start = find_epoch(copy.volume, copy.volume.epoch);
+  const bool is_recent =
+      copy.ownership == Ownership::kStandalone || !start || version.snapshot >= start->base;
+  if (is_new || (version.is_promotable && is_recent)) return {};
+  return fail(Code::kConflict, "this node has no complete copy of the data");
+}
+
+Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
+  if (copy->is_deposed() || copy->role() == VolumeRole::kRetired)
+    CO_TRYV(co_await context_.host.stop_users(copy->id()));
+  const auto lock = co_await copy->mutex.lock(context_.loop);
+  if (term->is_cancelled()) co_return term_has_ended();
+  // A removal must also work on a full disk, so it comes before any write.
+  if (copy->volume.is_removed) co_return co_await delete_data(copy);
+
+  CO_TRYV(co_await inspect(copy));
+  if (term->is_cancelled()) co_return term_has_ended();
+  if (copy->is_deposed()) {
+    CO_TRYV(co_await divergence_.demote(copy));
+  } else if (const VolumeRole role = copy->role();
+             (role == VolumeRole::kReplica || role == VolumeRole::kRetired) &&
+             has_diverged(copy->volume, copy->version)) {
+    CO_TRYV(co_await divergence_.reset_replica(copy));
+  }
+  if (term->is_cancelled()) co_return term_has_ended();
+  co_return co_await take_role(copy, term);
+}
+
+// Reads what the pool has of this copy.
+Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
+  // Afterwards the state in memory is kept current, unless a replica has lost its version.
+  if (copy->has_directory && copy->version.snapshot.is_set()) co_return Result<>{};
+  const std::string& id = copy->id();
+  CO_TRY(const auto ids, co_await context_.pool.list());
+  if (std::ranges::count(ids, id) == 0) {
+    copy->version = {};
+    // A primary keeps its record, so that it works again if an administrator brings the pool back.
+    const bool is_stale = copy->record.primary_epoch == 0 || copy->is_deposed();
+    if (is_stale && !copy->saved_text.empty()) CO_TRYV(co_await context_.copies.update(copy, forget_data));
+    co_return Result<>{};
+  }
+
+  // The record is written before the data is created, so it has been lost. The data may be a primary's.
+  if (copy->saved_text.empty())
+    CO_TRYV(co_await context_.copies.update(copy, [](CopyRecord& record) {
+      record.primary_epoch = record.volume.epoch;
+      record.was_standalone = true;
+    }));
+  CO_TRY(const auto trees, co_await context_.pool.list_snapshots(id));
+  copy->trees = copy->inherited_trees = {trees.begin(), trees.end()};
+  copy->has_directory = true;
+  if (copy->record.primary_epoch == 0) co_return co_await receiver_.recover(copy);
+  copy->version = copy->record.version;
+  co_return Result<>{};
+}
+
+Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
+  switch (copy->role()) {
+    case VolumeRole::kRetired:
+      co_return co_await delete_data(copy);
+    case VolumeRole::kPrimary:
+      if (!copy->volume.has_data) CO_TRYV(co_await run_creation(copy, term));
+      if (term->is_cancelled()) co_return term_has_ended();
+      if (!copy->volume.has_data) co_return Result<>{};
+      CO_TRYV(co_await become_primary(copy));
+      break;
+    case VolumeRole::kReplica:
+      // The epoch must be durable before any data of that epoch arrives.
+      CO_TRYV(co_await context_.copies.update(copy));
+      CO_TRYV(check_name_is_free(*copy));
+      co_await snapshots_.prune(copy);
+      break;
+    case VolumeRole::kNone:
+      // The engine lists the copy, so that a user can find it and remove it.
+      if (copy->has_directory && !context_.host.has_other_volume(copy->volume.name))
+        CO_TRYV(co_await context_.host.publish(copy->volume.name));
+      break;
+  }
+  copy->is_ready = !term->is_cancelled();
+  co_return Result<>{};
+}
+
+Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
+  if (!copy->has_directory)
+    co_return fail(Code::kConflict, "the data is missing from this node's storage pool");
+  const uint64_t epoch = copy->volume.epoch;
+  const bool is_standalone = copy->ownership == Ownership::kStandalone;
+  const bool is_promoted = copy->record.primary_epoch != epoch;
+  if (is_promoted || is_standalone != copy->record.was_standalone) {
+    if (copy->record.primary_epoch == 0) CO_TRYV(check_promotable(*copy));
+    CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
+      record.primary_epoch = epoch;
+      record.sealed_by = 0;
+      record.was_standalone = is_standalone;
+      record.version = copy->version;
+    }));
+    log::info("this node is now the primary of a volume", {{"volume", copy->volume.name}, {"epoch", epoch}});
+  }
+  CO_TRYV(co_await context_.streams.detach(copy->id()));
+  if (copy->record.is_adopting) CO_TRYV(co_await finish_adoption(copy));
+  CO_TRYV(check_name_is_free(*copy));
+  co_return co_await context_.host.publish(copy->volume.name);
+}
+
+// The leader learns the outcome from the report. A standalone volume has no leader, so this decides for it.
+Task<Result<>> CopyReconciler::run_creation(CopyPtr copy, Term term) {
+  const std::optional<VolumeOperation> operation = copy->volume.operation;
+  if (!operation || operation->kind == VolumeOperationKind::kMove ||
+      operation->phase != VolumeOperationPhase::kExecuting)
+    co_return Result<>{};
+  copy->operation = {operation->id};
+  const auto created = co_await create_data(copy, operation->kind, term);
+  if (!created && operation->kind == VolumeOperationKind::kAdopt)
+    context_.host.unlock_local(copy->volume.name);
+  if (term->is_cancelled()) co_return term_has_ended();
+
+  copy->operation.state = created ? OperationState::kDone : OperationState::kFailed;
+  if (!created) copy->operation.error = created.error().message;
+  if (copy->ownership != Ownership::kStandalone) co_return Result<>{};
+  copy->volume.operation.reset();
+  copy->volume.has_data = created.has_value();
+  copy->volume.is_removed = !created;
+  if (!created) context_.copies.end_term(*copy);
+  co_return Result<>{};
+}
+
+Task<Result<>> CopyReconciler::create_data(CopyPtr copy, VolumeOperationKind kind, Term term) {
+  const std::string& id = copy->id();
+  const bool is_adoption = kind == VolumeOperationKind::kAdopt;
+  std::string source;
+  if (is_adoption) {
+    CO_TRY(source, lock_adoption_source(*copy));
+  } else {
+    CO_TRYV(check_name_is_free(*copy));
+  }
+
+  CO_TRYV(co_await context_.copies.update(copy));
+  CO_TRYV(co_await context_.pool.create(id));
+  copy->has_directory = true;
+  if (is_adoption) {
+    CO_TRY(const std::string dir, co_await context_.pool.stage(id));
+    const VolumeTree tree{{}, {}, source};
+    CO_TRYV(co_await context_.streams.copy_tree(id, tree, dir, VolumeStreams::Destination::kStaged, term));
+    CO_TRYV(co_await context_.pool.commit_staged(id));
+  }
+  const DataVersion version{{copy->volume.epoch, 0}};
+  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
+    record.version = version;
+    record.is_adopting = is_adoption;
+  }));
+  copy->version = version;
+  co_return Result<>{};
+}
+
+// The source is a `local` volume, or a `panal` volume from before the node entered this swarm. The latter
+// cannot be mounted while a cluster volume has its name.
+Result<std::string> CopyReconciler::lock_adoption_source(const VolumeCopy& copy) {
+  const CopyPtr source = context_.copies.find_namesake(copy);
+  if (!source) return context_.host.lock_local(copy.volume.name);
+  if (!source->has_directory || (source->record.primary_epoch == 0 && !source->version.is_promotable))
+    return fail(Code::kConflict, "this node has no complete copy of volume " + copy.volume.name);
+  if (!context_.host.users(source->id()).empty())
+    return fail(Code::kConflict, "a running container uses volume " + copy.volume.name);
+  return context_.pool.data_path(source->id());
+}
+
+// The source goes only now, because the leader removes a volume whose adoption it has not recorded.
+Task<Result<>> CopyReconciler::finish_adoption(CopyPtr copy) {
+  if (const CopyPtr source = context_.copies.find_namesake(*copy)) {
+    source->volume.is_removed = true;
+    context_.copies.end_term(*source);
+    CO_TRYV(co_await context_.copies.update(source));
+  } else {
+    CO_TRYV(co_await context_.host.remove_local(copy->volume.name));
+  }
+  context_.host.unlock_local(copy->volume.name);
+  co_return co_await context_.copies.update(copy, [](CopyRecord& record) { record.is_adopting = false; });
+}
+
+Result<> CopyReconciler::check_name_is_free(const VolumeCopy& copy) const {
+  const std::string& name = copy.volume.name;
+  const bool has_namesake = copy.ownership == Ownership::kAssigned && context_.copies.find_namesake(copy);
+  if (!has_namesake && !context_.host.has_other_volume(name)) return {};
+  const std::string remedy = copy.volume.has_data ? "remove that one with \"docker volume rm\" on the node"
+                                                  : "convert it with \"panal volume adopt\", or remove it";
+  return fail(Code::kConflict, "the node already has another volume named " + name + ": " + remedy);
+}
+
+Task<Result<>> CopyReconciler::delete_data(CopyPtr copy) {
+  const std::string name = copy->volume.name;
+  CO_TRYV(co_await context_.pool.remove(copy->id()));
+  copy->has_directory = false;
+  copy->is_out_of_space = false;
+  copy->version = {};
+  copy->trees.clear();
+  if (copy->record.is_adopting) context_.host.unlock_local(name);
+  if (const CopyPtr named = context_.copies.find_by_name(name); !named || named == copy)
+    context_.host.unpublish(name);
+  if (!copy->saved_text.empty()) CO_TRYV(co_await context_.copies.update(copy, forget_data));
+  co_return Result<>{};
+}
+
+}  // namespace panal

@@ -1,0 +1,37 @@
+// Brings the data of a copy in line with its role: it creates, promotes, demotes and deletes copies. It
+// creates empty data only on the leader's order, and deletes data only when the node is retired. Each step
+// can be repeated after a crash.
+#pragma once
+#include "agent/volumes/divergence.h"
+#include "agent/volumes/receiver.h"
+
+namespace panal {
+
+class CopyReconciler {
+ public:
+  CopyReconciler(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeReceiver& receiver,
+                 VolumeDivergence& divergence)
+      : context_(context), snapshots_(snapshots), receiver_(receiver), divergence_(divergence) {}
+
+  // After a success, the copy is ready for its role, unless `term` has ended. A primary is ready only once
+  // the leader has recorded that the volume has data.
+  Task<Result<>> reconcile(CopyPtr copy, Term term);
+
+ private:
+  Task<Result<>> inspect(CopyPtr copy);
+  Task<Result<>> take_role(CopyPtr copy, Term term);
+  Task<Result<>> become_primary(CopyPtr copy);
+  Task<Result<>> run_creation(CopyPtr copy, Term term);
+  Task<Result<>> create_data(CopyPtr copy, VolumeOperationKind kind, Term term);
+  Result<std::string> lock_adoption_source(const VolumeCopy& copy);
+  Task<Result<>> finish_adoption(CopyPtr copy);
+  Result<> check_name_is_free(const VolumeCopy& copy) const;
+  Task<Result<>> delete_data(CopyPtr copy);
+
+  const VolumeContext& context_;
+  VolumeSnapshots& snapshots_;
+  VolumeReceiver& receiver_;
+  VolumeDivergence& divergence_;
+};
+
+}  // namespace panal

@@ -1,0 +1,41 @@
+// The recurring work of a primary: a snapshot for the replicas at each interval, the named snapshots and
+// backups of the options `keep` and `backup`, and a monthly verification. An unchanged volume causes no
+// snapshot.
+#pragma once
+#include "agent/volumes/operations.h"
+#include "agent/volumes/sender.h"
+
+namespace panal {
+
+class VolumeSchedules {
+ public:
+  VolumeSchedules(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeSender& sender)
+      : context_(context), snapshots_(snapshots), sender_(sender) {}
+
+  // Both run until the term ends. They are separate so that a long backup does not delay the replicas.
+  Task<void> run_interval(CopyPtr copy, Term term);
+  Task<void> run_calendar(CopyPtr copy, Term term);
+
+  // Compares each replica with the latest snapshot, and repairs it.
+  Task<Result<std::vector<ReplicaCheck>>> verify(CopyPtr copy);
+
+ private:
+  // One piece of work that is done once in each period.
+  struct Job {
+    std::string kind, key;
+    Duration period;
+    std::function<Task<Result<>>()> run;
+  };
+
+  void check_lag(VolumeCopy& copy);
+  std::vector<Job> jobs_of(const CopyPtr& copy, const Term& term);
+  Task<Result<>> keep_snapshot(CopyPtr copy, RetentionRule rule);
+  Task<Result<>> back_up(CopyPtr copy, RetentionRule rule, Term term);
+  Task<Result<>> verify_if_due(CopyPtr copy);
+
+  const VolumeContext& context_;
+  VolumeSnapshots& snapshots_;
+  VolumeSender& sender_;
+};
+
+}  // namespace panal

@@ -1,0 +1,241 @@
+#include "agent/volumes/sender.h"
+
+#include <algorithm>
+
+#include "agent/volumes/transfer_messages.h"
+#include "agent/volumes/volume_call.h"
+#include "base/log.h"
+
+namespace panal {
+
+using Urgency = TransferLimits::Urgency;
+
+static constexpr Duration kMinRetryDelay = 500ms;
+static constexpr Duration kMaxRetryDelay = 30s;
+static constexpr Duration kSlotTimeout = 24h;
+static constexpr Duration kProgressInterval = 1s;  // between the reports of a move
+
+Urgency transfer_urgency(const VolumeCopy& copy, const std::string& node_id) {
+  const VolumeOperation* move = copy.move();
+  if (!move || move->target != node_id) return Urgency::kReplication;
+  return move->phase == VolumeOperationPhase::kExecuting ? Urgency::kFinalCopy : Urgency::kMove;
+}
+
+static void confirm(const VolumeCopy& copy, ReplicaLink& link, const DataVersion& version) {
+  link.has_responded = true;
+  link.progress.snapshot = version.is_promotable ? version.snapshot : SnapshotId{};
+  link.progress.synced_at = version.is_promotable ? version.time : WallTime{};
+  if (version.is_promotable && version.snapshot == copy.version.snapshot)
+    link.progress.synced_at = std::max(version.time, copy.unchanged_until);
+}
+
+static void close(ReplicaLink& link) {
+  link.is_closed = true;
+  link.transfer->cancel();
+}
+
+VolumeSender::VolumeSender(const VolumeContext& context, VolumeSnapshots& snapshots)
+    : context_(context), snapshots_(snapshots) {
+  context_.transport.serve(kSyncVolumeMethod, {"manager", "worker"},
+                           std::bind_front(&VolumeSender::on_sync_request, this));
+}
+
+// A link that does not exist yet makes an offer when it is created.
+Task<Result<std::string>> VolumeSender::on_sync_request(Peer peer, std::string volume_id) {
+  if (const CopyPtr copy = context_.copies.find(volume_id); copy && copy->links.contains(peer.node_id)) {
+    copy->links.at(peer.node_id)->request();
+    context_.copies.notify(*copy);
+  }
+  co_return std::string("{}");
+}
+
+Task<void> VolumeSender::run(CopyPtr copy, Term term) {
+  const auto is_replica = [&](const std::string& node_id) {
+    return !term->is_cancelled() && copy->ownership == Ownership::kAssigned &&
+           role_of(copy->volume, node_id) == VolumeRole::kReplica;
+  };
+  Scope links;
+  for (;;) {
+    size_t changes = std::erase_if(copy->links, [&](const auto& entry) {
+      if (!is_replica(entry.first)) close(*entry.second);
+      return entry.second->is_closed;
+    });
+    for (const std::string& node_id : member_nodes(copy->volume)) {
+      if (!is_replica(node_id) || copy->links.contains(node_id)) continue;
+      const LinkPtr link = copy->links[node_id] = std::make_shared<ReplicaLink>();
+      link->progress.node_id = node_id;
+      links.spawn(run_link(copy, link));
+      ++changes;
+    }
+    if (changes > 0) context_.copies.notify(*copy);
+    if (term->is_cancelled()) break;
+    (void)co_await copy->changed.wait(context_.loop);
+  }
+  co_await links.join();
+}
+
+Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
+  Loop& loop = context_.loop;
+  Duration retry_delay = kMinRetryDelay;
+  while (!link->is_closed) {
+    const bool is_requested = link->completed < link->requested;
+    if (!is_requested || loop.now() < link->retry_at) {
+      (void)co_await copy->changed.wait(
+          loop, is_requested ? std::optional(link->retry_at - loop.now()) : std::nullopt);
+      continue;
+    }
+
+    const uint64_t request = link->requested;
+    link->transfer = std::make_shared<CancelToken>();
+    Result<Progress> progress = Progress::kMoreToSend;
+    while (progress == Progress::kMoreToSend) progress = co_await make_offer(copy, link);
+    if (link->is_closed) break;
+
+    link->attempted = request;
+    if (progress) {
+      link->completed = request;
+      link->progress.error.clear();
+      retry_delay = kMinRetryDelay;
+    } else {
+      if (std::exchange(link->progress.error, progress.error().message).empty())
+        log::warn("failed to update a replica", {{"volume", copy->volume.name},
+                                                 {"node", link->progress.node_id},
+                                                 {"error", link->progress.error}});
+      if (link->requested == request) link->retry_at = loop.now() + retry_delay;
+      retry_delay = std::min(2 * retry_delay, kMaxRetryDelay);
+    }
+    context_.copies.notify(*copy);
+    // The removal of old snapshots would delay the start of the task.
+    if (!copy->is_sealed()) co_await snapshots_.prune(copy);
+  }
+}
+
+Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, LinkPtr link) {
+  const std::string& node_id = link->progress.node_id;
+  const bool is_live = !snapshots_.check_supported();
+  if (is_live && transfer_urgency(*copy, node_id) == Urgency::kReplication) co_return Progress::kCurrent;
+
+  const auto priority = [&]() -> TransferLimits::Priority {
+    const Urgency urgency = transfer_urgency(*copy, node_id);
+    const bool only_verifies = urgency == Urgency::kReplication && link->needs_verification &&
+                               link->progress.snapshot == copy->version.snapshot;
+    return {only_verifies ? Urgency::kVerification : urgency, link->progress.synced_at};
+  };
+  const auto slot = co_await context_.sends.acquire(priority, link->transfer, kSlotTimeout);
+  if (!slot) co_return fail(Code::kCancelled, "the transfer did not start");
+  const auto peer = context_.swarm.peers.find(node_id);
+  const std::string address = peer == context_.swarm.peers.end() ? "" : peer->second.address;
+  CO_TRY(const auto stream,
+         co_await open_volume_call(context_.transport, address, node_id, kReceiveVolumeMethod));
+  VolumeCall call(context_.loop, *stream, link->transfer, kOfferTimeout);
+
+  const TransferOffer offer{copy->id(), copy->record.primary_epoch, copy->version.size_bytes, is_live,
+                            copy->record.named};
+  CO_TRYV(co_await call.write_message(encode_json(offer)));
+  CO_TRY(const std::string response, co_await call.read_message());
+  CO_TRY(const auto replica, decode_json<ReplicaContents>(response));
+  confirm(*copy, *link, replica.version);
+
+  const std::optional<Transfer> transfer = choose_transfer(*copy, *link, replica);
+  if (!transfer) co_return Progress::kCurrent;
+  CO_TRYV(co_await send(copy, link, call, *transfer, replica.version.snapshot));
+  if (is_live) co_return Progress::kCurrent;
+  // The replica names a snapshot when it gets the next offer.
+  const bool has_new_name = std::ranges::any_of(copy->record.named, [&](const KeptSnapshot& snapshot) {
+    return snapshot.id == transfer->version.snapshot && std::ranges::count(replica.named, snapshot) == 0;
+  });
+  const bool needs_verification = link->needs_verification && !copy->is_sealed();
+  co_return has_new_name || needs_verification ? Progress::kMoreToSend : Progress::kCurrent;
+}
+
+std::optional<VolumeSender::Transfer> VolumeSender::choose_transfer(const VolumeCopy& copy,
+                                                                    const ReplicaLink& link,
+                                                                    const ReplicaContents& replica) const {
+  const DataVersion& latest = copy.record.version;
+  if (!snapshots_.check_supported()) {
+    if (copy.record.sealed_by == 0) return Transfer{{}, "", SendOptions::Mode::kPreCopy};
+    if (replica.version.snapshot == latest.snapshot) return std::nullopt;
+    return Transfer{latest, ""};
+  }
+  if (const auto version = next_version_to_send(copy, replica))
+    return Transfer{*version, find_tree(copy, version->snapshot)};
+  const std::string tree = find_tree(copy, latest.snapshot);
+  if (!link.needs_verification || copy.is_sealed() || tree.empty()) return std::nullopt;
+  return Transfer{latest, tree, SendOptions::Mode::kVerify};
+}
+
+Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, Transfer transfer,
+                                  SnapshotId base) {
+  Loop& loop = context_.loop;
+  const std::string& id = copy->id();
+  const std::string base_tree = find_tree(*copy, base);
+  const TreePin tree_pin(copy, transfer.tree), base_pin(copy, base_tree);
+  link->sending = transfer.version.snapshot;
+  transfer.version.sender_epoch = copy->record.primary_epoch;
+
+  SendOptions options;
+  options.tree =
+      transfer.tree.empty() ? context_.pool.live_tree(id) : context_.pool.snapshot_tree(id, transfer.tree);
+  options.mode = transfer.mode;
+  if (!base_tree.empty()) options.bases.push_back(context_.pool.snapshot_tree(id, base_tree));
+  options.label = encode_json(transfer.version);
+  MonoTime next_report = loop.now();
+  options.on_progress = [&](int64_t done_bytes, int64_t total_bytes) {
+    link->copied_bytes = static_cast<uint64_t>(done_bytes);
+    link->total_bytes = static_cast<uint64_t>(total_bytes);
+    if (!copy->move() || loop.now() < next_report) return;
+    next_report = loop.now() + kProgressInterval;
+    context_.copies.notify(*copy);
+  };
+
+  CO_TRYV(co_await call.write_message(kTransferFollows));
+  call.set_timeout(kTransferTimeout);
+  call.limit_writes(context_.sends);
+  const MonoTime start = loop.now();
+  const auto sent = co_await context_.streams.send(id, std::move(options), call, link->transfer);
+  co_await call.join();
+  CO_TRYV(sent);
+
+  log::debug("sent a snapshot", {{"volume", copy->volume.name},
+                                 {"node", link->progress.node_id},
+                                 {"snapshot", tree_name(transfer.version.snapshot)},
+                                 {"bytes", sent->data_bytes},
+                                 {"duration", format_go_duration(loop.now() - start)}});
+  confirm(*copy, *link, transfer.version);
+  link->copied_bytes = link->total_bytes;
+  if (transfer.mode == SendOptions::Mode::kVerify)
+    report_damage(*copy, *link, *sent);
+  else if (!base_tree.empty() && !sent->compared_hashes)
+    link->last_duration = loop.now() - start;
+  co_return Result<>{};
+}
+
+void VolumeSender::report_damage(const VolumeCopy& copy, ReplicaLink& link, const SendResult& result) {
+  link.needs_verification = false;
+  link.repaired_files = result.damaged_count;
+  if (result.damaged_count == 0) return;
+  const std::string node = context_.swarm.hostname_of(link.progress.node_id);
+  const std::string paths = to_utf8(join(result.damaged_paths, ", "));
+  log::warn(
+      "repaired files of a replica that differed from the primary",
+      {{"volume", copy.volume.name}, {"node", node}, {"count", result.damaged_count}, {"paths", paths}});
+  context_.host.emit_event(
+      copy.volume.name, "replica-repaired",
+      {{"node", node}, {"files", std::to_string(result.damaged_count)}, {"paths", paths}});
+}
+
+Task<Result<>> VolumeSender::wait_for_attempt(CopyPtr copy, LinkPtr link, uint64_t request, Duration timeout,
+                                              std::function<bool()> gives_up) {
+  const MonoTime deadline = context_.loop.now() + timeout;
+  context_.copies.notify(*copy);
+  while (link->attempted < request) {
+    if (link->is_closed || (gives_up && gives_up()))
+      co_return fail(Code::kCancelled, "the transfer was cancelled");
+    if (context_.loop.now() >= deadline) co_return fail(Code::kTimeout, "the transfer has not finished yet");
+    (void)co_await copy->changed.wait(context_.loop, deadline - context_.loop.now());
+  }
+  if (link->completed < request) co_return fail(Code::kUnavailable, link->progress.error);
+  co_return Result<>{};
+}
+
+}  // namespace panal

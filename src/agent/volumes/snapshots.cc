@@ -1,0 +1,161 @@
+#include "agent/volumes/snapshots.h"
+
+#include <algorithm>
+
+#include "agent/volumes/decisions.h"
+#include "base/log.h"
+
+namespace panal {
+
+Result<> VolumeSnapshots::check_supported() const {
+  const PoolStatus status = context_.pool.status();
+  if (status.supports_snapshots()) return {};
+  return fail(Code::kConflict, kSnapshotsUnsupported,
+              "this node cannot take snapshots: " + status.fallback_reason);
+}
+
+Task<Result<>> VolumeSnapshots::run_hooks(CopyPtr copy, Hook hook) {
+  Result<> outcome;
+  const std::vector<SnapshotHooks> all_hooks = copy->volume.hooks;
+  for (const SnapshotHooks& hooks : all_hooks) {
+    const std::string& command = hook == Hook::kPre ? hooks.pre : hooks.post;
+    if (command.empty()) continue;
+    const auto result = co_await context_.host.run_hook(copy->id(), hooks.service_id, command);
+    if (!result && outcome)
+      outcome = fail(wrap(hook == Hook::kPre ? "panal.snapshot.pre" : "panal.snapshot.post", result.error()));
+  }
+  co_return outcome;
+}
+
+Task<Result<>> VolumeSnapshots::take(CopyPtr copy) {
+  CO_TRYV(check_supported());
+  const auto hook_lock = co_await copy->hook_mutex.lock(context_.loop);
+  Result<> result = co_await run_hooks(copy, Hook::kPre);
+  if (result) {
+    const auto lock = co_await copy->mutex.lock(context_.loop);
+    result = co_await take_locked(copy);
+  }
+  // This also follows a failure, because it undoes whatever the first hook has done.
+  set_outcome(*copy, "hook", co_await run_hooks(copy, Hook::kPost));
+  co_return result;
+}
+
+Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
+  if (!copy->is_primary()) co_return not_primary_error(*copy);
+  if (copy->record.sealed_by != 0) co_return Result<>{};  // The final snapshot stays the latest.
+  const SnapshotId id = next_snapshot_id(*copy);
+  SnapshotOptions options;
+  options.name = tree_name(id);
+  // The first snapshot of an epoch is always a new one.
+  if (id.number > 1) options.previous = find_tree(*copy, copy->record.version.snapshot);
+  options.users = [this, copy] { return context_.host.users(copy->id()); };
+  options.max_pause = copy->volume.options.max_pause;
+
+  // An earlier attempt may have left a tree that was never recorded.
+  const TreePin pin(copy, options.name);
+  const std::vector<std::string> leftovers = {options.name};
+  if (copy->trees.erase(options.name) > 0)
+    CO_TRYV(co_await context_.pool.remove_snapshots(copy->id(), leftovers));
+  CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
+  if (taken.changed) {
+    copy->trees.insert(options.name);
+    const DataVersion version{id, taken.time, static_cast<uint64_t>(taken.size_bytes), true};
+    CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; }));
+    copy->version = version;
+    copy->last_pause = taken.pause;
+    request_transfers(*copy);
+  }
+
+  // The report carries these times with the next heartbeat, so an idle volume sends no message of its own.
+  copy->unchanged_until = taken.time;
+  for (const auto& [node_id, link] : copy->links) {
+    if (link->progress.snapshot != copy->version.snapshot) continue;
+    link->progress.synced_at = taken.time;
+    link->last_duration = {};
+  }
+  co_return Result<>{};
+}
+
+void VolumeSnapshots::request_transfers(VolumeCopy& copy) {
+  for (const auto& [node_id, link] : copy.links) link->request();
+  context_.copies.notify(copy);
+}
+
+Task<Result<KeptSnapshot>> VolumeSnapshots::name_latest(CopyPtr copy, std::string name, std::string rule) {
+  if (!copy->is_primary()) co_return not_primary_error(*copy);
+  if (std::ranges::count(copy->record.named, name, &KeptSnapshot::name) > 0)
+    co_return fail(Code::kConflict, "volume " + copy->volume.name + " already has a snapshot named " + name);
+  if (copy->record.named.size() >= kMaxNamedSnapshots)
+    co_return fail(Code::kConflict, "volume " + copy->volume.name + " has " +
+                                        std::to_string(kMaxNamedSnapshots) + " snapshots: remove some first");
+
+  const KeptSnapshot snapshot{std::move(name), copy->version.snapshot,
+                              std::max(copy->version.time, copy->unchanged_until), std::move(rule)};
+  const std::string tree = tree_name(snapshot);
+  const TreePin pin(copy, tree);
+  if (!copy->trees.contains(tree))
+    CO_TRYV(co_await context_.pool.copy_snapshot(copy->id(), find_tree(*copy, snapshot.id), tree));
+  copy->trees.insert(tree);
+  CO_TRYV(
+      co_await context_.copies.update(copy, [&](CopyRecord& record) { record.named.push_back(snapshot); }));
+  request_transfers(*copy);
+  co_return snapshot;
+}
+
+Task<Result<>> VolumeSnapshots::remove_named(CopyPtr copy, std::vector<std::string> names) {
+  if (names.empty()) co_return Result<>{};
+  const auto is_listed = [&](const KeptSnapshot& kept) { return std::ranges::count(names, kept.name) > 0; };
+  CO_TRYV(co_await context_.copies.update(
+      copy, [&](CopyRecord& record) { std::erase_if(record.named, is_listed); }));
+  request_transfers(*copy);
+  co_await prune(copy);
+  co_return Result<>{};
+}
+
+Task<Result<>> VolumeSnapshots::follow_named(CopyPtr copy, std::vector<KeptSnapshot> wanted) {
+  std::vector<KeptSnapshot> held;
+  for (const KeptSnapshot& snapshot : wanted) {
+    const std::string tree = tree_name(snapshot);
+    const bool is_held = std::ranges::count(copy->record.named, snapshot) > 0 && copy->trees.contains(tree);
+    if (!is_held && (snapshot.id != copy->version.snapshot || !check_supported())) continue;
+    if (!copy->trees.contains(tree)) {
+      SnapshotOptions options;
+      options.name = tree;
+      if (!held.empty()) options.previous = tree_name(held.back());
+      CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
+      if (!taken.changed) CO_TRYV(co_await context_.pool.copy_snapshot(copy->id(), options.previous, tree));
+      copy->trees.insert(tree);
+    }
+    held.push_back(snapshot);
+  }
+  if (held == copy->record.named) co_return Result<>{};
+  CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.named = held; }));
+  context_.copies.notify(*copy);
+  co_await prune(copy);
+  co_return Result<>{};
+}
+
+Task<void> VolumeSnapshots::prune(CopyPtr copy) {
+  const std::vector<std::string> unused = unused_trees(*copy);
+  if (unused.empty()) co_return;
+  for (const std::string& tree : unused) copy->trees.erase(tree);
+  // What remains after a failure is found again when the daemon restarts.
+  if (const auto removed = co_await context_.pool.remove_snapshots(copy->id(), unused); !removed)
+    log::warn("failed to remove old snapshots",
+              {{"volume", copy->volume.name}, {"error", removed.error().message}});
+}
+
+void VolumeSnapshots::set_outcome(VolumeCopy& copy, const std::string& work, const Result<>& result) {
+  if (result) {
+    if (copy.warnings.erase(work) > 0) context_.copies.notify(copy);
+    return;
+  }
+  const std::string& error = result.error().message;
+  const std::string warning = "the last " + work + " failed: " + error;
+  if (std::exchange(copy.warnings[work], warning) != warning)
+    log::warn("a volume's " + work + " failed", {{"volume", copy.volume.name}, {"error", error}});
+  context_.host.emit_event(copy.volume.name, work + "-failed", {{"error", error}});
+  context_.copies.notify(copy);
+}
+
+}  // namespace panal

@@ -1,0 +1,40 @@
+#include "agent/volumes/transfer_limits.h"
+
+#include <algorithm>
+
+namespace panal {
+
+// A transfer may catch up this much, so that its own pauses do not keep it below the rate.
+static constexpr Duration kMaxBurst = 100ms;
+
+bool TransferLimits::is_next(Waiters::iterator waiter) const {
+  if ((*waiter)().urgency == Urgency::kFinalCopy) return true;
+  return running_ < kMaxTransfers &&
+         std::ranges::min_element(waiters_, {}, [](const auto& priority) { return priority(); }) == waiter;
+}
+
+Task<std::unique_ptr<TransferLimits::Slot>> TransferLimits::acquire(std::function<Priority()> priority,
+                                                                    std::shared_ptr<CancelToken> cancel,
+                                                                    Duration timeout) {
+  const auto waiter = waiters_.insert(waiters_.end(), std::move(priority));
+  const MonoTime deadline = loop_.now() + timeout;
+  cancel->on_cancel(&*waiter, [this] { reconsider(); });
+  while (!cancel->is_cancelled() && !is_next(waiter) && loop_.now() < deadline)
+    (void)co_await changed_.wait(loop_, deadline - loop_.now());
+  cancel->remove_callback(&*waiter);
+
+  auto slot = !cancel->is_cancelled() && is_next(waiter) ? std::make_unique<Slot>(*this) : nullptr;
+  waiters_.erase(waiter);
+  reconsider();
+  co_return slot;
+}
+
+Task<void> TransferLimits::throttle(size_t bytes) {
+  if (bytes_per_second_ <= 0) co_return;
+  const MonoTime now = loop_.now();
+  busy_until_ =
+      std::max(busy_until_, now - kMaxBurst) + Duration(1s) * static_cast<int64_t>(bytes) / bytes_per_second_;
+  if (busy_until_ > now) co_await loop_.sleep(busy_until_ - now);
+}
+
+}  // namespace panal
