@@ -5,7 +5,7 @@
 #include <ctime>
 
 #include "base/fd.h"
-#include "base/json_codec.h"
+#include "base/json.h"
 #include "base/text.h"
 
 namespace panal {
