@@ -23,6 +23,15 @@
 //   digest TREE             Prints the content digest of the sources.
 //   copy TREE               Writes the resulting layer.
 //
+// Cluster volumes, where JOB is a VolumeJob (filetree/volume_job.h):
+//   volume send|receive JOB Runs one end of a replication stream on stdin and stdout.
+//   volume recover|detach JOB
+//                           Completes a replica's interrupted update; detach then forgets its version.
+//   volume backup JOB       Writes a tar.zst of the tree.
+//   volume backup-file JOB  Writes that to the target file, and verifies it.
+//   volume restore JOB      Extracts the tar on stdin into the empty target directory.
+//   volume copy JOB         Copies the tree into the empty target directory.
+//
 // HTTP, with a FetchJob (image/fetch_job.h) on stdin:
 //   fetch                   Prints progress lines, then the response.
 //
@@ -36,6 +45,7 @@
 
 #include "base/json.h"
 #include "unpack/commands.h"
+#include "unpack/volume/volume_commands.h"
 
 namespace panal {
 namespace {
@@ -52,6 +62,7 @@ Result<> run(const std::vector<std::string>& args) {
   if (command == "pack" && arg_count == 2) return write_image_archive(args[1]);
   if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
   if (command == "fetch" && arg_count == 1) return fetch();
+  if (command == "volume" && arg_count == 3) return run_volume_command(args[1], args[2]);
   const bool takes_path = (command == "stat" || command == "get" || command == "put") && arg_count == 3;
   if (!takes_path && !((command == "export" || command == "upper" || command == "changes" ||
                         command == "digest" || command == "copy") &&
@@ -60,7 +71,7 @@ Result<> run(const std::vector<std::string>& args) {
         Code::kInternal,
         "usage: panal-unpack archive DIR | blob FILE | layer|hashed-layer BLOB DIGEST DIR | store BLOB DIR | "
         "pack DIR | populate ROOT PATH DIR | stat|get|put TREE PATH | "
-        "export|upper|changes|digest|copy TREE | fetch");
+        "export|upper|changes|digest|copy TREE | volume COMMAND JOB | fetch");
   TRY(const auto job, decode_json<TreeJob>(args[1]));
   if (command == "stat") return stat_path(job, args[2]);
   if (command == "get") return get_path(job, args[2]);

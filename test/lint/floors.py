@@ -35,7 +35,7 @@ FLOORS = {
     "node": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent"],
     "doctor": _LOW + _MIDDLE + ["swarm", "engine", "ca", "manager", "agent", "node"],
     "filesync": _LOW,
-    "filetree": ["base"],
+    "filetree": _LOW,
     "build": _LOW + _MIDDLE + ["dockerfile", "engine", "filesync"],
     # sys: raft for the shim, image for the archive formats, network for addresses
     "sys": _LOW + ["raft", "image", "network", "filetree"],

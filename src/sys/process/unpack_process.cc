@@ -1,8 +1,10 @@
 #include "sys/process/unpack_process.h"
 
 #include <fcntl.h>
+#include <sys/socket.h>
 
 #include <array>
+#include <cerrno>
 
 #include "base/text.h"
 #include "sys/loop/async_fd.h"
@@ -37,15 +39,29 @@ static Task<void> collect_stderr(AsioLoop& loop, Fd fd, std::string& output) {
   }
 }
 
-static Task<void> drain_stdout(AsioLoop& loop, Fd fd, Sink sink, Result<>& sent) {
+static Task<void> drain_stdout(AsioLoop& loop, Fd fd, Sink sink, Result<>& sent,
+                               std::function<void()> on_end) {
   FdStream stream(loop, std::move(fd));
   std::string chunk(1 << 18, '\0');
   while (sent) {
     auto n = co_await stream.read(chunk);
-    if (!n || *n == 0) co_return;
+    if (!n || *n == 0) break;
     sent = co_await sink(std::string_view(chunk).substr(0, *n));
     co_await loop.yield();
   }
+  if (on_end) on_end();
+}
+
+static Result<std::pair<Fd, Fd>> make_socket_pair() {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return fail(sys_error(errno, "socketpair"));
+  return std::pair(Fd(ends[0]), Fd(ends[1]));
+}
+
+static Task<void> serve_socket(AsioLoop& loop, Fd fd, std::function<Task<void>(Stream&)> serve) {
+  FdStream stream(loop, std::move(fd));
+  co_await serve(stream);
 }
 
 static Code code_of(int status) {
@@ -62,7 +78,7 @@ static Code code_of(int status) {
 }
 
 Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source source, Sink sink,
-                          std::function<void(int)> on_process) {
+                          std::function<void(int)> on_process, UnpackHooks hooks) {
   CO_TRY(auto in, make_pipe());
   CO_TRY(auto out, make_pipe());
   CO_TRY(auto err, make_pipe());
@@ -71,11 +87,17 @@ Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source 
   SpawnOptions options;
   options.argv = std::move(argv);
   options.fds = {{in.first.get(), 0}, {out.second.get(), 1}, {err.second.get(), 2}};
+  std::pair<Fd, Fd> sockets;  // Ours, and the program's.
+  if (hooks.serve_socket) {
+    CO_TRY(sockets, make_socket_pair());
+    options.fds.emplace_back(sockets.second.get(), 3);
+  }
   CO_TRY(const int pid, spawn(options));
   if (on_process) on_process(pid);
   in.first.reset();
   out.second.reset();
   err.second.reset();
+  sockets.second.reset();
   std::string errors;
   std::optional<Error> source_error;
   Result<> sent;
@@ -85,7 +107,9 @@ Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source 
   else
     in.second.reset();
   scope.spawn(collect_stderr(loop, std::move(err.first), errors));
-  scope.spawn(drain_stdout(loop, std::move(out.first), std::move(sink), sent));
+  scope.spawn(
+      drain_stdout(loop, std::move(out.first), std::move(sink), sent, std::move(hooks.on_output_end)));
+  if (sockets.first) scope.spawn(serve_socket(loop, std::move(sockets.first), std::move(hooks.serve_socket)));
   const auto status = co_await wait_status(loop, pid);
   if (on_process) on_process(0);
   co_await scope.join();

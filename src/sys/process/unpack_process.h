@@ -10,9 +10,16 @@
 
 namespace panal {
 
+struct UnpackHooks {
+  // Serves a socket that the program has as descriptor 3, until it has been closed there.
+  std::function<Task<void>(Stream&)> serve_socket;
+  // Runs once the sink has taken all output, or has failed.
+  std::function<void()> on_output_end;
+};
+
 // `source` may be null. If the source or the sink fails, the program is ended. `on_process` receives the PID
 // after the start and 0 after the exit. The call returns once the source and the sink have finished too.
 Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source source, Sink sink,
-                          std::function<void(int)> on_process = {});
+                          std::function<void(int)> on_process = {}, UnpackHooks hooks = {});
 
 }  // namespace panal

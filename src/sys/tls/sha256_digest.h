@@ -20,9 +20,13 @@ class Sha256Digest {
   // Returns "sha256:<hex>".
   std::string finish() { return "sha256:" + finish_hex(); }
   std::string finish_hex() {
-    std::array<unsigned char, SHA256_DIGEST_LENGTH> digest;
-    ::SHA256_Final(digest.data(), &context_);
-    return hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
+    const auto digest = finish_bytes();
+    return hex({digest.data(), digest.size()});
+  }
+  std::array<char, SHA256_DIGEST_LENGTH> finish_bytes() {
+    std::array<char, SHA256_DIGEST_LENGTH> digest;
+    ::SHA256_Final(reinterpret_cast<unsigned char*>(digest.data()), &context_);
+    return digest;
   }
 
  private:

@@ -1,0 +1,81 @@
+// What the daemon and the volume commands of panal-unpack tell each other. The job is a JSON argument. The
+// reports are JSON lines on a socket, because standard input and output carry the data.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "io/volume_streams.h"
+#include "model/id_map.h"
+
+namespace panal {
+
+inline constexpr int kVolumeReportFd = 3;
+
+// This directory exists only while a volume has a received version or a partial transfer.
+inline std::string replica_state_path(const std::string& state_dir) { return state_dir + "/replica"; }
+
+template <class A>
+void fields(A& a, IdRange& r) {
+  a("container_id", r.container_id);
+  a("host_id", r.host_id);
+  a("count", r.count);
+}
+template <class A>
+void fields(A& a, VolumeTree& t) {
+  a("manifest_path", t.manifest_path);
+  a("content_dir", t.content_dir);
+  a("live_dir", t.live_dir);
+}
+
+struct VolumeJob {
+  IdMap ids;
+  std::string state_dir;
+  VolumeTree tree;     // What to read.
+  std::string target;  // The directory or file to write.
+
+  // For `send`.
+  std::vector<VolumeTree> bases;
+  std::string label_base64;
+  bool is_pre_copy = false, verifies = false;
+};
+template <class A>
+void fields(A& a, VolumeJob& j) {
+  a("uids", j.ids.uids);
+  a("gids", j.ids.gids);
+  a("state_dir", j.state_dir);
+  a("tree", j.tree);
+  a("target", j.target);
+  a("bases", j.bases);
+  a("label", j.label_base64);
+  a("pre_copy", j.is_pre_copy);
+  a("verify", j.verifies);
+}
+
+// The last report of a command has its result.
+struct VolumeJobReport {
+  // Asks the pool to grow. The command waits for one byte in response.
+  int64_t reserve_bytes = 0;
+  int64_t done_bytes = 0, total_bytes = 0;
+
+  bool is_disk_full = false;
+  std::string label_base64;
+  SendResult sent;
+  BackupResult backup;
+};
+template <class A>
+void fields(A& a, VolumeJobReport& r) {
+  a.opt("reserve", r.reserve_bytes);
+  a.opt("done", r.done_bytes);
+  a.opt("total", r.total_bytes);
+  a.opt("disk_full", r.is_disk_full);
+  a.opt("label", r.label_base64);
+  a.opt("data_bytes", r.sent.data_bytes);
+  a.opt("compared_hashes", r.sent.compared_hashes);
+  a.opt("damaged_count", r.sent.damaged_count);
+  a.opt("damaged_paths", r.sent.damaged_paths);
+  a.opt("file_count", r.backup.file_count);
+  a.opt("size", r.backup.size_bytes);
+}
+
+}  // namespace panal

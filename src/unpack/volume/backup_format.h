@@ -1,0 +1,46 @@
+// What distinguishes a backup from other tar archives. Its last member lists the SHA-256 of each regular
+// file, in the order of the archive and in the format of sha256sum.
+#pragma once
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "filetree/manifest.h"
+#include "sys/tls/sha256_digest.h"
+
+namespace panal {
+
+// The group name of a backup's first and last member. No file of the volume has a group name, and tar ignores
+// an unknown one.
+inline constexpr std::string_view kBackupMarker = "panal-backup-1";
+inline constexpr std::string_view kChecksumsName = ".panal-backup.sha256";
+
+// Hashes a file from its runs of data, in ascending order.
+class SparseFileHash {
+ public:
+  void add(int64_t offset, std::string_view bytes) {
+    add_zeros_until(offset);
+    hash_.add(bytes);
+    position_ += std::ssize(bytes);
+  }
+  Sha256Value finish(int64_t size) {
+    add_zeros_until(size);
+    return hash_.finish_bytes();
+  }
+
+ private:
+  void add_zeros_until(int64_t offset) {
+    static constexpr std::array<char, 4096> kZeros{};
+    while (position_ < offset) {
+      const int64_t count = std::min(offset - position_, std::ssize(kZeros));
+      hash_.add({kZeros.data(), static_cast<size_t>(count)});
+      position_ += count;
+    }
+  }
+
+  Sha256Digest hash_;
+  int64_t position_ = 0;
+};
+
+}  // namespace panal

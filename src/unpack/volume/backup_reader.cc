@@ -1,0 +1,165 @@
+#include "unpack/volume/backup_reader.h"
+
+#include <cerrno>
+
+#include "unpack/archive_reader.h"
+#include "unpack/tar_headers.h"
+#include "unpack/volume/backup_format.h"
+#include "unpack/volume/tar_entry.h"
+
+namespace panal {
+namespace {
+
+constexpr int64_t kTarBlockBytes = 512;
+constexpr size_t kMaxChecksumLineBytes = 256 << 10;
+
+std::unexpected<Error> damaged_archive(const std::string& reason) {
+  return fail(Code::kInvalid, "the archive is damaged or incomplete: " + reason);
+}
+
+bool has_backup_marker(archive_entry* member) {
+  const char* group = archive_entry_gname(member);
+  return group && group == kBackupMarker;
+}
+
+class BackupReader {
+ public:
+  explicit BackupReader(TreeBuilder* builder) : builder_(builder) {}
+  Result<BackupResult> run(ArchiveInput& input);
+
+ private:
+  using BlockVisitor = std::function<Result<>(int64_t offset, std::string_view bytes)>;
+  // Visits the runs of data of a reader's current entry.
+  static Result<> for_each_block(archive* reader, const BlockVisitor& visit);
+  Result<> open(ArchiveInput& input);
+  Result<> read_member(archive_entry* member);
+  // `fd` is -1 if the data is only verified.
+  Result<> read_file(const FileEntry& entry, int fd);
+  Result<> verify_checksums();
+
+  TreeBuilder* builder_;
+  // The decompressor is a reader of its own, so that it can reach its checksum after the archive has ended.
+  ArchiveHandle decompressor_ = make_decompressing_reader();
+  ArchiveHandle tar_{archive_read_new(), archive_read_free};
+  bool awaits_checksums_ = false;
+  std::vector<Sha256Value> hashes_;
+  BackupResult result_;
+};
+
+Result<> BackupReader::for_each_block(archive* reader, const BlockVisitor& visit) {
+  for (;;) {
+    const void* data = nullptr;
+    size_t size = 0;
+    la_int64_t offset = 0;
+    const int code = archive_read_data_block(reader, &data, &size, &offset);
+    if (code == ARCHIVE_EOF) return {};
+    if (code != ARCHIVE_OK) return damaged_archive(archive_error_text(reader));
+    if (size > 0) TRYV(visit(offset, {static_cast<const char*>(data), size}));
+  }
+}
+
+Result<> BackupReader::open(ArchiveInput& input) {
+  archive_read_support_format_raw(decompressor_.get());
+  archive_read_support_format_empty(decompressor_.get());
+  archive_entry* whole = nullptr;
+  int code = input.open(decompressor_.get());
+  if (code == ARCHIVE_OK) code = archive_read_next_header(decompressor_.get(), &whole);
+  if (code == ARCHIVE_EOF) return fail(Code::kInvalid, "the archive is empty");
+  if (code != ARCHIVE_OK) return damaged_archive(archive_error_text(decompressor_.get()));
+
+  const auto read_plain = [](archive* tar, void* context, const void** buffer) -> la_ssize_t {
+    auto* decompressor = static_cast<archive*>(context);
+    size_t size = 0;
+    la_int64_t offset = 0;
+    const int status = archive_read_data_block(decompressor, buffer, &size, &offset);
+    if (status == ARCHIVE_OK || status == ARCHIVE_EOF) return static_cast<la_ssize_t>(size);
+    archive_set_error(tar, EIO, "%s", archive_error_text(decompressor));
+    return -1;
+  };
+  archive_read_support_format_tar(tar_.get());
+  if (archive_read_open(tar_.get(), decompressor_.get(), nullptr, read_plain, nullptr) != ARCHIVE_OK)
+    return fail(Code::kInvalid,
+                "the input is not a tar archive, either plain or compressed with gzip, bzip2, xz or zstd");
+  return {};
+}
+
+Result<BackupResult> BackupReader::run(ArchiveInput& input) {
+  TRYV(open(input));
+  TarHeaders headers;
+  for (bool is_first = true;; is_first = false) {
+    archive_entry* member = nullptr;
+    const int code = headers.next(tar_.get(), &member);
+    if (code == ARCHIVE_EOF) break;
+    // A warning only means that a name is not in the locale's encoding.
+    if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return damaged_archive(archive_error_text(tar_.get()));
+    if (is_first) awaits_checksums_ = has_backup_marker(member);
+    TRYV(read_member(member));
+  }
+  // libarchive also reports the end if the input stops between two members.
+  const int64_t end_marker_bytes =
+      archive_filter_bytes(tar_.get(), 0) - archive_read_header_position(tar_.get());
+  if (end_marker_bytes < kTarBlockBytes || archive_errno(tar_.get()) != 0 || awaits_checksums_)
+    return damaged_archive("it ends early");
+  TRYV(for_each_block(decompressor_.get(), [](int64_t, std::string_view) { return Result<>{}; }));
+  return result_;
+}
+
+Result<> BackupReader::read_member(archive_entry* member) {
+  if (const char* link = archive_entry_hardlink(member)) {
+    TRY(const std::string path, path_of_tar_member(archive_entry_pathname(member)));
+    TRY(const std::string target, path_of_tar_member(link));
+    return builder_ ? builder_->add_hard_link(path, target) : Result<>{};
+  }
+  TRY(const FileEntry entry, from_tar_entry(member));
+  if (awaits_checksums_ && entry.path == kChecksumsName && has_backup_marker(member))
+    return verify_checksums();
+  if (builder_) return builder_->add(entry, [&](int fd) { return read_file(entry, fd); });
+  return entry.is_regular() ? read_file(entry, -1) : Result<>{};
+}
+
+Result<> BackupReader::read_file(const FileEntry& entry, int fd) {
+  SparseFileHash hash;
+  TRYV(for_each_block(tar_.get(), [&](int64_t offset, std::string_view bytes) -> Result<> {
+    if (offset < 0 || std::ssize(bytes) > entry.size - offset)
+      return damaged_archive(entry.path + " exceeds its size");
+    if (awaits_checksums_) hash.add(offset, bytes);
+    if (fd < 0) return {};
+    TRYV(builder_->space().claim(std::ssize(bytes)));
+    return write_at(fd, offset, bytes);
+  }));
+  if (awaits_checksums_) hashes_.push_back(hash.finish(entry.size));
+  ++result_.file_count;
+  result_.size_bytes += std::min(entry.size, INT64_MAX - result_.size_bytes);
+  return {};
+}
+
+Result<> BackupReader::verify_checksums() {
+  awaits_checksums_ = false;
+  size_t index = 0;
+  std::string line;
+  TRYV(for_each_block(tar_.get(), [&](int64_t, std::string_view bytes) -> Result<> {
+    for (const char c : bytes) {
+      if (c != '\n') {
+        if (line.size() < kMaxChecksumLineBytes && !(line.empty() && c == '\\')) line += c;
+        continue;
+      }
+      if (index == hashes_.size()) return damaged_archive("a file is missing");
+      const std::string expected = hex({hashes_[index].data(), hashes_[index].size()}) + "  ";
+      if (!line.starts_with(expected))
+        return damaged_archive("the SHA-256 of " + line.substr(std::min(expected.size(), line.size())) +
+                               " is wrong");
+      ++index;
+      line.clear();
+    }
+    return {};
+  }));
+  return index == hashes_.size() ? Result<>{} : damaged_archive("a file has no checksum");
+}
+
+}  // namespace
+
+Result<BackupResult> read_backup(ArchiveInput& input, TreeBuilder* builder) {
+  return BackupReader(builder).run(input);
+}
+
+}  // namespace panal

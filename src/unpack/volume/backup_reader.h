@@ -1,0 +1,13 @@
+// Reads a backup, or any tar archive in one of Docker's compressions, from a descriptor. It rejects an
+// archive that is empty, truncated or damaged, and verifies each file of a backup by SHA-256.
+#pragma once
+#include "io/volume_streams.h"
+#include "unpack/archive_input.h"
+#include "unpack/volume/tree_builder.h"
+
+namespace panal {
+
+// Without a builder, it only verifies the archive. The caller finishes the builder.
+Result<BackupResult> read_backup(ArchiveInput& input, TreeBuilder* builder);
+
+}  // namespace panal

@@ -1,0 +1,93 @@
+#include "unpack/volume/content_encoder.h"
+
+#include <algorithm>
+
+#include "filetree/extent_diff.h"
+#include "unpack/volume/staging_area.h"
+
+namespace panal::replication {
+
+ContentEncoder::ContentEncoder(Options options) : options_(std::move(options)) {
+  std::ranges::sort(options_.staged_chunks);
+}
+
+Result<> ContentEncoder::send_hole(FileRange range) {
+  return range.length() > 0 ? options_.emit(Hole{range.begin, range.length()}) : Result<>{};
+}
+
+Result<> ContentEncoder::send_chunk(const FileEntry& entry, const FileChunk& chunk, int64_t& position) {
+  for (const FileRange data : chunk.data) {
+    TRYV(send_hole({position, data.begin}));
+    position = data.end;
+    const std::string_view bytes = chunk.view(data);
+    if (!options_.staged_chunks.empty() &&
+        std::ranges::binary_search(options_.staged_chunks,
+                                   staged_chunk_hash(staged_name(entry.path), data.begin, bytes))) {
+      TRYV(options_.emit(Staged{data.begin, data.length()}));
+      continue;
+    }
+    TRYV(options_.emit(Data{data.begin, std::string(bytes)}));
+    data_bytes_ += data.length();
+  }
+  return {};
+}
+
+Result<> ContentEncoder::send_range(const FileEntry& entry, SparseFile& file, FileRange range) {
+  int64_t position = range.begin;
+  TRYV(file.for_each_chunk(range, [&](const FileChunk& chunk) -> Result<> {
+    options_.on_progress(chunk.offset);
+    if (options_.digests)
+      if (const auto digest = chunk.digest()) TRYV(options_.digests->add(*digest));
+    return send_chunk(entry, chunk, position);
+  }));
+  return send_hole({position, range.end});
+}
+
+Result<> ContentEncoder::send_whole(const FileEntry& entry, SparseFile& file) {
+  return send_range(entry, file, {0, entry.size});
+}
+
+Result<> ContentEncoder::send_changed_extents(const FileEntry& entry, SparseFile& file, const FileEntry& base,
+                                              const SparseFile& base_file) {
+  const int64_t common_size = std::min(entry.size, base.size);
+  if (common_size > 0)
+    TRYV(for_each_changed_range(base_file.fd(), file.fd(), [&](int64_t offset, int64_t length) -> Result<> {
+      if (offset >= common_size) return {};
+      return send_range(entry, file, {offset, offset + std::min(length, common_size - offset)});
+    }));
+  return send_range(entry, file, {common_size, entry.size});
+}
+
+Result<> ContentEncoder::send_changed_chunks(const FileEntry& entry, SparseFile& file,
+                                             TreeVersion::Cursor& base) {
+  const int64_t chunk_count = entry.size / kVolumeChunkBytes + (entry.size % kVolumeChunkBytes > 0 ? 1 : 0);
+  TRY(auto old_digest, base.next_digest());
+  // The chunks below `index` that had data and were not visited have become holes.
+  const auto erase_chunks_before = [&](int64_t index) -> Result<> {
+    while (old_digest && old_digest->index < index) {
+      const int64_t begin = old_digest->index * kVolumeChunkBytes;
+      TRYV(send_hole({begin, begin + std::min(kVolumeChunkBytes, entry.size - begin)}));
+      TRY(old_digest, base.next_digest());
+    }
+    return {};
+  };
+  TRYV(file.for_each_chunk({0, entry.size}, [&](const FileChunk& chunk) -> Result<> {
+    options_.on_progress(chunk.offset);
+    const int64_t index = chunk.offset / kVolumeChunkBytes;
+    TRYV(erase_chunks_before(index));
+    std::optional<ChunkDigest> expected;
+    if (old_digest && old_digest->index == index) {
+      expected = old_digest;
+      TRY(old_digest, base.next_digest());
+    }
+    const auto digest = chunk.digest();
+    if (digest && options_.digests) TRYV(options_.digests->add(*digest));
+    if (digest == expected) return {};
+    int64_t position = chunk.offset;
+    TRYV(send_chunk(entry, chunk, position));
+    return send_hole({position, chunk.offset + std::ssize(chunk.bytes)});
+  }));
+  return erase_chunks_before(chunk_count);
+}
+
+}  // namespace panal::replication

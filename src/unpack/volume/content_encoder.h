@@ -1,0 +1,45 @@
+// Turns the data of regular files into Data, Staged and Hole messages. It finds the changed parts of a file
+// by comparing the extents of two clones, or the digests of its chunks.
+#pragma once
+#include <functional>
+#include <vector>
+
+#include "unpack/volume/messages.h"
+#include "unpack/volume/tree_version.h"
+
+namespace panal::replication {
+
+using Emit = std::function<Result<>(const Message&)>;
+
+class ContentEncoder {
+ public:
+  struct Options {
+    Emit emit;
+    // Receives the digests of all chunks in send_whole() and send_changed_chunks(). It may be null.
+    ManifestWriter* digests = nullptr;
+    // Receives the offset up to which the current file has been processed.
+    std::function<void(int64_t offset)> on_progress;
+    std::vector<Sha256Value> staged_chunks;  // What the receiver has offered.
+  };
+  explicit ContentEncoder(Options options);
+
+  Result<> send_whole(const FileEntry& entry, SparseFile& file);
+  Result<> send_changed_extents(const FileEntry& entry, SparseFile& file, const FileEntry& base,
+                                const SparseFile& base_file);
+  // `base` must have just returned the old entry of the file.
+  Result<> send_changed_chunks(const FileEntry& entry, SparseFile& file, TreeVersion::Cursor& base);
+
+  // Returns the number of bytes that it has put into Data messages.
+  int64_t data_bytes() const { return data_bytes_; }
+
+ private:
+  Result<> send_range(const FileEntry& entry, SparseFile& file, FileRange range);
+  // Sends the chunk's data, and the holes between it and `position`, which it advances.
+  Result<> send_chunk(const FileEntry& entry, const FileChunk& chunk, int64_t& position);
+  Result<> send_hole(FileRange range);
+
+  Options options_;
+  int64_t data_bytes_ = 0;
+};
+
+}  // namespace panal::replication
