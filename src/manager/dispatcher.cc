@@ -8,6 +8,7 @@
 #include "manager/leader_errors.h"
 #include "manager/path_collector.h"
 #include "network/tunnel_address.h"
+#include "swarm/volumes/observations.h"
 #include "wire.pb.h"
 
 namespace panal {
@@ -138,6 +139,7 @@ Dispatcher::SessionPtr Dispatcher::open_session(const std::string& node_id, RpcS
   sessions_[node_id] = session;
   deps_.ingress.forget(node_id);  // The new session reports only a status that is not the default.
   acks().mark_stale(node_id, store().index);
+  deps_.volumes.on_disconnected(node_id);  // The reports of the previous session may be outdated.
   deps_.nodes.on_connected(node_id, std::move(hello), deps_.loop.now());
   deps_.wake_leader.notify(deps_.loop);
   return session;
@@ -161,6 +163,7 @@ void Dispatcher::close_session(const SessionPtr& session) {
   track_disconnected(node_id);
   deps_.paths.forget(node_id);
   deps_.ingress.forget(node_id);
+  deps_.volumes.on_disconnected(node_id);
   deps_.nodes.on_disconnected(node_id);
   deps_.wake_leader.notify(deps_.loop);
 }
@@ -187,6 +190,8 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
   if (message.paths) deps_.paths.record(node_id, std::move(*message.paths));
   if (message.ingress) deps_.ingress.record(node_id, std::move(*message.ingress));
   if (message.drain_hold_ms > 0) deps_.drains.hold(std::chrono::milliseconds(message.drain_hold_ms), now);
+  if (message.volumes && in_term_ && deps_.volumes.record_report(node_id, std::move(*message.volumes), now))
+    deps_.wake_leader.notify(deps_.loop);
   if (message.ack) {
     session.acked_index = std::max(session.acked_index, message.ack);
     record_ack(session);
@@ -219,9 +224,12 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
   if (const auto nodes = touched.find(Kind::kNode); nodes != touched.end())
     for (const auto& id : nodes->second) {
       deps_.nodes.on_node_written(id);
+      deps_.volumes.on_node_written(id);
       // The write may have marked the node down or removed it, which ends the wait for its acknowledgement.
       if (!sessions_.contains(id)) track_disconnected(id);
     }
+  if (const auto volumes = touched.find(Kind::kVolume); volumes != touched.end())
+    for (const auto& id : volumes->second) deps_.volumes.on_volume_written(id, deps_.loop.now());
 
   assignments_.update(store(), touched);
   const AssignmentCache::Affected affected = assignments_.take_affected();

@@ -14,6 +14,7 @@ namespace panal {
 
 class IngressStatuses;
 class PathCollector;
+class VolumeObservations;
 
 class Dispatcher {
  public:
@@ -27,6 +28,7 @@ class Dispatcher {
     Autoscaler& autoscaler;
     PathCollector& paths;
     IngressStatuses& ingress;
+    VolumeObservations& volumes;
     Event& wake_leader;  // Notified when the leader loop has new input.
   };
   explicit Dispatcher(Deps deps) : deps_(deps) {}

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "manager/plan_log.h"
+#include "swarm/volumes/observations.h"
 
 namespace panal {
 
@@ -65,6 +66,7 @@ void LeaderLoop::begin_term() {
   term_start_ = deps_.loop.now();
   last_node_check_ = term_start_;
   deps_.nodes.begin_term(term_start_);
+  deps_.volumes.begin_term(term_start_);
   deps_.dispatcher.begin_term();
   log::info("this node is now the swarm leader",
             {{"node", deps_.node_id}, {"term", deps_.raft.replica().term()}});
@@ -76,6 +78,7 @@ void LeaderLoop::end_term() {
   transport_controller_ = {};
   deps_.policies = {};
   deps_.nodes.end_term();
+  deps_.volumes.end_term();
   deps_.dispatcher.end_term();
   deps_.proposer.resume_writes();
   log::info("this node is no longer the swarm leader", {{"node", deps_.node_id}});
@@ -131,6 +134,7 @@ void LeaderLoop::extend_grace_after_stall() {
   if (pause < kMinStall) return;
   log::warn("the leader was stalled; waiting for the nodes to reconnect", {{"seconds", pause / 1s}});
   deps_.nodes.begin_term(now);
+  deps_.volumes.begin_term(now);
 }
 
 Command LeaderLoop::next_command(WallTime now) {
@@ -146,7 +150,9 @@ Command LeaderLoop::next_command(WallTime now) {
   deps_.drains.update(store(), deps_.loop.now());
   const AgentProgress agents{
       [this](const ClusterTask& task) { return deps_.drains.is_drained(task, deps_.loop.now()); },
-      [this](const ClusterTask& task) { return prefetcher_.poll(task); }};
+      [this](const ClusterTask& task) { return prefetcher_.poll(task); }, &deps_.volumes};
+  deps_.volumes.set_time(deps_.loop.now());
+  planner_->on_volumes_observed(deps_.volumes.take_changes());
   Plan plan = planner_->plan(now, deps_.entropy, agents);
   next_plan_at_ = plan.deadline;
   return plan.command.empty() ? plan_policies(now, agents) : std::move(plan.command);

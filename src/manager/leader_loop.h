@@ -39,6 +39,7 @@ class LeaderLoop {
     TaskStatusBuffer& statuses;
     DrainTracker& drains;
     PolicyState& policies;
+    VolumeObservations& volumes;
     Event& wake;  // Starts the next iteration.
     std::string node_id;
     DigestResolver resolve_digest;  // Null if this node cannot resolve tags.

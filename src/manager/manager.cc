@@ -13,6 +13,7 @@ Manager::Manager(Deps deps)
       nodes_(raft_.store(), deps.heartbeat_scale_nodes),
       paths_(loop_, transport_, raft_),
       ingress_statuses_(transport_, raft_),
+      volume_observations_(raft_.store()),
       dispatcher_({.loop = loop_,
                    .transport = transport_,
                    .raft = raft_,
@@ -22,6 +23,7 @@ Manager::Manager(Deps deps)
                    .autoscaler = policies_.autoscaler,
                    .paths = paths_,
                    .ingress = ingress_statuses_,
+                   .volumes = volume_observations_,
                    .wake_leader = wake_leader_}),
       leader_loop_({.loop = loop_,
                     .entropy = deps.entropy,
@@ -34,11 +36,14 @@ Manager::Manager(Deps deps)
                     .statuses = statuses_,
                     .drains = drains_,
                     .policies = policies_,
+                    .volumes = volume_observations_,
                     .wake = wake_leader_,
                     .node_id = std::move(deps.node_id),
                     .resolve_digest = std::move(deps.resolve_digest)}),
       attachments_(loop_, transport_, raft_, wake_leader_),
-      key_rotator_(loop_, deps.entropy, raft_, proposer_) {}
+      key_rotator_(loop_, deps.entropy, raft_, proposer_),
+      volume_server_(loop_, transport_, raft_, volume_observations_),
+      volume_leases_({loop_, transport_, raft_, proposer_, volume_observations_, wake_leader_}) {}
 
 Manager::~Manager() = default;
 
@@ -53,6 +58,8 @@ Result<> Manager::start(RaftStartMode mode) {
   paths_.start();
   ingress_statuses_.start();
   key_rotator_.start();
+  volume_server_.start();
+  volume_leases_.start();
   return {};
 }
 
@@ -70,6 +77,8 @@ Task<void> Manager::join() {
   co_await attachments_.join();
   co_await paths_.join();
   co_await ingress_statuses_.join();
+  co_await volume_server_.join();
+  co_await volume_leases_.join();
   co_await dispatcher_.join();
   co_await raft_.join();
   co_await leader_loop_.join();

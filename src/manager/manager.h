@@ -9,6 +9,9 @@
 #include "manager/key_rotator.h"
 #include "manager/leader_loop.h"
 #include "manager/path_collector.h"
+#include "manager/volume_lease_server.h"
+#include "manager/volume_server.h"
+#include "swarm/volumes/observations.h"
 
 namespace panal {
 
@@ -73,6 +76,9 @@ class Manager final : private RaftNode::Listener {
   NodeMonitor& node_monitor() { return nodes_; }
   PathCollector& paths() { return paths_; }
   IngressStatuses& ingress_statuses() { return ingress_statuses_; }
+  VolumeServer& volumes() { return volume_server_; }
+  // See VolumeLeaseServer::extend_before_restart().
+  Task<void> extend_volume_leases() { return volume_leases_.extend_before_restart(); }
 
  private:
   void on_progress() override { leader_loop_.on_raft_progress(); }
@@ -97,12 +103,15 @@ class Manager final : private RaftNode::Listener {
   PolicyState policies_;
   PathCollector paths_;
   IngressStatuses ingress_statuses_;
+  VolumeObservations volume_observations_;
   Event wake_leader_;
 
   Dispatcher dispatcher_;
   LeaderLoop leader_loop_;
   AttachmentServer attachments_;
   KeyRotator key_rotator_;
+  VolumeServer volume_server_;
+  VolumeLeaseServer volume_leases_;
 };
 
 using ManagerPtr = std::shared_ptr<Manager>;

@@ -6,6 +6,7 @@
 #include "swarm/allocator/allocator.h"
 #include "swarm/orchestrator/history.h"
 #include "swarm/orchestrator/orchestrator.h"
+#include "swarm/orchestrator/volumes/reconciler.h"
 #include "swarm/scheduler/local_volume_records.h"
 #include "swarm/scheduler/scheduler.h"
 
@@ -41,11 +42,15 @@ void Planner::before_write(Kind kind, const std::string& id) {
   if (const auto* service = kind == Kind::kService ? store_.service(id) : nullptr) {
     inventory_.release(*service);
     global_services_.erase(id);
+    add_mounted_volumes(store_, service->spec.task, queue_);
   }
   if (const auto* task = kind == Kind::kTask ? store_.task(id) : nullptr) {
     inventory_.release(*task);
+    add_mounted_volumes(store_, task->spec, queue_);
     queue_.insert(subject_of(*task));
   }
+  if (const auto* volume = kind == Kind::kVolume ? store_.volume(id) : nullptr)
+    for (const auto& service_id : store_.indexes.services_by_volume(volume->name)) queue_.insert(service_id);
   if (const auto* n = kind == Kind::kNetwork ? store_.network(id) : nullptr) {
     inventory_.release(*n);
     on_network_changed(*n);
@@ -75,6 +80,7 @@ void Planner::on_node_changed(const std::string& id) {
   if (current && before != nodes_before_.end() && is_same_for_scheduling(before->second, *current)) return;
   for (const auto& task_id : store_.indexes.tasks_by_node(id))
     queue_.insert(subject_of(*store_.task(task_id)));
+  for (const auto& volume_id : store_.indexes.volumes_by_node(id)) queue_.insert(volume_id);
   queue_.insert(global_services_.begin(), global_services_.end());
   for (const auto& [subject, condition] : wait_conditions_)
     if (condition.needs_node) queue_.insert(subject);
@@ -99,7 +105,7 @@ void Planner::process_writes() {
       on_network_changed(*n);
     }
     // A removed service is still a subject, because its tasks must be shut down.
-    if (kind == Kind::kService) queue_.insert(id);
+    if (kind == Kind::kService || kind == Kind::kVolume) queue_.insert(id);
   }
   written_.clear();
   nodes_before_.clear();
@@ -122,12 +128,23 @@ void Planner::rebuild() {
 
 void Planner::enqueue_all() {
   for (const auto& [id, s] : store_.services) queue_.insert(id);
+  for (const auto& [id, volume] : store_.volumes) queue_.insert(id);
   // This adds removed services that still have tasks, and attachments, which have the service ID "".
   for (const auto& [id, tasks] : store_.indexes.tasks_by_service.all())
     if (id.empty())
       queue_.insert(tasks.begin(), tasks.end());
     else
       queue_.insert(id);
+}
+
+void Planner::enqueue_waiting_volumes(bool WaitCondition::* reason) {
+  for (const auto& [id, condition] : wait_conditions_)
+    if (condition.*reason && store_.volume(id)) queue_.insert(id);
+}
+
+void Planner::on_volumes_observed(const VolumeObservations::Changes& changes) {
+  queue_.insert(changes.volume_ids.begin(), changes.volume_ids.end());
+  if (changes.has_node_changes) enqueue_waiting_volumes(&WaitCondition::needs_node);
 }
 
 void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
@@ -151,6 +168,9 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   if (std::exchange(needs_full_pass_, false) || now < last_pass_time_) enqueue_all();
   last_pass_time_ = now;
   enqueue_due(now, agents);
+  if (!store_.volumes.empty() && inventory_.have_reservations_changed())
+    enqueue_waiting_volumes(&WaitCondition::needs_resources);
+  add_volume_subjects(store_, queue_);
   // The scheduler reads these records from the store, so they are committed first. The queue stays.
   if (Command records = record_local_volumes(store_, queue_, now); !records.empty())
     return {.command = std::move(records), .deadline = now};
@@ -159,6 +179,7 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   {
     Draft draft(store_, inventory_, wait_conditions_, now, entropy);
     for (const auto& id : queue_) draft.add_subject(id);
+    if (agents.volumes) reconcile_volumes(draft, *agents.volumes);
     orchestrate(draft, agents);
     remove_orphans(draft, agents);
     allocate(draft, unallocated_nodes_);

@@ -1,5 +1,5 @@
-// The Planner computes the leader's next write: it orchestrates services, removes orphaned tasks, allocates
-// addresses and ports, and schedules tasks. It does no I/O.
+// The Planner computes the leader's next write: it reconciles cluster volumes, orchestrates services, removes
+// orphaned tasks, allocates addresses and ports, and schedules tasks. It does no I/O.
 //
 // A pass is incremental. It reconciles a service only if the service, its tasks or its networks were written,
 // its deadline has passed, a relevant field of one of its nodes has changed, or something that it waits for
@@ -9,6 +9,7 @@
 // planner_test.cc).
 #pragma once
 #include "swarm/plan/draft.h"
+#include "swarm/volumes/observations.h"
 
 namespace panal {
 
@@ -30,6 +31,8 @@ class Planner final : public StoreObserver {
   Plan plan(WallTime now, Entropy& entropy, const AgentProgress& agents);
   // Runs `decide` on a fresh draft. Call it only directly after plan() has returned an empty command.
   Plan plan_policies(WallTime now, Entropy& entropy, const std::function<void(Draft&)>& decide);
+  // Enqueues the volumes that new reports or lease renewals may affect.
+  void on_volumes_observed(const VolumeObservations::Changes& changes);
 
   void before_write(Kind kind, const std::string& id) override;
   void on_replaced() override { needs_rebuild_ = true; }
@@ -41,6 +44,7 @@ class Planner final : public StoreObserver {
   void on_service_changed(const Service& service);
   void on_network_changed(const ClusterNetwork& network);
   void enqueue_all();
+  void enqueue_waiting_volumes(bool WaitCondition::* reason);
   void enqueue_due(WallTime now, const AgentProgress& agents);
   void record_pass(const Draft& draft, const std::set<std::string>& reconciled);
 

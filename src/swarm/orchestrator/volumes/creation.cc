@@ -38,10 +38,10 @@ static const Node* find_local_namesake(const VolumeGroup& group, const ClusterVo
 // space keeps the volume, because it may have a local volume with the data that the user expects.
 static bool needs_other_node(const VolumeGroup& group, const ClusterVolume& volume) {
   if (!group.draft.node(volume.primary)) return true;
-  const VolumeReport* report = group.observations.report(volume, volume.primary);
-  if (!volume.operation) return report && report->is_out_of_space;
+  if (find_local_namesake(group, volume)) return false;
+  if (!volume.operation) return !group.has_room(volume, volume.primary);
   return volume.operation->kind == VolumeOperationKind::kCreate && !group.is_ready(volume.primary) &&
-         !group.recent_failure(volume, volume.primary) && !find_local_namesake(group, volume);
+         !group.recent_failure(volume, volume.primary);
 }
 
 void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {

@@ -16,16 +16,19 @@ static std::string zone_of(const Node& node) {
   return label == node.spec.labels.end() ? "" : label->second;
 }
 
-static bool is_out_of_space(const VolumeGroup& group, const ClusterVolume& volume,
-                            const std::string& node_id) {
+// Returns why the node cannot keep a copy, or an empty string.
+static std::string find_replica_error(const VolumeGroup& group, const ClusterVolume& volume,
+                                      const std::string& node_id) {
   const VolumeReport* report = group.observations.report(volume, node_id);
-  return report && report->is_out_of_space;
+  if (!report) return {};
+  return report->is_out_of_space ? "the node does not have enough free space" : report->error;
 }
 
 // Whether the replica counts towards the desired number. If not, it stays only until it has been replaced.
 static bool is_useful(const VolumeGroup& group, const ClusterVolume& volume, const Node& node) {
   const std::string& id = node.meta.id;
-  if (!group.is_eligible(node) || !group.supports_snapshots(id) || is_out_of_space(group, volume, id))
+  if (!group.is_eligible(node) || !group.supports_snapshots(id) ||
+      !find_replica_error(group, volume, id).empty())
     return false;
   // The leader does not write a node that is down, so its last write tells since when.
   return group.is_ready(id) || !group.draft.has_elapsed(group.subject(), node.meta.updated, kMaxOfflineTime);
@@ -85,8 +88,8 @@ static void retire_replaced(const VolumeGroup& group, ClusterVolume& volume,
   for (const std::string& id : std::vector(volume.replicas)) {
     const bool is_empty = group.observations.is_connected(id) && !group.snapshot_on(volume, id).is_set();
     if (std::ranges::count(useful, id) > 0 || (!is_replaced && !is_empty)) continue;
-    if (is_out_of_space(group, volume, id) && !group.is_backing_off(volume, id))
-      group.record_failure(volume, id, "the node does not have enough free space");
+    if (const std::string error = find_replica_error(group, volume, id); !error.empty())
+      group.record_failure(volume, id, error);
     retire_node(volume, id);
   }
 }
