@@ -159,6 +159,7 @@ Result<std::string> EngineVolumes::lock_local(const std::string& name) {
   for (const auto& [id, live] : records.all())
     if (is_running(live->record.state.phase) && mounts_path(live->record, volume->mountpoint))
       return fail(Code::kConflict, "volume " + name + " is in use by running container " + live->record.name);
+  deps_.volumes.lock(name);
   return volume->mountpoint;
 }
 

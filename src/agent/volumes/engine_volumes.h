@@ -33,7 +33,7 @@ class EngineVolumes final : public VolumeHost, public VolumeDriver {
   void unpublish(const std::string& name) override;
   bool has_other_volume(const std::string& name) override;
   Result<std::string> lock_local(const std::string& name) override;
-  void unlock_local(const std::string&) override {}
+  void unlock_local(const std::string& name) override { deps_.volumes.unlock(name); }
   Task<Result<std::string>> create_local(std::string name, Labels labels) override;
   Task<Result<>> remove_local(std::string name) override;
   void emit_event(const std::string& name, const std::string& action, Labels attributes) override;

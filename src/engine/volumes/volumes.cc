@@ -19,6 +19,10 @@ static std::string volume_option(const Volume& volume, const char* key) {
 static bool is_local(const Volume& volume) { return volume.driver == "local"; }
 static bool needs_mount(const Volume& volume) { return volume.options.contains("device"); }
 
+static std::unexpected<Error> being_copied(const std::string& name) {
+  return fail(Code::kConflict, "volume " + name + " is being copied: try again later");
+}
+
 static std::unexpected<Error> name_conflict(const Volume& existing) {
   return fail(Code::kConflict, "create " + existing.name + ": driver '" + existing.driver +
                                    "' already has volume '" + existing.name +
@@ -236,6 +240,7 @@ Task<Result<std::string>> Volumes::mount(std::string name, std::string container
     if (!path) co_return fail(wrap("error while mounting volume '" + name + "'", path.error()));
     co_return path;
   }
+  if (locked_.contains(name)) co_return being_copied(name);
   if (!files_.exists(found->mountpoint)) {
     log::warn("recreating the missing directory of a volume", {{"volume", name}});
     CO_TRYV(create_directory(*found));
@@ -303,6 +308,7 @@ Task<Result<>> Volumes::remove(std::string name, bool force) {
   }
   if (const Volume& volume = volumes_.at(name); !is_local(volume))
     co_return co_await remove_with_driver(volume, force);
+  if (locked_.contains(name)) co_return being_copied(name);
   CO_TRYV(co_await unmount(name));  // or the mounted data would be deleted
   if (const auto it = volumes_.find(name); it != volumes_.end() && it->second.options.contains("size"))
     (void)set_quota_(it->second.mountpoint, 0);

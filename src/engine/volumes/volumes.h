@@ -69,6 +69,9 @@ class Volumes {
   Task<Result<>> release(std::string name, std::string container_id);
   // Call it when the last container has released the volume.
   Task<Result<>> unmount(std::string name);
+  // A locked volume cannot be mounted or removed, because its data is being copied.
+  void lock(const std::string& name) { locked_.insert(name); }
+  void unlock(const std::string& name) { locked_.erase(name); }
   // Records that a running container was found with this volume mounted.
   void adopt_mount(const std::string& name) { mounted_.insert(name); }
 
@@ -93,7 +96,7 @@ class Volumes {
   SetDirectoryQuota set_quota_;
   std::map<std::string, Volume> volumes_;
   std::map<std::string, std::shared_ptr<VolumeDriver>> drivers_;  // the built-in ones
-  std::set<std::string> mounted_;
+  std::set<std::string> mounted_, locked_;
   AsyncMutex mounting_;
 };
 
