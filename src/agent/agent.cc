@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/path_report_sender.h"
+#include "agent/volumes/node_volumes.h"
 #include "base/log.h"
 #include "manager/leader_errors.h"
 
@@ -34,7 +35,7 @@ Agent::Agent(Deps deps)
                 deps_.on_tables_applied(assignments);
                 wake_.notify(deps_.loop);
               }),
-      worker_(deps_.loop, deps_.executor, tables_,
+      worker_(deps_.loop, deps_.executor, tables_, deps_.volumes ? &deps_.volumes->access() : nullptr,
               [this](const std::string& task_id, const TaskStatus& status) {
                 pending_statuses_[task_id] = status;
                 wake_.notify(deps_.loop);
@@ -43,6 +44,7 @@ Agent::Agent(Deps deps)
 void Agent::start() {
   if (auto saved = std::exchange(deps_.saved_assignments, std::nullopt)) apply_saved(std::move(*saved));
   deps_.executor.on_description_changed = [this] { restart_session(); };
+  if (deps_.volumes) deps_.volumes->set_listener([this] { on_volumes_changed(); });
   worker_.start();
   scope_.spawn(run());
   scope_.spawn(tables_.run());
@@ -52,6 +54,7 @@ void Agent::shutdown(bool containers_keep_running) {
   announce_restart_ = containers_keep_running && connected_ && worker_.has_running_containers();
   stopping_ = true;
   deps_.executor.on_description_changed = nullptr;
+  if (deps_.volumes) deps_.volumes->set_listener(nullptr);
   if (stream_ && !announce_restart_) stream_->cancel();
   wake_.notify(deps_.loop);
   tables_.stop();
@@ -159,6 +162,7 @@ Task<Result<>> Agent::run_session(std::string address) {
   for (auto& [id, status] : worker_.statuses()) pending_statuses_[id] = std::move(status);
   applied_index_ = 0;
   acked_index_ = 0;
+  sent_volume_report_.reset();
   stream_ = stream.get();
   if (version != description_version_) stream->cancel();  // The description changed during the write.
 
@@ -214,6 +218,7 @@ void Agent::handle_assignments(const Assignments& assignments) {
   deps_.on_assignments(assignments);
   worker_.assign(assignments.tasks);
   tables_.submit(assignments);
+  if (deps_.volumes) on_volumes_changed();
 }
 
 Task<void> Agent::send_loop(Session& session) {
@@ -227,7 +232,7 @@ Task<void> Agent::send_loop(Session& session) {
       co_return;
     }
 
-    if (pending_statuses_.empty() && applied_index_ <= acked_index_) {
+    if (pending_statuses_.empty() && !changed_volume_report() && applied_index_ <= acked_index_) {
       const Duration heartbeat = time_to_next_heartbeat(session.view.heartbeat_factor());
       (void)co_await wake_.wait(loop, std::min<Duration>(heartbeat, session.deadline() - loop.now()));
     } else if (!connected_) {
@@ -250,12 +255,25 @@ AgentMessage Agent::next_message() {
     message.ack = applied_index_;
   }
 
+  message.volumes = changed_volume_report();
+  if (message.volumes) sent_volume_report_ = message.volumes;
+
   if (deps_.loop.now() - last_usage_report_ >= kHeartbeatInterval) {
     last_usage_report_ = deps_.loop.now();
     message.usage = worker_.usage();
     reports_usage_ = !message.usage.empty();
   }
   return message;
+}
+
+std::optional<NodeVolumeReport> Agent::changed_volume_report() const {
+  auto report = deps_.volumes && connected_ ? deps_.volumes->report() : std::nullopt;
+  return report == sent_volume_report_ ? std::nullopt : std::move(report);
+}
+
+void Agent::on_volumes_changed() {
+  worker_.on_volumes_changed();
+  if (changed_volume_report()) wake_.notify(deps_.loop);
 }
 
 // All agents learn a new scale at the same time. Each uses an offset derived from its node ID, so that their

@@ -12,6 +12,8 @@
 
 namespace panal {
 
+class NodeVolumes;
+
 class Agent {
  public:
   struct Deps {
@@ -35,6 +37,7 @@ class Agent {
     std::function<NodeDescription()> describe = nullptr;
     // Called with the error and the start time of each attempt that has not led to a session.
     std::function<void(const Error&, MonoTime)> on_session_failed = [](const Error&, MonoTime) {};
+    NodeVolumes* volumes = nullptr;  // Null on a node without cluster volumes.
   };
   explicit Agent(Deps deps);
 
@@ -69,6 +72,8 @@ class Agent {
   void handle_assignments(const Assignments& assignments);
   Task<void> send_loop(Session& session);
   AgentMessage next_message();
+  std::optional<NodeVolumeReport> changed_volume_report() const;
+  void on_volumes_changed();
   Duration time_to_next_heartbeat(uint32_t scale) const;
   Task<void> close_session(Session& session);
 
@@ -89,6 +94,7 @@ class Agent {
   std::string address_error_;
   uint64_t description_version_ = 0;                    // Counts the calls of restart_session().
   std::map<std::string, TaskStatus> pending_statuses_;  // Not sent yet, by task.
+  std::optional<NodeVolumeReport> sent_volume_report_;  // In this session.
   uint64_t applied_index_ = 0;
   uint64_t acked_index_ = 0;
   MonoTime last_usage_report_;

@@ -3,11 +3,14 @@
 #include <algorithm>
 
 #include "agent/task_messages.h"
+#include "agent/volumes/access.h"
 #include "base/log.h"
 
 namespace panal {
 
 static constexpr Duration kDevicePollInterval = 200ms;
+// A shorter wait for a volume is routine, and is not shown.
+static constexpr Duration kVolumeWaitNoticeDelay = 2s;
 
 void Worker::start() {
   executor_.on_attachments_changed = [this] { report_attachments(); };
@@ -45,6 +48,11 @@ std::vector<std::pair<std::string, TaskUsage>> Worker::usage() {
 bool Worker::has_running_containers() const {
   return std::ranges::any_of(
       tasks_, [this](const auto& entry) { return stage_of(*entry.second) == Executor::Stage::kRunning; });
+}
+
+void Worker::on_volumes_changed() {
+  for (const auto& [id, local] : tasks_)
+    if (!local->task.volumes.empty()) local->changed.notify(loop_);
 }
 
 // ---- Assignments
@@ -143,6 +151,8 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
   if (is_cancelled()) co_return;
 
   set_status(*local, TaskState::kPreparing, "preparing");
+  co_await wait_for_volumes(local);
+  if (is_cancelled()) co_return;
   const auto container_id = co_await executor_.prepare(local->task);
   if (container_id) local->container_id = *container_id;
   if (is_cancelled()) co_return;
@@ -154,6 +164,8 @@ Task<void> Worker::prepare_and_start(TaskPtr local) {
     co_await wait_for_devices(local);
     if (is_cancelled()) co_return;
   }
+  co_await wait_for_volumes(local);  // A lease may have expired while the image was pulled.
+  if (is_cancelled()) co_return;
   set_status(*local, TaskState::kStarting, kTaskStartingMessage);
   const auto started = co_await executor_.start(local->container_id);
   // kNotModified means that the container is already running.
@@ -167,6 +179,21 @@ Task<void> Worker::wait_for_devices(TaskPtr local) {
   set_status(*local, TaskState::kReady, "waiting for another task to release a device");
   while (local->should_run && !stopping_ && executor_.is_waiting_for_devices(local->container_id))
     (void)co_await local->changed.wait(loop_, kDevicePollInterval);
+}
+
+Task<void> Worker::wait_for_volumes(TaskPtr local) {
+  if (local->task.volumes.empty()) co_return;
+  const TaskStatus& status = local->status;
+  const MonoTime notice_time = loop_.now() + kVolumeWaitNoticeDelay;
+  while (local->should_run && !stopping_) {
+    const std::string reason =
+        volumes_ ? volumes_->wait_reason(local->task) : "this node does not support cluster volumes";
+    const bool is_shown = loop_.now() >= notice_time;
+    if (is_shown && reason != status.error) set_status(*local, status.state, status.message, reason);
+    if (reason.empty()) break;
+    (void)co_await local->changed.wait(loop_,
+                                       is_shown ? std::nullopt : std::optional(notice_time - loop_.now()));
+  }
 }
 
 Task<void> Worker::wait_for_exit(TaskPtr local) {
@@ -198,8 +225,10 @@ void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
   local.status.healthy = false;
   local.status.ports.clear();
 
-  if (!local.should_run)
-    set_status(local, TaskState::kShutdown, "shutdown");
+  // The leader replaces a task that was shut down whatever its restart policy is.
+  const std::string stop_reason = volumes_ ? volumes_->stop_reason(local.container_id) : "";
+  if (!local.should_run || !stop_reason.empty())
+    set_status(local, TaskState::kShutdown, stop_reason.empty() ? "shutdown" : stop_reason);
   else if (!exit)
     set_status(local, TaskState::kFailed, "started", exit.error().message);
   else if (!exit->error.empty())

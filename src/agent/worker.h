@@ -6,11 +6,19 @@
 
 namespace panal {
 
+class VolumeAccess;
+
 class Worker {
  public:
   using StatusCallback = std::function<void(const std::string& task_id, const TaskStatus& status)>;
-  Worker(Loop& loop, Executor& executor, TableApplier& tables, StatusCallback on_status)
-      : loop_(loop), executor_(executor), tables_(tables), on_status_(std::move(on_status)) {}
+  // `volumes` is null on a node without cluster volumes.
+  Worker(Loop& loop, Executor& executor, TableApplier& tables, const VolumeAccess* volumes,
+         StatusCallback on_status)
+      : loop_(loop),
+        executor_(executor),
+        tables_(tables),
+        volumes_(volumes),
+        on_status_(std::move(on_status)) {}
 
   void start();
   // Stops watching the tasks. Their containers keep running.
@@ -24,6 +32,8 @@ class Worker {
   // Returns the resource usage of the running tasks that are autoscaled.
   std::vector<std::pair<std::string, TaskUsage>> usage();
   bool has_running_containers() const;
+  // Wakes the tasks that wait for a cluster volume.
+  void on_volumes_changed();
 
  private:
   struct LocalTask {
@@ -44,6 +54,7 @@ class Worker {
   Task<void> run_task(TaskPtr local);
   Task<void> prepare_and_start(TaskPtr local);
   Task<void> wait_for_devices(TaskPtr local);
+  Task<void> wait_for_volumes(TaskPtr local);
   Task<void> wait_for_exit(TaskPtr local);
   void on_health(LocalTask& local, bool healthy, int pid);
   void on_exit(LocalTask& local, const Result<Executor::Exit>& exit);
@@ -59,6 +70,7 @@ class Worker {
   Loop& loop_;
   Executor& executor_;
   TableApplier& tables_;
+  const VolumeAccess* const volumes_;
   const StatusCallback on_status_;
   std::map<std::string, TaskPtr> tasks_;
   std::map<std::string, TaskStatus> attachments_;  // The last reported statuses.

@@ -108,6 +108,8 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   co_await deps_.containers.lifecycle().kill_build_containers();
   if (!deps_.options.live_restore || signal == SIGPWR)
     co_await deps_.containers.lifecycle().stop_for_shutdown(deps_.options.shutdown_timeout_seconds);
+  else
+    co_await deps_.swarm.prepare_restart();
   deps_.containers.shutdown();
   deps_.swarm.shutdown();
   // The calls above only signal their coroutines to stop, so the loop runs a little longer to let them

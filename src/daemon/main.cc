@@ -19,6 +19,7 @@
 #include "build/buildkit/server.h"
 #include "daemon/battery.h"
 #include "daemon/cgroup_view.h"
+#include "daemon/cluster_volumes.h"
 #include "daemon/config/service_devices.h"
 #include "daemon/config/setting_table.h"
 #include "daemon/daemon.h"
@@ -394,19 +395,22 @@ Result<> run(DaemonOptions options) {
                       device_policy(options));
   TaskExecutor executor({loop, containers, networks, kernel.path_prober(), kernel.interface_mtus(), peers,
                          devices, storage.plugins, describe_node(info), secrets_dir, ids});
+  ClusterVolumes cluster_volumes(loop, entropy, transport, events, containers, storage, options,
+                                 program_dir + "/panal-unpack", ids);
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,
        [&loop](const std::string& dir, Vault& vault) { return open_raft_files(loop, dir, &vault); },
        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
        options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel(),
-       default_transport(options)});
+       default_transport(options), &cluster_volumes.node});
   Api api({loop, entropy, events, images, containers, networks, storage.volumes, layers, watcher, info, http,
            registry.client, registry.pull, registry.push, build_services.builder, build_services.buildkit,
            &swarm, make_component_lookup(loop), make_http_handler(loop)});
   add_all_routes(api);
   DiskUsage disk({loop, images, layers, containers, storage.volumes, options.data_root});
   api.deps().disk = &disk;
+  api.deps().volume_operations = &cluster_volumes.node.operations();
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
   IdleMemory idle_memory(loop, events);
@@ -418,6 +422,7 @@ Result<> run(DaemonOptions options) {
   const auto on_reload = [&](const DaemonOptions& new_options) {
     devices.set_policy(device_policy(new_options));
     registry.client.set_options(registry_options(new_options));
+    cluster_volumes.set_options(new_options);
   };
   Daemon daemon({loop, options, supervisor, events, networks, containers, build_services.builder, swarm, api,
                  server, on_reload});

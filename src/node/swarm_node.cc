@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "agent/volumes/node_volumes.h"
 #include "base/log.h"
+#include "node/volume_swarm.h"
 #include "swarm/transport.h"
 
 namespace panal {
@@ -179,6 +181,7 @@ Result<Crypto::IssuerInfo> SwarmNode::issuer() const {
 
 Task<Result<>> SwarmNode::resume() {
   CO_TRYV(identity_.load_membership());
+  if (!is_active() && deps_.volumes) deps_.volumes->start();
   if (!is_active()) co_return Result<>{};
   if (!identity_.is_sealed()) co_return resume_membership();
 
@@ -224,6 +227,11 @@ Task<Result<>> SwarmNode::unlock(std::string key) {
   co_return resumed;
 }
 
+Task<void> SwarmNode::prepare_restart() {
+  if (!deps_.volumes) co_return;
+  co_await deps_.volumes->extend_leases_for_restart();
+}
+
 // The manager runs until the process exits, so that a leader can still commit its own agent's final message.
 void SwarmNode::shutdown() {
   stopping_ = true;
@@ -237,6 +245,7 @@ void SwarmNode::shutdown() {
   stop_following_addresses();
   transport_.shutdown();
   if (agent_) agent_->shutdown(/*containers_keep_running=*/true);
+  if (deps_.volumes) deps_.volumes->shutdown();
 }
 
 Task<void> SwarmNode::wait_stopped() {
@@ -245,6 +254,7 @@ Task<void> SwarmNode::wait_stopped() {
     agent_->shutdown(/*containers_keep_running=*/true);
     co_await agent_->join();
   }
+  if (deps_.volumes) co_await deps_.volumes->join();
   co_await host_.stop();
   co_await transport_.stop();
 }
@@ -421,6 +431,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
   // Other nodes must stop sending connections to the local tasks before their containers are killed.
   co_await deps_.executor.withdraw();
   co_await stop_agent_and_manager();
+  if (deps_.volumes) deps_.volumes->leave_swarm();  // This also kills the tasks whose lease has expired.
   co_await remove_task_containers();
   co_await client_.notify_leave();
   deps_.executor.call_leader = nullptr;
@@ -448,6 +459,7 @@ Task<void> SwarmNode::stop_agent_and_manager() {
     agent_->shutdown();
     co_await agent_->join();
     agent_.reset();
+    if (deps_.volumes) co_await deps_.volumes->disconnect();
     co_await saved_tables_.cancel();
   }
   co_await host_.stop();
@@ -490,34 +502,38 @@ void SwarmNode::start_agent() {
     saved->transport = directory_.settings();
     update_peers(*saved);
   }
+  if (deps_.volumes)
+    deps_.volumes->enter_swarm(
+        make_volume_swarm(membership.node_id, deps_.loop, deps_.entropy, host_, client_), saved);
   const auto manager_identity = [this]() -> std::pair<std::string, uint64_t> {
     if (!manager()) return {"", 0};
     return {identity_.membership().manager_address(), raft_id()};
   };
-  agent_ = std::make_unique<Agent>(Agent::Deps{
-      .loop = deps_.loop,
-      .transport = deps_.transport,
-      .executor = deps_.executor,
-      .node_id = membership.node_id,
-      .address = membership.address,
-      .managers =
-          [this] {
-            locator_.on_session_lost();  // The agent asks only while it has no session.
-            lan_search_.on_session_lost();
-            return session_addresses(manager(), client_);
-          },
-      .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
-      .manager_identity = manager_identity,
-      .on_tables_applied =
-          [this](const Assignments& assignments) {
-            saved_tables_.save(assignments);
-            transport_.on_tables_applied(assignments);
-            lan_search_.reconcile();
-          },
-      .saved_assignments = std::move(saved),
-      .data_address = membership.data_address,
-      .describe = [this] { return describe(); },
-      .on_session_failed = std::bind_front(&TransportReconciler::on_session_failed, &transport_)});
+  agent_ = std::make_unique<Agent>(
+      Agent::Deps{.loop = deps_.loop,
+                  .transport = deps_.transport,
+                  .executor = deps_.executor,
+                  .node_id = membership.node_id,
+                  .address = membership.address,
+                  .managers =
+                      [this] {
+                        locator_.on_session_lost();  // The agent asks only while it has no session.
+                        lan_search_.on_session_lost();
+                        return session_addresses(manager(), client_);
+                      },
+                  .on_assignments = [this](const Assignments& assignments) { on_assignments(assignments); },
+                  .manager_identity = manager_identity,
+                  .on_tables_applied =
+                      [this](const Assignments& assignments) {
+                        saved_tables_.save(assignments);
+                        transport_.on_tables_applied(assignments);
+                        lan_search_.reconcile();
+                      },
+                  .saved_assignments = std::move(saved),
+                  .data_address = membership.data_address,
+                  .describe = [this] { return describe(); },
+                  .on_session_failed = std::bind_front(&TransportReconciler::on_session_failed, &transport_),
+                  .volumes = deps_.volumes});
   if (!stopping_) {
     addresses_.start();
     locator_.start();
@@ -537,6 +553,7 @@ NodeDescription SwarmNode::describe() const {
 // Applies the parts of the assignments that concern the node itself.
 void SwarmNode::on_assignments(const Assignments& assignments) {
   update_peers(assignments);
+  if (deps_.volumes) deps_.volumes->assign(assignments);
   transport_.on_assignments(assignments);
   root_rotation_.set_desired_bundle(assignments.ca_bundle);
   Membership& membership = identity_.membership();

@@ -41,6 +41,7 @@ class SwarmNode {
     std::unique_ptr<Vault> vault;                             // Encrypts the files in `dir`.
     Tunnel* tunnel = nullptr;                                 // Null if this node cannot use WireGuard.
     TransportKind default_transport = TransportKind::kPlain;  // For a new swarm, if the request names none.
+    NodeVolumes* volumes = nullptr;                           // Null if this node has no cluster volumes.
     raft::Retention retention{};
     size_t heartbeat_scale_nodes = 60;  // The heartbeat interval grows by one step for each this many nodes.
   };
@@ -59,6 +60,9 @@ class SwarmNode {
   Task<Result<>> unlock(std::string key);
   // Changes this node's own addresses. Empty options keep their values.
   Task<Result<>> update_addresses(AddressOptions options);
+  // Extends the leases of cluster volumes, so that no task is paused while the daemon restarts. Call it
+  // before shutdown(). It returns within a few seconds.
+  Task<void> prepare_restart();
   // Stops the agent and the background work. The containers keep running.
   void shutdown();
   // Waits after shutdown() until all coroutines have finished. A process that exits does not need to call it.

@@ -1,5 +1,5 @@
 // This node's copy of one `panal` volume: the record that survives a reboot, and the state in memory that the
-// components of this directory share. docs/internals/volumes.md describes the protocol.
+// components of this directory share. docs/internals/volume-copies.md describes its life.
 #pragma once
 #include <set>
 
