@@ -229,6 +229,7 @@ Task<Result<>> SwarmNode::unlock(std::string key) {
 
 Task<void> SwarmNode::prepare_restart() {
   if (!deps_.volumes) co_return;
+  if (const ManagerPtr own = manager()) co_await own->extend_volume_leases();
   co_await deps_.volumes->extend_leases_for_restart();
 }
 

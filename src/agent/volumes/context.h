@@ -24,8 +24,7 @@ struct VolumeSwarm {
   std::function<std::vector<std::string>()> managers = nullptr;  // their addresses
   // Returns null on a worker.
   std::function<const Store*()> store = [] { return nullptr; };
-  // On a manager, creates the cluster volume unless it exists, and makes this node its primary if it has
-  // none.
+  // On a manager, creates the cluster volume with this node as its primary, unless it exists.
   std::function<Task<Result<>>(std::string name, Labels labels, Labels options)> claim = nullptr;
   std::set<std::string> volume_names = {};  // of all cluster volumes
   std::map<std::string, Peer> peers = {};   // by ID; only the nodes that share a volume with this one

@@ -27,7 +27,6 @@ class EngineVolumes final : public VolumeHost, public VolumeDriver {
   std::vector<VolumeUser> users(const std::string& id) override;
   Task<Result<>> stop_users(std::string id) override;
   Task<void> restart(std::string container_id) override;
-  Task<void> unpause(std::string container_id) override;
   Task<Result<>> run_hook(std::string id, std::string service_id, std::string command) override;
   Task<Result<>> publish(std::string name) override;
   void unpublish(const std::string& name) override;

@@ -20,7 +20,6 @@ class VolumeHost {
   virtual Task<Result<>> stop_users(std::string id) = 0;
   // Starts a stopped container again, unless it belongs to a task.
   virtual Task<void> restart(std::string container_id) = 0;
-  virtual Task<void> unpause(std::string container_id) = 0;
   // Runs a shell command in each running user that belongs to the service.
   virtual Task<Result<>> run_hook(std::string id, std::string service_id, std::string command) = 0;
 

@@ -13,7 +13,7 @@ class LeaseGuard {
   LeaseGuard(const VolumeContext& context, LeaseWatchdog& watchdog)
       : context_(context), watchdog_(watchdog) {}
 
-  // Takes over the leases of the previous daemon process. The engine must have adopted its containers.
+  // Takes over the leases of the previous daemon process.
   void load();
   // The renewals run while the node has an agent.
   void start_renewing();
@@ -34,20 +34,15 @@ class LeaseGuard {
     uint64_t epoch = 0;
     BootTime deadline{};
     std::vector<VolumeUser> users;
-    // The engine found these frozen when the daemon started, and therefore believes that they are paused.
-    std::set<std::string> frozen_at_start = {};
   };
 
-  std::vector<VolumeUser> current_users(const std::string& id, const Lease& lease) const;
   Result<> arm(const std::string& id, Lease lease);
   Result<> on_granted(const std::string& id, uint64_t epoch, BootTime deadline);
-  void unpause_frozen(Lease& lease);
 
   const VolumeContext& context_;
   LeaseWatchdog& watchdog_;
   std::map<std::string, Lease> leases_;  // by volume ID
   std::unique_ptr<VolumeLeaseClient> client_;
-  Scope scope_;
 };
 
 }  // namespace panal
