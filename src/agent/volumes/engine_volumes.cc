@@ -101,14 +101,6 @@ Task<void> EngineVolumes::restart(std::string container_id) {
               {{"container", container_id}, {"error", started.error().message}});
 }
 
-Task<void> EngineVolumes::unpause(std::string container_id) {
-  const LivePtr live = deps_.containers.records().get(container_id);
-  if (!live || live->record.state.phase != Phase::kPaused) co_return;
-  if (const auto resumed = co_await deps_.containers.lifecycle().unpause(live); !resumed)
-    log::warn("failed to resume a container whose volume has a lease again",
-              {{"container", container_id}, {"error", resumed.error().message}});
-}
-
 Task<Result<>> EngineVolumes::run_hook(std::string id, std::string service_id, std::string command) {
   for (const LivePtr& live : containers_of(id)) {
     const Labels& labels = live->record.config.labels;

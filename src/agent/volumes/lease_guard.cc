@@ -15,11 +15,7 @@ static void log_failure(const std::string& id, const Result<>& armed) {
 void LeaseGuard::load() {
   for (const LeaseWatchdog::Lease& stored : watchdog_.leases()) {
     const CopyPtr copy = context_.copies.find(stored.key);
-    Lease& lease =
-        leases_[stored.key] = {copy ? copy->record.primary_epoch : 0, stored.deadline, stored.users};
-    for (const VolumeUser& user : context_.host.users(stored.key))
-      if (user.paused && std::ranges::count(stored.users, VolumeUser{user.container_id, user.cgroup}) > 0)
-        lease.frozen_at_start.insert(user.container_id);
+    leases_[stored.key] = {copy ? copy->record.primary_epoch : 0, stored.deadline, stored.users};
   }
 }
 
@@ -37,7 +33,6 @@ void LeaseGuard::stop_renewing() {
 
 Task<void> LeaseGuard::join() {
   if (const auto client = std::move(client_)) co_await client->join();
-  co_await scope_.join();
 }
 
 Task<void> LeaseGuard::extend_for_restart() {
@@ -55,12 +50,10 @@ void LeaseGuard::reconcile() {
       ++it;
       continue;
     }
-    if (is_held) {  // The volume has changed to manual failover.
-      watchdog_.disarm(id, current_users(id, lease));
-      unpause_frozen(lease);
-    } else {
+    if (is_held)  // The volume has changed to manual failover.
+      watchdog_.disarm(id, context_.host.users(id));
+    else
       watchdog_.kill(id);
-    }
     it = leases_.erase(it);
   }
 
@@ -80,16 +73,9 @@ void LeaseGuard::reconcile() {
   if (client_) client_->assign(leased);
 }
 
-std::vector<VolumeUser> LeaseGuard::current_users(const std::string& id, const Lease& lease) const {
-  std::vector<VolumeUser> users = context_.host.users(id);
-  for (VolumeUser& user : users)
-    if (lease.frozen_at_start.contains(user.container_id)) user.paused = false;
-  return users;
-}
-
 // The users are the current ones and those that `lease` lists.
 Result<> LeaseGuard::arm(const std::string& id, Lease lease) {
-  for (VolumeUser& user : current_users(id, lease))
+  for (VolumeUser& user : context_.host.users(id))
     if (std::ranges::count(lease.users, user.container_id, &VolumeUser::container_id) == 0)
       lease.users.push_back(std::move(user));
   TRYV(watchdog_.arm({id, lease.deadline, lease.users}));
@@ -99,10 +85,8 @@ Result<> LeaseGuard::arm(const std::string& id, Lease lease) {
 
 void LeaseGuard::on_users_changed(const std::string& id) {
   const auto it = leases_.find(id);
-  if (it == leases_.end() || current_users(id, it->second) == it->second.users) return;
-  Lease lease = it->second;
-  lease.users.clear();
-  log_failure(id, arm(id, std::move(lease)));
+  if (it == leases_.end() || context_.host.users(id) == it->second.users) return;
+  log_failure(id, arm(id, {it->second.epoch, it->second.deadline, {}}));
 }
 
 Result<> LeaseGuard::on_granted(const std::string& id, uint64_t epoch, BootTime deadline) {
@@ -110,24 +94,14 @@ Result<> LeaseGuard::on_granted(const std::string& id, uint64_t epoch, BootTime 
   if (!copy || !copy->needs_lease() || copy->volume.epoch != epoch)
     return fail(Code::kConflict, "this node is no longer the primary of that epoch");
   const bool was_permitted = permits_writes(*copy);
-  Lease lease{epoch, deadline, {}};
-  if (leases_.contains(id)) lease.frozen_at_start = leases_.at(id).frozen_at_start;
-  TRYV(arm(id, std::move(lease)));
-  if (!permits_writes(*copy)) return {};
-
-  unpause_frozen(leases_.at(id));
-  if (was_permitted) return {};
+  TRYV(arm(id, {epoch, deadline, {}}));
+  if (was_permitted || !permits_writes(*copy)) return {};
   if (!leases_.at(id).users.empty()) {
     log::info("resumed the containers of a volume whose lease had expired", {{"volume", copy->volume.name}});
     context_.host.emit_event(copy->volume.name, "lease-regained", {});
   }
   context_.copies.notify(*copy);
   return {};
-}
-
-void LeaseGuard::unpause_frozen(Lease& lease) {
-  for (const std::string& container_id : std::exchange(lease.frozen_at_start, {}))
-    scope_.spawn(context_.host.unpause(container_id));
 }
 
 bool LeaseGuard::permits_writes(const VolumeCopy& copy) const {
@@ -139,9 +113,7 @@ bool LeaseGuard::permits_writes(const VolumeCopy& copy) const {
 Result<> LeaseGuard::guard(const VolumeCopy& copy, const VolumeUser& user) {
   const auto it = leases_.find(copy.id());
   if (it == leases_.end()) return {};
-  Lease lease = it->second;
-  lease.users = {user};
-  return arm(copy.id(), std::move(lease));
+  return arm(copy.id(), {it->second.epoch, it->second.deadline, {user}});
 }
 
 }  // namespace panal
