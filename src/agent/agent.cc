@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/http_ingress/node_ingress.h"
 #include "agent/path_report_sender.h"
 #include "agent/volumes/node_volumes.h"
 #include "base/log.h"
@@ -22,10 +23,27 @@ struct Agent::Session {
   bool ended = false;  // The receive loop has returned.
   std::optional<Error> error;
   PathReportSender path_reports = {};
+  uint64_t ingress_version = 0;  // Of the last ingress report.
 
   // The agent looks for another leader if it has received nothing by then.
   MonoTime deadline() const { return last_received + kLeaderTimeout * view.heartbeat_factor(); }
 };
+
+// Tables are acknowledged only once the ingress proxy sends no more requests to the tasks that they remove.
+static uint64_t ackable_index(const Executor& executor, uint64_t applied_index) {
+  return executor.ingress ? std::min(applied_index, executor.ingress->ack_limit()) : applied_index;
+}
+
+static bool has_ingress_report(const Executor& executor, uint64_t reported_version) {
+  return executor.ingress && executor.ingress->report_version() != reported_version;
+}
+
+static void add_ingress_report(const NodeIngress& ingress, uint64_t& reported_version,
+                               AgentMessage& message) {
+  reported_version = ingress.report_version();
+  message.ingress = ingress.status();
+  message.drain_hold_ms = static_cast<uint32_t>(ingress.drain_hold() / 1ms);
+}
 
 Agent::Agent(Deps deps)
     : deps_(std::move(deps)),
@@ -45,6 +63,8 @@ void Agent::start() {
   if (auto saved = std::exchange(deps_.saved_assignments, std::nullopt)) apply_saved(std::move(*saved));
   deps_.executor.on_description_changed = [this] { restart_session(); };
   if (deps_.volumes) deps_.volumes->set_listener([this] { on_volumes_changed(); });
+  if (NodeIngress* ingress = deps_.executor.ingress)
+    ingress->on_changed = [this] { wake_.notify(deps_.loop); };
   worker_.start();
   scope_.spawn(run());
   scope_.spawn(tables_.run());
@@ -55,6 +75,7 @@ void Agent::shutdown(bool containers_keep_running) {
   stopping_ = true;
   deps_.executor.on_description_changed = nullptr;
   if (deps_.volumes) deps_.volumes->set_listener(nullptr);
+  if (deps_.executor.ingress) deps_.executor.ingress->on_changed = nullptr;
   if (stream_ && !announce_restart_) stream_->cancel();
   wake_.notify(deps_.loop);
   tables_.stop();
@@ -227,12 +248,16 @@ Task<void> Agent::send_loop(Session& session) {
     AgentMessage message = next_message();  // An empty message is a heartbeat.
     message.paths =
         session.path_reports.take(deps_.executor.path_report(), session.view.heartbeat_factor(), loop.now());
+    if (has_ingress_report(deps_.executor, session.ingress_version))
+      add_ingress_report(*deps_.executor.ingress, session.ingress_version, message);
     if (!co_await session.stream.write(encode(message))) {
       pending_statuses_.insert(message.statuses.begin(), message.statuses.end());  // Newer ones win.
       co_return;
     }
 
-    if (pending_statuses_.empty() && !changed_volume_report() && applied_index_ <= acked_index_) {
+    if (pending_statuses_.empty() && !changed_volume_report() &&
+        ackable_index(deps_.executor, applied_index_) <= acked_index_ &&
+        !has_ingress_report(deps_.executor, session.ingress_version)) {
       const Duration heartbeat = time_to_next_heartbeat(session.view.heartbeat_factor());
       (void)co_await wake_.wait(loop, std::min<Duration>(heartbeat, session.deadline() - loop.now()));
     } else if (!connected_) {
@@ -250,9 +275,9 @@ AgentMessage Agent::next_message() {
       message.statuses.emplace_back(id, std::move(status));
 
   // The leader waits for this acknowledgement before it stops a task that the new tables no longer route to.
-  if (applied_index_ > acked_index_) {
-    acked_index_ = applied_index_;
-    message.ack = applied_index_;
+  if (const uint64_t index = ackable_index(deps_.executor, applied_index_); index > acked_index_) {
+    acked_index_ = index;
+    message.ack = index;
   }
 
   message.volumes = changed_volume_report();

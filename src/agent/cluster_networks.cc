@@ -62,6 +62,7 @@ Task<Result<>> ClusterNetworks::apply_tables(const Assignments& assignments) {
   }
   // This wakes the starting containers, which wait until `local_endpoints_` lists them.
   tables_.changed.notify(loop_);
+  on_endpoints_changed();
 
   keep_first_error(co_await mesh_.apply(assignments));
   // With saved tables, running containers keep their virtual IPs, and starting ones get them on start.
@@ -90,6 +91,7 @@ Task<void> ClusterNetworks::reroute() {
   const auto lock = co_await mutex_.lock(loop_);
   // The node has only saved tables, which may be older than the routes in the kernel.
   if (tables_.keeps_kernel_routes()) co_return;
+  on_endpoints_changed();
   const auto mesh = co_await mesh_.apply(tables_.assignments);
   const auto vips = co_await vips_.apply_all();
   if (!mesh || !vips)
@@ -123,6 +125,7 @@ Task<void> ClusterNetworks::remove_all() {
   tables_.assignments = {};
   ++tables_.version;
   local_endpoints_.clear();
+  on_endpoints_changed();
 }
 
 // ---- Starting containers

@@ -13,6 +13,8 @@ class ClusterNetworks {
 
   // apply_tables() calls this when the new tables are readable, before it routes connections by them.
   std::function<Task<void>()> before_routing;
+  // Called whenever the endpoints that should receive connections may have changed, and are reachable.
+  std::function<void()> on_endpoints_changed = [] {};
 
   // While this is set, no call waits for tables that have not arrived.
   void set_interrupted(bool interrupted);

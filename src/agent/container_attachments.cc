@@ -46,7 +46,8 @@ Task<Result<ClusterAttachment>> ContainerAttachments::attach(const Container& co
                         .name = container.name,
                         .address = endpoint.ipam.ipv4_address,
                         .aliases = endpoint.aliases,
-                        .ipv6_disabled = disables_ipv6(container.host.sysctls)};
+                        .ipv6_disabled = disables_ipv6(container.host.sysctls),
+                        .is_ingress_proxy = container.is_ingress_proxy};
   // The container's short ID and its hostname are DNS names, too.
   for (const std::string& name : {container.id.substr(0, 12), container.hostname}) {
     const bool is_known =

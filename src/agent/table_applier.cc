@@ -1,11 +1,13 @@
 #include "agent/table_applier.h"
 
+#include "agent/http_ingress/node_ingress.h"
 #include "base/log.h"
 
 namespace panal {
 
 static constexpr Duration kApplyRetryInterval = 1s;
 static constexpr Duration kUnrouteTimeout = 5s;
+static constexpr Duration kProxyPollInterval = 20ms;
 
 static std::set<std::string> routed_tasks(const Assignments& assignments, const std::string& node_id) {
   std::set<std::string> tasks;
@@ -58,6 +60,9 @@ Task<void> TableApplier::wait_until_unrouted(std::string task_id) {
   const MonoTime deadline = loop_.now() + kUnrouteTimeout;
   while (!stopping_ && (!routed_tasks_ || routed_tasks_->contains(task_id)) && loop_.now() < deadline)
     (void)co_await applied_.wait(loop_, deadline - loop_.now());
+  while (!stopping_ && executor_.ingress && executor_.ingress->may_forward_to(task_id) &&
+         loop_.now() < deadline)
+    (void)co_await applied_.wait(loop_, kProxyPollInterval);
 }
 
 }  // namespace panal

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/http_ingress/node_ingress.h"
 #include "agent/task_messages.h"
 #include "agent/task_readiness.h"
 #include "base/host_port.h"
@@ -40,6 +41,10 @@ TaskExecutor::TaskExecutor(Deps deps)
   deps_.containers.on_change = [this](const Container& container) {
     secrets_.on_container_changed(container);
     attachments_.on_container_changed(container);
+    if (ingress) ingress->on_container_changed(container);
+  };
+  cluster_networks_.on_endpoints_changed = [this] {
+    if (ingress) ingress->on_tables_changed(tables_);
   };
 
   // Catch up on what happened while the daemon was down.

@@ -131,7 +131,7 @@ void TaskSecrets::remove(const std::string& task_id) const {
 
 void TaskSecrets::remove_orphans(const std::map<std::string, std::string>& containers) const {
   for (const auto& task_id : list_dir(dir_))
-    if (!containers.contains(task_id)) remove(task_id);
+    if (!containers.contains(task_id) && task_id != kProxyDirectory) remove(task_id);
 }
 
 }  // namespace panal

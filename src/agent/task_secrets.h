@@ -8,6 +8,9 @@
 
 namespace panal {
 
+// The ingress proxy keeps its keys in this directory, next to those of the tasks.
+constexpr const char* kProxyDirectory = "ingress";
+
 class TaskSecrets {
  public:
   // `ids` is the mapping of userns-remap.

@@ -4,6 +4,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "agent/http_ingress/node_ingress.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
@@ -57,6 +58,7 @@ Task<Result<>> Daemon::start_services() {
       options.live_restore ? std::nullopt : std::optional(options.shutdown_timeout_seconds)));
   scope_.spawn(deps_.builder.remove_stale_dirs());
   CO_TRYV(co_await deps_.swarm.resume());
+  CO_TRYV(deps_.swarm.executor().ingress->start());
   monitoring_.start();
   CO_TRY(listeners_, open_api_listeners(deps_.options, deps_.supervisor, deps_.server));
   co_return Result<>{};
@@ -104,6 +106,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
   monitoring_.stop();
+  deps_.swarm.executor().ingress->stop();
   // A build cannot outlive the daemon, so its containers are killed even with live-restore.
   co_await deps_.containers.lifecycle().kill_build_containers();
   if (!deps_.options.live_restore || signal == SIGPWR)

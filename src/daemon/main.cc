@@ -25,6 +25,7 @@
 #include "daemon/daemon.h"
 #include "daemon/docker_paths.h"
 #include "daemon/host_facts.h"
+#include "daemon/http_ingress.h"
 #include "daemon/idle_memory.h"
 #include "daemon/instance_locks.h"
 #include "daemon/root_directories.h"
@@ -74,15 +75,15 @@ class KernelEntropy final : public Entropy {
 
 // Secrets never touch the disk. They are stored in a dedicated tmpfs that outlives the daemon, as containers
 // do, and may grow to half of the host's memory. An existing mount is remounted, because older releases used
-// a smaller limit.
-Result<> mount_secrets_tmpfs(const std::string& dir) {
+// a smaller limit. Returns `dir`.
+Result<std::string> mount_secrets_tmpfs(const std::string& dir) {
   TRYV(make_dirs(dir, 0700));
   struct statfs stats{};
   const bool is_mounted = ::statfs(dir.c_str(), &stats) == 0 && stats.f_type == 0x01021994;  // TMPFS_MAGIC
   const unsigned long flags = is_mounted ? MS_REMOUNT : 0;  // Not noexec, because a config may be a script.
   if (::mount("tmpfs", dir.c_str(), "tmpfs", flags, "mode=700,size=50%") != 0 && !is_mounted)
     return fail(sys_error(errno, "mount tmpfs", dir));
-  return {};
+  return dir;
 }
 
 Result<SeccompProfiles> prepare_seccomp(const DaemonOptions& options, SystemInfo& info) {
@@ -380,8 +381,7 @@ Result<> run(DaemonOptions options) {
   connect_transport(transport, kernel);
   const auto crypto = make_openssl_crypto();
   ImagePeers peers(loop, transport, images, layers);
-  const std::string secrets_dir = options.exec_root + "/secrets";
-  TRYV(mount_secrets_tmpfs(secrets_dir));
+  TRY(const std::string secrets_dir, mount_secrets_tmpfs(options.exec_root + "/secrets"));
   FetchClient http(loop, entropy, program_dir + "/panal-unpack", options.data_root + "/ingest");
   RegistryServices registry(loop, http, options, images, layers, events);
   peers.pull = std::bind_front(&ImagePuller::pull_for_task, &registry.pull);
@@ -397,6 +397,7 @@ Result<> run(DaemonOptions options) {
                          devices, storage.plugins, describe_node(info), secrets_dir, ids});
   ClusterVolumes cluster_volumes(loop, entropy, transport, events, containers, storage, options,
                                  program_dir + "/panal-unpack", ids);
+  HttpIngressServices ingress(loop, *db, containers, networks, executor, secrets_dir);
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,

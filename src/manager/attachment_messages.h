@@ -14,6 +14,7 @@ struct AttachRequest {
   std::string network, container_id, name, address;
   std::vector<std::string> aliases;
   bool ipv6_disabled = false;
+  bool is_ingress_proxy = false;
 };
 template <class A>
 void fields(A& a, AttachRequest& r) {
@@ -24,6 +25,7 @@ void fields(A& a, AttachRequest& r) {
   a.opt("Address", r.address);
   a.opt("Aliases", r.aliases);
   a.opt("IPv6Disabled", r.ipv6_disabled);
+  a.opt("IngressProxy", r.is_ingress_proxy);
 }
 
 struct AttachResponse {

@@ -4,6 +4,8 @@
 
 #include "manager/attachment_messages.h"
 #include "manager/leader_errors.h"
+#include "manager/proxy_attachments.h"
+#include "model/ingress_attachment.h"
 #include "network/endpoint_options.h"
 #include "store/rules.h"
 
@@ -21,7 +23,8 @@ static Result<std::string> check_attach_request(const Store& store, const std::s
                                                 const AttachRequest& request) {
   const ClusterNetwork* network = find_network(store, request.network);
   if (!network) return fail(Code::kNotFound, "network " + request.network + " not found");
-  if (!network->network.attachable || network->network.ingress)
+  const bool is_routed = request.is_ingress_proxy && is_routed_network(store, network->meta.id);
+  if (!(network->network.attachable || is_routed) || network->network.ingress)
     return fail(Code::kForbidden, "Could not attach to network " + request.network +
                                       ": rpc error: code = PermissionDenied desc = network " +
                                       request.network + " not manually attachable");
@@ -38,6 +41,7 @@ static Result<std::string> check_attach_request(const Store& store, const std::s
                        kMaxAttachmentsPerNode)
     return fail(Code::kForbidden,
                 "this node has reached the limit of standalone containers attached to swarm networks");
+  if (!existing && request.is_ingress_proxy) TRYV(check_room_for_proxy(store, *network));
   return network->meta.id;
 }
 
@@ -53,6 +57,7 @@ static Command create_attachment_task(const AttachRequest& request, const std::s
   task.status.container_id = request.container_id;
   task.networks = {{network_id, request.address, request.aliases}};
   if (request.ipv6_disabled) task.spec.container.sysctls[kDisableIpv6Sysctl] = "1";
+  if (request.is_ingress_proxy) task.spec.container.labels[kProxyAttachmentLabel] = "";
 
   Command command;
   command.time = now;

@@ -1,5 +1,7 @@
 #include "store/rules.h"
 
+#include "model/ingress_attachment.h"
+
 #include <algorithm>
 
 namespace panal {
@@ -106,6 +108,7 @@ const ClusterTask* find_task_using(const Store& store, const ClusterNetwork& net
   const auto is_attached = [&](const TaskNetwork& n) { return n.network_id == network.meta.id; };
   for (const auto& [id, t] : store.tasks) {
     if (is_terminal(t.status.state) || t.desired_state > TaskState::kRunning) continue;
+    if (is_proxy_attachment(t)) continue;  // A proxy leaves by itself, but its node may be down.
     if ((is_attachment(t) || store.service(t.service_id)) && std::ranges::any_of(t.networks, is_attached))
       return &t;
   }

@@ -1,6 +1,7 @@
 // The container endpoints that create, list, inspect, update and remove containers or change their state.
 #include <algorithm>
 
+#include "agent/http_ingress/node_ingress.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/containers/create_body_json.h"
@@ -11,6 +12,7 @@
 #include "engine/disk/disk_usage.h"
 #include "image/index.h"
 #include "model/container_json.h"
+#include "node/swarm_node.h"
 
 namespace panal {
 
@@ -85,6 +87,10 @@ static Task<Result<>> create(Api& api, Call& call) {
   CO_TRYV(migrate_mac_address(request, minor, endpoints));
   if (request.host.network_mode == "host" && !request.host.port_bindings.empty())
     warnings.push_back("Published ports are discarded when using host network mode");
+  CO_TRY(const auto route_warnings,
+         deps.swarm->executor().ingress->routes().check(call.request().param("name"), request.config,
+                                                        request.host, endpoints));
+  warnings.insert(warnings.end(), route_warnings.begin(), route_warnings.end());
   // A start usually follows, so the runtime begins its slow kernel operations now.
   deps.containers.runtime().prepare_for_start();
   CO_TRY(const auto created,
@@ -216,7 +222,7 @@ static Task<Result<>> list(Api& api, Call& call) {
   std::vector<LivePtr> found;
   for (const auto& [id, live] : deps.containers.all()) {
     const Phase phase = live->record.state.phase;
-    if (!all && !is_running(phase)) continue;
+    if (live->record.is_ingress_proxy || (!all && !is_running(phase))) continue;
     if (filters.has("is-task") && (filters.get("is-task")[0] == "true" || filters.get("is-task")[0] == "1") !=
                                       live->record.managed_by_swarm)
       continue;
@@ -409,7 +415,7 @@ static Task<Result<>> prune(Api& api, Call& call) {
   for (const auto& [id, live] : deps.containers.all()) {
     const Phase phase = live->record.state.phase;
     if (phase != Phase::kCreated && phase != Phase::kExited && phase != Phase::kDead) continue;
-    if (!filters.matches_prune_labels(live->record.config.labels)) continue;
+    if (live->record.is_ingress_proxy || !filters.matches_prune_labels(live->record.config.labels)) continue;
     if (!until || live->record.created < *until) candidates.push_back(live);
   }
   JsonArray deleted;

@@ -1,6 +1,8 @@
 #include "api/metrics/metrics_endpoint.h"
 
+#include "agent/http_ingress/node_ingress.h"
 #include "api/metrics/cluster_metrics.h"
+#include "api/metrics/ingress_metrics.h"
 #include "api/metrics/path_metrics.h"
 #include "base/version.h"
 #include "node/swarm_node.h"
@@ -55,6 +57,7 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
 
   std::map<std::string_view, int> containers = {{"paused", 0}, {"running", 0}, {"stopped", 0}};
   for (const auto& [id, live] : deps_.containers.all()) {
+    if (live->record.is_ingress_proxy) continue;
     const Phase phase = live->record.state.phase;
     const bool is_running = phase == Phase::kRunning || phase == Phase::kRestarting;
     ++containers[is_running ? "running" : phase == Phase::kPaused ? "paused" : "stopped"];
@@ -91,6 +94,16 @@ static SwarmPaths known_paths(SwarmNode& swarm) {
   return swarm.executor().summarize_own_paths(query);
 }
 
+// A manager knows the certificates of services, and each node those of its standalone containers.
+static std::map<std::string, const HostCertificate*> known_certificates(SwarmNode& swarm) {
+  std::map<std::string, const HostCertificate*> hosts;
+  for (const auto& [name, host] : swarm.executor().ingress->local_certificates().hosts()) hosts[name] = &host;
+  if (const ManagerPtr& manager = swarm.manager())
+    for (const auto& [name, host] : manager->store().certificates)
+      if (host.is_routed) hosts[name] = &host;
+  return hosts;
+}
+
 Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   // The HTTP server strips a prefix such as "/v1.51" from the path, but this endpoint has no versions.
   if (http.request().path != "/metrics" || !http.request().api_version.empty()) {
@@ -98,6 +111,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
     co_return;
   }
   const NodeSamples samples = co_await sampler_.collect();
+  const auto routes = co_await deps_.swarm->executor().ingress->metrics();
 
   Exposition out;
   write_engine(out);
@@ -110,6 +124,8 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
                               sample == samples.end() ? nullptr : &sample->second}});
   }
   if (deps_.swarm->is_active()) write_path_metrics(out, known_paths(*deps_.swarm));
+  write_route_metrics(out, routes);
+  write_certificate_metrics(out, known_certificates(*deps_.swarm));
   co_await http.reply(200, out.take(), kExpositionContentType);
 }
 

@@ -1,6 +1,7 @@
 // The /networks routes, for the local networks of this node and the networks of its swarm.
 #include <algorithm>
 
+#include "agent/http_ingress/proxy_container.h"
 #include "api/api.h"
 #include "api/body.h"
 #include "api/networks/cluster_networks.h"
@@ -56,6 +57,12 @@ static Json ipam_options_json(const Network& network) {
   return to_json(options);
 }
 
+// Returns null unless the container is the ingress proxy.
+static LivePtr find_ingress_proxy(ApiDeps& deps, const std::string& container_id) {
+  const LivePtr live = deps.containers.records().get(container_id);
+  return live && live->record.is_ingress_proxy ? live : nullptr;
+}
+
 static Json network_json(ApiDeps& deps, const Network& network, bool detailed) {
   JsonArray config;
   for (const auto& pool : network.pools) config.push_back(to_json(pool));
@@ -79,11 +86,13 @@ static Json network_json(ApiDeps& deps, const Network& network, bool detailed) {
   JsonObject containers;
   if (detailed)
     for (const auto& [id, member] : deps.networks.members(network.id))
-      containers[id] = JsonObject{{"Name", member.container_name},
-                                  {"EndpointID", member.endpoint_id},
-                                  {"MacAddress", member.mac},
-                                  {"IPv4Address", member.address_cidr},
-                                  {"IPv6Address", member.address6_cidr}};
+      // Compose does not remove a network that lists a container.
+      if (!find_ingress_proxy(deps, id))
+        containers[id] = JsonObject{{"Name", member.container_name},
+                                    {"EndpointID", member.endpoint_id},
+                                    {"MacAddress", member.mac},
+                                    {"IPv4Address", member.address_cidr},
+                                    {"IPv6Address", member.address6_cidr}};
   out["Containers"] = containers;
   return out;
 }
@@ -265,6 +274,12 @@ static Task<Result<>> remove_network(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Network network, find_network(deps, call.arg(), ""));
   if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, 2s);
+  // The proxy leaves a network after its last routed container, which may have stopped just now. If it cannot
+  // be disconnected, the removal reports that.
+  if (const auto& members = deps.networks.members(network.id);
+      members.size() == 1 && network.name != kProxyBridge)
+    if (const LivePtr proxy = find_ingress_proxy(deps, members.begin()->first))
+      (void)co_await deps.containers.networking().disconnect(proxy, network.name, /*force=*/true);
   co_return co_await deps.networks.remove(network.id);
 }
 

@@ -84,7 +84,8 @@ static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) 
 
 static Task<Json> container_usages(ApiDeps& deps, int minor) {
   std::vector<LivePtr> snapshot;  // Copy the list, because it may change while directories are measured.
-  for (const auto& [id, container] : deps.containers.all()) snapshot.push_back(container);
+  for (const auto& [id, container] : deps.containers.all())
+    if (!container->record.is_ingress_proxy) snapshot.push_back(container);
   JsonArray out;
   const LinkNames links = deps.containers.links().names();
   for (const auto& container : snapshot) {

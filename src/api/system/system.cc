@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "api/cluster/paths.h"
 #include "api/plugins.h"
+#include "api/system/ingress_warnings.h"
 #include "base/fd.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -157,6 +158,7 @@ static Task<std::vector<std::string>> current_warnings(ApiDeps& deps) {
   for (const auto& warning : swarm_warnings(deps.swarm)) warnings.push_back(warning);
   const SwarmPaths paths = co_await collect_paths(deps);
   for (const auto& warning : path_warnings(paths)) warnings.push_back(warning);
+  for (auto& warning : co_await ingress_warnings(deps)) warnings.push_back(std::move(warning));
   if (deps.disk)
     if (auto warning = co_await deps.disk->warning()) warnings.push_back(std::move(*warning));
   co_return warnings;
@@ -179,6 +181,7 @@ static void add_cdi_devices(const CdiDevices& cdi, int minor, JsonObject& out) {
 static void add_container_counts(ApiDeps& deps, JsonObject& out) {
   int running = 0, paused = 0, stopped = 0;
   for (const auto& [id, container] : deps.containers.all()) {
+    if (container->record.is_ingress_proxy) continue;
     const Phase phase = container->record.state.phase;
     if (phase == Phase::kRunning || phase == Phase::kRestarting)
       ++running;

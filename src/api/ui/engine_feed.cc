@@ -141,7 +141,7 @@ std::map<std::string, EngineFeed::Rows> EngineFeed::read_tables() const {
   out["nodes"][local_node_id(deps_)] = local_node_row(deps_);
   std::map<std::string, std::vector<const Container*>> groups;
   for (const auto& [id, live] : deps_.containers.all()) {
-    if (live->record.is_build_step) continue;
+    if (live->record.is_build_step || live->record.is_ingress_proxy) continue;
     out["tasks"][id] = container_row(deps_, live->record);
     groups[group_of(live->record).id].push_back(&live->record);
   }

@@ -1,0 +1,134 @@
+#include "agent/http_ingress/container_routes.h"
+
+#include "swarm/http_ingress/routes.h"
+
+namespace panal {
+
+static constexpr size_t kMaxContainerSecretBytes = 500 << 10;  // As for the secrets of a swarm.
+// Added to the rank of a source without a running container. It exceeds every creation time.
+static constexpr uint64_t kStoppedRank = 1ULL << 63;
+
+static std::string compose_label(const Container& container, const std::string& name) {
+  const auto label = container.config.labels.find("com.docker.compose." + name);
+  return label == container.config.labels.end() ? "" : label->second;
+}
+
+// Names stay the same when a container is recreated, so its routes do too, and the proxy needs no reload.
+static std::string source_name_of(const Container& container) {
+  const std::string project = compose_label(container, "project");
+  const std::string service = compose_label(container, "service");
+  return project.empty() || service.empty() ? container.name : project + "/" + service;
+}
+
+static std::string source_id_of(const Container& container) {
+  return "container/" + source_name_of(container);
+}
+
+// The container of `compose run` has the labels of its service, but is no replica.
+static bool can_have_routes(const Container& container) {
+  return !container.managed_by_swarm && !container.is_build_step && !container.is_ingress_proxy &&
+         compose_label(container, "oneoff") != "True" && container.state.phase != Phase::kRemoving &&
+         container.state.phase != Phase::kDead;
+}
+
+bool has_container_routes(const Container& container, const IngressSettings& settings) {
+  return can_have_routes(container) && !routing_labels(container.config.labels, settings).empty();
+}
+
+static bool accepts_requests(const Container& container) {
+  const bool is_healthy = container.state.health.empty() || container.state.health == "healthy";
+  return container.state.phase == Phase::kRunning && is_healthy;
+}
+
+// A swarm network exists on a worker only while one of its containers runs. Until then, its name stands in
+// for its ID.
+static std::vector<RouteNetwork> joinable_networks(const Container& container, const Networks& networks) {
+  std::vector<RouteNetwork> joinable;
+  for (const std::string& name : networks.registry().gateway_order(container)) {
+    const Network* network = networks.find(name).value_or(nullptr);
+    if (!network)
+      joinable.push_back({name, name});
+    else if ((network->driver == "bridge" || network->driver == "overlay") && network->enable_ipv4 &&
+             !is_egress_endpoint(container, name))
+      joinable.push_back({network->id, network->name});
+  }
+  return joinable;
+}
+
+static std::optional<std::string> read_mounted_secret(HostFiles& files, const Container& container,
+                                                      const std::string& name) {
+  for (const MountPoint& mount : container.mounts) {
+    if (mount.type != "bind" || mount.destination != "/run/secrets/" + name) continue;
+    // Reading a FIFO or a device could block the daemon.
+    if (!files.stat(mount.source).value_or(FileInfo{}).is_regular()) continue;
+    if (auto content = files.read_file(mount.source, kMaxContainerSecretBytes)) return std::move(*content);
+  }
+  return std::nullopt;
+}
+
+RouteSource container_route_source(Containers& containers, const Networks& networks,
+                                   const Container& container, const IngressSettings& settings) {
+  RouteSource source{.id = source_id_of(container),
+                     .name = source_name_of(container),
+                     .rank = static_cast<uint64_t>(container.created.time_since_epoch() / 1ns),
+                     .labels = routing_labels(container.config.labels, settings),
+                     .networks = joinable_networks(containers.records().network_owner(container), networks)};
+  for (const std::string& name : password_secrets(source.labels))
+    if (auto secret = read_mounted_secret(containers.host_files(), container, name))
+      source.secrets[name] = std::move(*secret);
+  return source;
+}
+
+Container preview_container(const std::string& name, const ContainerConfig& config, const HostConfig& host,
+                            const std::map<std::string, Endpoint>& endpoints) {
+  Container container;
+  container.name = name.starts_with('/') ? name.substr(1) : name;
+  container.config = config;
+  container.host = host;
+  const auto resolve = [](const std::string& network) {
+    return network.empty() || network == "default" ? "bridge" : network;
+  };
+  for (const auto& [network, endpoint] : endpoints) container.networks[resolve(network)] = endpoint;
+  if (endpoints.empty() && !joins_network(container)) container.networks[resolve(host.network_mode)] = {};
+  // The creation itself rejects invalid mounts.
+  for (const MountRequest& request : mount_requests(container).value_or(std::vector<MountRequest>{}))
+    container.mounts.push_back(
+        {.type = request.mount.type, .source = request.mount.source, .destination = request.mount.target});
+  return container;
+}
+
+ContainerRoutes collect_container_routes(Containers& containers, const Networks& networks,
+                                         const IngressSettings& settings) {
+  ContainerRoutes routes;
+  std::map<std::string, const Container*> newest;  // By source.
+  for (const auto& [id, live] : containers.all()) {
+    const Container& container = live->record;
+    if (!has_container_routes(container, settings)) continue;
+    const std::string source_id = source_id_of(container);
+    routes.container_ids.insert(id);
+    if (const Container*& other = newest[source_id]; !other || other->created < container.created)
+      other = &container;
+    if (is_running(container.state.phase)) routes.running_sources.insert(source_id);
+    if (!accepts_requests(container)) continue;
+    for (const auto& [name, endpoint] : containers.records().network_owner(container).networks)
+      if (!endpoint.ip_address.empty())
+        routes.endpoints[{source_id, endpoint.network_id}].push_back(
+            {id.substr(0, 12), endpoint.ip_address, only_exposed_port(container.config)});
+  }
+
+  for (const auto& [source_id, container] : newest) {
+    routes.sources.push_back(container_route_source(containers, networks, *container, settings));
+    if (!routes.running_sources.contains(source_id)) routes.sources.back().rank += kStoppedRank;
+  }
+  return routes;
+}
+
+std::optional<std::string> read_container_secret(Containers& containers, const std::string& source_id,
+                                                 const std::string& name) {
+  for (const auto& [id, live] : containers.all())
+    if (can_have_routes(live->record) && source_id_of(live->record) == source_id)
+      if (auto content = read_mounted_secret(containers.host_files(), live->record, name)) return content;
+  return std::nullopt;
+}
+
+}  // namespace panal

@@ -1,0 +1,34 @@
+// Describes this node's standalone containers as sources of routes. The replicas of a Compose service form
+// one source. A stopped container keeps its routes, like a service without tasks, unless a running one claims
+// the same host and path.
+#pragma once
+#include "agent/http_ingress/route_endpoints.h"
+#include "engine/containers/containers.h"
+#include "model/ingress_settings.h"
+
+namespace panal {
+
+struct ContainerRoutes {
+  std::vector<RouteSource> sources;
+  RouteEndpoints endpoints;
+  std::set<std::string> running_sources;  // The IDs of the sources that have a running container.
+  std::set<std::string> container_ids;
+};
+
+// Returns whether the container is a standalone one with routing labels.
+bool has_container_routes(const Container& container, const IngressSettings& settings);
+ContainerRoutes collect_container_routes(Containers& containers, const Networks& networks,
+                                         const IngressSettings& settings);
+// Returns the source of the container alone, which need not exist yet.
+RouteSource container_route_source(Containers& containers, const Networks& networks,
+                                   const Container& container, const IngressSettings& settings);
+// Returns as much of the container that a create request describes as its routes depend on.
+Container preview_container(const std::string& name, const ContainerConfig& config, const HostConfig& host,
+                            const std::map<std::string, Endpoint>& endpoints);
+
+// A standalone container has no swarm secrets. Its secret is the file that it mounts at /run/secrets/NAME, as
+// Compose does. Returns nullopt if no container of the source has it.
+std::optional<std::string> read_container_secret(Containers& containers, const std::string& source_id,
+                                                 const std::string& name);
+
+}  // namespace panal

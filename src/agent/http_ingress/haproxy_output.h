@@ -1,0 +1,46 @@
+// Parses the responses of HAProxy's control socket. The proxy faces the internet, so its output is untrusted:
+// anything unexpected is an error or is skipped. Pure.
+#pragma once
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace panal {
+
+inline constexpr ErrorReason kProxyConfigRejected{"haproxy rejected the configuration"};
+
+// The response to "show proc".
+struct ProxyProcesses {
+  int64_t reloads = 0;         // The attempts since the master process started.
+  int64_t failed_reloads = 0;  // Since the last one that succeeded.
+  int worker = 0;              // The PID of the worker that accepts connections; 0 if there is none.
+  std::set<int> old_workers;   // The workers that only finish their connections.
+};
+Result<ProxyProcesses> parse_proxy_processes(const std::string& text);
+
+// The counters of a backend since its worker started.
+struct RequestCounts {
+  uint64_t requests = 0;
+  uint64_t client_errors = 0, server_errors = 0;  // Responses with a 4xx or a 5xx status.
+
+  RequestCounts& operator+=(const RequestCounts& other);
+};
+
+// One line of the response to "show stat".
+struct ProxyStat {
+  std::string backend;
+  std::string server;  // Empty in the line of the backend itself.
+  bool is_disabled = false;
+  uint64_t active_requests = 0;
+  RequestCounts counts;
+  uint64_t response_time_ms = 0;  // The average of the last 1,024 requests.
+};
+Result<std::vector<ProxyStat>> parse_proxy_stats(const std::string& text);
+
+// Returns the cause of a failure from the output of "haproxy -c", as one line.
+std::string first_proxy_alert(const std::string& output);
+
+}  // namespace panal

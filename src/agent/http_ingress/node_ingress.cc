@@ -1,0 +1,258 @@
+#include "agent/http_ingress/node_ingress.h"
+
+#include <algorithm>
+
+#include "agent/node_tables.h"
+#include "base/log.h"
+
+namespace panal {
+
+static constexpr Duration kMinProxyStartInterval = 1s;
+static constexpr Duration kMinReloadInterval = 1s;
+static constexpr Duration kFailedReloadRetryDelay = 5s;
+static constexpr Duration kIngressRetryInterval = 1s;
+static constexpr Duration kDrainPollInterval = 50ms;
+static constexpr Duration kUpgradeCheckInterval = 10s;
+// A new proxy waits this long for its networks before it listens. Clients try another node after a refused
+// connection, but not after a 503.
+static constexpr Duration kFirstConnectTimeout = 2s;
+// The time for an acknowledgement to reach the leader after a hold.
+static constexpr Duration kDrainHoldMargin = 1s;
+
+NodeIngress::NodeIngress(Deps deps)
+    : deps_(std::move(deps)),
+      routes_(deps_.containers, deps_.networks, deps_.certificates),
+      proxy_({deps_.containers, deps_.networks, deps_.host, deps_.dir}),
+      haproxy_(deps_.loop, deps_.host, proxy_.socket_path(), [this] { return proxy_.is_running(); }),
+      networks_(deps_.loop, deps_.containers, deps_.networks, proxy_, [this] { wake(); }),
+      servers_(deps_.loop, deps_.host, proxy_, haproxy_),
+      config_(proxy_, haproxy_) {
+  deps_.certificates.on_served_changed = [this] {
+    routes_.mark_stale();
+    wake();
+  };
+  deps_.certificates.is_proxy_current = [this] {
+    return status_.is_serving && !routes_.is_stale() && config_.is_current();
+  };
+  proxy_.adopt();
+}
+
+Result<> NodeIngress::start() {
+  TRYV(deps_.certificates.load());
+  if (proxy_.is_running()) reset_proxy_state();
+  is_adopted_ = proxy_.is_running() && tables_index_ == 0;
+  scope_.spawn(run());
+  return {};
+}
+
+void NodeIngress::stop() {
+  stopping_ = true;
+  networks_.stop();
+  wake();
+}
+
+void NodeIngress::wake() {
+  needs_pass_ = true;
+  wake_.notify(deps_.loop);
+}
+
+// ---- Inputs
+
+// Saved tables have the index 0, and no routes.
+void NodeIngress::on_tables_changed(const NodeTables& tables) {
+  tables_index_ = tables.assignments.index;
+  if (tables_index_ != 0) is_adopted_ = false;
+  if (routes_.set_tables(tables) || proxy_.live()) wake();
+}
+
+void NodeIngress::on_container_changed(const Container& container) {
+  if (routes_.on_container_changed(container) || container.is_ingress_proxy) wake();
+}
+
+// ---- Reconciling
+
+Task<void> NodeIngress::run() {
+  while (!stopping_) {
+    needs_pass_ = false;
+    const auto result = co_await reconcile();
+    if (stopping_) break;
+    update_status(result);
+    notify_agent();
+    if (needs_pass_)
+      co_await deps_.loop.yield();
+    else
+      (void)co_await wake_.wait(deps_.loop, result ? time_to_next_pass() : kIngressRetryInterval);
+  }
+}
+
+// A restarted daemon does not know the swarm's routes until a manager responds, but the proxy still has them.
+bool NodeIngress::keeps_configuration() const {
+  return is_adopted_ && proxy_.is_running() && deps_.networks.is_in_swarm();
+}
+
+Task<Result<>> NodeIngress::reconcile() {
+  if (keeps_configuration()) co_return Result<>{};
+  is_adopted_ = false;
+  const uint64_t index = tables_index_;
+  routes_.update();
+  if (routes_.routes().empty()) {
+    targets_ = {};
+    networks_.reconcile({});
+    co_return co_await proxy_.remove();
+  }
+
+  if (!proxy_.is_running()) CO_TRYV(co_await start_proxy());
+  networks_.reconcile(routes_.networks());
+  targets_ = find_route_targets(routes_.routes(), routes_.endpoints(), networks_.connected());
+  config_.set_desired(
+      {routes_.routes(), routes_.certificates(), deps_.certificates.settings().trusted_ranges});
+  // The servers come first, because a worker can no longer be changed once a reload has replaced it.
+  const auto updated = co_await servers_.reconcile(routes_.routes(), targets_.servers, index);
+  notify_agent();
+  // Until the servers are known, the filter may be missing, and the proxy must not listen.
+  if (!servers_.is_known()) co_return updated;
+  if (!updated) config_.request_reload();
+  CO_TRYV(co_await configure_proxy());
+  co_return updated;
+}
+
+Task<Result<>> NodeIngress::start_proxy() {
+  if (const LivePtr& live = proxy_.live(); live && status_.is_serving)
+    log::warn("the ingress proxy has exited; starting a new one",
+              {{"exit_code", live->record.state.exit_code}});
+  if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
+  if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
+  next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
+  CO_TRYV(co_await proxy_.start());
+  reset_proxy_state();
+  co_return Result<>{};
+}
+
+void NodeIngress::reset_proxy_state() {
+  servers_.reset();
+  config_.reset();
+  retired_counts_.clear();
+  reload_result_ = {};
+  started_at_ = deps_.loop.now();
+  next_reload_at_ = started_at_;
+}
+
+Task<Result<>> NodeIngress::configure_proxy() {
+  const MonoTime now = deps_.loop.now();
+  if (now >= next_upgrade_check_at_) {
+    next_upgrade_check_at_ = now + kUpgradeCheckInterval;
+    if (proxy_.is_outdated()) config_.request_reload();
+  }
+  co_await config_.update_certificates();
+
+  if (!config_.needs_reload()) reload_result_ = {};
+  const bool awaits_servers = !config_.is_listening() && (!networks_.is_settled() || needs_pass_) &&
+                              now < started_at_ + kFirstConnectTimeout;
+  if (!config_.needs_reload() || now < next_reload_at_ || awaits_servers) co_return reload_result_;
+
+  reload_result_ = co_await reload();
+  // The next attempt goes without the offending routes.
+  if (!reload_result_ && reload_result_.error().is(kProxyConfigRejected)) reload_result_ = co_await reload();
+  next_reload_at_ = reload_result_ ? now + kMinReloadInterval : deps_.loop.now() + kFailedReloadRetryDelay;
+  needs_pass_ = true;
+  co_return reload_result_;
+}
+
+Task<Result<>> NodeIngress::reload() {
+  CO_TRYV(co_await servers_.retire_worker());
+  ++report_version_;
+  notify_agent();
+
+  RouteServers servers;
+  for (const auto& [backend, set] : targets_.servers)
+    std::ranges::transform(set, std::back_inserter(servers[backend]), as_route_server);
+  const auto stats = co_await haproxy_.backend_stats();
+  CO_TRYV(co_await config_.reload(std::move(servers)));
+  log::debug("the ingress proxy has reloaded", {{"routes", routes_.routes().size()}});
+
+  // The new worker counts from zero.
+  if (stats)
+    for (const ProxyStat& stat : *stats) retired_counts_[stat.backend] += stat.counts;
+  std::erase_if(retired_counts_,
+                [this](const auto& entry) { return !targets_.servers.contains(entry.first); });
+  co_return Result<>{};
+}
+
+// Returns nullopt if only an input can cause work.
+std::optional<Duration> NodeIngress::time_to_next_pass() const {
+  if (!proxy_.live() || keeps_configuration()) return std::nullopt;
+  if (servers_.tracker().is_draining() || config_.needs_reload()) return kDrainPollInterval;
+  return networks_.has_errors() ? kIngressRetryInterval : kUpgradeCheckInterval;
+}
+
+// ---- Reporting
+
+void NodeIngress::update_status(const Result<>& result) {
+  IngressStatus status{.is_serving = proxy_.is_running() && config_.is_listening()};
+  if (!result) status.error = result.error().message;
+  if (proxy_.is_running()) status.problems = config_.problems();
+  for (const HttpRoute& route : routes_.routes()) {
+    std::string error = networks_.error(route.network_id);
+    if (targets_.routes_without_port.contains(route.id))
+      error = "the container does not expose exactly one TCP port: set the port in the label";
+    // The managers find the errors in the labels of services themselves.
+    if (routes_.has_running_container(route) && !route.error.empty()) error = route.error;
+    if (!error.empty()) status.problems.push_back({route.id, describe_route(route), std::move(error)});
+  }
+  if (status == status_) return;
+
+  if (!status.error.empty() && status.error != status_.error)
+    log::warn("the HTTP ingress does not work on this node", {{"error", status.error}});
+  for (const RouteProblem& problem : status.problems)
+    if (std::ranges::count(status_.problems, problem) == 0)
+      log::warn("failed to serve a route", {{"route", problem.route}, {"error", problem.error}});
+  status_ = std::move(status);
+  ++report_version_;
+}
+
+void NodeIngress::notify_agent() {
+  const std::pair current(report_version_, ack_limit());
+  if (std::exchange(last_notified_, current) != current && on_changed) on_changed();
+}
+
+uint64_t NodeIngress::ack_limit() const {
+  return proxy_.is_running() ? servers_.tracker().drained_index() : UINT64_MAX;
+}
+
+bool NodeIngress::may_forward_to(const std::string& task_id) const {
+  if (!proxy_.is_running()) return false;
+  return !servers_.is_known() || std::ranges::count(servers_.tracker().servers_in_use(deps_.loop.now()),
+                                                    task_id, &ProxyServer::task_id) > 0;
+}
+
+Duration NodeIngress::drain_hold() const {
+  const Duration left = servers_.tracker().old_worker_time_left(deps_.loop.now());
+  return proxy_.is_running() && left > 0s ? left + kDrainHoldMargin : Duration{};
+}
+
+size_t NodeIngress::server_count(const std::string& route_id) const {
+  const auto servers = targets_.servers.find(route_id);
+  return servers == targets_.servers.end() ? 0 : servers->second.size();
+}
+
+Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
+  std::vector<RouteMetrics> metrics;
+  if (!status_.is_serving) co_return metrics;
+  const auto stats = co_await haproxy_.backend_stats();
+  if (!stats) co_return metrics;
+
+  std::map<std::string_view, const ProxyStat*> by_backend;
+  for (const ProxyStat& stat : *stats) by_backend[stat.backend] = &stat;
+  for (const HttpRoute& route : routes_.routes()) {
+    const auto stat = by_backend.find(route.id);
+    if (stat == by_backend.end()) continue;
+    RequestCounts counts = stat->second->counts;
+    if (const auto retired = retired_counts_.find(route.id); retired != retired_counts_.end())
+      counts += retired->second;
+    metrics.push_back({describe_route(route), route.source_name, route.label, counts,
+                       stat->second->response_time_ms, server_count(route.id)});
+  }
+  co_return metrics;
+}
+
+}  // namespace panal

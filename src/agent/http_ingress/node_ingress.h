@@ -1,0 +1,102 @@
+// Runs this node's HTTP ingress, in a swarm or without one. While the node has routes, it keeps a HAProxy
+// container in line with them; otherwise it starts nothing. It also tells the agent which tables it may
+// acknowledge, so that no task is stopped while the proxy sends requests to it.
+//
+// It lives as long as the daemon. Call start() once the containers are adopted and the swarm has resumed.
+#pragma once
+#include "agent/http_ingress/node_routes.h"
+#include "agent/http_ingress/proxy_config.h"
+#include "agent/http_ingress/proxy_networks.h"
+#include "agent/http_ingress/proxy_servers.h"
+
+namespace panal {
+
+// What this node's proxy has served for one route since the daemon or the proxy started.
+struct RouteMetrics {
+  std::string route, source_name, label;
+  RequestCounts counts;
+  uint64_t response_time_ms = 0;  // The average of recent requests.
+  size_t server_count = 0;
+};
+
+class NodeIngress {
+ public:
+  struct Deps {
+    Loop& loop;
+    Containers& containers;
+    Networks& networks;
+    ProxyHost& host;
+    LocalCertificateStore& certificates;
+    std::string dir;  // On a memory-backed file system.
+  };
+  explicit NodeIngress(Deps deps);
+
+  Result<> start();
+  // The proxy keeps serving with its current configuration.
+  void stop();
+
+  // ---- For the executor
+
+  // Call this once the kernel has the tables, and whenever the unreachable nodes have changed.
+  void on_tables_changed(const NodeTables& tables);
+  void on_container_changed(const Container& container);
+
+  // ---- For the agent
+
+  // Returns the highest index of tables that the node may acknowledge.
+  uint64_t ack_limit() const;
+  bool may_forward_to(const std::string& task_id) const;
+  // Returns for how long the leader should wait for an acknowledgement beyond its usual timeout.
+  Duration drain_hold() const;
+  // Changes whenever status() has changed or a drain_hold() has begun.
+  uint64_t report_version() const { return report_version_; }
+  std::function<void()> on_changed;  // Called when report_version() or ack_limit() has changed.
+
+  // ---- For the API
+
+  const IngressStatus& status() const { return status_; }
+  const NodeRoutes& routes() const { return routes_; }
+  size_t server_count(const std::string& route_id) const;
+  LocalCertificateStore& local_certificates() { return deps_.certificates; }
+  // Returns nothing if the proxy does not run.
+  Task<std::vector<RouteMetrics>> metrics();
+
+ private:
+  Task<void> run();
+  void wake();
+  bool keeps_configuration() const;
+  Task<Result<>> reconcile();
+  Task<Result<>> start_proxy();
+  void reset_proxy_state();
+  Task<Result<>> configure_proxy();
+  Task<Result<>> reload();
+  std::optional<Duration> time_to_next_pass() const;
+  void update_status(const Result<>& result);
+  void notify_agent();
+
+  const Deps deps_;
+  NodeRoutes routes_;
+  ProxyContainer proxy_;
+  HaproxyClient haproxy_;
+  ProxyNetworks networks_;
+  ProxyServers servers_;
+  ProxyConfig config_;
+
+  uint64_t tables_index_ = 0;  // 0 until a manager has sent tables.
+  bool is_adopted_ = false;    // The proxy is that of an earlier daemon, and no manager has responded since.
+  RouteTargets targets_;
+  std::map<std::string, RequestCounts> retired_counts_;  // Of earlier workers, by route.
+  MonoTime started_at_, next_start_at_, next_reload_at_, next_upgrade_check_at_;
+  Result<> reload_result_;  // Of the last attempt, while a reload is still needed.
+
+  IngressStatus status_;
+  uint64_t report_version_ = 0;
+  std::pair<uint64_t, uint64_t> last_notified_;  // The report version and the ack limit.
+
+  bool needs_pass_ = true;
+  bool stopping_ = false;
+  Event wake_;
+  Scope scope_;
+};
+
+}  // namespace panal

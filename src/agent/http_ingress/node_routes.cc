@@ -1,0 +1,112 @@
+#include "agent/http_ingress/node_routes.h"
+
+#include <algorithm>
+
+#include "agent/node_tables.h"
+#include "swarm/http_ingress/routes.h"
+
+namespace panal {
+
+bool NodeRoutes::set_tables(const NodeTables& tables) {
+  if (!table_ && !tables.assignments.http) return false;
+  table_ = tables.assignments.http;
+  task_endpoints_ = table_ ? collect_task_endpoints(tables, table_->sources) : RouteEndpoints{};
+  if (table_) local_store_.adopt_swarm_settings(table_->settings);
+  is_stale_ = true;
+  return true;
+}
+
+bool NodeRoutes::on_container_changed(const Container& container) {
+  const bool matters =
+      routed_containers_.contains(container.id) || has_container_routes(container, local_store_.settings());
+  is_stale_ |= matters;
+  return matters;
+}
+
+// Each source has only the labels that count under its own settings, which may be the swarm's or the node's.
+IngressSettings NodeRoutes::label_settings() const {
+  IngressSettings settings = local_store_.settings();
+  settings.traefik_labels |= table_ && table_->settings.traefik_labels;
+  return settings;
+}
+
+void NodeRoutes::update() {
+  if (!std::exchange(is_stale_, false)) return;
+  ContainerRoutes local = collect_container_routes(containers_, networks_, local_store_.settings());
+  routed_containers_ = local.container_ids;
+  running_source_ids_ = local.running_sources;
+  local_source_ids_.clear();
+  for (const RouteSource& source : local.sources) local_source_ids_.insert(source.id);
+
+  std::vector<RouteSource> sources = table_ ? table_->sources : std::vector<RouteSource>{};
+  sources.insert(sources.end(), local.sources.begin(), local.sources.end());
+  // Most updates only change tasks, and parsing the labels again would be the largest cost.
+  if (IngressSettings settings = label_settings(); sources != sources_ || settings != settings_) {
+    sources_ = std::move(sources);
+    settings_ = std::move(settings);
+    routes_ = resolve_routes(sources_, settings_);
+  }
+
+  endpoints_ = task_endpoints_;
+  endpoints_.merge(local.endpoints);
+  update_networks();
+  update_certificates();
+}
+
+// The proxy leaves the network of stopped containers, so that the user can remove it.
+void NodeRoutes::update_networks() {
+  std::set<std::string> needed;
+  for (const HttpRoute& route : routes_)
+    if (route.error.empty() && (!is_local(route) || has_running_container(route)))
+      needed.insert(route.network_id);
+  route_networks_.clear();
+  for (const RouteSource& source : sources_)
+    for (const RouteNetwork& network : source.networks)
+      if (needed.contains(network.id)) route_networks_[network.id] = network.name;
+}
+
+static CertificateSource as_certificate_source(RouteTls tls) {
+  if (tls == RouteTls::kSecret) return CertificateSource::kSecret;
+  return tls == RouteTls::kAcme ? CertificateSource::kAcme : CertificateSource::kInternal;
+}
+
+// If a service and a container share a host, the swarm's certificate serves both.
+void NodeRoutes::update_certificates() {
+  certificates_ = table_ ? table_->certificates : std::vector<ServedCertificate>{};
+  std::vector<HttpRoute> local_routes;
+  std::ranges::copy_if(routes_, std::back_inserter(local_routes),
+                       [this](const HttpRoute& route) { return is_local(route); });
+
+  std::vector<CertificateRequest> requests;
+  for (const auto& [host, tls] : tls_requests(local_routes)) {
+    if (std::ranges::binary_search(certificates_, host, {}, &ServedCertificate::host)) continue;
+    CertificateRequest request{host, as_certificate_source(tls.source), tls.secret};
+    for (const HttpRoute& route : local_routes)
+      if (!request.secret_data && !tls.secret.empty() && route.tls_secret == tls.secret &&
+          std::ranges::count(route.matches, host, &RouteMatch::host) > 0)
+        request.secret_data = read_container_secret(containers_, route.source_id, tls.secret);
+    requests.push_back(std::move(request));
+  }
+  local_store_.set_requests(std::move(requests));
+  std::ranges::move(local_store_.served(), std::back_inserter(certificates_));
+}
+
+// A stopped container gives up its hosts to a running one, so it causes no conflict.
+Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, const ContainerConfig& config,
+                                                   const HostConfig& host,
+                                                   const std::map<std::string, Endpoint>& endpoints) const {
+  const IngressSettings& settings = local_store_.settings();
+  if (routing_labels(config.labels, settings).empty()) return {};
+  const Container container = preview_container(name, config, host, endpoints);
+  if (!has_container_routes(container, settings)) return {};
+  RouteSource source = container_route_source(containers_, networks_, container, settings);
+  source.rank = UINT64_MAX;
+
+  std::vector<RouteSource> others = table_ ? table_->sources : std::vector<RouteSource>{};
+  ContainerRoutes local = collect_container_routes(containers_, networks_, settings);
+  for (RouteSource& other : local.sources)
+    if (other.id != source.id && local.running_sources.contains(other.id)) others.push_back(std::move(other));
+  return check_routes(source, others, label_settings());
+}
+
+}  // namespace panal

@@ -1,0 +1,62 @@
+// The routes that this node should serve, with their endpoints and certificates. It merges the swarm's routes
+// with those of the standalone containers, and requests the certificates of the latter. Inputs only mark it
+// as stale, so its results change only in update().
+#pragma once
+#include "agent/http_ingress/container_routes.h"
+#include "ca/http_ingress/local_store.h"
+#include "swarm/http_ingress/table.h"
+
+namespace panal {
+
+class NodeRoutes {
+ public:
+  NodeRoutes(Containers& containers, const Networks& networks, LocalCertificateStore& certificates)
+      : containers_(containers), networks_(networks), local_store_(certificates) {}
+
+  // These two return whether the routes or their endpoints may have changed.
+  bool set_tables(const NodeTables& tables);
+  bool on_container_changed(const Container& container);
+  void mark_stale() { is_stale_ = true; }
+  bool is_stale() const { return is_stale_; }
+  void update();
+
+  const std::vector<HttpRoute>& routes() const { return routes_; }
+  const RouteEndpoints& endpoints() const { return endpoints_; }
+  const std::vector<ServedCertificate>& certificates() const { return certificates_; }
+  // The names of the networks that the proxy must be on, by ID.
+  const std::map<std::string, std::string>& networks() const { return route_networks_; }
+  bool is_local(const HttpRoute& route) const { return local_source_ids_.contains(route.source_id); }
+  bool has_running_container(const HttpRoute& route) const {
+    return running_source_ids_.contains(route.source_id);
+  }
+
+  // Checks the labels of a container that a user is about to create. Returns the warnings for the user.
+  Result<std::vector<std::string>> check(const std::string& name, const ContainerConfig& config,
+                                         const HostConfig& host,
+                                         const std::map<std::string, Endpoint>& endpoints) const;
+
+ private:
+  IngressSettings label_settings() const;
+  void update_networks();
+  void update_certificates();
+
+  Containers& containers_;
+  const Networks& networks_;
+  LocalCertificateStore& local_store_;
+  bool is_stale_ = true;
+
+  std::shared_ptr<const HttpIngressTable> table_;  // May be null.
+  RouteEndpoints task_endpoints_;
+  std::set<std::string> routed_containers_;  // Their IDs, as of the last update().
+
+  // `routes_` is derived from these two.
+  std::vector<RouteSource> sources_;
+  IngressSettings settings_;
+  std::vector<HttpRoute> routes_;
+  std::set<std::string> local_source_ids_, running_source_ids_;  // Of standalone containers.
+  RouteEndpoints endpoints_;
+  std::vector<ServedCertificate> certificates_;
+  std::map<std::string, std::string> route_networks_;
+};
+
+}  // namespace panal

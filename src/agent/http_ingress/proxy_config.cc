@@ -1,0 +1,213 @@
+#include "agent/http_ingress/proxy_config.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+
+namespace panal {
+
+// Holds the loaded structure for the next daemon. It is empty while the other files may differ from what
+// HAProxy has, and missing before the first reload.
+static constexpr const char* kLoadedFile = "loaded";
+static constexpr size_t kMaxLoadedFileBytes = 256 << 20;
+static constexpr const char* kCheckDirectory = "check";
+
+static std::string path_in_proxy(const std::string& name) { return kProxyConfigMount + ("/" + name); }
+
+void ProxyConfig::reset() {
+  HostFiles& files = proxy_.files();
+  const std::string dir = proxy_.config_dir() + "/";
+  const auto loaded = files.read_file(dir + kLoadedFile, kMaxLoadedFileBytes);
+  is_listening_ = loaded.has_value();
+  loaded_structure_ = loaded.value_or("");
+  loaded_certificates_.clear();
+  for (const std::string& name : files.list_dir(dir))
+    if (name.ends_with(".pem")) loaded_certificates_[name] = files.read_file(dir + name).value_or("");
+
+  desired_.reset();
+  rejected_routes_.clear();
+  rejected_certificates_.clear();
+}
+
+void ProxyConfig::set_desired(Desired desired) {
+  if (desired_ == desired) return;
+  desired_ = std::move(desired);
+  std::erase_if(rejected_routes_, [this](const auto& entry) {
+    return std::ranges::count(desired_->routes, entry.second.value) == 0;
+  });
+  std::erase_if(rejected_certificates_, [this](const auto& entry) {
+    return std::ranges::count(desired_->certificates, entry.second.value) == 0;
+  });
+  apply_exclusions();
+}
+
+// An excluded route responds with 503. If it were left out, another route could receive its requests.
+void ProxyConfig::apply_exclusions() {
+  routes_ = desired_->routes;
+  for (HttpRoute& route : routes_)
+    if (const auto rejected = rejected_routes_.find(route.id); rejected != rejected_routes_.end())
+      route.error = rejected->second.error;
+
+  certificates_.clear();
+  pem_files_.clear();
+  for (ServedCertificate certificate : desired_->certificates) {
+    const std::string name = certificate_file_name(certificate.host);
+    if (const auto rejected = rejected_certificates_.find(certificate.host);
+        rejected != rejected_certificates_.end()) {
+      // The host keeps its previous certificate, if it has one.
+      const auto previous = loaded_certificates_.find(name);
+      if (previous == loaded_certificates_.end() || previous->second == certificate.pem) continue;
+      certificate.pem = previous->second;
+    }
+    pem_files_[name] = certificate.pem;
+    certificates_.push_back(std::move(certificate));
+  }
+
+  structure_.clear();
+  for (const auto& [name, text] : render_haproxy(routes_, {}, certificates_, options("")))
+    if (name != kHaproxyCertificateList) structure_ += name + "\n" + text;
+}
+
+std::vector<RouteProblem> ProxyConfig::problems() const {
+  std::vector<RouteProblem> problems;
+  problems.reserve(rejected_routes_.size());
+  for (const auto& [id, rejected] : rejected_routes_)
+    problems.push_back({id, describe_route(rejected.value), "haproxy rejected the route: " + rejected.error});
+  for (const auto& [host, rejected] : rejected_certificates_)
+    for (const HttpRoute& route : routes_)
+      if (std::ranges::count(route.matches, host, &RouteMatch::host) > 0)
+        problems.push_back({route.id, host, "haproxy rejected the certificate: " + rejected.error});
+  return problems;
+}
+
+// `dir` is a subdirectory of the configuration, or empty.
+HaproxyOptions ProxyConfig::options(const std::string& dir) const {
+  return {.directory = dir.empty() ? kProxyConfigMount : path_in_proxy(dir),
+          .listens_on_ipv6 = proxy_.has_ipv6(),
+          .trusted_ranges = desired_->trusted_ranges};
+}
+
+// Also removes the files that the configuration no longer has, which may hold private keys.
+Result<> ProxyConfig::write_files(const std::string& dir, std::span<const HttpRoute> routes,
+                                  const RouteServers& servers,
+                                  std::span<const ServedCertificate> certificates) {
+  auto contents = render_haproxy(routes, servers, certificates, options(dir));
+  for (const ServedCertificate& certificate : certificates)
+    contents[certificate_file_name(certificate.host)] = certificate.pem;
+  for (const auto& [name, text] : contents) TRYV(proxy_.write_file(dir + "/" + name, text));
+
+  const std::string path = proxy_.config_dir() + "/" + dir + "/";
+  for (const std::string& name : proxy_.files().list_dir(path))
+    if (!contents.contains(name) && name != kLoadedFile) TRYV(proxy_.files().remove_tree(path + name));
+  return {};
+}
+
+// ---- Certificates
+
+Task<void> ProxyConfig::update_certificates() {
+  // A pending reload loads the certificates anyway.
+  if (needs_reload() || loaded_certificates_ == pem_files_) co_return;
+  if (const auto applied = co_await apply_certificates(); !applied) {
+    log::debug("failed to update a certificate without a reload", {{"error", applied.error().message}});
+    request_reload();
+  }
+}
+
+// Each file changes after HAProxy has, so a daemon that crashes in between repeats the step.
+Task<Result<>> ProxyConfig::apply_certificates() {
+  const std::string list = path_in_proxy(kHaproxyCertificateList);
+  for (const ServedCertificate& certificate : certificates_) {
+    const std::string name = certificate_file_name(certificate.host);
+    const auto loaded = loaded_certificates_.find(name);
+    if (loaded == loaded_certificates_.end()) {
+      const std::string entry = certificate_list_entry(certificate.host, options(""));
+      CO_TRYV(co_await haproxy_.add_certificate(list, entry, path_in_proxy(name), certificate.pem));
+    } else if (loaded->second != certificate.pem) {
+      CO_TRYV(co_await haproxy_.replace_certificate(path_in_proxy(name), certificate.pem));
+    } else {
+      continue;
+    }
+    loaded_certificates_[name] = certificate.pem;
+    CO_TRYV(proxy_.write_file(name, certificate.pem));
+  }
+
+  for (auto loaded = loaded_certificates_.begin(); loaded != loaded_certificates_.end();) {
+    const std::string name = loaded->first;
+    if (pem_files_.contains(name)) {
+      ++loaded;
+      continue;
+    }
+    CO_TRYV(co_await haproxy_.delete_certificate(list, path_in_proxy(name)));
+    loaded = loaded_certificates_.erase(loaded);
+    CO_TRYV(proxy_.files().remove_file(proxy_.config_dir() + "/" + name));
+  }
+  co_return Result<>{};
+}
+
+// ---- Reloading
+
+// HAProxy validates the files before it retires the old worker. Running "haproxy -c" first would double the
+// time, so that runs only to find the cause of a rejection.
+Task<Result<>> ProxyConfig::reload(RouteServers servers) {
+  // A program that cannot start, for example in the middle of an upgrade, would end the container.
+  if (proxy_.is_outdated())
+    if (const auto checked = co_await check({}, {}); !checked)
+      co_return fail(checked.error().code, "the upgraded haproxy does not start: " + checked.error().message);
+
+  if (is_listening_) CO_TRYV(proxy_.write_file(kLoadedFile, ""));
+  request_reload();
+  CO_TRYV(write_files("", routes_, servers, certificates_));
+  const auto reloaded = co_await haproxy_.reload();
+  if (!reloaded && reloaded.error().is(kProxyConfigRejected)) CO_TRYV(co_await exclude_offenders());
+  if (!reloaded) co_return reloaded;
+
+  is_listening_ = true;
+  loaded_structure_ = structure_;
+  loaded_certificates_ = pem_files_;
+  co_return proxy_.write_file(kLoadedFile, structure_);
+}
+
+// Fails if there is nothing new to exclude.
+Task<Result<>> ProxyConfig::exclude_offenders() {
+  const auto count_exclusions = [this] { return rejected_routes_.size() + rejected_certificates_.size(); };
+  const size_t before = count_exclusions();
+  if (const auto checked = co_await check({}, {}); !checked)
+    co_return fail(Code::kInternal, "haproxy rejected the configuration: " + checked.error().message);
+  CO_TRYV(co_await find_offenders(routes_, {}));
+  CO_TRYV(co_await find_offenders({}, certificates_));
+  if (count_exclusions() == before)
+    co_return fail(Code::kInternal,
+                   fmt::format("haproxy failed to reload: see \"docker logs {}\" on this node",
+                               proxy_.live()->record.name));
+  apply_exclusions();
+  co_return Result<>{};
+}
+
+// Bisects whichever of the two lists is not empty.
+Task<Result<>> ProxyConfig::find_offenders(std::span<const HttpRoute> routes,
+                                           std::span<const ServedCertificate> certificates) {
+  if (routes.empty() && certificates.empty()) co_return Result<>{};
+  const auto checked = co_await check(routes, certificates);
+  if (checked || !checked.error().is(kProxyConfigRejected)) co_return checked;
+
+  if (routes.size() == 1) {
+    rejected_routes_.insert({routes[0].id, {routes[0], checked.error().message}});
+  } else if (certificates.size() == 1) {
+    rejected_certificates_.insert({certificates[0].host, {certificates[0], checked.error().message}});
+  } else {
+    CO_TRYV(co_await find_offenders(routes.first(routes.size() / 2),
+                                    certificates.first(certificates.size() / 2)));
+    CO_TRYV(co_await find_offenders(routes.subspan(routes.size() / 2),
+                                    certificates.subspan(certificates.size() / 2)));
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> ProxyConfig::check(std::span<const HttpRoute> routes,
+                                  std::span<const ServedCertificate> certificates) {
+  CO_TRYV(proxy_.make_dir(kCheckDirectory));
+  CO_TRYV(write_files(kCheckDirectory, routes, {}, certificates));
+  co_return co_await proxy_.check_config(fmt::format("{}/{}", kCheckDirectory, kHaproxyConfigFile));
+}
+
+}  // namespace panal

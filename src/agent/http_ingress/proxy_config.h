@@ -1,0 +1,76 @@
+// Owns the proxy's configuration files and certificates, and knows what the running HAProxy has loaded. Only
+// changed routes need a reload. If HAProxy rejects one, it keeps the old configuration, and this class finds
+// the offending routes and certificates and excludes them from the next attempt.
+#pragma once
+#include "agent/http_ingress/haproxy_client.h"
+#include "agent/http_ingress/proxy_container.h"
+#include "model/ingress_status.h"
+#include "swarm/http_ingress/haproxy_config.h"
+
+namespace panal {
+
+class ProxyConfig {
+ public:
+  struct Desired {
+    std::vector<HttpRoute> routes;
+    std::vector<ServedCertificate> certificates;
+    std::vector<std::string> trusted_ranges;
+    bool operator==(const Desired&) const = default;
+  };
+  ProxyConfig(ProxyContainer& proxy, HaproxyClient& haproxy) : proxy_(proxy), haproxy_(haproxy) {}
+
+  // Call this for each container, whether it is new or adopted, and then set_desired().
+  void reset();
+  // Must not be called while one of the coroutines runs.
+  void set_desired(Desired desired);
+
+  // Returns false while HAProxy has only its initial configuration.
+  bool is_listening() const { return is_listening_; }
+  bool needs_reload() const { return loaded_structure_ != structure_; }
+  void request_reload() { loaded_structure_.clear(); }
+  bool is_current() const { return !needs_reload() && loaded_certificates_ == pem_files_; }
+  // Lists the excluded routes and certificates.
+  std::vector<RouteProblem> problems() const;
+
+  // Adds, replaces and removes certificates in the running worker, or else requests a reload.
+  Task<void> update_certificates();
+  // Fails with kProxyConfigRejected if it has excluded something, so that another attempt can succeed.
+  Task<Result<>> reload(RouteServers servers);
+
+ private:
+  template <class T>
+  struct Rejection {
+    T value;  // The exclusion ends when the route or the certificate changes.
+    std::string error;
+  };
+  using PemFiles = std::map<std::string, std::string>;  // By file name.
+
+  void apply_exclusions();
+  HaproxyOptions options(const std::string& dir) const;
+  Result<> write_files(const std::string& dir, std::span<const HttpRoute> routes, const RouteServers& servers,
+                       std::span<const ServedCertificate> certificates);
+  Task<Result<>> apply_certificates();
+  Task<Result<>> exclude_offenders();
+  Task<Result<>> find_offenders(std::span<const HttpRoute> routes,
+                                std::span<const ServedCertificate> certificates);
+  Task<Result<>> check(std::span<const HttpRoute> routes, std::span<const ServedCertificate> certificates);
+
+  ProxyContainer& proxy_;
+  HaproxyClient& haproxy_;
+  std::optional<Desired> desired_;
+  std::map<std::string, Rejection<HttpRoute>> rejected_routes_;                // By ID.
+  std::map<std::string, Rejection<ServedCertificate>> rejected_certificates_;  // By host.
+
+  // What HAProxy should have: `desired_` after the exclusions.
+  std::vector<HttpRoute> routes_;
+  std::vector<ServedCertificate> certificates_;
+  std::string structure_;  // All rendered text that can change only with a reload.
+  PemFiles pem_files_;
+
+  // What HAProxy has.
+  std::string loaded_structure_;
+  PemFiles loaded_certificates_;
+  bool is_listening_ = false;
+};
+
+}  // namespace panal

@@ -1,0 +1,66 @@
+// Owns the container in which HAProxy runs, its bridge network and its directories. The container has no
+// image: it sees the host's program and libraries read-only, runs as an unprivileged user without
+// capabilities, and outlives the daemon. The caller serializes start() and remove().
+#pragma once
+#include "engine/containers/containers.h"
+#include "io/proxy_host.h"
+
+namespace panal {
+
+// The network on which the proxy's ports are published.
+constexpr const char* kProxyBridge = "panal_ingress";
+// An ID from a range that neither Debian nor systemd assigns, so no other process can trace the proxy.
+constexpr uint32_t kProxyUser = 60880;
+// Where the container sees config_dir().
+constexpr const char* kProxyConfigMount = "/ingress";
+
+class ProxyContainer {
+ public:
+  struct Deps {
+    Containers& containers;
+    Networks& networks;
+    ProxyHost& host;
+    std::string dir;  // On a memory-backed file system.
+  };
+  explicit ProxyContainer(Deps deps) : deps_(std::move(deps)) {}
+
+  // Finds the container of an earlier daemon.
+  void adopt();
+  // Returns null if there is no container.
+  const LivePtr& live() const { return live_; }
+  bool is_running() const { return live_ && !live_->removed && live_->record.state.phase == Phase::kRunning; }
+  bool has_ipv6() const;
+
+  // Replaces a stopped container. The new HAProxy listens on no port until its first reload, and can connect
+  // nowhere. An error includes the remedy.
+  Task<Result<>> start();
+  // Also removes the network and the files.
+  Task<Result<>> remove();
+
+  // The proxy can read this directory, but not change it.
+  std::string config_dir() const { return deps_.dir + "/config"; }
+  std::string socket_path() const { return deps_.dir + "/run/master.sock"; }
+  std::string namespace_path() const { return deps_.networks.namespace_path(live_->record.id); }
+  // `name` is relative to config_dir().
+  Result<> write_file(const std::string& name, std::string_view content);
+  Result<> make_dir(const std::string& name);
+  HostFiles& files() { return deps_.containers.host_files(); }
+
+  // Runs "haproxy -c" in the container. Fails with kProxyConfigRejected if the file is invalid.
+  Task<Result<>> check_config(std::string name);
+  // Returns whether the program or one of its libraries has been replaced since HAProxy loaded it.
+  bool is_outdated();
+
+ private:
+  Result<> check_ports();
+  Result<> create_directories();
+  Task<Result<>> ensure_bridge();
+  Task<Result<>> create_and_start(std::string program);
+  Task<Result<>> remove_container();
+
+  const Deps deps_;
+  LivePtr live_;
+  std::optional<Error> port_conflict_;  // From the last check.
+};
+
+}  // namespace panal

@@ -1,0 +1,84 @@
+#include "agent/http_ingress/proxy_networks.h"
+
+#include "base/log.h"
+
+namespace panal {
+
+static constexpr Duration kProxyConnectRetryDelay = 3s;
+// In a large swarm, the leader may refuse thousands of proxies for lack of addresses.
+static constexpr Duration kProxyRefusedRetryDelay = 60s;
+
+void ProxyNetworks::reconcile(Names desired) {
+  desired_ = std::move(desired);
+  std::erase_if(failures_, [this](const auto& failure) { return !desired_.contains(failure.first); });
+  if (is_settled()) scope_.spawn(run());
+}
+
+std::set<std::string> ProxyNetworks::connected() const {
+  std::set<std::string> ids;
+  if (proxy_.is_running())
+    for (const auto& [name, endpoint] : proxy_.live()->record.networks) ids.insert(endpoint.network_id);
+  return ids;
+}
+
+std::string ProxyNetworks::error(const std::string& network_id) const {
+  const auto failure = failures_.find(network_id);
+  return failure == failures_.end() ? "" : failure->second.error;
+}
+
+// Returns the network's name.
+std::optional<std::string> ProxyNetworks::next_to_disconnect() const {
+  for (const auto& [name, endpoint] : proxy_.live()->record.networks)
+    if (name != kProxyBridge && !desired_.contains(endpoint.network_id)) return name;
+  return std::nullopt;
+}
+
+// Returns the network's ID. First attempts precede retries, so that a failing network starves no other.
+std::optional<std::string> ProxyNetworks::next_to_connect() const {
+  const std::set<std::string> current = connected();
+  std::optional<std::string> retry;
+  for (const auto& [id, name] : desired_) {
+    if (current.contains(id)) continue;
+    const auto failure = failures_.find(id);
+    if (failure == failures_.end()) return id;
+    if (failure->second.retry_at <= loop_.now()) retry = id;
+  }
+  return retry;
+}
+
+// Disconnecting comes first, because a new network may have the name of a removed one.
+Task<void> ProxyNetworks::run() {
+  while (!stopping_ && proxy_.is_running()) {
+    if (const auto name = next_to_disconnect()) {
+      const auto left = co_await containers_.networking().disconnect(proxy_.live(), *name, /*force=*/true);
+      if (left) continue;
+      log::debug("failed to disconnect the ingress proxy", {{"error", left.error().message}});
+      co_return;  // The next call of reconcile() retries.
+    }
+
+    const auto id = next_to_connect();
+    if (!id) co_return;
+    const std::string name = desired_.at(*id);
+    const auto joined = co_await connect(*id, name);
+    if (joined || !proxy_.is_running()) {
+      failures_.erase(*id);
+    } else {
+      const bool is_refused = joined.error().code == Code::kForbidden;
+      failures_[*id] = {"failed to connect the proxy to network " + name + ": " + joined.error().message,
+                        loop_.now() + (is_refused ? kProxyRefusedRetryDelay : kProxyConnectRetryDelay)};
+    }
+    on_changed_();
+  }
+}
+
+// The engine connects by name, and a worker may have a local network with the name of a swarm network.
+Task<Result<>> ProxyNetworks::connect(std::string id, std::string name) {
+  const Network* local = networks_.find(name).value_or(nullptr);
+  if (local && local->name == name && local->id != id && local->driver != "overlay")
+    co_return fail(Code::kConflict, "a local network on this node has the same name");
+  CO_TRYV(co_await containers_.networking().connect(proxy_.live(), name, {}));
+  if (!connected().contains(id)) co_return fail(Code::kConflict, "the network has been replaced");
+  co_return Result<>{};
+}
+
+}  // namespace panal

@@ -1,0 +1,54 @@
+// Connects the running proxy to the networks of its routes, and disconnects it from the others. It works in
+// the background, because joining an overlay network needs the leader, and updates of the proxy's servers
+// must not wait for that. A failed connection is retried.
+#pragma once
+#include "agent/http_ingress/proxy_container.h"
+
+namespace panal {
+
+class ProxyNetworks {
+ public:
+  using Names = std::map<std::string, std::string>;  // By network ID.
+
+  // `on_changed` is called after each attempt to connect.
+  ProxyNetworks(Loop& loop, Containers& containers, const Networks& networks, const ProxyContainer& proxy,
+                std::function<void()> on_changed)
+      : loop_(loop),
+        containers_(containers),
+        networks_(networks),
+        proxy_(proxy),
+        on_changed_(std::move(on_changed)) {}
+
+  // Also call this with the same networks after the container has changed.
+  void reconcile(Names desired);
+  void stop() { stopping_ = true; }
+
+  std::set<std::string> connected() const;
+  // Returns whether each desired network is connected or has failed to.
+  bool is_settled() const { return scope_.size() == 0; }
+  // Returns why the proxy is not connected to the network, or an empty string.
+  std::string error(const std::string& network_id) const;
+  bool has_errors() const { return !failures_.empty(); }
+
+ private:
+  struct Failure {
+    std::string error;
+    MonoTime retry_at;
+  };
+  Task<void> run();
+  std::optional<std::string> next_to_disconnect() const;
+  std::optional<std::string> next_to_connect() const;
+  Task<Result<>> connect(std::string id, std::string name);
+
+  Loop& loop_;
+  Containers& containers_;
+  const Networks& networks_;
+  const ProxyContainer& proxy_;
+  const std::function<void()> on_changed_;
+  Names desired_;
+  std::map<std::string, Failure> failures_;  // By network ID.
+  bool stopping_ = false;
+  Scope scope_;
+};
+
+}  // namespace panal

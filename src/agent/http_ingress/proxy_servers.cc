@@ -1,0 +1,118 @@
+#include "agent/http_ingress/proxy_servers.h"
+
+#include <algorithm>
+
+namespace panal {
+
+RouteServer as_route_server(const ProxyServer& server) {
+  return {server_name(server), server.target.address, server.target.port};
+}
+
+void ProxyServers::reset() {
+  tracker_ = {};
+  is_known_ = false;
+  needs_read_ = true;
+  allowed_.reset();
+}
+
+Task<Result<>> ProxyServers::reconcile(std::span<const HttpRoute> routes, const ServersByBackend& desired,
+                                       uint64_t index) {
+  if (!is_known_) CO_TRYV(co_await adopt());
+  if (needs_read_) CO_TRYV(co_await read_servers());
+  CO_TRYV(co_await update_filter(desired));
+
+  needs_read_ = true;  // Stays set if a command fails.
+  for (ServerChange& change : tracker_.reconcile(desired, loop_.now()))
+    CO_TRYV(co_await apply(std::move(change), routes));
+  CO_TRYV(co_await poll_drains());
+  needs_read_ = false;
+
+  tracker_.update_drains(desired, index, loop_.now());
+  co_return co_await update_filter(desired);
+}
+
+// An earlier daemon may have reloaded a moment ago, so old workers count as retired just now.
+Task<Result<>> ProxyServers::adopt() {
+  CO_TRYV(co_await host_.install_filter(proxy_.namespace_path()));
+  CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
+  CO_TRYV(co_await read_servers());
+  for (const int pid : processes.old_workers) tracker_.retire_worker(pid, loop_.now());
+  is_known_ = true;
+  co_return Result<>{};
+}
+
+Task<Result<>> ProxyServers::read_servers() {
+  CO_TRY(const auto stats, co_await haproxy_.backend_and_server_stats());
+  std::set<std::string> backends;
+  for (const ProxyStat& stat : stats) backends.insert(stat.backend);
+  tracker_.reset_worker(backends);
+  for (const ProxyStat& stat : stats)
+    if (const auto server = parse_server_name(stat.server)) {
+      const auto kind = stat.is_disabled ? ServerChange::Kind::kDisable : ServerChange::Kind::kEnable;
+      tracker_.record({kind, stat.backend, *server}, loop_.now());
+    }
+  needs_read_ = false;
+  co_return Result<>{};
+}
+
+Task<Result<>> ProxyServers::apply(ServerChange change, std::span<const HttpRoute> routes) {
+  const std::string server = change.backend + "/" + server_name(change.server);
+  switch (change.kind) {
+    case ServerChange::Kind::kAdd: {
+      const auto route = std::ranges::find(routes, change.backend, &HttpRoute::id);
+      CHECK(route != routes.end());
+      CO_TRYV(co_await haproxy_.add_server(server, server_arguments(*route, as_route_server(change.server))));
+      break;
+    }
+    case ServerChange::Kind::kEnable:
+      CO_TRYV(co_await haproxy_.enable_server(server));
+      break;
+    case ServerChange::Kind::kDisable:
+      CO_TRYV(co_await haproxy_.disable_server(server));
+      break;
+    case ServerChange::Kind::kDelete:
+      // The server still has idle connections. It counts as disabled anew, which delays the next attempt.
+      if (!co_await haproxy_.delete_server(server)) change.kind = ServerChange::Kind::kDisable;
+      break;
+  }
+  tracker_.record(change, loop_.now());
+  co_return Result<>{};
+}
+
+Task<Result<>> ProxyServers::poll_drains() {
+  for (const std::string& backend : tracker_.busy_backends()) {
+    CO_TRY(const auto stats, co_await haproxy_.server_stats(backend));
+    std::set<ProxyServer> busy;
+    for (const ProxyStat& stat : stats)
+      if (const auto server = parse_server_name(stat.server); server && stat.active_requests > 0)
+        busy.insert(*server);
+    tracker_.record_busy_servers(backend, busy);
+  }
+  if (tracker_.old_worker_time_left(loop_.now()) > 0s) {
+    CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
+    tracker_.forget_old_workers_except(processes.old_workers);
+  }
+  co_return Result<>{};
+}
+
+// A draining server keeps its exception, but never gains one: a compromised proxy could report any server.
+Task<Result<>> ProxyServers::update_filter(const ServersByBackend& desired) {
+  std::set<ProxyTarget> targets;
+  for (const auto& [backend, servers] : desired)
+    for (const ProxyServer& server : servers) targets.insert(server.target);
+  for (const ProxyServer& server : tracker_.servers_in_use(loop_.now()))
+    if (allowed_ && allowed_->contains(server.target)) targets.insert(server.target);
+  if (targets == allowed_) co_return Result<>{};
+  CO_TRYV(co_await host_.allow_targets(proxy_.namespace_path(), targets));
+  allowed_ = std::move(targets);
+  co_return Result<>{};
+}
+
+Task<Result<>> ProxyServers::retire_worker() {
+  CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
+  tracker_.retire_worker(processes.worker, loop_.now());
+  needs_read_ = true;
+  co_return Result<>{};
+}
+
+}  // namespace panal

@@ -1,0 +1,48 @@
+// Keeps the servers of the running HAProxy equal to the tasks of its routes, without a reload, and lets the
+// proxy connect only to those. It feeds a ServerTracker with what HAProxy reports. After an error it reads
+// the servers from HAProxy again.
+#pragma once
+#include "agent/http_ingress/haproxy_client.h"
+#include "agent/http_ingress/proxy_container.h"
+#include "agent/http_ingress/server_tracker.h"
+#include "swarm/http_ingress/haproxy_config.h"
+
+namespace panal {
+
+RouteServer as_route_server(const ProxyServer& server);
+
+class ProxyServers {
+ public:
+  ProxyServers(Loop& loop, ProxyHost& host, const ProxyContainer& proxy, HaproxyClient& haproxy)
+      : loop_(loop), host_(host), proxy_(proxy), haproxy_(haproxy) {}
+
+  // Call this for each container, whether it is new or adopted.
+  void reset();
+  // `index` is that of the tables from which `desired` is derived.
+  Task<Result<>> reconcile(std::span<const HttpRoute> routes, const ServersByBackend& desired,
+                           uint64_t index);
+  // Call this right before a reload.
+  Task<Result<>> retire_worker();
+
+  const ServerTracker& tracker() const { return tracker_; }
+  // Returns false until the servers of the container have been read once.
+  bool is_known() const { return is_known_; }
+
+ private:
+  Task<Result<>> adopt();
+  Task<Result<>> read_servers();
+  Task<Result<>> apply(ServerChange change, std::span<const HttpRoute> routes);
+  Task<Result<>> poll_drains();
+  Task<Result<>> update_filter(const ServersByBackend& desired);
+
+  Loop& loop_;
+  ProxyHost& host_;
+  const ProxyContainer& proxy_;
+  HaproxyClient& haproxy_;
+  ServerTracker tracker_;
+  bool is_known_ = false;
+  bool needs_read_ = true;                        // `tracker_` may differ from the current worker.
+  std::optional<std::set<ProxyTarget>> allowed_;  // What the filter allows; unset if that is unknown.
+};
+
+}  // namespace panal

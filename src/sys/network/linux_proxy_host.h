@@ -1,0 +1,22 @@
+// Implements ProxyHost with Unix sockets and nftables. It has no state: the filter lives in the proxy's
+// namespace and ends with it.
+#pragma once
+#include "io/proxy_host.h"
+#include "sys/loop/asio_loop.h"
+
+namespace panal {
+
+class LinuxProxyHost final : public ProxyHost {
+ public:
+  explicit LinuxProxyHost(AsioLoop& loop) : loop_(loop) {}
+
+  std::string find_haproxy() override;
+  Task<Result<std::string>> exchange(std::string path, std::string request, Duration timeout) override;
+  Task<Result<>> install_filter(std::string ns_path) override;
+  Task<Result<>> allow_targets(std::string ns_path, std::set<ProxyTarget> targets) override;
+
+ private:
+  AsioLoop& loop_;
+};
+
+}  // namespace panal
