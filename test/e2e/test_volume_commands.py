@@ -51,14 +51,13 @@ class ClusterVolumeCommandsTest(SwarmCase):
 
     def test_every_manager_serves_the_docker_commands(self):
         self.assertFails(self.docker("volume", "create", "-d", "panal", "-o", "replicas=many", "db"), "replicas")
-        self.docker("volume", "create", "-d", "panal", "-o", "replicas=0", "--label", "a=b", "db", node=2).check()
+        self.docker("volume", "create", "-d", "panal", "-o", "replicas=0", "--label", "a=b", "db").check()
         listed = ("volume", "ls", "--format", "{{.Driver}} {{.Name}} {{.Scope}}")
-        until(lambda: self.docker(*listed, "--filter", "label=a=b", "--filter", "dangling=true").lines == ["panal db global"], "node1 lists it")
+        until(lambda: self.docker(*listed, "--filter", "label=a=b", "--filter", "dangling=true", node=2).lines == ["panal db global"], "node2 lists it")
         found = self.inspect("db", "volume")
-        self.assertEqual((found["Options"], found["Status"]["State"]), ({"replicas": "0"}, "unused"))
+        self.assertEqual((found["Options"], found["Status"]["State"]), ({"replicas": "0"}, "healthy"))
         self.assertFails(self.docker("volume", "create", "db"), "already exists with the driver panal")
 
-        # The first container places the volume on its node.
         self.docker("run", "--rm", "-v", "db:/data", "alpine", "touch", "/data/row").check()
         self.assertEqual(self.wait_healthy("db", node=2)["Primary"], "node1")
         self.docker("volume", "prune", "--all", "--force").check()

@@ -2,8 +2,10 @@
 
 #include "api/cluster/paths.h"
 #include "api/doctor/swarm_survey.h"
+#include "api/volumes/view.h"
 #include "base/json.h"
 #include "doctor/path_checks.h"
+#include "doctor/volume_checks.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -41,10 +43,12 @@ static Task<DoctorReport> diagnose_swarm(ApiDeps& deps, NodeInspector& inspector
   const Store& store = manager->store();
   facts.nodes = co_await survey_nodes(deps, inspector, store);
   const SwarmPaths paths = co_await collect_paths(deps);
+  const std::vector<VolumeSummary> volumes = co_await summarize_volumes(deps);
   facts.now = deps.loop.wall_now();
   if (const auto ca = crypto.subject(store.cluster.ca_certificate)) facts.ca_expiry = ca->expires;
   DoctorReport report = check_swarm(store, facts);
   check_paths(paths, facts.nodes, report);
+  check_volumes(store, volumes, report);
   if (facts.nodes.contains(facts.self_id)) co_return report;
 
   // A manager that restarts without a quorum may have no nodes in its store yet.

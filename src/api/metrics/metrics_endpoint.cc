@@ -4,6 +4,8 @@
 #include "api/metrics/cluster_metrics.h"
 #include "api/metrics/ingress_metrics.h"
 #include "api/metrics/path_metrics.h"
+#include "api/metrics/volume_metrics.h"
+#include "api/volumes/view.h"
 #include "base/version.h"
 #include "node/swarm_node.h"
 
@@ -111,6 +113,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
     co_return;
   }
   const NodeSamples samples = co_await sampler_.collect();
+  const std::vector<VolumeSummary> volumes = co_await summarize_volumes(deps_);
   const auto routes = co_await deps_.swarm->executor().ingress->metrics();
 
   Exposition out;
@@ -126,6 +129,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   if (deps_.swarm->is_active()) write_path_metrics(out, known_paths(*deps_.swarm));
   write_route_metrics(out, routes);
   write_certificate_metrics(out, known_certificates(*deps_.swarm));
+  write_volume_metrics(out, volumes);
   co_await http.reply(200, out.take(), kExpositionContentType);
 }
 

@@ -1,6 +1,9 @@
 // The /volumes routes.
 #include "api/api.h"
 #include "api/body.h"
+#include "api/volumes/cluster_volumes.h"
+#include "api/volumes/data.h"
+#include "api/volumes/view.h"
 #include "base/text.h"
 #include "node/swarm_node.h"
 
@@ -19,28 +22,43 @@ void fields(A& a, VolumeCreateRequest& request) {
   a.reject("ClusterVolumeSpec");
 }
 
-static Json volume_json(const Volume& volume) {
-  return JsonObject{{"CreatedAt", rfc3339(volume.created)},
-                    {"Driver", volume.driver},
-                    {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
-                    {"Mountpoint", volume.mountpoint},
-                    {"Name", volume.name},
-                    {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
-                    {"Scope", "local"}};
+// Returns the engine's record if a request for `name` refers to it and not to a cluster volume. As in Docker,
+// a local volume hides a cluster volume of the same name.
+static const Volume* find_engine_volume(const ApiDeps& deps, const std::string& name) {
+  const Volume* volume = deps.volumes.find(name).value_or(nullptr);
+  return volume && volume->driver == kClusterVolumeDriver && find_cluster_volume(deps, name) ? nullptr
+                                                                                             : volume;
 }
 
+static bool refers_to_cluster_volume(const ApiDeps& deps, const std::string& name) {
+  return find_cluster_volume(deps, name) && !find_engine_volume(deps, name);
+}
+
+static bool is_dangling(ApiDeps& deps, const Volume& volume) {
+  const bool is_cluster_volume = volume.driver == kClusterVolumeDriver && is_in_swarm(deps);
+  // A worker does not know which services use a cluster volume.
+  if (is_cluster_volume && (!deps.swarm->manager() ||
+                            !deps.swarm->manager()->store().indexes.services_by_volume(volume.name).empty()))
+    return false;
+  return deps.containers.records().containers_using_volume(volume.name).empty();
+}
+
+// A manager adds the cluster volumes from its own store, so the list does not depend on a quorum.
 static Task<Result<>> list_volumes(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "driver", "label", "name"}));
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
   JsonArray out;
-  for (const auto& [name, volume] : deps.volumes.all()) {
-    const bool matches =
-        filters.matches_exactly("driver", volume.driver) && filters.matches_labels("label", volume.labels) &&
-        filters.matches_regex("name", name) &&
-        (!dangling || *dangling == deps.containers.records().containers_using_volume(name).empty());
-    if (matches) out.push_back(volume_json(volume));
-  }
+  const auto add_if_matching = [&](const Volume& volume) {
+    if (filters.matches_exactly("driver", volume.driver) && filters.matches_labels("label", volume.labels) &&
+        filters.matches_regex("name", volume.name) && (!dangling || *dangling == is_dangling(deps, volume)))
+      out.push_back(volume_json(deps, volume));
+  };
+  for (const auto& [name, volume] : deps.volumes.all())
+    if (find_engine_volume(deps, name)) add_if_matching(volume);
+  if (deps.swarm && deps.swarm->manager())
+    for (const auto& [id, volume] : deps.swarm->manager()->store().volumes)
+      if (!volume.is_removed) add_if_matching(as_engine_volume(deps, volume));
   co_await call.http.reply(200, dump(JsonObject{{"Volumes", out}, {"Warnings", nullptr}}));
   co_return Result<>{};
 }
@@ -48,10 +66,20 @@ static Task<Result<>> list_volumes(Api& api, Call& call) {
 static Task<Result<>> create_volume(Api& api, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(auto request, from_json<VolumeCreateRequest>(json));
+  const bool exists_in_swarm = refers_to_cluster_volume(api.deps(), request.name);
+  if (exists_in_swarm && !request.driver.empty() && request.driver != kClusterVolumeDriver)
+    co_return fail(Code::kConflict, "volume " + request.name + " already exists with the driver panal");
+  if (exists_in_swarm || (request.driver == kClusterVolumeDriver && is_in_swarm(api.deps()))) {
+    const control::VolumeRequest cluster_request{request.name, request.labels, request.options};
+    CO_TRY(const Volume volume, co_await create_cluster_volume(api, cluster_request));
+    co_await call.http.reply(201, dump(volume_json(api.deps(), volume)));
+    co_return Result<>{};
+  }
+
   bool created = false;
   CO_TRY(const Volume* volume, co_await api.deps().volumes.ensure(request.name, request.driver,
                                                                   request.labels, request.options, created));
-  const Json response = volume_json(*volume);
+  const Json response = volume_json(api.deps(), *volume);
   // The volume must survive a power loss once the client has the response. The response is built first,
   // because the volume may be removed during this wait.
   CO_TRYV(co_await api.deps().volumes.sync());
@@ -60,12 +88,17 @@ static Task<Result<>> create_volume(Api& api, Call& call) {
 }
 
 static Task<Result<>> inspect_volume(Api& api, Call& call) {
-  CO_TRY(const Volume* volume, api.deps().volumes.find(call.arg()));
-  co_await call.http.reply(200, dump(volume_json(*volume)));
+  ApiDeps& deps = api.deps();
+  if (refers_to_cluster_volume(deps, call.arg())) co_return co_await reply_with_cluster_volume(api, call);
+  CO_TRY(const Volume* volume, deps.volumes.find(call.arg()));
+  JsonObject out = volume_json(deps, *volume);
+  if (volume->driver == kClusterVolumeDriver)
+    if (auto status = local_status_json(deps, volume->name)) out["Status"] = std::move(*status);
+  co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
 
-// Only cluster volumes can be updated, and Panal has none. The errors are Docker's.
+// Only CSI volumes can be updated, and Panal has none. The errors are Docker's.
 static Task<Result<>> update_volume(Api& api, Call& call) {
   const SwarmNode* swarm = api.deps().swarm;
   if (!swarm || !swarm->manager())
@@ -85,6 +118,7 @@ static Task<Result<>> remove_volume(Api& api, Call& call) {
     for (const auto& id : users) user_list += (user_list.empty() ? "" : ", ") + id;
     co_return fail(Code::kConflict, "remove " + call.arg() + ": volume is in use - [" + user_list + "]");
   }
+  if (refers_to_cluster_volume(deps, call.arg())) co_return co_await remove_cluster_volume(api, call.arg());
   co_return co_await deps.volumes.remove(call.arg(), call.request().flag("force"));
 }
 
@@ -94,10 +128,11 @@ static Task<Result<>> prune_volumes(Api& api, Call& call) {
   CO_TRY(const auto all_filter, filters.get_bool("all"));
   // Before API 1.42, there was no "all" filter and a prune also removed named volumes.
   const bool all = all_filter.value_or(api_minor_version(call.request()) < 42);
-  // Like Docker, skip volumes with driver options. Their data is usually stored elsewhere.
+  // Like Docker, skip volumes with another driver or with driver options. Their data is usually stored
+  // elsewhere.
   std::vector<Volume> candidates;
   for (const auto& [name, volume] : deps.volumes.all())
-    if ((all || volume.anonymous) && volume.options.empty() &&
+    if ((all || volume.anonymous) && volume.driver == "local" && volume.options.empty() &&
         deps.containers.records().containers_using_volume(name).empty() &&
         filters.matches_prune_labels(volume.labels))
       candidates.push_back(volume);
@@ -125,6 +160,8 @@ void add_volume_routes(Api& api) {
   api.route("GET", "/volumes/{}", [&api](Call& call) { return inspect_volume(api, call); });
   api.route("PUT", "/volumes/{}", [&api](Call& call) { return update_volume(api, call); });
   api.route("DELETE", "/volumes/{}", [&api](Call& call) { return remove_volume(api, call); });
+  add_cluster_volume_routes(api);
+  add_volume_data_routes(api);
 }
 
 }  // namespace panal

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "swarm/volumes/mounts.h"
 
 namespace panal {
 
@@ -21,11 +22,6 @@ std::string_view name_of(VolumeState state) {
   return kNames[static_cast<size_t>(state)];
 }
 
-static std::string hostname_of(const Store& store, const std::string& node_id) {
-  const Node* node = store.node(node_id);
-  return node && !node->description.hostname.empty() ? node->description.hostname : node_id;
-}
-
 static bool is_down(const Store& store, const std::string& node_id) {
   const Node* node = store.node(node_id);
   return !node || node->state == NodeState::kDown;
@@ -34,7 +30,7 @@ static bool is_down(const Store& store, const std::string& node_id) {
 static ReplicaSummary summarize_replica(const Store& store, const VolumeStatus& status,
                                         const VolumeSummary& summary, const std::string& node_id,
                                         WallTime now) {
-  ReplicaSummary out{.node_id = node_id, .hostname = hostname_of(store, node_id)};
+  ReplicaSummary out{.node_id = node_id, .hostname = node_name(store, node_id)};
   out.synced_at = replica_synced_at(status, node_id);
   if (out.synced_at) {
     out.lag = std::max<Duration>(now - *out.synced_at, 0s);
@@ -61,7 +57,7 @@ static std::string explain_unavailable(const VolumeSummary& summary) {
 
 static std::string explain_move(const Store& store, const VolumeSummary& summary,
                                 const VolumeOperation& move) {
-  std::string text = "moving to " + hostname_of(store, move.target);
+  std::string text = "moving to " + node_name(store, move.target);
   if (const OperationProgress& progress = summary.primary_report.operation;
       progress.id == move.id && progress.total_bytes != 0)
     text += fmt::format(": {} of {}", human_size(static_cast<double>(progress.copied_bytes)),
@@ -101,7 +97,7 @@ static std::pair<VolumeState, std::string> state_of(const Store& store, const Vo
 VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, WallTime now) {
   const ClusterVolume& volume = status.volume;
   VolumeSummary out{.volume = volume};
-  out.primary_hostname = hostname_of(store, volume.primary);
+  out.primary_hostname = node_name(store, volume.primary);
   out.is_primary_down = !volume.primary.empty() && is_down(store, volume.primary);
   if (const auto report = status.reports.find(volume.primary); report != status.reports.end())
     out.primary_report = report->second;
@@ -112,7 +108,7 @@ VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, W
   for (const auto& node_id : volume.replicas)
     out.replicas.push_back(summarize_replica(store, status, out, node_id, now));
   for (const DivergedVolume& diverged : volume.diverged)
-    out.diverged.push_back({diverged.node_id, hostname_of(store, diverged.node_id), diverged.name});
+    out.diverged.push_back({diverged.node_id, node_name(store, diverged.node_id), diverged.name});
   for (const auto& id : store.indexes.services_by_volume(volume.name))
     out.services.push_back(store.service(id)->spec.name);
   std::ranges::sort(out.services);

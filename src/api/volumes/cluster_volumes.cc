@@ -1,0 +1,195 @@
+#include "api/volumes/cluster_volumes.h"
+
+#include "agent/volumes/operations.h"
+#include "api/body.h"
+#include "api/cluster/common.h"
+#include "api/volumes/view.h"
+#include "base/json_path.h"
+#include "swarm/control/lookup.h"
+#include "swarm/scheduler/local_volume_records.h"
+
+namespace panal {
+
+// A request that waits for the leader checks this often whether its client is still there.
+static constexpr Duration kPollInterval = 1s;
+static constexpr Duration kAgentTimeout = 10s, kAgentPollInterval = 20ms;
+static constexpr Duration kCreationTimeout = 1min;
+
+// Gives this node's agent time to act on a change of the store. A timeout is no error, because the change has
+// been committed.
+static Task<void> wait_for_agent(Loop& loop, std::function<bool()> is_done) {
+  const MonoTime deadline = loop.now() + kAgentTimeout;
+  while (!is_done() && loop.now() < deadline) co_await loop.sleep(kAgentPollInterval);
+}
+
+// ---- Creating and removing
+
+static Task<Result<>> wait_for_creation(ApiDeps& deps, Manager& manager, std::string name,
+                                        uint64_t operation_id) {
+  CO_TRY(const ClusterVolume* volume, control::find_volume(manager.store(), name));
+  // The request has only changed the options of an existing volume.
+  if (volume->has_data && volume->operation) co_return Result<>{};
+  CO_TRYV(co_await manager.volumes().wait_for_operation(volume->meta.id, operation_id, kCreationTimeout));
+  const auto is_usable = [&] {
+    const auto status = deps.volume_operations->local_status(name);
+    return status && status->volume.has_data;
+  };
+  co_await wait_for_agent(deps.loop, is_usable);
+  co_return Result<>{};
+}
+
+Task<Result<Volume>> create_cluster_volume(Api& api, control::VolumeRequest request) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const auto local = deps.volumes.find(request.name);
+  if (local && (*local)->driver != kClusterVolumeDriver && !manager->store().volume_by_name(request.name))
+    co_return fail(Code::kConflict, "volume " + request.name + " already exists with the driver " +
+                                        (*local)->driver + ": `panal volume adopt` converts a local volume");
+  request.preferred_node_id = deps.swarm->node_id();
+  uint64_t operation_id = 0;
+  const auto build = [&](const control::Context& context) -> Result<Command> {
+    TRY(Command command, control::create_volume(context, request));
+    operation_id = control::started_operation(command, request.name);
+    return command;
+  };
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+  if (operation_id != 0) CO_TRYV(co_await wait_for_creation(deps, *manager, request.name, operation_id));
+  CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), request.name));
+  co_return as_engine_volume(deps, *volume);
+}
+
+Task<Result<>> remove_cluster_volume(Api& api, std::string name) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const auto build = [&](const control::Context& context) { return control::remove_volume(context, name); };
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+
+  // This node lists the volume until its agent has deleted the data.
+  const auto is_gone = [&] {
+    const auto local = deps.volumes.find(name);
+    return !local || (*local)->driver != kClusterVolumeDriver;
+  };
+  co_await wait_for_agent(deps.loop, is_gone);
+  co_return Result<>{};
+}
+
+// ---- Operations
+
+Task<Result<>> reply_with_cluster_volume(Api& api, Call& call) {
+  const auto summaries = co_await summarize_volumes(api.deps(), call.arg());
+  if (summaries.empty()) co_return fail(Code::kNotFound, "volume " + call.arg() + " was removed");
+  co_await call.http.reply(200, dump(volume_json(api.deps(), summaries.front())));
+  co_return Result<>{};
+}
+
+// Proposes an operation, and waits until it has ended. It continues if the client disconnects.
+static Task<Result<>> run_operation(Api& api, Call& call, ManagerPtr manager, CommandBuilder start) {
+  uint64_t operation_id = 0;
+  const auto build = [&](const control::Context& context) -> Result<Command> {
+    TRY(Command command, start(context));
+    operation_id = control::started_operation(command, call.arg());
+    return command;
+  };
+  CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
+  CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), call.arg()));
+  const std::string volume_id = volume->meta.id;
+  if (operation_id == 0 || call.request().flag("detach"))
+    co_return co_await reply_with_cluster_volume(api, call);
+
+  call.http.on_close([] {});
+  while (!call.http.is_closed() && api.deps().swarm->manager() == manager) {
+    const auto result =
+        co_await manager->volumes().wait_for_operation(volume_id, operation_id, kPollInterval);
+    if (result) co_return co_await reply_with_cluster_volume(api, call);
+    if (result.error().code != Code::kTimeout) co_return result;
+  }
+  co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the operation continues");
+}
+
+static Task<Result<>> handle_move(Api& api, Call& call) {
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const std::string node = resolve_self(api.deps(), call.request().param("node"));
+  // A move to the primary has nothing to do, so that a script can repeat it.
+  const ClusterVolume* volume = manager->store().volume_by_name(call.arg());
+  if (volume && !volume->operation && !node.empty())
+    if (const auto target = control::find_node(manager->store(), node);
+        target && (*target)->meta.id == volume->primary)
+      co_return co_await reply_with_cluster_volume(api, call);
+  const auto start = [&](const control::Context& context) {
+    return control::move_volume(context, call.arg(), node);
+  };
+  co_return co_await run_operation(api, call, manager, start);
+}
+
+static Task<Result<>> handle_failover(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  const std::string node = resolve_self(deps, call.request().param("node"));
+  // The volumes that share a service with this one fail over with it, so all statuses are needed.
+  const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses("");
+  uint64_t old_epoch = 0;
+  const auto build = [&](const control::Context& context) -> Result<Command> {
+    TRY(const ClusterVolume* volume, control::find_volume(context.store, call.arg()));
+    old_epoch = volume->epoch;
+    return control::fail_over_volume(context, call.arg(), node, statuses);
+  };
+  CO_TRYV(co_await propose_with_retry(deps, *manager, build));
+
+  call.http.on_close([] {});
+  while (!call.http.is_closed() && deps.swarm->manager() == manager) {
+    CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), call.arg()));
+    if (volume->epoch > old_epoch) co_return co_await reply_with_cluster_volume(api, call);
+    if (volume->failover_target.empty())
+      co_return fail(Code::kConflict, "the failover of volume " + call.arg() +
+                                          " was canceled: its primary has returned, or the replica is down");
+    (void)co_await manager->changed().wait(deps.loop, kPollInterval);  // The loop checks again either way.
+  }
+  co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the failover continues");
+}
+
+// Returns the node on which a service last used the local volume, or else this node.
+static std::string default_adoption_node(const ApiDeps& deps, const Store& store, const std::string& volume) {
+  const auto location = find_local_volume(store, volume, "");
+  return location && location->node ? location->node->meta.id : deps.swarm->node_id();
+}
+
+static Task<Result<>> handle_adopt(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  CO_TRY(const Json body, co_await read_json_body(call));
+  const control::VolumeRequest request{.name = call.arg(), .options = string_map_at(body, {"DriverOpts"})};
+  std::string node = call.request().param("node");
+  if (!is_in_swarm(deps) && node.empty()) {
+    CO_TRYV(co_await deps.volume_operations->adopt(request.name, request.options));
+    CO_TRY(const Volume* volume, deps.volumes.find(request.name));
+    co_await call.http.reply(200, dump(volume_json(deps, *volume)));
+    co_return Result<>{};
+  }
+
+  CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  node =
+      node.empty() ? default_adoption_node(deps, manager->store(), request.name) : resolve_self(deps, node);
+  const auto start = [&](const control::Context& context) {
+    return control::adopt_volume(context, request, node);
+  };
+  co_return co_await run_operation(api, call, manager, start);
+}
+
+// It reads this manager's store, so it also works without a quorum.
+static Task<Result<>> handle_list(Api& api, Call& call) {
+  ApiDeps& deps = api.deps();
+  if (!deps.swarm->manager()) co_return fail(deps.swarm->not_manager_error());
+  const auto summaries = co_await summarize_volumes(deps);
+  JsonArray out;
+  for (const VolumeSummary& summary : summaries) out.push_back(volume_json(deps, summary));
+  co_await call.http.reply(200, dump(out));
+  co_return Result<>{};
+}
+
+void add_cluster_volume_routes(Api& api) {
+  api.route("GET", "/panal/cluster-volumes", [&api](Call& call) { return handle_list(api, call); });
+  api.route("POST", "/volumes/{}/move", [&api](Call& call) { return handle_move(api, call); });
+  api.route("POST", "/volumes/{}/failover", [&api](Call& call) { return handle_failover(api, call); });
+  api.route("POST", "/volumes/{}/adopt", [&api](Call& call) { return handle_adopt(api, call); });
+}
+
+}  // namespace panal

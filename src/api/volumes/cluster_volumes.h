@@ -1,0 +1,17 @@
+// The requests that change a cluster volume's record in the store. They need a manager.
+#pragma once
+#include "api/api.h"
+#include "swarm/control/volumes.h"
+
+namespace panal {
+
+// Creates the volume on this node if it accepts tasks, so that a container can mount it at once.
+Task<Result<Volume>> create_cluster_volume(Api& api, control::VolumeRequest request);
+Task<Result<>> remove_cluster_volume(Api& api, std::string name);
+// Responds with the cluster volume that the path names, including its Status.
+Task<Result<>> reply_with_cluster_volume(Api& api, Call& call);
+
+// Adds the routes for the status, and for move, failover and adopt.
+void add_cluster_volume_routes(Api& api);
+
+}  // namespace panal

@@ -1,0 +1,101 @@
+#include "api/volumes/view.h"
+
+#include "agent/volumes/operations.h"
+#include "node/swarm_node.h"
+
+namespace panal {
+
+bool is_in_swarm(const ApiDeps& deps) { return deps.swarm && deps.swarm->is_active(); }
+
+const ClusterVolume* find_cluster_volume(const ApiDeps& deps, const std::string& name) {
+  return deps.swarm && deps.swarm->manager() ? deps.swarm->manager()->store().volume_by_name(name) : nullptr;
+}
+
+Task<std::vector<VolumeSummary>> summarize_volumes(ApiDeps& deps, std::string name) {
+  std::vector<VolumeSummary> summaries;
+  const ManagerPtr manager = deps.swarm ? deps.swarm->manager() : nullptr;
+  if (!manager || manager->store().volumes.empty()) co_return summaries;
+  if (!name.empty() && !find_cluster_volume(deps, name)) co_return summaries;
+  const std::vector<VolumeStatus> statuses = co_await manager->volumes().statuses(std::move(name));
+  for (const VolumeStatus& status : statuses)
+    if (!status.volume.is_removed)
+      summaries.push_back(summarize_volume(manager->store(), status, deps.loop.wall_now()));
+  co_return summaries;
+}
+
+Volume as_engine_volume(const ApiDeps& deps, const ClusterVolume& volume) {
+  Volume out{.name = volume.name, .driver = kClusterVolumeDriver, .created = volume.meta.created};
+  out.labels = volume.labels;
+  out.options = volume.driver_options;
+  const auto local = deps.volumes.find(volume.name);
+  if (local && (*local)->driver == kClusterVolumeDriver && volume.primary == deps.swarm->node_id())
+    out.mountpoint = (*local)->mountpoint;
+  return out;
+}
+
+JsonObject volume_json(const ApiDeps& deps, const Volume& volume) {
+  const bool is_global = volume.driver == kClusterVolumeDriver && is_in_swarm(deps);
+  return {{"CreatedAt", rfc3339(volume.created)},
+          {"Driver", volume.driver},
+          {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},
+          {"Mountpoint", volume.mountpoint},
+          {"Name", volume.name},
+          {"Options", volume.options.empty() ? Json(nullptr) : to_json(volume.options)},
+          {"Scope", is_global ? "global" : "local"}};
+}
+
+static JsonObject replica_json(const ReplicaSummary& replica) {
+  JsonObject out{{"Node", replica.hostname}, {"NodeID", replica.node_id}, {"State", name_of(replica.state)}};
+  if (replica.synced_at) {
+    out["SyncedAt"] = rfc3339(*replica.synced_at);
+    // It is rounded up, so that every write that is older than the lag is on the replica.
+    out["LagSeconds"] = std::chrono::ceil<std::chrono::seconds>(replica.lag).count();
+  }
+  if (!replica.error.empty()) out["Error"] = replica.error;
+  return out;
+}
+
+// Returns the fields that come from the volume's record and from one node's report.
+static JsonObject report_json(const ClusterVolume& volume, const VolumeReport& report) {
+  JsonObject out{{"PrimaryID", volume.primary},
+                 {"Epoch", volume.epoch},
+                 {"Failover", name_of(volume.options.failover)},
+                 {"Interval", format_go_duration(std::max(report.interval, volume.options.interval))},
+                 {"SizeBytes", report.size_bytes},
+                 {"LastPause", format_go_duration(report.last_pause)}};
+  out["Warnings"] = to_json(report.warnings);
+  if (report.last_backup != WallTime{}) out["LastBackupAt"] = rfc3339(report.last_backup);
+  if (report.last_verified != WallTime{}) out["LastVerifiedAt"] = rfc3339(report.last_verified);
+  return out;
+}
+
+std::optional<JsonObject> local_status_json(const ApiDeps& deps, const std::string& name) {
+  const auto status = deps.volume_operations->local_status(name);
+  if (!status || status->reports.empty()) return std::nullopt;
+  return report_json(status->volume, status->reports.begin()->second);
+}
+
+static JsonObject status_json(const VolumeSummary& summary) {
+  JsonArray replicas, diverged;
+  for (const ReplicaSummary& replica : summary.replicas) replicas.push_back(replica_json(replica));
+  for (const auto& copy : summary.diverged)
+    diverged.push_back(
+        JsonObject{{"Node", copy.hostname}, {"NodeID", copy.node_id}, {"Volume", copy.volume}});
+
+  JsonObject out = report_json(summary.volume, summary.primary_report);
+  out["State"] = name_of(summary.state);
+  out["Message"] = summary.message;
+  out["Primary"] = summary.primary_hostname;
+  out["Replicas"] = std::move(replicas);
+  out["Diverged"] = std::move(diverged);
+  out["Services"] = to_json(summary.services);
+  return out;
+}
+
+JsonObject volume_json(const ApiDeps& deps, const VolumeSummary& summary) {
+  JsonObject out = volume_json(deps, as_engine_volume(deps, summary.volume));
+  out["Status"] = status_json(summary);
+  return out;
+}
+
+}  // namespace panal
