@@ -14,7 +14,7 @@ std::span<const CommandTable> all_commands() {
       system_commands(),    context_commands(),          swarm_commands(),
       node_commands(),      service_commands(),          stack_commands(),
       secret_commands(),    config_commands(),           swarm_maintenance_commands(),
-      ui_commands(),        doctor_commands(),
+      ui_commands(),        doctor_commands(),           ingress_commands(),
   };
   return kTables;
 }
@@ -32,6 +32,7 @@ std::string_view group_description(std::string_view group) {
       {"node", "Manage the nodes of the swarm"},
       {"service", "Manage swarm services"},
       {"stack", "Deploy and manage groups of services from Compose files"},
+      {"ingress", "Serve services by host name, over HTTP and HTTPS"},
       {"secret", "Manage secrets, such as passwords and keys, for services"},
       {"config", "Manage configuration files for services"},
   };

@@ -2,8 +2,10 @@
 
 #include "api/cluster/paths.h"
 #include "api/doctor/swarm_survey.h"
+#include "api/http_ingress/report.h"
 #include "api/volumes/view.h"
 #include "base/json.h"
+#include "doctor/ingress_checks.h"
 #include "doctor/path_checks.h"
 #include "doctor/volume_checks.h"
 #include "node/swarm_node.h"
@@ -61,7 +63,9 @@ static Task<Result<>> diagnose(ApiDeps& deps, NodeInspector& inspector, Crypto& 
   const ManagerPtr manager = deps.swarm->manager();
   auto diagnosis =
       manager ? diagnose_swarm(deps, inspector, crypto, manager) : diagnose_node(deps, inspector);
-  const DoctorReport report = co_await std::move(diagnosis);
+  DoctorReport report = co_await std::move(diagnosis);
+  const IngressReport ingress = co_await collect_ingress_report(deps);
+  check_http_ingress(ingress, report);
   co_await call.http.reply(200, encode_json(report));
   co_return Result<>{};
 }

@@ -28,6 +28,8 @@ constexpr Example kExamples[] = {
     {"system prune", "Also remove all unused images, without a prompt", "--all --force"},
     {"completion", "Install completion for bash", "bash > /etc/bash_completion.d/panal"},
     {"network create", "Create a network that spans the swarm", "--driver overlay backend"},
+    {"ingress ls", "Print each host with the expiry date of its certificate",
+     "--format '{{.Host}} {{.Expires}}'"},
     {"volume create", "Create a named volume", "data"},
     {"volume create", "Create a cluster volume that is copied to two other nodes every minute",
      "--driver panal --opt replicas=2 --opt interval=1m db"},

@@ -21,5 +21,6 @@ CommandTable config_commands();
 CommandTable swarm_maintenance_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
+CommandTable ingress_commands();
 
 }  // namespace panal::cli

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "base/text.h"
+#include "lab/ui/host_alias.h"
 #include "sys/loop/unix_listener.h"
 #include "sys/netlink/namespaces.h"
 
@@ -60,13 +61,26 @@ Result<uint16_t> PortForwarder::open(uint16_t port) {
   return forward.local_port;
 }
 
+static constexpr size_t kForwardChunkBytes = 16384;
+static constexpr uint16_t kIngressHttpPort = 80;
+
 static Task<void> copy(Stream& from, Stream& to) {
-  std::string chunk(16384, '\0');
+  std::string chunk(kForwardChunkBytes, '\0');
   for (;;) {
     const auto n = co_await from.read(chunk);
     if (!n || *n == 0) break;
     if (!co_await to.write(std::string_view(chunk).substr(0, *n))) break;
   }
+  to.close_write();
+}
+
+// A browser writes the head of its request at once, so the first chunk has all of it.
+static Task<void> copy_http_request(Stream& from, Stream& to) {
+  std::string start(kForwardChunkBytes, '\0');
+  const auto size = co_await from.read(start);
+  start.resize(size.value_or(0));
+  start = resolve_host_alias(std::move(start));
+  if (!start.empty() && co_await to.write(start)) co_await copy(from, to);
   to.close_write();
 }
 
@@ -87,7 +101,7 @@ Task<void> PortForwarder::forward_connection(uint16_t port, Stream& client) {
     service.close();
   };
   Scope scope;
-  scope.spawn(copy(client, service));
+  scope.spawn(port == kIngressHttpPort ? copy_http_request(client, service) : copy(client, service));
   scope.spawn(close_on_hangup());
   co_await copy(service, client);
   client.close();

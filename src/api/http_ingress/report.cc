@@ -1,0 +1,69 @@
+#include "api/http_ingress/report.h"
+
+#include <algorithm>
+
+#include "agent/http_ingress/node_ingress.h"
+#include "node/swarm_node.h"
+#include "swarm/http_ingress/report.h"
+#include "swarm/http_ingress/sources.h"
+
+namespace panal {
+
+static Task<IngressReport> report_swarm_routes(ApiDeps& deps, ManagerPtr manager) {
+  if (routed_services(manager->store()).empty()) co_return IngressReport{};
+  const auto statuses = co_await manager->ingress_statuses().list(IngressStatuses::Select::kAll);
+  IngressReport report =
+      report_service_routes(manager->store(), statuses.value_or(IngressStatusMap{}), deps.loop.wall_now());
+  if (!statuses)
+    report.notes.push_back("The state of the proxies is unknown: " + statuses.error().message + ".");
+  co_return report;
+}
+
+static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport& report) {
+  const IngressStatus& status = ingress.status();
+  const std::string& node = deps.system_info.node_name;
+  if (!status.error.empty() && !std::ranges::count(report.proxy_errors, node, &ProxyReport::node))
+    report.proxy_errors.push_back({node, status.error});
+
+  bool has_service_routes = false;
+  for (const HttpRoute& route : ingress.routes().routes()) {
+    if (!ingress.routes().is_local(route)) {
+      has_service_routes = true;
+      continue;
+    }
+    const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
+    const bool has_problem = problem != status.problems.end();
+    RouteReport common{.tasks = ingress.server_count(route.id),
+                       .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
+                       .expected_nodes = 1,
+                       .error = has_problem ? problem->error : ""};
+    add_route_reports(route, std::move(common), ingress.local_certificates().hosts(), deps.loop.wall_now(),
+                      report);
+  }
+  if (has_service_routes && !deps.swarm->manager())
+    report.notes.emplace_back(
+        "This node also serves the routes of services. Run `panal ingress ls` on a manager to list them.");
+}
+
+Task<IngressReport> collect_ingress_report(ApiDeps& deps) {
+  IngressReport report;
+  if (const ManagerPtr manager = deps.swarm->manager()) report = co_await report_swarm_routes(deps, manager);
+  if (NodeIngress* ingress = deps.swarm->executor().ingress) add_local_routes(deps, *ingress, report);
+  std::ranges::sort(report.routes, {},
+                    [](const RouteReport& r) { return std::tie(r.host, r.path, r.label, r.service); });
+  co_return report;
+}
+
+static Task<Result<>> handle_ingress_report(ApiDeps& deps, Call& call) {
+  // A manager without a leader still reports the routes that it knows.
+  if (const ManagerPtr manager = deps.swarm->manager()) (void)co_await manager->catch_up();
+  const IngressReport report = co_await collect_ingress_report(deps);
+  co_await call.http.reply(200, encode_json(report));
+  co_return Result<>{};
+}
+
+void add_ingress_report_route(Api& api) {
+  api.route("GET", "/panal/ingress", [&api](Call& call) { return handle_ingress_report(api.deps(), call); });
+}
+
+}  // namespace panal

@@ -1,0 +1,13 @@
+// Handles GET /panal/ingress. A manager reports the routes of all services, and every node those of its own
+// standalone containers.
+#pragma once
+#include "api/api.h"
+#include "model/ingress_report.h"
+
+namespace panal {
+
+// Without a leader, the report has a note and lacks the state of the other nodes.
+Task<IngressReport> collect_ingress_report(ApiDeps& deps);
+void add_ingress_report_route(Api& api);
+
+}  // namespace panal

@@ -1,0 +1,11 @@
+// The call that lists the routes of the HTTP ingress. It is a Panal extension, so Docker and releases before
+// 0.8.0 fail it with kNotFound.
+#pragma once
+#include "client/client.h"
+#include "model/ingress_report.h"
+
+namespace panal::client {
+
+Result<IngressReport> fetch_ingress_report(const Client& client);
+
+}  // namespace panal::client

@@ -1,0 +1,12 @@
+// The checks of `panal doctor` that concern the HTTP ingress: proxies that do not run, routes that fail and
+// certificates that cannot be issued. Pure.
+#pragma once
+#include "model/doctor_report.h"
+#include "model/ingress_report.h"
+
+namespace panal {
+
+// Also adds a note for each route that works.
+void check_http_ingress(const IngressReport& ingress, DoctorReport& report);
+
+}  // namespace panal

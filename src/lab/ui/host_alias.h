@@ -1,0 +1,14 @@
+// Lets a browser reach any host of a lab's HTTP ingress without a DNS entry. Browsers resolve every name
+// below "localhost" to the loopback address, so "shop.example.org.lab.localhost" stands for
+// "shop.example.org". Pure.
+#pragma once
+#include <string>
+
+namespace panal {
+
+// `start` holds the first bytes of a connection. If they have a complete request head for an alias, this
+// replaces its host. It also asks the server to close the connection, because later requests on it would
+// keep the alias. Anything else is returned unchanged.
+std::string resolve_host_alias(std::string start);
+
+}  // namespace panal

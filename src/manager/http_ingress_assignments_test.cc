@@ -1,0 +1,161 @@
+// Follows routing labels from the control API to the nodes' assignments.
+#include "manager/assignment_cache.h"
+#include "store/rules.h"
+#include "swarm/assignments.h"
+#include "swarm/control/http_routes.h"
+#include "swarm/control/networks.h"
+#include "swarm/control/secrets.h"
+#include "swarm/control/services.h"
+#include "swarm/http_ingress/report.h"
+#include "swarm/http_ingress/table.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/testing/fake_cluster_test.h"
+
+namespace panal {
+namespace {
+
+struct RoutedCluster : test::Cluster {
+  RoutedCluster() {
+    add_node("a");
+    cache.rebuild(store);
+  }
+  control::Context context() { return {store, random, now}; }
+
+  Result<Command> creation(const std::string& name, Labels labels) {
+    ServiceSpec spec = make_spec(name, 1);
+    spec.labels = std::move(labels);
+    control::normalize_service_spec(context(), spec);
+    TRY(const Service service, control::new_service(context(), std::move(spec)));
+    return control::create_service(context(), service);
+  }
+  // Returns the error message, or an empty string.
+  std::string create(const std::string& name, Labels labels) {
+    const auto command = creation(name, std::move(labels));
+    if (command) apply(*command);
+    return command ? "" : command.error().message;
+  }
+  void put_secret(const std::string& id, const std::string& hash) {
+    put(Kind::kSecret, SecretObject{.meta = {.id = id}, .name = "admins", .data = "ana:" + hash});
+  }
+  void change_node(const std::function<void(Node&)>& change) {
+    Node node = store.nodes.at("a");
+    change(node);
+    put(Kind::kNode, node);
+  }
+
+  // Sends node "a" its next update, and returns its table.
+  std::shared_ptr<const HttpIngressTable> table() {
+    cache.update(store, std::exchange(store.touched, {}));
+    const auto update = cache.next_update(cursor, store.index);
+    update_bytes = update ? update->size() : 0;
+    if (update) REQUIRE(view.apply(*update).has_value());
+    return view.current().http;
+  }
+
+  AssignmentCache cache;
+  AssignmentCache::Cursor cursor{"a"};
+  AssignmentView view{"a"};
+  size_t update_bytes = 0;
+};
+
+}  // namespace
+
+TEST_CASE("http ingress: a routed service without an overlay joins the swarm's network, without DNS names") {
+  RoutedCluster c;
+  REQUIRE(c.create("plain", {}) == "");
+  CHECK(c.table() == nullptr);
+  CHECK(c.store.networks.empty());
+
+  REQUIRE(c.create("shop", {{"panal.ingress", "shop.org port=80"}}) == "");
+  REQUIRE(c.create("blog", {{"panal.ingress", "blog.org port=80"}}) == "");
+  c.settle();
+  REQUIRE(c.store.networks.size() == 1);
+  const ClusterNetwork& network = *find_network(c.store, kHttpIngressNetwork);
+  CHECK(network.network.pools.at(0).subnet.ends_with("/20"));
+  CHECK(c.table()->sources.at(0).networks.at(0).id == network.meta.id);
+  REQUIRE(c.view.current().networks.at(0).rows.size() == 2);
+  CHECK(c.view.current().networks.at(0).rows.at(0).names.empty());
+  CHECK(!control::remove_network(c.context(), network.meta.id));
+}
+
+TEST_CASE("http ingress: a node receives only the route that has changed") {
+  RoutedCluster c;
+  for (int i = 0; i < 20; ++i)
+    REQUIRE(c.create("s" + std::to_string(i), {{"panal.ingress", "h" + std::to_string(i) + ".org"}}) == "");
+  const auto before = c.table();
+  c.settle();
+  CHECK(c.table() == before);
+  REQUIRE(c.create("shop", {{"panal.ingress", "shop.org"}}) == "");
+  CHECK(c.table()->sources.size() == 21);
+  CHECK(c.update_bytes < 400);
+  CHECK(before->sources.size() == 20);
+}
+
+TEST_CASE("http ingress: a node that opts out or runs an older release receives nothing") {
+  RoutedCluster c;
+  REQUIRE(c.create("shop", {{"panal.ingress", "shop.org"}}) == "");
+  CHECK(c.table() != nullptr);
+  c.change_node([](Node& node) { node.spec.labels["panal.ingress"] = "no"; });
+  CHECK(c.table() == nullptr);
+  c.change_node([](Node& node) { node.spec.labels.clear(); });
+  CHECK(c.table() != nullptr);
+  c.change_node([](Node& node) { node.description.engine_version = "0.7.0"; });
+  CHECK(c.table() == nullptr);
+
+  CHECK(!check_manager_release(c.store, "a", "0.7.0"));
+  c.change_node([](Node& node) { node.spec.role = NodeRole::kManager; });
+  CHECK(c.create("blog", {{"panal.ingress", "blog.org"}}).contains("upgrade it first"));
+}
+
+TEST_CASE("http ingress: routes follow their secrets and the Traefik setting") {
+  RoutedCluster c;
+  CHECK(c.create("shop", {{"panal.ingress", "shop.org auth=admins"}}).contains("not found"));
+  CHECK(c.create("shop", {{"panal.ingress", "shop.org tls=secret:site"}}).contains("not found"));
+  c.put_secret("v1", "$6$salt$first");
+  REQUIRE(c.create("shop", {{"panal.ingress", "shop.org auth=admins"}}) == "");
+  REQUIRE(c.create("old", {{"traefik.enable", "true"}, {"traefik.http.routers.r.rule", "Host(`old.org`)"}}) ==
+          "");
+  REQUIRE(c.table()->sources.size() == 1);
+  CHECK(control::remove_secret(c.context(), Kind::kSecret, "admins").error().message.contains("in use"));
+
+  c.remove(Kind::kSecret, "v1");
+  c.put_secret("v2", "$6$salt$second");
+  CHECK(c.table()->sources.at(0).secrets.at("admins").ends_with("second"));
+
+  ClusterSettings settings = c.store.cluster;
+  settings.ingress = {.is_configured = true, .traefik_labels = true};
+  c.put(Kind::kCluster, settings);
+  CHECK(c.table()->sources.size() == 2);
+  CHECK(c.table()->settings.traefik_labels);
+}
+
+TEST_CASE("http ingress: the leader rejects the second of two concurrent claims to a host") {
+  RoutedCluster c;
+  const auto first = c.creation("shop", {{"panal.ingress", "shop.org"}});
+  const auto second = c.creation("blog", {{"panal.ingress", "shop.org"}});
+  REQUIRE(control::changes_routes(c.store, second.value()));
+  CHECK(control::recheck_routes(c.store, *second));
+  c.apply(first.value());
+  CHECK(control::recheck_routes(c.store, *second).error().code == Code::kConflict);
+}
+
+TEST_CASE("http ingress: the report says what is wrong with each route") {
+  RoutedCluster c;
+  c.add_node("b");
+  REQUIRE(c.create("shop", {{"panal.ingress", "a.org port=80"}, {"panal.ingress.b", "b.org tls=off"}}) == "");
+  const IngressStatusMap statuses = {{"a", {.is_serving = true}}, {"b", {.error = "port 80 is in use"}}};
+  CHECK(report_service_routes(c.store, statuses, c.now).routes.at(0).error == "no task is ready");
+
+  c.settle();
+  const IngressReport report = report_service_routes(c.store, statuses, c.now);
+  CHECK(report.proxy_errors.at(0).node == "b");
+  const RouteReport& route = report.routes.at(0);
+  CHECK(route.error == "");
+  CHECK(route.tasks == 1);
+  CHECK(route.serving_nodes == 1);
+  CHECK(route.expected_nodes == 2);
+  CHECK(route.certificate == "pending");
+  CHECK(report.routes.at(1).error.contains("must name a port"));
+}
+
+}  // namespace panal

@@ -1,0 +1,64 @@
+// The routes of the HTTP ingress and their problems, as GET /panal/ingress returns them. `panal ingress ls`,
+// `panal doctor` and the web UI all show this report.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace panal {
+
+// One host and path. A route with several of them has one entry for each.
+struct RouteReport {
+  std::string host = {};  // "*" for any host; empty if the label names no usable one
+  std::string path = {};
+  std::string label = {};
+  std::string service = {};     // the name of the service or of the standalone container
+  std::string service_id = {};  // empty for a standalone container
+  uint64_t tasks = 0;           // that receive requests
+  // The nodes that serve the route, and the nodes that should.
+  uint64_t serving_nodes = 0, expected_nodes = 0;
+  std::string certificate = {};  // "internal", "acme", "secret", "pending" or "off"
+  std::string expires = {};      // the end of the certificate's validity, in RFC 3339
+  std::string error = {};        // why requests fail, on some nodes or on all
+  std::string certificate_error = {};
+};
+
+// A node whose proxy does not run or is outdated.
+struct ProxyReport {
+  std::string node, error;
+};
+
+struct IngressReport {
+  std::vector<RouteReport> routes;  // sorted by host and path
+  std::vector<ProxyReport> proxy_errors;
+  std::vector<std::string> notes;  // what the report leaves out
+};
+
+template <class A>
+void fields(A& a, RouteReport& route) {
+  a("Host", route.host);
+  a("Path", route.path);
+  a("Label", route.label);
+  a("Service", route.service);
+  a("ServiceID", route.service_id);
+  a("Tasks", route.tasks);
+  a("ServingNodes", route.serving_nodes);
+  a("ExpectedNodes", route.expected_nodes);
+  a("Certificate", route.certificate);
+  a("Expires", route.expires);
+  a("Error", route.error);
+  a("CertificateError", route.certificate_error);
+}
+template <class A>
+void fields(A& a, ProxyReport& proxy) {
+  a("Node", proxy.node);
+  a("Error", proxy.error);
+}
+template <class A>
+void fields(A& a, IngressReport& report) {
+  a("Routes", report.routes);
+  a("ProxyErrors", report.proxy_errors);
+  a("Notes", report.notes);
+}
+
+}  // namespace panal

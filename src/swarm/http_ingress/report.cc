@@ -1,0 +1,118 @@
+#include "swarm/http_ingress/report.h"
+
+#include <algorithm>
+
+#include "base/time.h"
+#include "model/cluster_state.h"
+#include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/sources.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal {
+
+static constexpr size_t kMaxProxyErrors = 100;
+
+static void describe_certificate(const HostCertificate* host, WallTime now, RouteReport& entry) {
+  entry.certificate = "pending";
+  if (!host) return;
+  entry.certificate_error = certificate_error(*host);
+  const IssuedCertificate& served = served_certificate(*host);
+  if (served.empty()) return;
+  entry.certificate = name_of(served_source(*host));
+  entry.expires = rfc3339(served.not_after);
+  if (served.not_after < now && entry.certificate_error.empty()) entry.certificate_error = "it has expired";
+}
+
+void add_route_reports(const HttpRoute& route, RouteReport common,
+                       const std::map<std::string, HostCertificate>& certificates, WallTime now,
+                       IngressReport& report) {
+  common.label = route.label;
+  common.service = route.source_name;
+  common.certificate = "off";
+  if (!route.error.empty()) common.error = route.error;
+  if (common.error.empty() && route.has_servers && common.tasks == 0)
+    common.error = common.service_id.empty() ? "no container is ready" : "no task is ready";
+  if (route.matches.empty()) report.routes.push_back(common);
+
+  for (const RouteMatch& match : route.matches) {
+    RouteReport& entry = report.routes.emplace_back(common);
+    entry.host = match.host.empty() ? "*" : match.host;
+    entry.path = match.path;
+    if (route.tls == RouteTls::kOff || match.host.empty()) continue;
+    const auto certificate = certificates.find(match.host);
+    describe_certificate(certificate == certificates.end() ? nullptr : &certificate->second, now, entry);
+  }
+}
+
+static void count_route_tasks(const Store& store, const HttpRoute& route, RouteReport& entry) {
+  if (!route.has_servers) return;
+  for (const std::string& id : store.indexes.tasks_by_service(route.source_id)) {
+    const ClusterTask& task = *store.task(id);
+    const Node* node = store.node(task.node_id);
+    if (!task.serving || !is_running_healthy(task) || !should_run(task) || !node || !is_node_serving(*node))
+      continue;
+    if (route.port != 0 || task.status.exposed_port != 0)
+      ++entry.tasks;
+    else
+      entry.error = "the label must name a port, because the image does not expose exactly one";
+  }
+}
+
+namespace {
+
+// The nodes' statuses, summarized so that the cost of a report is not the product of nodes and routes.
+struct ProxySummary {
+  struct Failures {
+    uint64_t node_count = 0;
+    std::string first_error;
+  };
+  uint64_t serving_nodes = 0, expected_nodes = 0, older_nodes = 0;
+  std::map<std::string, Failures> by_route;
+};
+
+}  // namespace
+
+static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap& statuses,
+                                      IngressReport& report) {
+  ProxySummary summary;
+  for (const auto& [id, node] : store.nodes) {
+    if (node.state != NodeState::kReady) continue;
+    summary.older_nodes += is_older(node, kRelease8);
+    summary.expected_nodes += runs_http_ingress(node);
+    const auto found = statuses.find(id);
+    if (found == statuses.end()) continue;
+    const IngressStatus& status = found->second;
+    const std::string& name = node.description.hostname;
+    if (!status.error.empty() && report.proxy_errors.size() < kMaxProxyErrors)
+      report.proxy_errors.push_back({name, status.error});
+    if (!status.is_serving || !runs_http_ingress(node)) continue;
+    ++summary.serving_nodes;
+    for (const RouteProblem& problem : status.problems)
+      if (auto& failures = summary.by_route[problem.route_id]; ++failures.node_count == 1)
+        failures.first_error = "on " + name + ": " + problem.error;
+  }
+  return summary;
+}
+
+IngressReport report_service_routes(const Store& store, const IngressStatusMap& statuses, WallTime now) {
+  IngressReport report;
+  ProxySummary proxies = summarize_proxies(store, statuses, report);
+  for (const HttpRoute& route : resolve_routes(route_sources(store), store.cluster.ingress)) {
+    const auto& failures = proxies.by_route[route.id];
+    RouteReport common{
+        .service_id = route.source_id,
+        .serving_nodes = proxies.serving_nodes - std::min(proxies.serving_nodes, failures.node_count),
+        .expected_nodes = proxies.expected_nodes,
+        .error = failures.first_error};
+    if (proxies.expected_nodes == 0)
+      common.error = "no node runs the proxy: check their labels panal.ingress";
+    count_route_tasks(store, route, common);
+    add_route_reports(route, std::move(common), store.certificates, now, report);
+  }
+  if (!report.routes.empty() && proxies.older_nodes > 0)
+    report.notes.push_back("Nodes with a release before 0.8.0 serve no routes. The swarm has " +
+                           std::to_string(proxies.older_nodes) + " of them.");
+  return report;
+}
+
+}  // namespace panal

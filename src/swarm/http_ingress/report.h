@@ -1,0 +1,20 @@
+// Describes routes for users, with their tasks, serving nodes, certificates and problems. Pure.
+#pragma once
+#include "model/certificates.h"
+#include "model/ingress_report.h"
+#include "model/ingress_status.h"
+#include "store/store.h"
+#include "swarm/http_ingress/route.h"
+
+namespace panal {
+
+// Adds one entry for each host and path of the route. `common` has its service ID, its counts, and an error
+// that the route itself does not know.
+void add_route_reports(const HttpRoute& route, RouteReport common,
+                       const std::map<std::string, HostCertificate>& certificates, WallTime now,
+                       IngressReport& report);
+
+// Reports the routes of all services. `statuses` is what the nodes have told the leader.
+IngressReport report_service_routes(const Store& store, const IngressStatusMap& statuses, WallTime now);
+
+}  // namespace panal

@@ -1,0 +1,268 @@
+#include "swarm/http_ingress/routes.h"
+
+#include <doctest/doctest.h>
+
+#include "swarm/http_ingress/redirect_regex.h"
+#include "swarm/http_ingress/route_maps.h"
+
+namespace panal {
+namespace {
+
+using RouteLabels = std::map<std::string, std::string>;
+
+constexpr const char* kBcryptEntry = "ana:$2y$05$OluLrVfVMYC2MOXDpWm2BeVQoBBQWm6XpHkcUzfCSIyf4Ww5y0YtG";
+
+IngressSettings with_traefik() { return {.traefik_labels = true}; }
+
+RouteSource labeled(const std::string& name, RouteLabels labels, uint64_t rank = 1) {
+  return {name,
+          name,
+          rank,
+          std::move(labels),
+          {{"n1", "front"}, {"n2", "shop_back"}},
+          {{"admins", kBcryptEntry}, {"old", "ana:$apr1$H6uskkkW$IgXLP6ewTrSuBkTrqE8wj/"}}};
+}
+
+RouteSource routed(const std::string& name, const std::string& label, uint64_t rank = 1) {
+  return labeled(name, {{"panal.ingress", label}}, rank);
+}
+
+// The keys follow "traefik.http.".
+RouteSource traefik(const std::string& name, const RouteLabels& labels, uint64_t rank = 1) {
+  RouteLabels all = {{"traefik.enable", "true"}};
+  for (const auto& [key, value] : labels) all["traefik.http." + key] = value;
+  return labeled(name, std::move(all), rank);
+}
+
+HttpRoute only_route(const RouteSource& source, const IngressSettings& settings = with_traefik()) {
+  const auto routes = resolve_routes(std::array{source}, settings);
+  REQUIRE(routes.size() == 1);
+  return routes.front();
+}
+
+std::string rejection(const RouteSource& source, const std::vector<RouteSource>& others = {}) {
+  const auto checked = check_routes(source, others, with_traefik());
+  return checked ? "" : checked.error().message;
+}
+
+// Looks a request up as the proxy does. Returns "404", "503", or the name of the source and its label.
+std::string served_by(const std::vector<RouteSource>& sources, const std::string& site,
+                      const std::string& path) {
+  const auto routes = resolve_routes(sources, with_traefik());
+  const RouteMaps maps = build_route_maps(routes);
+  if (!maps.sites.contains(site)) return "404";
+  std::string id = maps.sites.at(site);
+  for (const auto& [key, value] : maps.paths)  // A longer prefix sorts later.
+    if ((site + path + "?").starts_with(key)) id = value.substr(0, value.find(':'));
+  const auto route = std::ranges::find(routes, id, &HttpRoute::id);
+  if (route == routes.end()) return "404";
+  return route->error.empty() ? route->source_name + " " + route->label.substr(route->label.rfind('.') + 1)
+                              : "503";
+}
+
+}  // namespace
+
+TEST_CASE("http routes: a label with every field") {
+  const HttpRoute route = only_route(
+      routed("shop",
+             "Shop.Example.org./api/,\n *.example.org/v1 port=3000 network=back protocol=h2c tls=secret:site "
+             "strip=yes allow=10.1.2.3/8,::1 auth=admins"));
+  CHECK(route.error == "");
+  CHECK(describe_route(route) == "shop.example.org/api, *.example.org/v1");
+  CHECK(route.port == 3000);
+  CHECK(route.network_id == "n2");
+  CHECK(route.protocol == RouteProtocol::kH2c);
+  CHECK(route.tls_secret == "site");
+  CHECK(route.plain_http == PlainHttp::kRedirect);
+  REQUIRE(route.middlewares.size() == 3);
+  CHECK(std::get<middleware::AllowList>(route.middlewares[0]).subnets ==
+        std::vector<std::string>{"10.0.0.0/8", "::1/128"});
+  CHECK(std::get<middleware::BasicAuth>(route.middlewares[1]).users.contains("ana"));
+}
+
+TEST_CASE("http routes: the default certificate is internal until ACME is set up") {
+  const HttpRoute before = only_route(routed("shop", "shop.org"));
+  CHECK(before.network_id == "n1");
+  CHECK(before.tls == RouteTls::kInternal);
+  CHECK(before.plain_http == PlainHttp::kServe);
+  const IngressSettings acme{.acme = {.directory = "https://ca.test/dir"}};
+  CHECK(only_route(routed("shop", "shop.org"), acme).tls == RouteTls::kAcme);
+  CHECK(only_route(routed("shop", "shop.org"), acme).plain_http == PlainHttp::kRedirect);
+  CHECK(only_route(routed("shop", "192.0.2.1"), acme).tls == RouteTls::kOff);
+}
+
+TEST_CASE("http routes: an invalid label is rejected with the reason") {
+  const std::pair<const char*, const char*> cases[] = {
+      {"", "must start with a host"},
+      {"port=80", "must start with a host"},
+      {"https://a.org", "omit the scheme"},
+      {"a.org,", "it is empty"},
+      {"a..org", "not a DNS name"},
+      {"*", "wildcard"},
+      {"a.*.org", "wildcard"},
+      {"a.org b.org", "separate hosts with commas"},
+      {"a.org/x/../y", "dot segment"},
+      {"a.org//x", "empty segment"},
+      {"a.org/api/*", "omit the *"},
+      {"a.org/%2e", "invalid path"},
+      {"a.org prot=80", "did you mean port"},
+      {"a.org port=0", "invalid port"},
+      {"a.org port=65536", "invalid port"},
+      {"a.org port=1 port=2", "twice"},
+      {"a.org allow=", "needs a value"},
+      {"a.org allow=10.0.0.0/33", "invalid address"},
+      {"a.org allow=10.0.0.1,", "invalid address"},
+      {"a.org tls=yes", "invalid tls"},
+      {"a.org tls=secret:", "invalid tls"},
+      {"192.0.2.1 tls=acme", "host name"},
+      {"a.org network=other", "not attached"},
+      {"a.org protocol=tcp", "invalid protocol"},
+      {"a.org auth=nobody", "not found"},
+      {"a.org auth=old", "$apr1$"},
+      {"a.org strip=yes", "needs a path"},
+      {"a.org/x,b.org/x/y strip=yes", "separate label"},
+      {"a.org redirect=A.org", "to itself"},
+  };
+  for (const auto& test : cases) {
+    const std::string message = rejection(routed("shop", test.first));
+    CHECK_MESSAGE(message.contains(test.second), std::string(test.first), ": ", message);
+  }
+  CHECK(rejection(labeled("shop", {{"panal.ingress.allow", "10.0.0.0/8"}})).contains("in the same label"));
+  CHECK(rejection(labeled("shop", {{"panal.ingress.api.auth", "admins"}})).contains("in the same label"));
+  CHECK(rejection(labeled("shop", {{"panal.ingress.auth", "auth.example.org"}})) == "");
+}
+
+TEST_CASE("http routes: a host and path belong to one source") {
+  const std::vector others = {routed("shop", "a.org,b.org/api tls=internal")};
+  CHECK(rejection(routed("blog", "A.ORG./"), others).contains("a.org is already routed to shop"));
+  CHECK(rejection(routed("blog", "b.org/api/ tls=off"), others).contains("already routed"));
+  CHECK(rejection(traefik("blog", {{"routers.r.rule", "Host(`a.org`)"}}), others).contains("already routed"));
+  CHECK(rejection(routed("blog", "a.org/blog tls=acme"), others).contains("another certificate"));
+  CHECK(rejection(routed("blog", "a.org/blog,b.org,*.a.org"), others) == "");
+  CHECK(rejection(routed("shop", "a.org"), others) == "");
+  CHECK(rejection(labeled("x", {{"panal.ingress", "a.org"}, {"panal.ingress.b", "a.org"}}))
+            .contains("already in"));
+
+  const std::vector both = {routed("new", "a.org", 2),
+                            traefik("old", {{"routers.r.rule", "Host(`a.org`)"}}, 1)};
+  CHECK(served_by(both, "http:a.org", "/") == "old r");
+  CHECK(served_by(both, "https:a.org", "/") == "503");
+}
+
+TEST_CASE("http routes: the most specific host wins, and then the longest path") {
+  const std::vector sources = {routed("root", "a.org"), routed("api", "a.org/api,x.a.org/api"),
+                               routed("v2", "a.org/api/v2"), routed("any", "*.a.org")};
+  CHECK(served_by(sources, "https:a.org", "/apis") == "root ingress");
+  CHECK(served_by(sources, "https:a.org", "/api") == "api ingress");
+  CHECK(served_by(sources, "http:a.org", "/api/v2/x") == "v2 ingress");
+  CHECK(served_by(sources, "https:x.a.org", "/api/") == "api ingress");
+  CHECK(served_by(sources, "https:x.a.org", "/") == "any ingress");
+  CHECK(served_by({sources[1]}, "https:a.org", "/") == "404");
+}
+
+TEST_CASE("http routes: a stored label that is not understood blocks what it may have protected") {
+  RouteLabels labels = {{"panal.ingress", "a.org"}, {"panal.ingress.admin", "a.org/admin oidc=sso"}};
+  CHECK(served_by({labeled("shop", labels)}, "http:a.org", "/admin/x") == "503");
+  CHECK(served_by({labeled("shop", labels)}, "http:a.org", "/") == "shop ingress");
+  labels["panal.ingress.admin"] = "a.org/{admin} auth=admins";
+  CHECK(served_by({labeled("shop", labels)}, "http:a.org", "/") == "503");
+}
+
+TEST_CASE("traefik labels: they apply only if both the swarm and the service enable them") {
+  RouteSource source = traefik("webapp", {{"routers.webapp.rule", "Host(`webapp.local`)"},
+                                          {"services.webapp.loadBalancer.server.port", "80"}});
+  const HttpRoute route = only_route(source);
+  CHECK(route.error == "");
+  CHECK(route.port == 80);
+  CHECK(route.tls == RouteTls::kOff);
+  CHECK(resolve_routes(std::array{source}, {}).empty());
+  source.labels["traefik.enable"] = "false";
+  CHECK(resolve_routes(std::array{source}, with_traefik()).empty());
+}
+
+TEST_CASE("traefik labels: rules, priorities and entry points") {
+  const std::vector sources = {traefik(
+      "s", {{"routers.all.rule", "Host(`a.org`, `b.org`)"},
+            {"routers.api.rule", "(Host(`a.org`) || Host(\"c.org\")) && (PathPrefix(`/api`) || Path(`/x`))"},
+            {"routers.low.rule", "Host(`a.org`) && PathPrefix(`/low/and/long`)"},
+            {"routers.low.priority", "1"},
+            {"routers.tls.rule", "Host(`a.org`, `d.org`)"},
+            {"routers.tls.tls.certresolver", "le"},
+            {"routers.any.rule", "PathPrefix(`/`)"}})};
+  CHECK(served_by(sources, "http:a.org", "/apis") == "s api");
+  CHECK(served_by(sources, "http:a.org", "/x") == "s api");
+  CHECK(served_by(sources, "http:a.org", "/x/") == "s all");
+  CHECK(served_by(sources, "http:a.org", "/low/and/long") == "s all");
+  CHECK(served_by(sources, "http:c.org", "/") == "s any");
+  CHECK(served_by(sources, "http:*", "/") == "s any");
+  CHECK(served_by(sources, "https:a.org", "/api") == "s tls");
+  CHECK(served_by(sources, "https:b.org", "/") == "404");
+  CHECK(tls_requests(resolve_routes(sources, with_traefik())).at("d.org").source == RouteTls::kAcme);
+}
+
+TEST_CASE("traefik labels: whatever is not understood returns 503 and warns") {
+  const std::string admin = "Host(`a.org`) && PathPrefix(`/admin`)";
+  const RouteLabels cases[] = {
+      {{"routers.admin.middlewares", "m"}, {"middlewares.m.forwardauth.address", "http://sso"}},
+      {{"routers.admin.middlewares", "m@file"}},
+      {{"routers.admin.middlewares", "m"}, {"middlewares.m.basicauth.users", "a:$apr1$x$y"}},
+      {{"routers.admin.middlewares", "m"}, {"middlewares.m.basicauth.users", ""}},
+      {{"routers.admin.middlewares", "m"}, {"middlewares.m.ipallowlist.sourcerange", ""}},
+      {{"routers.admin.middlewares", "m"},
+       {"middlewares.m.ipallowlist.sourcerange", "::1"},
+       {"middlewares.m.ipallowlist.ipstrategy.depth", "2"}},
+      {{"routers.admin.middlewares", "m"},
+       {"middlewares.m.addprefix.prefix", "/a"},
+       {"middlewares.m.basicauth.users", kBcryptEntry}},
+      {{"routers.admin.middlewares", "m"}, {"middlewares.m.headers.customrequestheaders.x", "a\nb"}},
+      {{"routers.admin.middleware", "m"}},
+      {{"router.admin.middlewares", "m"}},
+      {{"routers.admin.middlewares", ""}, {"routers.admin.Middlewares", "m"}},
+      {{"routers.admin.tls.options", "mtls@file"}},
+      {{"routers.admin.entrypoints", "private"}},
+      {{"routers.admin.service", "api@internal"}},
+      {{"routers.admin.priority", "high"}},
+      {{"routers.admin.rule", admin + " && ClientIP(`10.0.0.0/8`)"}},
+      {{"routers.admin.rule", admin + " && !Path(`/admin/x`)"}},
+      {{"routers.admin.rule", "HostRegexp(`.+`) && PathPrefix(`/admin`)"}},
+      {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/{page:admin}`)"}},
+      {{"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/admin`"}},
+      {{"services.s.loadbalancer.server.scheme", "https"}},
+  };
+  for (RouteLabels labels : cases) {
+    const std::string what = labels.rbegin()->first + "=" + labels.rbegin()->second;
+    labels.insert({{"routers.admin.rule", admin}, {"routers.site.rule", "Host(`a.org`)"}});
+    const std::vector sources = {traefik("s", labels), routed("other", "b.org")};
+    CHECK_MESSAGE(served_by(sources, "http:a.org", "/admin") == "503", what);
+    CHECK_MESSAGE(served_by(sources, "http:b.org", "/admin") == "other ingress", what);
+    const auto warnings = check_routes(sources[0], {}, with_traefik());
+    REQUIRE_MESSAGE(warnings.value_or(std::vector<std::string>{}).size() >= 1, what);
+    CHECK(warnings->front().contains("returns 503"));
+  }
+}
+
+TEST_CASE("traefik labels: a router may use the middleware of another service") {
+  const auto defining = [](const std::string& name, const std::string& range) {
+    return traefik(name, {{"middlewares.lan.ipwhitelist.sourcerange", range}});
+  };
+  const RouteSource user =
+      traefik("s", {{"routers.r.rule", "Host(`a.org`)"}, {"routers.r.middlewares", "LAN@docker"}});
+  CHECK(served_by({user, defining("a", "10.0.0.0/8")}, "http:a.org", "/") == "s r");
+  CHECK(served_by({user, defining("a", "10.0.0.0/8"), defining("b", "0.0.0.0/0")}, "http:a.org", "/") ==
+        "503");
+  CHECK(served_by({user}, "http:a.org", "/") == "503");
+}
+
+TEST_CASE("traefik labels: redirectregex accepts only expressions without exponential backtracking") {
+  const auto rewrite =
+      translate_redirect_regex({R"(^https?://(?:www\.)?([a-z0-9.-]+)/(.*))", "https://${1}/$2"});
+  REQUIRE(rewrite);
+  CHECK(rewrite->replacement == R"(\1https://\2/\3\4)");
+  for (const char* regex :
+       {"(a+)+", "(a|aa)*", "(?i)a", "a{9}", "(a", "a)", "*a", "[z-a]", "[a", "\\", "\\1", "a++", "(*UTF)"})
+    CHECK_MESSAGE(!translate_redirect_regex({regex, "x"}), std::string(regex));
+  for (const char* replacement : {"$2", "$1x", "${name}", "\\1", "a b", "$"})
+    CHECK_MESSAGE(!translate_redirect_regex({"(a)", replacement}), std::string(replacement));
+}
+
+}  // namespace panal

@@ -1,0 +1,56 @@
+// Fuzzes the routing labels of the HTTP ingress and their rendering. Each line of the input is KEY=VALUE, and
+// an empty line starts another source. The byte 1 stands for a line break inside a label.
+#include <algorithm>
+#include <set>
+
+#include "base/text.h"
+#include "fuzz.h"
+#include "swarm/http_ingress/haproxy_config.h"
+#include "swarm/http_ingress/routes.h"
+
+using namespace panal;
+
+static std::vector<RouteSource> read_sources(std::string_view text) {
+  std::vector<RouteSource> sources;
+  for (std::string& line : split(text, '\n')) {
+    if (sources.empty() || line.empty())
+      sources.push_back({.id = std::to_string(sources.size()), .networks = {{"id", "front"}}});
+    std::ranges::replace(line, '\1', '\n');
+    const std::string key = line.substr(0, line.find('='));
+    (key == "users" ? sources.back().secrets : sources.back().labels)[key] =
+        line.substr(std::min(line.size(), key.size() + 1));
+  }
+  return sources;
+}
+
+// Label text reaches only the backends, where nothing but the renderer's own two templates has a quote.
+static void check_backends(const std::string& config) {
+  const std::set<std::string> keywords = {
+      "",    "backend",      "userlist",      "user",        "stick-table",
+      "acl", "http-request", "http-response", "compression", "server"};
+  for (const std::string& line : split(config.substr(config.find("\nbackend ")), '\n')) {
+    MUST(keywords.contains(split(trim(line), ' ').front()));
+    MUST(std::ranges::all_of(
+        line, [](char c) { return c >= ' ' && c <= '~' && c != '#' && c != '"' && c != '$'; }));
+    MUST(!line.contains('\'') || line.contains(" '\\1' ") || line.ends_with(" '/\\2'"));
+  }
+}
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const IngressSettings settings{.traefik_labels = true};
+  const std::vector<RouteSource> sources = read_sources(as_text(data, size));
+  const auto checked = check_routes(sources.front(), sources, settings);
+  MUST(checked || !checked.error().message.empty());
+
+  const std::vector<HttpRoute> routes = resolve_routes(sources, settings);
+  std::set<std::string> ids;
+  for (const HttpRoute& route : routes) MUST(ids.insert(route.id).second);
+  for (const auto& [name, text] : render_haproxy(routes, {}, {}, {.directory = "/config"})) {
+    if (name == kHaproxyConfigFile) {
+      check_backends(text);
+      continue;
+    }
+    for (const std::string& line : split(text, '\n')) MUST(line.empty() || split(line, ' ').size() == 2);
+  }
+  return 0;
+}
