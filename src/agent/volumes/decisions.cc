@@ -13,11 +13,18 @@ static constexpr size_t kMaxSnapshotNameLength = 128;
 static auto position_of(const ClusterVolume& volume) {
   const int ended = static_cast<int>(VolumeOperationPhase::kExecuting) + 1;
   const int phase = volume.operation ? static_cast<int>(volume.operation->phase) : ended;
-  return std::tuple(volume.is_removed, volume.epoch, volume.operation_count, phase, volume.meta.version);
+  return std::pair(volume.operation_count, phase);
 }
 
 bool is_outdated(const ClusterVolume& assigned, const ClusterVolume& known) {
-  return position_of(assigned) < position_of(known);
+  if (assigned.is_removed || known.is_removed) return !assigned.is_removed;
+  if (assigned.epoch != known.epoch) return assigned.epoch < known.epoch;
+  const bool is_sealed = known.operation && known.operation->kind == VolumeOperationKind::kMove &&
+                         known.operation->phase == VolumeOperationPhase::kExecuting;
+  const bool ends_lease =
+      known.options.failover == FailoverMode::kAuto && assigned.options.failover == FailoverMode::kManual;
+  return (is_sealed && position_of(assigned) < position_of(known)) ||
+         (ends_lease && assigned.meta.version < known.meta.version);
 }
 
 bool starts_new_term(const ClusterVolume& assigned, const ClusterVolume& known, const std::string& node_id) {

@@ -6,8 +6,8 @@ namespace panal {
 
 // ---- Assignments
 
-// Whether `assigned` precedes `known`. A deposed leader can still send such a state, which must not reopen a
-// volume that a move has sealed.
+// Whether `assigned` precedes `known` in a way that could permit a second writer. A deposed leader can send
+// such a state. Other steps back are accepted, because they also follow the restore of a swarm's backup.
 bool is_outdated(const ClusterVolume& assigned, const ClusterVolume& known);
 // Whether the work for the node's current role must end.
 bool starts_new_term(const ClusterVolume& assigned, const ClusterVolume& known, const std::string& node_id);

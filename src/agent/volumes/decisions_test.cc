@@ -33,6 +33,8 @@ TEST_CASE("volume decisions: an older assignment cannot reopen a sealed volume")
   CHECK(!is_outdated(volume_in_move(2, std::nullopt), sealed));
   CHECK(!is_outdated(volume_in_move(3, VolumeOperationPhase::kPreparing), sealed));
 
+  CHECK(!is_outdated(volume_in_move(1, std::nullopt), volume_in_move(2, std::nullopt)));
+
   ClusterVolume moved = volume_in_move(2, std::nullopt);
   moved.epoch = 2;
   CHECK(is_outdated(volume_in_move(9, std::nullopt), moved));
