@@ -21,10 +21,7 @@ bool is_outdated(const ClusterVolume& assigned, const ClusterVolume& known) {
   if (assigned.epoch != known.epoch) return assigned.epoch < known.epoch;
   const bool is_sealed = known.operation && known.operation->kind == VolumeOperationKind::kMove &&
                          known.operation->phase == VolumeOperationPhase::kExecuting;
-  const bool ends_lease =
-      known.options.failover == FailoverMode::kAuto && assigned.options.failover == FailoverMode::kManual;
-  return (is_sealed && position_of(assigned) < position_of(known)) ||
-         (ends_lease && assigned.meta.version < known.meta.version);
+  return is_sealed && position_of(assigned) < position_of(known);
 }
 
 bool starts_new_term(const ClusterVolume& assigned, const ClusterVolume& known, const std::string& node_id) {
