@@ -1,5 +1,6 @@
 // The mock's networks, secrets, configs and volumes.
 import type { ClusterVolume } from '../src/resources/cluster_volumes';
+import type { IngressReport } from '../src/resources/routes';
 import type { Change, NetworkRow, SecretRow, VolumeRow } from '../src/state/rows';
 import type { MockResponse } from './routes';
 import type { World } from './world';
@@ -25,6 +26,7 @@ export class MockResources {
   private readonly configs: SecretRow[] = [{ id: 'con1', name: 'nginx.conf', created: now - 900_000 }];
   private volumes: VolumeRow[] | undefined;
   clusterVolumes: ClusterVolume[] = [];
+  ingress: IngressReport = { Routes: [], ProxyErrors: [] };
   /** The requests received so far, for tests to inspect. */
   readonly sent: unknown[] = [];
 
@@ -66,6 +68,7 @@ export class MockResources {
   }
 
   handle(method: string, path: string, query: URLSearchParams, body: unknown, world: World): MockResponse | null {
+    if (path === '/panal/ingress') return { status: 200, body: this.ingress };
     if (path === '/panal/cluster-volumes') return { status: 200, body: this.clusterVolumes };
     if (path === '/panal/volumes') return this.handleVolumes('GET', '', body, world);
     const [, kind, id = ''] = /^\/(volumes|networks|secrets|configs)(?:\/(.+))?$/.exec(decodeURIComponent(path)) ?? [];

@@ -1,4 +1,4 @@
-// The Resources tab, which lists images, volumes, networks, secrets and configs.
+// The Resources tab, which lists images, HTTP routes, volumes, networks, secrets and configs.
 import type { ComponentChildren } from 'preact';
 import { Age } from '../components/age';
 import { useViewState } from '../state/view_state';
@@ -9,6 +9,7 @@ import { ClusterVolumes } from './cluster_volumes';
 import { Images } from './images';
 import { CreateForm } from './create_forms';
 import { removalOf } from './removal';
+import { RouteTable } from './routes';
 import { type Form, type Row, Table } from './table';
 import { type ResourceKind, useResourceUsers } from './users';
 
@@ -54,6 +55,7 @@ export function ResourcesView() {
   return (
     <div class="resources">
       <Images />
+      <RouteTable />
       <ClusterVolumes />
       <Table title={msg('volumes')} headings={[msg('name'), msg('node'), msg('driver'), msg('usedBy')]} rows={volumes} forms={createForms('volume')} />
       <Table title={msg('networks')} headings={[msg('name'), msg('driver'), msg('subnet'), msg('usedBy')]} rows={networks} forms={canCreate ? createForms('network') : []} />

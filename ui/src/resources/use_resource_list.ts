@@ -14,17 +14,20 @@ export async function refreshAfter(call: Promise<unknown>): Promise<void> {
 /** A list is fetched again this long after a cluster event, and immediately after a change from this tab. */
 const debounceMs = 2000;
 
-/** With `pollMs`, a list that is not empty is also fetched at that interval while the document is visible. */
-export function useResourceList<T>(path: string, isEnabled = true, pollMs = 0) {
+/**
+ * With `pollMs`, a list that is not empty is also fetched at that interval while the document is visible. `toRows` is for a
+ * response that is not a list itself.
+ */
+export function useResourceList<T, Body = T[]>(path: string, isEnabled = true, pollMs = 0, toRows = (body: Body) => body as T[]) {
   const { cluster } = useViewState();
   const rows = useSignal<readonly T[]>([]);
   const loadError = useSignal('');
   const latest = cluster.events.value[0]?.time;
   const version = changes.value;
   const seen = useRef(version);
-  const read = () => cluster.engine.get<T[]>(path).then(
+  const read = () => cluster.engine.get<Body>(path).then(
     (found) => {
-      rows.value = found;
+      rows.value = toRows(found);
       loadError.value = '';
     },
     (error: unknown) => { loadError.value = error instanceof Error ? error.message : String(error); },

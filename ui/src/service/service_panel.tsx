@@ -4,6 +4,7 @@ import { EventList } from '../cluster/recent_events';
 import { PortLink, isLink } from '../cluster/ports';
 import { isViewer } from '../api/session';
 import { Icon } from '../components/icon';
+import { ServiceRoutes } from '../resources/routes';
 import { useViewState } from '../state/view_state';
 import { type PortRow, type ServiceRow, isJob } from '../state/rows';
 import { defineMessages } from '../text/messages';
@@ -89,6 +90,7 @@ export function ServicePanel({ service }: { service: ServiceRow }) {
             </button>
           </section>
         )}
+        <ServiceRoutes serviceId={service.id} />
         <Networks service={service} />
         <Policies service={service} />
         {service.mode !== 'container' && !isViewer && <Settings service={service} />}
