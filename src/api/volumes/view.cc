@@ -1,6 +1,7 @@
 #include "api/volumes/view.h"
 
 #include "agent/volumes/operations.h"
+#include "engine/volumes/plugins.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -34,7 +35,9 @@ Volume as_engine_volume(const ApiDeps& deps, const ClusterVolume& volume) {
 }
 
 JsonObject volume_json(const ApiDeps& deps, const Volume& volume) {
-  const bool is_global = volume.driver == kClusterVolumeDriver && is_in_swarm(deps);
+  const bool is_global = volume.driver == kClusterVolumeDriver
+                             ? is_in_swarm(deps)
+                             : deps.volumes.plugins->scope(volume.driver) == "global";
   return {{"CreatedAt", rfc3339(volume.created)},
           {"Driver", volume.driver},
           {"Labels", volume.labels.empty() ? Json(nullptr) : to_json(volume.labels)},

@@ -5,6 +5,7 @@
 #include "api/volumes/data.h"
 #include "api/volumes/view.h"
 #include "base/text.h"
+#include "engine/volumes/plugins.h"
 #include "node/swarm_node.h"
 
 namespace panal {
@@ -48,6 +49,7 @@ static Task<Result<>> list_volumes(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "driver", "label", "name"}));
   CO_TRY(const auto dangling, filters.get_bool("dangling"));
+  const VolumePlugins::Listing of_plugins = co_await deps.volumes.plugins->list_volumes();
   JsonArray out;
   const auto add_if_matching = [&](const Volume& volume) {
     if (filters.matches_exactly("driver", volume.driver) && filters.matches_labels("label", volume.labels) &&
@@ -59,7 +61,10 @@ static Task<Result<>> list_volumes(Api& api, Call& call) {
   if (deps.swarm && deps.swarm->manager())
     for (const auto& [id, volume] : deps.swarm->manager()->store().volumes)
       if (!volume.is_removed) add_if_matching(as_engine_volume(deps, volume));
-  co_await call.http.reply(200, dump(JsonObject{{"Volumes", out}, {"Warnings", nullptr}}));
+  for (const Volume& volume : of_plugins.volumes)
+    if (!deps.volumes.all().contains(volume.name)) add_if_matching(volume);
+  const Json warnings = of_plugins.warnings.empty() ? Json(nullptr) : to_json(of_plugins.warnings);
+  co_await call.http.reply(200, dump(JsonObject{{"Volumes", out}, {"Warnings", warnings}}));
   co_return Result<>{};
 }
 
@@ -87,13 +92,26 @@ static Task<Result<>> create_volume(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// The record stands as it is if the plugin does not respond.
+static Task<void> add_plugin_status(std::shared_ptr<PluginDriver> plugin, std::string name, JsonObject& out) {
+  const auto found = co_await plugin->client().get(name);
+  if (!found) co_return;
+  out["Scope"] = plugin->client().scope();
+  out["Mountpoint"] = found->mountpoint;
+  if (found->created != WallTime{}) out["CreatedAt"] = rfc3339(found->created);
+  if (!found->status.empty()) out["Status"] = found->status;
+}
+
 static Task<Result<>> inspect_volume(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   if (refers_to_cluster_volume(deps, call.arg())) co_return co_await reply_with_cluster_volume(api, call);
+  CO_TRYV(co_await deps.volumes.discover(call.arg()));
   CO_TRY(const Volume* volume, deps.volumes.find(call.arg()));
   JsonObject out = volume_json(deps, *volume);
   if (volume->driver == kClusterVolumeDriver)
     if (auto status = local_status_json(deps, volume->name)) out["Status"] = std::move(*status);
+  if (deps.volumes.is_plugin(volume->driver))
+    co_await add_plugin_status(deps.volumes.plugins->driver(volume->driver), volume->name, out);
   co_await call.http.reply(200, dump(out));
   co_return Result<>{};
 }
@@ -112,6 +130,7 @@ static Task<Result<>> update_volume(Api& api, Call& call) {
 
 static Task<Result<>> remove_volume(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
+  if (!refers_to_cluster_volume(deps, call.arg())) CO_TRYV(co_await deps.volumes.discover(call.arg()));
   const auto users = deps.containers.records().containers_using_volume(call.arg());
   if (!users.empty()) {
     std::string user_list;
