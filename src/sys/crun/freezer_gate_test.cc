@@ -1,0 +1,29 @@
+#include "sys/crun/freezer_gate.h"
+
+#include "io/loop_test.h"
+
+#include <doctest/doctest.h>
+
+namespace panal {
+
+static Task<void> keep_hold(Task<FreezerGate::Hold> request, std::optional<FreezerGate::Hold>& hold) {
+  hold.emplace(co_await std::move(request));
+}
+
+TEST_CASE("freezer gate: a pause waits for its containers' commands, and later ones wait for the pause") {
+  test::ImmediateLoop loop;
+  FreezerGate gate(loop);
+  std::optional<FreezerGate::Hold> earlier, pause, later, unrelated;
+  Scope scope;
+  scope.spawn(keep_hold(gate.hold_for_command("a"), earlier));
+  scope.spawn(keep_hold(gate.hold_for_pause({"a", "b"}), pause));
+  scope.spawn(keep_hold(gate.hold_for_command("b"), later));
+  scope.spawn(keep_hold(gate.hold_for_command("c"), unrelated));
+  CHECK((earlier && unrelated && !pause && !later));
+  earlier.reset();
+  CHECK((pause && !later));
+  pause.reset();
+  CHECK(later);
+}
+
+}  // namespace panal

@@ -1,0 +1,333 @@
+#include "sys/volumes/linux_volume_pool.h"
+
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+
+#include <filesystem>
+#include <random>
+#include <thread>
+
+#include "filetree/extent_diff.h"
+#include "sys/process/find_program.h"
+#include "sys/volumes/loop_device.h"
+#include "sys/volumes/pool_test.h"
+
+namespace panal {
+namespace {
+
+using PoolFiles = std::map<std::string, std::string>;
+
+bool can_mount_pools() {
+  return ::geteuid() == 0 && exists("/dev/loop-control") && !find_program("mkfs.xfs").empty();
+}
+
+// One run of a daemon. The pool stays mounted afterwards.
+struct PoolDaemon {
+  PoolDaemon(const std::string& data_root, const std::string& exec_root,
+             const std::string& cgroup_root = "/sys/fs/cgroup")
+      : snapshotter(loop, gate, Deadlines(exec_root + "/watchdog", cgroup_root),
+                    [](const Deadlines&) { return Result<>{}; }),
+        pool(loop, snapshotter, data_root, {}) {}
+
+  void run(const std::function<Task<void>(PoolDaemon&)>& test) {
+    const auto run_and_stop = [&]() -> Task<void> {
+      co_await test(*this);
+      co_await pool.stop();
+      loop.stop();
+    };
+    Scope scope;
+    loop.post([&] { scope.spawn(run_and_stop()); });
+    loop.run();
+  }
+
+  // Takes the next snapshot of the volume "v".
+  Task<Result<SnapshotResult>> snapshot(std::vector<VolumeUser> users = {}, Duration max_pause = 1min) {
+    SnapshotOptions options{"s" + std::to_string(count + 1), latest(), [users] { return users; }, max_pause};
+    auto result = co_await pool.take_snapshot("v", std::move(options));
+    if (result && result->changed) ++count;
+    co_return result;
+  }
+  std::string latest() const { return "s" + std::to_string(count); }
+  std::string path(const std::string& name) const { return pool.data_path("v") + "/" + name; }
+
+  // Returns the clone of each regular file, or an empty string if the file is empty.
+  PoolFiles clones(const std::string& name) const {
+    const VolumeTree tree = pool.snapshot_tree("v", name);
+    const Fd file(::open(tree.manifest_path.c_str(), O_RDONLY | O_CLOEXEC));
+    ManifestReader manifest = ManifestReader::open(file.get()).value();
+    PoolFiles paths;
+    while (const auto entry = manifest.next().value())
+      if (entry->is_regular())
+        paths[entry->path] = entry->size ? tree.content_dir + "/" + entry->content : "";
+    return paths;
+  }
+  PoolFiles contents(const std::string& name) const {
+    PoolFiles files = clones(name);
+    for (auto& [path, data] : files) data = data.empty() ? "" : read_file(data).value();
+    return files;
+  }
+  PoolFiles live_contents() const {
+    PoolFiles files;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(path("")))
+      if (entry.is_regular_file())
+        files[entry.path().string().substr(path("").size())] = *read_file(entry.path());
+    return files;
+  }
+
+  AsioLoop loop;
+  FreezerGate gate{loop};
+  Snapshotter snapshotter;
+  LinuxVolumePool pool;
+  int count = 0;
+};
+
+void with_pool(const std::function<Task<void>(PoolDaemon&)>& test) {
+  if (!can_mount_pools()) return;
+  const test::PrivateDirectory dir;
+  PoolDaemon(dir.path, dir.path).run(test);
+}
+
+// Updates `data` from the older clone to the newer one, as a replica does.
+void apply_changed_ranges(std::string& data, const std::string& old_path, const std::string& new_path) {
+  const Fd older(::open(old_path.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd newer(::open(new_path.c_str(), O_RDONLY | O_CLOEXEC));
+  data.resize(std::filesystem::file_size(new_path));
+  CHECK(for_each_changed_range(older.get(), newer.get(), [&](int64_t offset, int64_t length) {
+    CHECK(::pread(newer.get(), data.data() + offset, static_cast<size_t>(length), offset) == length);
+    return Result<>{};
+  }));
+}
+
+// `mapped` covers the first 64 KiB of the file, which is never shorter.
+void change_randomly(std::mt19937& random, const Fd& file, char* mapped) {
+  constexpr int64_t kMappedBytes = 64 << 10;
+  const int64_t offset = kMappedBytes + static_cast<int64_t>(random() % (2 << 20));
+  const std::string data(1 + random() % 20000, static_cast<char>(1 + random() % 255));
+  const auto length = static_cast<int64_t>(data.size());
+  const auto kind = random() % 6;
+  if (kind == 0) CHECK(::ftruncate(file.get(), offset) == 0);
+  if (kind == 1)
+    CHECK(::fallocate(file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, offset, length) == 0);
+  if (kind == 2) CHECK(::fallocate(file.get(), 0, offset, length) == 0);
+  if (kind == 3) ++mapped[offset % 8];
+  if (kind > 3) CHECK(::pwrite(file.get(), data.data(), data.size(), offset) == length);
+}
+
+Task<void> check_random_changes(PoolDaemon& d) {
+  CHECK(co_await d.pool.create("v"));
+  const Fd file(::open(d.path("db").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  std::string replica(2 << 20, 'x');
+  CHECK(write_all(file.get(), replica));
+  auto* mapped = static_cast<char*>(::mmap(nullptr, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0));
+  CHECK(co_await d.snapshot());
+  std::mt19937 random(1);  // NOLINT(cert-msc51-cpp): the test must be repeatable
+  for (int round = 0; round < 30; ++round) {
+    CAPTURE(round);
+    const std::string base = d.clones(d.latest())["db"];
+    for (auto changes = 1 + random() % 3; changes > 0; --changes) change_randomly(random, file, mapped);
+    CHECK(co_await d.snapshot());
+    apply_changed_ranges(replica, base, d.clones(d.latest())["db"]);
+    CHECK((replica == read_file(d.path("db"))));
+  }
+  ::munmap(mapped, 4096);
+}
+
+int64_t allocated_size(const std::string& path) {
+  struct stat info{};
+  return ::stat(path.c_str(), &info) == 0 ? info.st_blocks * 512 : -1;
+}
+
+}  // namespace
+
+TEST_CASE("pool: it exists only while it has volumes, and survives restarts and reboots") {
+  if (!can_mount_pools()) return;
+  const test::PrivateDirectory dir;
+  const auto check_data = [](PoolDaemon& d) -> Task<void> {
+    CHECK(co_await d.pool.list() == std::vector<std::string>{"v"});
+    CHECK(read_file(d.path("f")) == "data");
+    CHECK(d.pool.status().supports_snapshots());
+  };
+  PoolDaemon(dir.path, dir.path).run([&](PoolDaemon& d) -> Task<void> {
+    CHECK(co_await d.pool.list() == std::vector<std::string>{});
+    CHECK(list_dir(dir.path).empty());
+    CHECK(co_await d.pool.create("v"));
+    CHECK(write_file(d.path("f"), "data"));
+    CHECK_FALSE(co_await d.pool.create("../w"));
+  });
+  PoolDaemon(dir.path, dir.path).run(check_data);
+  // A container of the previous daemon can keep the image mounted in another namespace.
+  Fd held(::open((dir.path + "/pool/volumes/v").c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat before{}, after{};
+  ::fstat(held.get(), &before);
+  ::umount2((dir.path + "/pool/volumes").c_str(), MNT_DETACH);
+  PoolDaemon(dir.path, dir.path).run(check_data);
+  ::stat((dir.path + "/pool/volumes").c_str(), &after);
+  CHECK(before.st_dev == after.st_dev);
+  held.reset();
+  ::umount((dir.path + "/pool/volumes").c_str());
+  PoolDaemon(dir.path, dir.path).run([&](PoolDaemon& d) -> Task<void> {
+    co_await check_data(d);
+    CHECK(co_await d.pool.remove("v"));
+    CHECK(list_dir(dir.path).empty());
+  });
+}
+
+TEST_CASE("pool: an image grows and shrinks without losing data, and every usable block is allocated") {
+  if (!can_mount_pools()) return;
+  const test::PrivateDirectory dir;
+  const std::string path = dir.path + "/pool/image";
+  PoolDaemon(dir.path, dir.path).run([](PoolDaemon& d) -> Task<void> { CHECK(co_await d.pool.create("v")); });
+  if (!exists(path)) return;  // The directory is on XFS or btrfs.
+  const PoolImage image(path, dir.path + "/pool/volumes");
+  const std::string file = dir.path + "/pool/volumes/v/data/f";
+  const std::string data(1 << 20, 'd');
+  CHECK(write_file(file, data));
+  for (const int64_t steps : {4, -8, 2, 10, -12}) {
+    CAPTURE(steps);
+    const int64_t free_before = image.space().free_bytes;
+    const int64_t allocated_before = allocated_size(path);
+    REQUIRE(image.resize(steps * kPoolStepBytes));
+    CHECK(std::abs(image.space().free_bytes - free_before - steps * kPoolStepBytes) < kPoolStepBytes / 2);
+    CHECK(std::abs(allocated_size(path) - allocated_before - steps * kPoolStepBytes) < 1 << 20);
+    CHECK_FALSE(image.has_unexpected_holes());
+  }
+  REQUIRE(::umount((dir.path + "/pool/volumes").c_str()) == 0);
+  REQUIRE(image.mount());
+  CHECK((read_file(file) == data));
+}
+
+TEST_CASE("pool: without mkfs.xfs or loop devices it states its fallback, and a full disk is an error") {
+  if (!can_mount_pools()) return;
+  const test::PrivateDirectory dir;
+  const auto falls_back_for = [&](const std::string& cause) {
+    for (int daemon = 0; daemon < 2; ++daemon)
+      PoolDaemon(dir.path, dir.path).run([&](PoolDaemon& d) -> Task<void> {
+        CHECK(co_await d.pool.create("v"));
+        CHECK(d.pool.status().fallback_reason.contains(cause));
+        CHECK((co_await d.snapshot()).error().is(kSnapshotsUnsupported));
+        CHECK(list_dir(dir.path + "/pool") == std::vector<std::string>{"fallback", "volumes"});
+        if (daemon == 1) CHECK(co_await d.pool.remove("v"));
+      });
+  };
+  const std::string search_path = ::getenv("PATH");
+  REQUIRE(::mount("tmpfs", dir.path.c_str(), "tmpfs", 0, "size=100m") == 0);
+  PoolDaemon(dir.path, dir.path).run([](PoolDaemon& d) -> Task<void> {
+    CHECK((co_await d.pool.create("v")).error().is(kPoolFull));
+  });
+  ::setenv("PATH", "/nonexistent", 1);
+  falls_back_for("install xfsprogs");
+  ::setenv("PATH", search_path.c_str(), 1);
+  CHECK(::umount(dir.path.c_str()) == 0);
+
+  REQUIRE(::mount("/dev/null", "/dev/loop-control", nullptr, MS_BIND, nullptr) == 0);
+  PoolDaemon probe(dir.path, dir.path);
+  probe.run([](PoolDaemon& d) -> Task<void> { CHECK(co_await d.pool.create("v")); });
+  if (probe.pool.status().kind != PoolStatus::Kind::kDataRoot) falls_back_for("find a free loop device");
+  CHECK(::umount("/dev/loop-control") == 0);
+}
+
+TEST_CASE("pool: staged data replaces the volume's only when it is committed") {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    CHECK((co_await d.pool.stage("v")).error().code == Code::kNotFound);
+    CHECK(co_await d.pool.create("v"));
+    CHECK(write_file(d.path("old"), "1"));
+    const std::string staged = (co_await d.pool.stage("v")).value();
+    CHECK(write_file(staged + "/new", "2"));
+    CHECK(d.live_contents() == PoolFiles{{"old", "1"}});
+    CHECK(co_await d.pool.commit_staged("v"));
+    CHECK_FALSE(co_await d.pool.commit_staged("v"));
+    CHECK(d.live_contents() == PoolFiles{{"new", "2"}});
+    CHECK((co_await d.pool.usage("v"))->file_count == 1);
+  });
+}
+
+TEST_CASE("snapshots: they share unchanged files, and an unchanged volume gets none") {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    CHECK(co_await d.pool.create("v"));
+    CHECK(make_dirs(d.path("a")));
+    for (const char* name : {"a/same", "a.edited", "z"}) CHECK(write_file(d.path(name), "1"));
+    const PoolFiles first = d.live_contents();
+    CHECK((co_await d.snapshot())->size_bytes == 3);
+    CHECK_FALSE((co_await d.snapshot())->changed);
+    CHECK(co_await d.pool.copy_snapshot("v", "s1", "named"));
+
+    const auto mtime = std::filesystem::last_write_time(d.path("a.edited"));
+    CHECK(write_file(d.path("a.edited"), "2"));
+    std::filesystem::last_write_time(d.path("a.edited"), mtime);
+    CHECK((co_await d.snapshot())->changed);
+    CHECK(d.clones("s1")["a/same"] == d.clones("s2")["a/same"]);
+    ::unlink(d.path("z").c_str());
+    CHECK((co_await d.snapshot())->changed);
+
+    const std::string unreferenced = d.clones("s1")["z"];
+    CHECK(co_await d.pool.remove_snapshots("v", {"s1", "s2", "missing"}));
+    CHECK(co_await d.pool.list_snapshots("v") == std::vector<std::string>{"named", "s3"});
+    CHECK(d.contents("named") == first);
+    CHECK(co_await d.pool.remove_snapshots("v", {"named"}));
+    CHECK_FALSE(exists(unreferenced));
+    CHECK(d.contents("s3") == d.live_contents());
+  });
+}
+
+TEST_CASE("snapshots: changed ranges reproduce writes, holes, truncations and writes to memory maps") {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    co_await check_random_changes(d);
+    // The pool's own file system serves as a data root with reflinks.
+    std::thread([&] {
+      PoolDaemon(d.path(""), d.path("")).run([](PoolDaemon& inner) -> Task<void> {
+        CHECK(co_await inner.pool.create("v"));
+        CHECK(inner.pool.status().kind == PoolStatus::Kind::kDataRoot);
+        CHECK(co_await inner.snapshot());
+      });
+    }).join();
+  });
+}
+
+TEST_CASE("snapshots: they are consistent while a process writes and swaps a directory for a symlink") {
+  if (!can_mount_pools()) return;
+  for (const auto& root : test::freezer_roots()) {
+    CAPTURE(root);
+    const test::PrivateDirectory dir;
+    CHECK(make_dirs(dir.path + "/outside"));
+    CHECK(write_file(dir.path + "/outside/secret", "secret"));
+    PoolDaemon(dir.path, dir.path, root).run([&](PoolDaemon& d) -> Task<void> {
+      CHECK(co_await d.pool.create("v"));
+      CHECK(make_dirs(d.path("dir")));
+      CHECK(::symlink((dir.path + "/outside").c_str(), d.path("link").c_str()) == 0);
+      for (const char* name : {"dir/file", "first", "second"})
+        CHECK(write_file(d.path(name), std::string(2 << 20, 0)));
+      const Fd volume(::open(d.path("").c_str(), O_RDONLY | O_CLOEXEC));
+      const Fd first(::open(d.path("first").c_str(), O_WRONLY | O_CLOEXEC));
+      const Fd second(::open(d.path("second").c_str(), O_WRONLY | O_CLOEXEC));
+      constexpr size_t kOffset = 1 << 20;
+      uint64_t counter = 0;
+      test::CgroupProcess writer(root, [&] {
+        ++counter;
+        for (const int fd : {first.get(), second.get()})
+          if (::pwrite(fd, &counter, sizeof counter, kOffset) < 0) ::_exit(1);
+        ::renameat2(volume.get(), "dir", volume.get(), "link", RENAME_EXCHANGE);
+        ::usleep(20);
+      });
+      const std::vector<VolumeUser> users{{"id", writer.cgroup}};
+      while (d.count < 8) {
+        const auto result = co_await d.snapshot(users);
+        REQUIRE_MESSAGE(result, result.error().message);
+        PoolFiles files = d.contents(d.latest());
+        CHECK(files.size() == 3);
+        CHECK((files.contains("dir/file") || files.contains("link/file")));
+        CHECK(static_cast<uint8_t>(files["first"][kOffset] - files["second"][kOffset]) <= 1);
+        CHECK(writer.freezer.is_thawed());
+      }
+
+      CHECK(write_file(d.path("more"), "1"));
+      const auto too_slow = co_await d.snapshot(users, 1ns);
+      CHECK(too_slow.error().is(kPauseTooLong));
+      CHECK(too_slow.error().message.contains("set max-pause=1s"));
+      CHECK(writer.freezer.is_thawed());
+      CHECK(list_dir(d.pool.snapshot_tree("v", "").content_dir).size() == 8);
+    });
+  }
+}
+
+}  // namespace panal
