@@ -1,9 +1,10 @@
 // Runs a simulator for a range of seeds: the cluster simulator (scenario.h), with --engine the engine
-// simulator (engine/scenario.h), or with --paths the path simulator (paths/scenario.h).
+// simulator (engine/scenario.h), with --paths the path simulator (paths/scenario.h), or with --volumes the
+// volume simulator (volumes/scenario.h).
 //
 // A failing seed prints the violation and the end of its trace. A seed that crashes the simulator also ends
-// the run, unless --keep-going is given. To test determinism, every tenth cluster seed runs twice; with 100
-// or more seeds, every hundredth does.
+// the run, unless --keep-going is given. To test determinism, every tenth cluster or volume seed runs twice;
+// with 100 or more seeds, every hundredth does.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/wait.h>
@@ -20,16 +21,18 @@
 #include "sim/engine/scenario.h"
 #include "sim/paths/scenario.h"
 #include "sim/scenario.h"
+#include "sim/volumes/scenario.h"
 
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kUsage =
-    "usage: sim [--engine | --paths] [--seed N] [--seeds COUNT] [--minutes M] [--keep-going] [--verbose] "
+    "usage: sim [--engine | --paths | --volumes] [--seed N] [--seeds COUNT] [--minutes M] [--keep-going] "
+    "[--verbose] "
     "[--stats]\n";
 
-enum class Simulator { kCluster, kEngine, kPaths };
+enum class Simulator { kCluster, kEngine, kPaths, kVolumes };
 
 struct Options {
   Simulator simulator = Simulator::kCluster;
@@ -72,6 +75,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.simulator = Simulator::kEngine;
     } else if (arg == "--paths") {
       options.simulator = Simulator::kPaths;
+    } else if (arg == "--volumes") {
+      options.simulator = Simulator::kVolumes;
     } else if (arg == "--keep-going") {
       options.keep_going = true;
     } else if (arg == "--verbose") {
@@ -118,9 +123,10 @@ std::string run_seed(const Options& options, uint64_t seed) {
   if (options.simulator == Simulator::kEngine) return panal::engine_sim::run_seed(seed, options.verbose);
   if (options.simulator == Simulator::kPaths) return panal::path_sim::run_seed(seed, options.verbose);
   const uint64_t repeat_every = options.count < 100 ? 10 : 100;
-  return panal::sim::run_seed(
-      seed,
-      {.verbose = options.verbose, .print_stats = options.print_stats, .repeat = seed % repeat_every == 0});
+  const panal::sim::RunOptions run_options{
+      .verbose = options.verbose, .print_stats = options.print_stats, .repeat = seed % repeat_every == 0};
+  if (options.simulator == Simulator::kVolumes) return panal::volume_sim::run_seed(seed, run_options);
+  return panal::sim::run_seed(seed, run_options);
 }
 
 // Runs the seeds that have no result yet.

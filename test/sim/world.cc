@@ -11,6 +11,7 @@ namespace panal::sim {
 
 static constexpr int kWorldLoop = 1000;
 static constexpr size_t kTraceLines = 600;
+static constexpr Duration kStopTime = 300ms;  // from a graceful shutdown to the exit of the process
 static constexpr const char* kDir = "/swarm";
 
 static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
@@ -19,7 +20,7 @@ static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
                        .transport = p.transport,
                        .crypto = p.crypto,
                        .http = p.http,
-                       .executor = p.executor,
+                       .executor = p.addon ? p.addon->executor() : p.executor,
                        .images = nullptr,
                        .files = node.files,
                        .network = p.host_network};
@@ -32,7 +33,14 @@ static SwarmNode::Deps make_deps(SimWorld& world, SimNode& node, Process& p) {
     p.log = log;
     return log;
   };
-  deps.make_core = [](const raft::Settings& settings) { return raft::make_libraft_core(settings); };
+  deps.make_core = [timeouts = world.shape.raft_timeouts](raft::Settings settings) {
+    if (timeouts) {
+      settings.election_ms = timeouts->election_ms;
+      settings.heartbeat_ms = timeouts->heartbeat_ms;
+    }
+    return raft::make_libraft_core(settings);
+  };
+  if (p.addon) deps.volumes = p.addon->volumes();
   deps.dir = kDir;
   deps.tunnel = &p.tunnel;
   deps.retention = world.shape.retention;
@@ -55,6 +63,7 @@ Process::Process(SimWorld& world, SimNode& node)
       tunnel(world.network, loop, entropy, node.index),
       executor(*node.machine, loop),
       http(loop, crypto, world.external_ca),
+      addon(world.make_addon ? world.make_addon(node, *this) : nullptr),
       swarm(make_deps(world, node, *this)) {
   loop.work_duration = [files = node.files] { return files->draw_latency(); };
   swarm.resolve_digest = [&world, &node](std::string image, std::string,
@@ -187,6 +196,7 @@ void SimWorld::destroy_process(SimNode& n, SimTransport::CrashKind kind) {
   p.transport.die(kind);
   p.tunnel.die();
   p.executor.die();
+  if (p.addon) p.addon->die();
   p.swarm.shutdown();
   if (const auto manager = n.manager()) manager->shutdown();
   bool ended = false;
@@ -224,9 +234,21 @@ void SimWorld::stop(int index) {
   SimNode& n = node(index);
   note("n" + std::to_string(index + 1) + "'s daemon shuts down gracefully");
   n.process->swarm.shutdown();
-  loop.call_after(300ms, [this, index, boot = n.boots] {
+  loop.call_after(kStopTime, [this, index, boot = n.boots] {
     if (is_up(index) && node(index).boots == boot) crash(index, Crash::kProcess);
   });
+}
+
+void SimWorld::stop_for_restart(int index, std::function<void()> on_stopped) {
+  note("n" + std::to_string(index + 1) + "'s daemon prepares its restart");
+  node(index).process->scope.spawn(prepare_restart(&node(index), std::move(on_stopped)));
+}
+
+Task<void> SimWorld::prepare_restart(SimNode* n, std::function<void()> on_stopped) {
+  co_await n->process->swarm.prepare_restart();
+  if (n->process->dying) co_return;
+  stop(n->index);
+  loop.call_after(kStopTime, std::move(on_stopped));
 }
 
 void SimWorld::crash_after(int index, Crash kind, uint64_t disk_calls) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <set>
 
+#include "manager/raft_timing.h"
 #include "node/swarm_node.h"
 #include "sim/disk.h"
 #include "sim/external_ca.h"
@@ -19,6 +20,16 @@
 
 namespace panal::sim {
 
+// Replaces the fake containers of a process, and adds the volume driver. Only the volume simulator has one.
+class ProcessAddon {
+ public:
+  virtual ~ProcessAddon() = default;
+  virtual Executor& executor() = 0;
+  virtual NodeVolumes* volumes() = 0;
+  // Makes every further call fail, because the process has crashed.
+  virtual void die() = 0;
+};
+
 struct Process {
   Process(class SimWorld& world, struct SimNode& node);
 
@@ -30,6 +41,7 @@ struct Process {
   SimTunnel tunnel;
   FakeExecutor executor;
   SimExternalCaClient http;
+  std::unique_ptr<ProcessAddon> addon;
   std::weak_ptr<RecordedLog> log;  // Expired unless the node is a manager.
   const Vault* vault = nullptr;    // Owned by `swarm`.
   SwarmNode swarm;
@@ -69,6 +81,7 @@ struct ClusterShape {
   Duration certificate_validity = 3650 * 24h;       // Clock steps add up to weeks.
   TransportKind transport = TransportKind::kPlain;  // At the start.
   bool switches_transport = false;
+  std::optional<RaftTimeouts> raft_timeouts = {};  // Replaces those for a local network.
 };
 
 class SimWorld {
@@ -103,6 +116,8 @@ class SimWorld {
   void crash(int node, Crash kind);
   // Shuts the daemon down gracefully, as on SIGTERM.
   void stop(int node);
+  // Like stop(), but first extends the leases of cluster volumes. It calls `on_stopped` as the process exits.
+  void stop_for_restart(int node, std::function<void()> on_stopped);
   // Crashes the node after that many more disk calls.
   void crash_after(int node, Crash kind, uint64_t disk_calls);
   void restart(int node);
@@ -132,12 +147,15 @@ class SimWorld {
   std::function<void(SimNode&)> on_resumed;
   // Called when a node is about to join through this manager.
   std::function<void(SimNode& manager)> on_join;
+  // Called for each new process, whose members before `addon` exist.
+  std::function<std::unique_ptr<ProcessAddon>(SimNode&, Process&)> make_addon;
 
  private:
   friend struct Process;
   void start_process(SimNode& node);
   void destroy_process(SimNode& node, SimTransport::CrashKind kind);
   Task<void> resume(SimNode* node);
+  Task<void> prepare_restart(SimNode* node, std::function<void()> on_stopped);
   Task<void> init_swarm(SimNode* node);
   Task<void> run_join(SimNode* node, JoinOptions options, bool must_succeed);
   Task<void> run_leave(SimNode* node, bool force);

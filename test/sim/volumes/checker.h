@@ -1,0 +1,54 @@
+// Writes the databases' rows, and checks the invariants of cluster volumes:
+//
+// - Epochs only increase, and only the current primary writes. The exception is a primary without a lease
+// that a
+//   user has replaced.
+// - A database starts with every row after a restart or a move, and with exactly a snapshot after a failover.
+//   That snapshot has every row from before the time that the failover reports.
+// - In the end, every other row is in a diverged volume, unless its node was removed.
+#pragma once
+#include "sim/volumes/host.h"
+
+namespace panal::volume_sim {
+
+using Hosts = std::vector<std::unique_ptr<Host>>;
+
+class Checker {
+ public:
+  Checker(sim::SimWorld& world, Hosts& hosts, Ledger& ledger)
+      : world_(world), hosts_(hosts), ledger_(ledger) {}
+
+  // Follows the committed state. Call it after each event of a process.
+  void observe(sim::SimNode& node);
+  void on_start(const Host& host, const Database& database);
+  // Appends a row to each volume of each database that can write.
+  void write_rows();
+
+  // Returns what has not converged yet, or an empty string. The databases must have stopped writing.
+  std::string explain_unconverged(const Store& store) const;
+  void check_no_row_is_lost(const Store& store) const;
+
+  std::set<int> removed_nodes;
+  int moves = 0, failovers = 0;
+
+ private:
+  struct Lineage {
+    ClusterVolume volume;  // as committed
+    // The content that the current epoch has. If it is not exact, a later snapshot is correct, too.
+    RowId content = kNoRows;
+    bool is_exact = true;
+    std::set<uint64_t> unfenced_epochs;  // whose primary may go on writing
+  };
+
+  void on_new_epoch(Lineage& lineage, const EpochStart& start);
+  void check_content(Lineage& lineage, const Host& host);
+  std::string explain_copies(const Store& store, const ClusterVolume& volume) const;
+
+  sim::SimWorld& world_;
+  Hosts& hosts_;
+  Ledger& ledger_;
+  std::map<std::string, Lineage> lineages_;  // by volume ID
+  uint64_t index_ = 0;
+};
+
+}  // namespace panal::volume_sim

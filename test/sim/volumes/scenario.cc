@@ -1,0 +1,196 @@
+#include "sim/volumes/scenario.h"
+
+#include <fmt/format.h>
+
+#include "model/cluster_state.h"
+#include "sim/volumes/workload.h"
+
+namespace panal::volume_sim {
+
+static constexpr Duration kWriteInterval = 200ms;
+// This covers an extended lease, and the backoff after repeated failures.
+static constexpr Duration kConvergeTimeout = 12min;
+static constexpr Duration kQuietTime = 11s;        // longer than any snapshot interval
+static constexpr Duration kUpgradeDowntime = 22s;  // longer than a lease and its margin
+
+namespace {
+
+// Raft heartbeats would otherwise take most of the simulator's time.
+sim::ClusterShape draw_shape(sim::Random random) {
+  const int managers = random.chance(0.5) ? 3 : random.chance(0.8) ? 1 : 2;
+  return {.managers = managers,
+          .workers = random.between(3, 4) - managers,
+          .heartbeat_scale_nodes = random.chance(0.1) ? 1U : 200U,
+          .raft_timeouts = RaftTimeouts{.election_ms = 1800, .heartbeat_ms = 600}};
+}
+
+class Scenario {
+ public:
+  Scenario(uint64_t seed, bool verbose) : world_(seed, draw_shape(sim::Random(seed)), verbose) {
+    const bool has_plain_pools = random_.chance(0.15);
+    for (const auto& node : world_.nodes) {
+      hosts_.push_back(std::make_unique<Host>(world_, node->index));
+      hosts_.back()->disk.supports_snapshots = !has_plain_pools || random_.chance(0.5);
+    }
+    world_.on_event = [this](sim::SimNode& node) { checker_.observe(node); };
+    world_.make_addon = [this](sim::SimNode& node, sim::Process& process) {
+      Host& host = *hosts_[static_cast<size_t>(node.index)];
+      return make_host_daemon(node, process, host, ledger_, random_.fork(1),
+                              [this, &host](const Database& database) { checker_.on_start(host, database); });
+    };
+  }
+
+  void run() {
+    if (!world_.bootstrap() || !workload_.deploy()) return world_.violate("the swarm failed to start");
+    write_rows();
+    interfere();
+    converge();
+    if (world_.violation().empty()) checker_.check_no_row_is_lost(store());
+    if (random_.chance(0.25)) check_idle();
+    if (random_.chance(0.2)) check_upgrade();
+    if (random_.chance(0.3)) check_removal();
+  }
+
+  const sim::SimWorld& world() const { return world_; }
+  std::string statistics() const {
+    size_t diverged = 0;
+    for (const auto& host : hosts_) diverged += host->disk.local_volumes.size();
+    return fmt::format("{} events in {:.0f} s, {} rows, {} moves, {} failovers, {} diverged volumes",
+                       world_.timeline.events, world_.seconds() - 1000, ledger_.rows().size() - 1,
+                       checker_.moves, checker_.failovers, diverged);
+  }
+
+ private:
+  const Store& store() { return world_.leader()->manager()->store(); }
+
+  void write_rows() {
+    if (!is_writing_) return;
+    checker_.write_rows();
+    world_.loop.call_after(kWriteInterval, [this] { write_rows(); });
+  }
+
+  // Some requests are followed by a fault within a second, which hits the short phases of a move.
+  void interfere() {
+    world_.run_for(random_.between(Duration(0s), Duration(8s)));
+    const double fault_share = random_.chance(0.1) ? 0 : 0.45;
+    for (int steps = random_.between(6, 14); steps > 0; --steps) {
+      if (random_.chance(fault_share))
+        faults_.inject_one();
+      else
+        workload_.make_request();
+      world_.run_for(random_.between(Duration(0s), Duration(random_.chance(0.5) ? 1500ms : 16s)));
+    }
+  }
+
+  // A daemon may still be stopping, so the faults are healed repeatedly.
+  void converge() {
+    world_.note("the faults end");
+    std::string reason;
+    const MonoTime deadline = world_.timeline.now + kConvergeTimeout;
+    int converged_checks = 0;
+    for (int round = 0; converged_checks < 2 && world_.violation().empty(); ++round) {
+      faults_.heal();
+      reason = workload_.restore_availability() ? "there is no leader, or a request is pending"
+                                                : explain_unconverged();
+      converged_checks = reason.empty() ? converged_checks + 1 : 0;
+      if (round == 3) is_writing_ = false;
+      if (world_.timeline.now >= deadline) return world_.violate("no convergence: " + reason);
+      world_.run_for(1s);
+    }
+    if (!world_.leader()) world_.violate("the swarm has lost its leader without a fault");
+  }
+
+  std::string explain_unconverged() {
+    if (is_writing_) return "the databases are still writing";
+    for (const auto& node : world_.nodes) {
+      if (checker_.removed_nodes.contains(node->index)) continue;
+      const Node* stored = store().node(node->node_id());
+      if (!node->process || node->process->loop.stalled_until() > world_.timeline.now ||
+          !node->process->swarm.is_connected() || stored->state != NodeState::kReady ||
+          stored->restart_grace_until != WallTime{})
+        return "a node is not ready";
+    }
+    for (const auto& [id, service] : store().services)
+      if (service.rebalance && service.rebalance->completed == WallTime{} && !has_unfinished_update(service))
+        return "a rebalance has not finished";
+    return checker_.explain_unconverged(store());
+  }
+
+  // A failure's backoff or an update's monitoring period may still cause a few writes, but then they must
+  // stop.
+  void check_idle() {
+    const auto newest_write = [this] {
+      uint64_t version = 0;
+      for (const auto& [id, volume] : store().volumes) version = std::max(version, volume.meta.version);
+      return version;
+    };
+    for (int attempt = 0; attempt < 3 && world_.violation().empty() && world_.leader(); ++attempt) {
+      const uint64_t before = newest_write();
+      world_.run_for(kQuietTime);
+      if (world_.leader() && newest_write() == before) return;
+    }
+    world_.violate("the leader keeps writing an idle volume");
+  }
+
+  void check_upgrade() {
+    const int node = static_cast<int>(random_.below(hosts_.size()));
+    if (!world_.violation().empty() || !world_.is_up(node)) return;
+    std::vector<std::pair<const Host*, std::string>> databases;
+    for (const auto& host : hosts_)
+      for (const auto& [id, database] : host->containers)
+        if (host->can_write(id)) databases.emplace_back(host.get(), id);
+    faults_.restart_daemon(node, kUpgradeDowntime);
+    const auto is_interrupted = [&] {
+      return std::ranges::any_of(databases, [](const auto& entry) {
+        return !entry.first->containers.contains(entry.second) || !entry.first->can_write(entry.second);
+      });
+    };
+    if (world_.run_until(is_interrupted, kUpgradeDowntime + 10s))
+      world_.violate(fmt::format("the restart of n{}'s daemon has interrupted a database", node + 1));
+    converge();
+  }
+
+  void check_removal() {
+    const MonoTime deadline = world_.timeline.now + 1min;
+    while (world_.violation().empty() && workload_.remove_next()) {
+      if (world_.timeline.now >= deadline) return world_.violate("a volume cannot be removed");
+      world_.run_for(500ms);
+    }
+    for (const auto& host : hosts_)
+      if (!host->disk.volumes.empty() && !checker_.removed_nodes.contains(host->index))
+        world_.violate(fmt::format("node{} keeps the data of a removed volume", host->index + 1));
+  }
+
+  // The world's processes refer to these two, so they are destroyed after it.
+  Ledger ledger_;
+  Hosts hosts_;
+  sim::SimWorld world_;
+  sim::Random random_ = world_.random.fork(22);
+  Checker checker_{world_, hosts_, ledger_};
+  Faults faults_{world_, hosts_, checker_};
+  Workload workload_{world_, checker_, faults_};
+  bool is_writing_ = true;
+};
+
+}  // namespace
+
+std::string run_seed(uint64_t seed, const sim::RunOptions& options) {
+  std::string violation;
+  uint64_t hash = 0;
+  {
+    Scenario scenario(seed, options.verbose);
+    scenario.run();
+    const sim::SimWorld& world = scenario.world();
+    violation = world.violation();
+    hash = world.trace_hash();
+    if (options.print_stats) fmt::print("seed {}: {}\n", seed, scenario.statistics());
+    if (!violation.empty() && !options.verbose)
+      for (const std::string& line : world.trace()) fmt::print(stderr, "{}\n", line);
+  }
+  if (!violation.empty() || !options.repeat) return violation;
+  Scenario again(seed, /*verbose=*/false);
+  again.run();
+  return again.world().trace_hash() == hash ? "" : "two runs of this seed differ";
+}
+
+}  // namespace panal::volume_sim

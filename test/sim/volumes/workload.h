@@ -1,0 +1,39 @@
+// Plays the users of cluster volumes: they deploy databases, drain nodes, change placements and options, and
+// move and fail over volumes. Every request goes through the production validation.
+#pragma once
+#include "sim/volumes/faults.h"
+#include "swarm/control/context.h"
+
+namespace panal::volume_sim {
+
+class Workload {
+ public:
+  Workload(sim::SimWorld& world, Checker& checker, Faults& faults)
+      : world_(world), checker_(checker), faults_(faults), random_(world.random.fork(21)) {}
+
+  // Deploys one or two services with one or two volumes, which they may share. Returns false on failure.
+  bool deploy();
+  void make_request();
+  // Undoes one thing that could keep a service from running: a drain, or a scale to zero. Returns false if
+  // there is nothing left.
+  bool restore_availability();
+  // Removes one service or volume. Returns false if there is nothing left.
+  bool remove_next();
+
+ private:
+  using Request = std::function<Result<Command>(const control::Context&)>;
+  void submit(const std::string& description, const Request& request);
+  std::map<std::string, std::string> draw_options();
+  void update_service(const Service& service, const std::string& description,
+                      const std::function<void(ServiceSpec&)>& edit);
+  void set_availability(const Node& node, Availability availability);
+  void change_placement(const Service& service, const Node& node);
+  Task<void> replace_primary(sim::SimNode* manager_node, std::string volume_name);
+
+  sim::SimWorld& world_;
+  Checker& checker_;
+  Faults& faults_;
+  sim::Random random_;
+};
+
+}  // namespace panal::volume_sim
