@@ -6,7 +6,7 @@ services:
     command: redis-server --appendonly yes
     volumes: [redis_data:/data]
     healthcheck: {test: ["CMD", "redis-cli", "ping"], interval: 10s, start_period: 30s, start_interval: 250ms}
-    # Its volume is local to one node, so keep it on the long-lived manager nodes.
+    # Keep the queue and its replica on the long-lived manager nodes.
     deploy: {placement: {constraints: [node.role == manager]}}
 
   worker:
@@ -39,7 +39,10 @@ services:
     deploy: {replicas: 3}
 
 volumes:
+  # On a swarm, the queue follows Redis to another node. A node failure loses its last few seconds.
   redis_data:
+    driver: panal
+    driver_opts: {interval: 10s, failover: auto}
 
 # The network is attachable so that `panal run --network` can join it on a swarm.
 networks:
