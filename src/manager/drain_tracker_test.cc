@@ -26,6 +26,16 @@ TEST_CASE("drain tracker: a task is drained when all nodes have the new tables, 
     CHECK(drains.is_drained(draining, start + 5s));
     drains.acks().acknowledge("a", 7);
   }
+  SUBCASE("a node's ingress proxy defers the timeout, but not forever") {
+    drains.acks().expect("a", 7);
+    drains.hold(10s, start);
+    CHECK(!drains.is_drained(draining, start + 9s));
+    CHECK(drains.is_drained(draining, start + 10s));
+    drains.hold(1h, start + 20s);
+    CHECK(!drains.is_drained(draining, start + 24s));
+    CHECK(drains.is_drained(draining, start + 25s));
+    drains.acks().acknowledge("a", 7);
+  }
   SUBCASE("the nodes have not been notified of the write yet") {
     drains.defer_broadcast(7);
     drains.defer_broadcast(9);

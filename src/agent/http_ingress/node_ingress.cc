@@ -8,9 +8,11 @@
 namespace panal {
 
 static constexpr Duration kMinProxyStartInterval = 1s;
+static constexpr Duration kFailedStartRetryDelay = 4s;
 static constexpr Duration kMinReloadInterval = 1s;
 static constexpr Duration kFailedReloadRetryDelay = 5s;
 static constexpr Duration kIngressRetryInterval = 1s;
+static constexpr Duration kMaxIngressRetryDelay = 5s;
 static constexpr Duration kDrainPollInterval = 50ms;
 static constexpr Duration kUpgradeCheckInterval = 10s;
 // A new proxy waits this long for its networks before it listens. Clients try another node after a refused
@@ -72,16 +74,18 @@ void NodeIngress::on_container_changed(const Container& container) {
 // ---- Reconciling
 
 Task<void> NodeIngress::run() {
+  Duration retry_delay{};
   while (!stopping_) {
     needs_pass_ = false;
     const auto result = co_await reconcile();
     if (stopping_) break;
+    retry_delay = result ? Duration{} : std::min(retry_delay + kIngressRetryInterval, kMaxIngressRetryDelay);
     update_status(result);
     notify_agent();
     if (needs_pass_)
       co_await deps_.loop.yield();
     else
-      (void)co_await wake_.wait(deps_.loop, result ? time_to_next_pass() : kIngressRetryInterval);
+      (void)co_await wake_.wait(deps_.loop, result ? time_to_next_pass() : retry_delay);
   }
 }
 
@@ -111,7 +115,8 @@ Task<Result<>> NodeIngress::reconcile() {
   notify_agent();
   // Until the servers are known, the filter may be missing, and the proxy must not listen.
   if (!servers_.is_known()) co_return updated;
-  if (!updated) config_.request_reload();
+  // A reload replaces the servers, too. It is rare, in case it does not help.
+  if (!updated && deps_.loop.now() >= next_reload_at_ + kFailedReloadRetryDelay) config_.request_reload();
   CO_TRYV(co_await configure_proxy());
   co_return updated;
 }
@@ -123,7 +128,9 @@ Task<Result<>> NodeIngress::start_proxy() {
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
   if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
-  CO_TRYV(co_await proxy_.start());
+  const auto started = co_await proxy_.start();
+  if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
+  if (!started) co_return started;
   reset_proxy_state();
   co_return Result<>{};
 }

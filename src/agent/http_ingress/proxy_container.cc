@@ -44,19 +44,23 @@ Task<Result<>> ProxyContainer::start() {
   auto started = co_await create_and_start(std::move(program));
   if (started) co_return started;
   (void)co_await remove_container();  // The next attempt tries this again.
-  co_return fail(wrap("failed to start haproxy", started.error()));
+  co_return fail(with_reason(kProxyStartFailed, wrap("failed to start haproxy", started.error())));
+}
+
+static bool is_port_free(Networks& networks, uint16_t port) {
+  // This finds containers and the host's processes. Binding also finds a service that publishes the port.
+  if (!networks.mesh_ports().warnings_for({{"tcp", port}}).empty()) return false;
+  const PublishedPort binding{.host_ip = "0.0.0.0", .host_port = port, .port = port, .protocol = "tcp"};
+  if (!networks.kernel().bind_host_port(binding)) return false;
+  networks.kernel().release_host_port(binding);
+  return true;
 }
 
 // A port must be free twice in a row after a conflict, so that a server that restarts gets it back.
 Result<> ProxyContainer::check_ports() {
-  KernelNetwork& kernel = deps_.networks.kernel();
   const auto previous = std::exchange(port_conflict_, std::nullopt);
   for (const uint16_t port : kProxyPorts) {
-    const PublishedPort binding{.host_ip = "0.0.0.0", .host_port = port, .port = port, .protocol = "tcp"};
-    if (kernel.bind_host_port(binding)) {
-      kernel.release_host_port(binding);
-      continue;
-    }
+    if (is_port_free(deps_.networks, port)) continue;
     port_conflict_ = Error{
         Code::kConflict, fmt::format("port {0} is in use: stop the program, container or service that has it "
                                      "(see \"ss -ltnp sport = {0}\"), or label the node panal.ingress=no",
@@ -122,6 +126,8 @@ static HostConfig proxy_host_config() {
   host.cap_drop = {"ALL"};
   host.security_opt = {"no-new-privileges"};
   host.sysctls["net.ipv4.ip_unprivileged_port_start"] = "0";
+  // A request that was sent to a failed node ends after about 100 seconds instead of 15 minutes.
+  host.sysctls["net.ipv4.tcp_retries2"] = "8";
   // The daemon's defaults are meant for the user's containers.
   host.userns_mode = "host";
   host.runtime = "crun";

@@ -14,6 +14,9 @@ constexpr uint32_t kProxyUser = 60880;
 // Where the container sees config_dir().
 constexpr const char* kProxyConfigMount = "/ingress";
 
+// The program exists and the ports are free, but the container did not start.
+inline constexpr ErrorReason kProxyStartFailed{"failed to start haproxy"};
+
 class ProxyContainer {
  public:
   struct Deps {

@@ -76,6 +76,8 @@ Task<Result<>> ProxyNetworks::connect(std::string id, std::string name) {
   const Network* local = networks_.find(name).value_or(nullptr);
   if (local && local->name == name && local->id != id && local->driver != "overlay")
     co_return fail(Code::kConflict, "a local network on this node has the same name");
+  if (local && local->driver == "bridge" && !bridge_options_of(*local).icc)
+    co_return fail(Code::kConflict, "the network does not allow communication between containers (icc)");
   CO_TRYV(co_await containers_.networking().connect(proxy_.live(), name, {}));
   if (!connected().contains(id)) co_return fail(Code::kConflict, "the network has been replaced");
   co_return Result<>{};
