@@ -35,8 +35,10 @@ class LocalCertificateStore final : public CertificateStore {
   std::function<void()> on_changed = [] {};
   // Called for each host that commit() writes. `before` is null for a new one.
   std::function<void(const HostCertificate* before, const HostCertificate& after)> on_host_written = nullptr;
+  // Makes the store inactive for good, before the daemon stops its containers.
+  void stop() { stopping_ = true; }
 
-  bool is_active() const override { return requests_.has_value(); }
+  bool is_active() const override { return requests_ && !stopping_; }
   const IngressSettings& settings() const override { return settings_; }
   const CertificateIssuer* issuer() const override { return issuer_ ? &*issuer_ : nullptr; }
   const std::map<std::string, HostCertificate>& hosts() const override { return hosts_; }
@@ -54,6 +56,7 @@ class LocalCertificateStore final : public CertificateStore {
   std::optional<CertificateIssuer> issuer_;
   std::map<std::string, HostCertificate> hosts_;
   std::optional<std::vector<CertificateRequest>> requests_;
+  bool stopping_ = false;
 };
 
 }  // namespace panal

@@ -1,0 +1,79 @@
+#include "ca/acme/dns_challenge.h"
+
+#include <algorithm>
+
+#include "network/dns.h"
+#include "network/dns_client.h"
+
+namespace panal::acme {
+
+static constexpr int kMaxAliases = 4;
+static constexpr size_t kMaxNameServers = 8;
+
+std::vector<std::string> dns_job_environment(std::vector<std::string> own, DnsStep step,
+                                             const DnsRecord& record) {
+  for (std::string variable :
+       {std::string("ACME_STEP=") + (step == DnsStep::kPresent ? "present" : "cleanup"),
+        "ACME_NAME=" + record.name, "ACME_VALUE=" + record.value}) {
+    const std::string prefix = variable.substr(0, variable.find('=') + 1);
+    std::erase_if(own, [&prefix](const std::string& entry) { return entry.starts_with(prefix); });
+    own.push_back(std::move(variable));
+  }
+  return own;
+}
+
+// Returns the values of the records with this name and type.
+Task<Result<std::vector<std::string>>> NameServers::query(std::string name, uint16_t type,
+                                                          Addresses servers) {
+  const std::string request = dns_query(static_cast<uint16_t>(deps_.entropy.number()), name, type);
+  CO_TRY(const std::string response, co_await deps_.exchange(request, std::move(servers)));
+  CO_TRY(const std::vector<DnsAnswer> answers, parse_dns_answers(response));
+  std::vector<std::string> values;
+  for (const DnsAnswer& answer : answers)
+    if (answer.name == name && answer.type == type) values.push_back(answer.value);
+  co_return values;
+}
+
+Task<std::string> NameServers::follow_aliases(std::string name) {
+  for (int i = 0; i < kMaxAliases; ++i) {
+    const auto targets = co_await query(name, kDnsCname, deps_.resolvers());
+    if (!targets || targets->empty()) break;
+    name = targets->front();
+  }
+  co_return name;
+}
+
+// Returns the addresses of each name server of the closest zone that contains `name`. A private network may
+// list none, and then its resolvers stand in.
+Task<std::vector<NameServers::Addresses>> NameServers::find_servers(std::string name) {
+  std::vector<std::string> hosts;
+  for (; hosts.empty() && name.contains('.'); name.erase(0, name.find('.') + 1))
+    hosts = (co_await query(name, kDnsNs, deps_.resolvers())).value_or(hosts);
+  hosts.resize(std::min(hosts.size(), kMaxNameServers));
+
+  std::vector<Addresses> servers;
+  for (const std::string& host : hosts) {
+    Addresses addresses;
+    for (const uint16_t type : {kDnsA, kDnsAaaa})
+      if (const auto found = co_await query(host, type, deps_.resolvers()); found && !found->empty())
+        addresses.push_back(found->front());
+    if (!addresses.empty()) servers.push_back(std::move(addresses));
+  }
+  if (servers.empty()) servers.push_back(deps_.resolvers());
+  co_return servers;
+}
+
+Task<bool> NameServers::have_record(DnsRecord record) {
+  const std::string name = co_await follow_aliases(record.name);
+  const std::vector<Addresses> servers = co_await find_servers(name);
+  bool is_found = false;
+  for (const Addresses& server : servers) {
+    const auto values = co_await query(name, kDnsTxt, server);
+    if (!values) continue;
+    if (std::ranges::find(*values, record.value) == values->end()) co_return false;
+    is_found = true;
+  }
+  co_return is_found;
+}
+
+}  // namespace panal::acme

@@ -1,0 +1,92 @@
+#include "ca/acme/dns_challenge.h"
+
+#include "network/dns.h"
+#include "network/dns_client.h"
+#include "swarm/testing/seeded_entropy_test.h"
+#undef CHECK
+#include <doctest/doctest.h>
+
+namespace panal {
+namespace {
+
+// Serves fixed records. The resolver has the address "resolver", and a server without records is down.
+class FakeDns {
+ public:
+  // By server, and by name and type.
+  std::map<std::string, std::map<std::pair<std::string, uint16_t>, std::string>> records;
+
+  bool has_record(const acme::DnsRecord& record) {
+    test::SeededEntropy entropy(1);
+    acme::NameServers servers({entropy, std::bind_front(&FakeDns::exchange, this),
+                               [] { return std::vector<std::string>{"resolver"}; }});
+    bool result = false;
+    const auto run = [&]() -> Task<void> { result = co_await servers.have_record(record); };
+    Scope().spawn(run());
+    return result;
+  }
+
+ private:
+  static std::string encode_name(const std::string& name) {
+    std::string out;
+    for (const std::string& label : split(name, '.')) out += static_cast<char>(label.size()) + label;
+    return out + '\0';
+  }
+
+  Task<Result<std::string>> exchange(std::string query, std::vector<std::string> servers) {
+    if (!records.contains(servers.at(0))) co_return fail(Code::kTimeout, "no DNS server responded");
+    const DnsQuestion question = parse_dns_query(query).value_or(DnsQuestion{});
+    const std::vector<std::string> values = split(records[servers[0]][{question.name, question.type}], ' ');
+    std::string response = dns_address_response(query, {});
+    for (const std::string& value : values) {
+      if (value.empty()) continue;
+      if (question.type == kDnsA) co_return dns_address_response(query, values);
+      const std::string data =
+          question.type == kDnsTxt ? static_cast<char>(value.size()) + value : encode_name(value);
+      // The name points to the question. The type, the class, the TTL and the size follow.
+      response += {'\xc0', 12, 0, static_cast<char>(question.type), 0, 1, 0, 0,
+                   0,      0,  0, static_cast<char>(data.size())};
+      response += data;
+      ++response[7];  // the number of answers
+    }
+    co_return response;
+  }
+};
+
+TEST_CASE("a DNS challenge waits for every name server of the zone that its alias leads to") {
+  const acme::DnsRecord record{"_acme-challenge.shop.example.org", "digest"};
+  const std::pair<std::string, uint16_t> txt{"shop.acme.example.net", kDnsTxt};
+  FakeDns dns;
+  dns.records["resolver"] = {{{record.name, kDnsCname}, txt.first},
+                             {{"example.net", kDnsNs}, "ns1.example.net ns2.example.net ns3.example.net"},
+                             {{"ns1.example.net", kDnsA}, "192.0.2.1"},
+                             {{"ns2.example.net", kDnsA}, "192.0.2.2"},
+                             {{"ns3.example.net", kDnsA}, "192.0.2.3"},
+                             {txt, "digest"}};
+  CHECK(!dns.has_record(record));
+  dns.records["192.0.2.1"][txt] = "other digest";
+  dns.records["192.0.2.2"][txt] = "other";
+  CHECK(!dns.has_record(record));
+  dns.records["192.0.2.2"][txt] = "digest";
+  CHECK(dns.has_record(record));
+}
+
+TEST_CASE("without name servers, a DNS challenge asks the resolver") {
+  const acme::DnsRecord record{"_acme-challenge.home.test", "digest"};
+  FakeDns dns;
+  dns.records["resolver"] = {};
+  CHECK(!dns.has_record(record));
+  dns.records["resolver"][{record.name, kDnsTxt}] = "digest";
+  CHECK(dns.has_record(record));
+}
+
+TEST_CASE("a truncated DNS response or a name that points to itself is rejected") {
+  const std::string query = dns_query(7, "example.org", kDnsA);
+  std::string response = dns_address_response(query, {"192.0.2.1"});
+  CHECK(parse_dns_answers(response)->at(0).value == "192.0.2.1");
+  for (size_t size = 0; size < response.size(); ++size) CHECK(!parse_dns_answers(response.substr(0, size)));
+  response.replace(12, 2, "\xc0\x0c");
+  CHECK(!parse_dns_answers(response));
+}
+
+}  // namespace
+}  // namespace panal

@@ -1,0 +1,207 @@
+#include "ca/acme/issuer.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "ca/acme/rate_limits.h"
+
+namespace panal::acme {
+
+static constexpr size_t kMaxHostsPerEdit = 100;
+static constexpr Duration kInterruptedDelay = 2s, kMaxInterruptedDelay = 5min;
+// Timers run on the monotonic clock, which misses a suspend and a corrected date.
+static constexpr Duration kMaxIssuerSleep = 1h;
+// RFC 9773, section 4.3, suggests these intervals and bounds.
+static constexpr Duration kRenewalCheckInterval = 6h, kMinRenewalCheckInterval = 1min,
+                          kMaxRenewalCheckInterval = 24h;
+static constexpr Duration kRenewalCheckSpacing = 1s;  // between two hosts
+
+void Issuer::wake() {
+  if (scope_.size() == 0 && !cancel_->is_cancelled()) scope_.spawn(run());
+}
+
+void Issuer::stop() {
+  cancel_->cancel();
+  if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
+}
+
+// The last do_next() has not suspended, so no change of the store is missed.
+Task<void> Issuer::run() {
+  if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
+  for (Duration delay = kInterruptedDelay; deps_.store.is_active();) {
+    wake_at_.reset();
+    const auto has_worked = co_await do_next();
+    if (has_worked == false) break;
+    if (has_worked) {
+      delay = kInterruptedDelay;
+      continue;
+    }
+    // If the store accepts no writes, this delay is all that limits the requests to the CA.
+    log::debug("an ACME step was interrupted", {{"error", has_worked.error().message}});
+    for (Duration waited{}; waited < delay && deps_.store.is_active(); waited += 1s)
+      co_await deps_.loop.sleep(1s);
+    delay = std::min(delay * 2, kMaxInterruptedDelay);
+  }
+  if (!wake_at_ || !deps_.store.is_active()) co_return;
+  timer_ = deps_.loop.call_after(std::min(*wake_at_ - deps_.loop.wall_now(), kMaxIssuerSleep), [this] {
+    timer_.reset();
+    wake();
+  });
+}
+
+void Issuer::wake_at(WallTime time) { wake_at_ = std::min(wake_at_.value_or(time), time); }
+
+Task<Result<bool>> Issuer::do_next() {
+  // After a change of the settings, HostReconciler updates the account first.
+  const CertificateIssuer* issuer = deps_.store.issuer();
+  if (!issuer || issuer->account.settings != deps_.store.settings().acme) co_return false;
+
+  Agenda agenda = make_agenda(issuer->account, deps_.store.hosts(), deps_.loop.wall_now());
+  if (agenda.next_due) wake_at(*agenda.next_due);
+  if (!agenda.explanations.empty()) {
+    std::vector<std::string> hosts;
+    for (const auto& [host, text] : agenda.explanations)
+      if (hosts.size() < kMaxHostsPerEdit) hosts.push_back(host);
+    CO_TRYV(co_await edit_hosts(deps_.store, hosts, [&agenda](HostCertificate& host, AcmeAccount&) {
+      host.acme.error = agenda.explanations.at(host.meta.id);
+    }));
+  } else if (!agenda.finished.empty()) {
+    CO_TRYV(co_await clean_up(agenda.finished.front()));
+  } else if (!agenda.due.empty()) {
+    CO_TRYV(co_await order(std::move(agenda.due)));
+  } else if (const auto host = next_renewal_check()) {
+    CO_TRYV(co_await check_renewal(*host));
+  } else {
+    co_return false;
+  }
+  co_return true;
+}
+
+Client Issuer::make_client() const {
+  return {{deps_.loop, deps_.http, deps_.crypto, cancel_}, deps_.store.issuer()->account};
+}
+
+// ---- Orders
+
+// A record that the job fails to remove is harmless, so there is no second attempt.
+Task<Result<>> Issuer::clean_up(std::string host) {
+  const AcmeOrder order = deps_.store.find_host(host)->acme.order.value_or(AcmeOrder{});
+  const std::string job = deps_.store.settings().acme.dns_job;
+  if (!order.dns_value.empty() && !job.empty()) {
+    const DnsRecord record{order.dns_name, order.dns_value};
+    if (const auto removed = co_await deps_.dns_job.run(job, DnsStep::kCleanup, record); !removed)
+      log::warn("failed to remove a challenge's DNS record",
+                {{"name", record.name}, {"error", removed.error().message}});
+  }
+  const std::vector<std::string> hosts = {host};
+  co_return co_await edit_hosts(deps_.store, hosts,
+                                [](HostCertificate& h, AcmeAccount&) { h.acme.order.reset(); });
+}
+
+// Works on the first of the hosts. A CA that cannot be used at all fails them together.
+Task<Result<>> Issuer::order(std::vector<std::string> due) {
+  const AcmeSettings settings = deps_.store.settings().acme;
+  Client client = make_client();
+  auto result = co_await connect(client);
+  due.resize(result ? 1 : std::min(due.size(), kMaxHostsPerEdit));
+  if (result) {
+    OrderRunner runner(deps_, client, settings, due.front());
+    result = co_await runner.run();
+    renewal_checks_.erase(due.front());
+  }
+  if (result || result.error().is(kInterrupted)) co_return result;
+  // A failure under settings that the user has replaced must not delay the attempt with the new ones.
+  if (!deps_.store.is_active() || deps_.store.settings().acme != settings) co_return result;
+  log::warn("failed to obtain a certificate", {{"host", due.front()}, {"error", result.error().message}});
+  co_return co_await store_failure(std::move(due), result.error(), client.retry_after());
+}
+
+// Registering is idempotent, because the key is stored before its first use.
+Task<Result<>> Issuer::connect(Client& client) {
+  const AcmeAccount account = deps_.store.issuer()->account;
+  CO_TRYV(co_await client.load_directory());
+  if (!account.url.empty()) co_return Result<>{};
+  CO_TRY(const std::string url, co_await client.register_account());
+  const auto stored = co_await commit_with_retry(deps_.store, [&]() -> Result<CertificateChanges> {
+    if (!deps_.store.is_active() || deps_.store.issuer()->account.settings != account.settings)
+      return fail(Code::kCancelled, "the account has changed");
+    CertificateChanges changes{.issuer = *deps_.store.issuer()};
+    changes.issuer->account.url = url;
+    return changes;
+  });
+  if (!stored) co_return fail(with_reason(kInterrupted, stored.error()));
+  co_return stored;
+}
+
+// A rate limit may concern one domain and last for days, so it delays only these hosts. Any other error with
+// a Retry-After means that the CA is overloaded, and delays the whole account.
+Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, Error error,
+                                     std::optional<Duration> retry_after) {
+  const WallTime now = deps_.loop.wall_now();
+  co_return co_await edit_hosts(deps_.store, std::move(hosts),
+                                [&](HostCertificate& host, AcmeAccount& account) {
+                                  record_failure(host.acme, error, now);
+                                  if (error.is(kUnknownAccount)) {
+                                    account.url.clear();
+                                    if (host.acme.failures == 1)
+                                      host.acme.retry_at = now;  // Registering again usually helps.
+                                  }
+                                  if (retry_after && error.code == Code::kUnavailable && error.is(kTransient))
+                                    account.retry_at = now + *retry_after;
+                                  else if (retry_after && (error.is(kRateLimited) || error.is(kTransient)))
+                                    defer_host(account, host, now + *retry_after);
+                                });
+}
+
+// ---- Renewal times that the CA suggests
+
+// The times of the checks are not stored, so that an idle swarm writes nothing. A new leader checks each
+// certificate once.
+std::optional<std::string> Issuer::next_renewal_check() {
+  const WallTime now = deps_.loop.wall_now();
+  const AcmeAccount& account = deps_.store.issuer()->account;
+  std::erase_if(renewal_checks_, [now](const auto& check) { return !is_ahead(check.second, now); });
+  WallTime earliest = now;
+  for (const WallTime time : {no_renewal_checks_before_, account.retry_at})
+    if (is_ahead(time, now)) earliest = std::max(earliest, time);
+
+  for (const auto& [name, host] : deps_.store.hosts()) {
+    if (!is_wanted(account.settings, host) || !is_renewal(account, host) || host.acme.renew_at <= now)
+      continue;
+    const auto check = renewal_checks_.find(name);
+    const WallTime time = check == renewal_checks_.end() ? earliest : std::max(earliest, check->second);
+    if (time <= now) return name;
+    wake_at(time);
+  }
+  return std::nullopt;
+}
+
+// A check that fails changes nothing: the stored renewal time remains a good one.
+Task<Result<>> Issuer::check_renewal(std::string host) {
+  const IssuedCertificate certificate = deps_.store.find_host(host)->acme.certificate;
+  Client client = make_client();
+  const auto loaded = co_await client.load_directory();
+  if (!loaded || !client.suggests_renewals()) {
+    no_renewal_checks_before_ =
+        deps_.loop.wall_now() + (loaded ? kMaxRenewalCheckInterval : kRenewalCheckInterval);
+    co_return Result<>{};
+  }
+
+  const auto window = co_await client.get_renewal_window(certificate.chain);
+  const WallTime now = deps_.loop.wall_now();
+  no_renewal_checks_before_ = now + kRenewalCheckSpacing;
+  renewal_checks_[host] = now + std::clamp(client.retry_after().value_or(kRenewalCheckInterval),
+                                           kMinRenewalCheckInterval, kMaxRenewalCheckInterval);
+  if (!window) {
+    log::debug("failed to get a renewal window", {{"host", host}, {"error", window.error().message}});
+    co_return Result<>{};
+  }
+  const std::vector<std::string> hosts = {host};
+  co_return co_await edit_hosts(deps_.store, hosts, [&](HostCertificate& stored, AcmeAccount&) {
+    // A user may have requested a renewal in the meantime.
+    if (stored.acme.certificate == certificate && stored.acme.renew_at > now)
+      stored.acme.renew_at = renewal_time(certificate, *window);
+  });
+}
+
+}  // namespace panal::acme

@@ -1,0 +1,236 @@
+#include "ca/acme/order_runner.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "ca/acme/rate_limits.h"
+#include "ca/acme/schedule.h"
+
+namespace panal::acme {
+
+static constexpr Duration kMinPollInterval = 1s, kMaxPollInterval = 10s;
+// An order that the CA keeps waiting for longer gives way to the other hosts, and resumes after the backoff.
+static constexpr Duration kMaxPollTime = 3min;
+static constexpr int kMaxTransientRetries = 2;
+static constexpr Duration kTransientRetryDelay = 2s;
+static constexpr Duration kProxyTimeout = 30s;
+static constexpr Duration kProxySettleTime = 2s;  // A proxy reloads at most once a second.
+static constexpr Duration kNameServerPollInterval = 2s, kNameServerTimeout = 5min;
+
+Task<Result<>> edit_hosts(CertificateStore& store, std::vector<std::string> hosts, StateEdit edit) {
+  const auto build = [&]() -> Result<CertificateChanges> {
+    if (!store.is_active() || !store.issuer()) return fail(Code::kCancelled, "this node has stopped issuing");
+    CertificateChanges changes{.issuer = *store.issuer()};
+    for (const std::string& name : hosts) {
+      const HostCertificate* stored = store.find_host(name);
+      if (!stored) continue;
+      HostCertificate host = *stored;
+      edit(host, changes.issuer->account);
+      if (host.acme != stored->acme) changes.hosts.push_back(std::move(host));
+    }
+    if (changes.issuer->account == store.issuer()->account) changes.issuer.reset();
+    return changes;
+  };
+  const auto committed = co_await commit_with_retry(store, build);
+  if (!committed) co_return fail(with_reason(kInterrupted, committed.error()));
+  co_return committed;
+}
+
+// ---- The state
+
+Result<const HostCertificate*> OrderRunner::current_host() const {
+  const CertificateStore& store = deps_.store;
+  const HostCertificate* host = store.is_active() ? store.find_host(host_) : nullptr;
+  if (!host || store.settings().acme != settings_ || !is_wanted(settings_, *host) ||
+      (host->acme.order && host->acme.order->is_over))
+    return fail(Code::kCancelled, kInterrupted, "the order is no longer this node's to complete");
+  return host;
+}
+
+// Returns an order without a URL if there is none.
+Result<AcmeOrder> OrderRunner::current_order() const {
+  TRY(const HostCertificate* host, current_host());
+  return host->acme.order.value_or(AcmeOrder{});
+}
+
+// `edit` may rely on the host having an order.
+Task<Result<>> OrderRunner::edit(StateEdit edit) {
+  CO_TRYV(current_host());
+  const StateEdit with_order = [&edit](HostCertificate& host, AcmeAccount& account) {
+    if (!host.acme.order) host.acme.order.emplace();
+    edit(host, account);
+  };
+  const std::vector<std::string> hosts = {host_};
+  co_return co_await edit_hosts(deps_.store, hosts, with_order);
+}
+
+// It checks every second whether the order is still wanted.
+Task<Result<>> OrderRunner::pause(Duration duration) {
+  for (; duration > 0s; duration -= 1s) {
+    co_await deps_.loop.sleep(std::min<Duration>(duration, 1s));
+    CO_TRYV(current_host());
+  }
+  co_return Result<>{};
+}
+
+// ---- The steps
+
+Task<Result<>> OrderRunner::run() {
+  Duration waited{}, interval = kMinPollInterval;
+  for (int retries = 0;;) {
+    const auto progress = co_await step();
+    if (progress == Progress::kDone) co_return Result<>{};
+    if (progress == Progress::kAdvanced) continue;
+    if (!progress) {
+      // A Retry-After is left to the caller, which stores it.
+      if (!progress.error().is(kTransient) || client_.retry_after() || ++retries > kMaxTransientRetries)
+        co_return fail(progress.error());
+      CO_TRYV(co_await pause(kTransientRetryDelay));
+      continue;
+    }
+
+    const Duration delay = std::max(client_.retry_after().value_or(interval), kMinPollInterval);
+    waited += delay;
+    if (waited > kMaxPollTime)
+      co_return fail(Code::kTimeout, kTransient, "the CA is still processing the order");
+    CO_TRYV(co_await pause(delay));
+    interval = std::min(interval * 3 / 2, kMaxPollInterval);
+  }
+}
+
+Task<Result<OrderRunner::Progress>> OrderRunner::step() {
+  CO_TRY(const AcmeOrder stored, current_order());
+  if (stored.url.empty()) {
+    CO_TRYV(co_await create_order());
+    co_return Progress::kAdvanced;
+  }
+  CO_TRY(const Order order, co_await client_.get_order(stored.url));
+  switch (order.status) {
+    case Status::kPending:
+      co_return co_await authorize(order.authorization);
+    case Status::kReady:
+      if (has_finalized_) co_return Progress::kWaiting;
+      CO_TRYV(co_await finalize(order.finalize));
+      co_return Progress::kAdvanced;
+    case Status::kProcessing:
+      co_return Progress::kWaiting;
+    case Status::kValid:
+      CO_TRYV(co_await store_certificate(order.certificate));
+      co_return Progress::kDone;
+    case Status::kInvalid:
+      break;
+  }
+  co_return fail(co_await explain_failure(order));
+}
+
+// Every attempt is charged, because the CA may have created an order whose response was lost.
+Task<Result<>> OrderRunner::create_order() {
+  CO_TRY(const HostCertificate* current, current_host());
+  const AcmeAccount& current_account = deps_.store.issuer()->account;
+  const WallTime now = deps_.loop.wall_now();
+  if (const auto delay = order_delay(current_account, *current, now))
+    co_return fail(Code::kUnavailable, delay->reason);
+  const std::string replaced = is_renewal(current_account, *current) ? current->acme.certificate.chain : "";
+  CO_TRY(const std::string key, deps_.crypto.create_key());
+  CO_TRYV(co_await edit([&](HostCertificate& host, AcmeAccount& account) {
+    charge_order(account, host, now);
+    host.acme.order = AcmeOrder{.key = key, .started = now};
+  }));
+
+  CO_TRY(const std::string url, co_await client_.create_order(host_, replaced));
+  log::info("ordered a certificate", {{"host", host_}});
+  co_return co_await edit([&url](HostCertificate& host, AcmeAccount&) { host.acme.order->url = url; });
+}
+
+Task<Result<OrderRunner::Progress>> OrderRunner::authorize(std::string url) {
+  CO_TRY(const Authorization authorization, co_await client_.get_authorization(std::move(url)));
+  const auto is_started = [](const Challenge& challenge) { return challenge.status != Status::kPending; };
+  if (has_accepted_ || authorization.status != Status::kPending ||
+      std::ranges::any_of(authorization.challenges, is_started))
+    co_return Progress::kWaiting;
+
+  const std::string_view type = settings_.dns_job.empty() ? kHttpChallenge : kDnsChallenge;
+  const auto challenge = std::ranges::find(authorization.challenges, type, &Challenge::type);
+  if (challenge == authorization.challenges.end())
+    co_return fail(Code::kUnsupported, "the CA does not offer the challenge " + std::string(type));
+  if (type == kHttpChallenge) {
+    CO_TRYV(co_await prepare_http_challenge());
+  } else {
+    CO_TRYV(co_await prepare_dns_challenge(challenge->token));
+  }
+  CO_TRYV(co_await client_.accept_challenge(challenge->url));
+  has_accepted_ = true;
+  co_return Progress::kWaiting;
+}
+
+// The proxies need nothing but the route, which may be only moments old. After the timeout the CA tries
+// anyway, and its error tells the user more than ours could.
+Task<Result<>> OrderRunner::prepare_http_challenge() {
+  for (Duration waited{}; waited < kProxyTimeout; waited += kMinPollInterval) {
+    CO_TRY(const HostCertificate* host, current_host());
+    if (deps_.store.is_served(*host)) break;
+    CO_TRYV(co_await pause(kMinPollInterval));
+  }
+  co_return co_await pause(kProxySettleTime);
+}
+
+// After the timeout the CA tries anyway, because a private network may have its own view of the zone.
+Task<Result<>> OrderRunner::prepare_dns_challenge(std::string token) {
+  CO_TRY(const AcmeOrder stored, current_order());
+  const std::string key_authorization = token + "." + deps_.store.issuer()->account.thumbprint;
+  const DnsRecord record{.name = "_acme-challenge." + (host_.starts_with("*.") ? host_.substr(2) : host_),
+                         .value = base64url(deps_.crypto.sha256(key_authorization))};
+  if (stored.dns_value != record.value) {
+    CO_TRYV(co_await deps_.dns_job.run(settings_.dns_job, DnsStep::kPresent, record));
+    CO_TRYV(co_await edit([&record](HostCertificate& host, AcmeAccount&) {
+      host.acme.order->dns_name = record.name;
+      host.acme.order->dns_value = record.value;
+    }));
+  }
+
+  const MonoTime deadline = deps_.loop.now() + kNameServerTimeout;
+  while (!co_await deps_.name_servers.have_record(record)) {
+    if (deps_.loop.now() >= deadline) {
+      log::warn("the name servers do not return the challenge's record", {{"name", record.name}});
+      break;
+    }
+    CO_TRYV(co_await pause(kNameServerPollInterval));
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> OrderRunner::finalize(std::string url) {
+  CO_TRY(const AcmeOrder stored, current_order());
+  CO_TRY(std::string csr, deps_.crypto.create_csr(stored.key, host_));
+  const WallTime now = deps_.loop.wall_now();
+  CO_TRYV(co_await edit(
+      [now](HostCertificate& host, AcmeAccount& account) { charge_certificate(account, host, now); }));
+  CO_TRYV(co_await client_.finalize(std::move(url), std::move(csr)));
+  has_finalized_ = true;
+  co_return Result<>{};
+}
+
+Task<Result<>> OrderRunner::store_certificate(std::string url) {
+  CO_TRY(const std::string chain, co_await client_.download_certificate(std::move(url)));
+  CO_TRY(const AcmeOrder stored, current_order());
+  const auto certificate = deps_.crypto.parse_bundle(chain + "\n" + stored.key, host_);
+  if (!certificate) co_return fail(wrap("the CA sent an unusable certificate", certificate.error()));
+  CO_TRYV(co_await edit([&](HostCertificate& host, AcmeAccount&) {
+    record_success(host.acme, *certificate, settings_.directory);
+  }));
+  log::info("obtained a certificate", {{"host", host_}, {"expires", rfc3339(certificate->not_after)}});
+  co_return Result<>{};
+}
+
+// The order itself rarely says why it is invalid; its challenge does.
+Task<Error> OrderRunner::explain_failure(Order order) {
+  if (!order.authorization.empty())
+    if (const auto authorization = co_await client_.get_authorization(order.authorization))
+      for (const Challenge& challenge : authorization->challenges)
+        if (challenge.error)
+          co_return Error{Code::kForbidden, "the CA could not validate the host: " + challenge.error->text()};
+  co_return Error{Code::kForbidden,
+                  "the CA has rejected the order" + (order.error ? ": " + order.error->text() : "")};
+}
+
+}  // namespace panal::acme

@@ -1,0 +1,127 @@
+#include "ca/acme/rate_limits.h"
+
+#include "base/text.h"
+#include "ca/acme/messages.h"
+#include "image/url.h"
+
+namespace panal::acme {
+namespace {
+
+struct Limit {
+  const char* name;  // part of the stored key
+  int64_t burst;
+  Duration refill;  // the time that one token takes to come back
+  const char* description;
+};
+
+// Let's Encrypt allows 300 orders, and one more every 36 seconds.
+constexpr Limit kAccountOrders = {"orders", 100, 72s, "orders for all hosts"};
+// It allows 5 failed validations for a host, and one more every 12 minutes. An order validates only once.
+constexpr Limit kHostOrders = {"host", 4, 20min, "orders for one host"};
+// It allows 5 certificates for the same names, and one more every 34 hours.
+constexpr Limit kHostCertificates = {"certificate", 4, 48h, "certificates for one host"};
+// It allows 50 new certificates for a registered domain, and one more every 202 minutes. Renewals are free.
+constexpr Limit kDomainCertificates = {"domain", 40, 252min, "new certificates for one domain"};
+// This bucket has a single token, which comes back at the time that the CA has named.
+constexpr Limit kHostRetryAfter = {"retry-after", 1, 0s, ""};
+
+// Only this CA gets the limits on certificates, which would hold up a private CA for days.
+constexpr std::string_view kLetsEncryptHost = "acme-v02.api.letsencrypt.org";
+
+struct Bucket {
+  const Limit& limit;
+  std::string subject;
+};
+
+// Approximates the registered domain without the Public Suffix List. It is exact for example.org and
+// example.co.uk, and too strict for a domain such as duckdns.org that its users share.
+std::string registered_domain(const std::string& host) {
+  const std::vector<std::string> labels = split(host, '.');
+  if (labels.size() <= 2) return host;
+  const std::string& second = labels[labels.size() - 2];
+  const bool is_country = labels.back().size() == 2;
+  const bool has_public_second_level = is_country && (second == "co" || second == "com" || second == "org");
+  return join(std::span(labels).last(has_public_second_level ? 3 : 2), ".");
+}
+
+std::vector<Bucket> order_buckets(const HostCertificate& host) {
+  // The CA validates example.org for *.example.org, too.
+  const std::string& name = host.meta.id;
+  return {{kAccountOrders, ""}, {kHostOrders, name.starts_with("*.") ? name.substr(2) : name}};
+}
+
+std::vector<Bucket> certificate_buckets(const AcmeAccount& account, const HostCertificate& host) {
+  const auto ca = endpoint_of(account.settings.directory);
+  if (!ca || ca->host != kLetsEncryptHost) return {};
+  std::vector<Bucket> buckets = {{kHostCertificates, host.meta.id}};
+  if (!is_renewal(account, host)) buckets.push_back({kDomainCertificates, registered_domain(host.meta.id)});
+  return buckets;
+}
+
+// Each CA has its own buckets, so that trials with a staging server cost nothing in production.
+std::string key_of(const AcmeAccount& account, const Bucket& bucket) {
+  return authority_of(account.settings.directory) + "/" + bucket.limit.name + "/" + bucket.subject;
+}
+
+// Returns the time at which the bucket is full again, which is `now` for a full one.
+WallTime full_at(const AcmeAccount& account, const Bucket& bucket, WallTime now) {
+  const auto stored = account.budgets.find(key_of(account, bucket));
+  const WallTime time = stored == account.budgets.end() ? now : WallTime(Duration(stored->second));
+  return is_ahead(time, now) ? time : now;
+}
+
+void charge(AcmeAccount& account, const std::vector<Bucket>& buckets, WallTime now) {
+  std::erase_if(account.budgets,
+                [now](const auto& entry) { return !is_ahead(WallTime(Duration(entry.second)), now); });
+  for (const Bucket& bucket : buckets) {
+    // An empty bucket stays empty. Finalizing is repeated after a change of leader, but yields one
+    // certificate.
+    const Limit& limit = bucket.limit;
+    const WallTime full =
+        std::min(full_at(account, bucket, now) + limit.refill, now + limit.burst * limit.refill);
+    account.budgets[key_of(account, bucket)] = full.time_since_epoch().count();
+  }
+}
+
+}  // namespace
+
+bool is_renewal(const AcmeAccount& account, const HostCertificate& host) {
+  return !host.acme.certificate.empty() && host.acme.directory == account.settings.directory;
+}
+
+bool is_ahead(WallTime retry_at, WallTime now) {
+  return retry_at > now && retry_at <= now + kMaxRetryAfter + 24h;
+}
+
+std::optional<Delay> requested_delay(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
+  WallTime until = full_at(account, {kHostRetryAfter, host.meta.id}, now);
+  if (is_ahead(account.retry_at, now)) until = std::max(until, account.retry_at);
+  if (until <= now) return std::nullopt;
+  return Delay{until, "waiting because the CA has asked to retry later"};
+}
+
+std::optional<Delay> order_delay(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
+  std::optional<Delay> longest = requested_delay(account, host, now);
+  for (const auto& buckets : {order_buckets(host), certificate_buckets(account, host)})
+    for (const Bucket& bucket : buckets) {
+      const WallTime until = full_at(account, bucket, now) - (bucket.limit.burst - 1) * bucket.limit.refill;
+      if (until > (longest ? longest->until : now))
+        longest = {until,
+                   std::string("waiting to stay within the rate limit on ") + bucket.limit.description};
+    }
+  return longest;
+}
+
+void charge_order(AcmeAccount& account, const HostCertificate& host, WallTime now) {
+  charge(account, order_buckets(host), now);
+}
+
+void charge_certificate(AcmeAccount& account, const HostCertificate& host, WallTime now) {
+  charge(account, certificate_buckets(account, host), now);
+}
+
+void defer_host(AcmeAccount& account, const HostCertificate& host, WallTime until) {
+  account.budgets[key_of(account, {kHostRetryAfter, host.meta.id})] = until.time_since_epoch().count();
+}
+
+}  // namespace panal::acme

@@ -1,0 +1,31 @@
+// The client's own rate limits, which stay below those that Let's Encrypt documents. Each is a token bucket
+// that is stored with the account and charged before the request, so no restart, change of leader or change
+// of routes resets it. Pure.
+#pragma once
+#include "model/certificates.h"
+
+namespace panal::acme {
+
+struct Delay {
+  WallTime until;
+  std::string reason;  // for the user; it does not change while the same limit applies
+};
+// Returns the limit that forbids a new order for the host the longest, if there is one.
+std::optional<Delay> order_delay(const AcmeAccount& account, const HostCertificate& host, WallTime now);
+// Returns the delay that the CA has requested for the host or the account. It also applies to an order in
+// progress.
+std::optional<Delay> requested_delay(const AcmeAccount& account, const HostCertificate& host, WallTime now);
+
+// Call this before an order is created, and charge_certificate() before it is finalized.
+void charge_order(AcmeAccount& account, const HostCertificate& host, WallTime now);
+void charge_certificate(AcmeAccount& account, const HostCertificate& host, WallTime now);
+// Records the Retry-After of a response that concerns only this host.
+void defer_host(AcmeAccount& account, const HostCertificate& host, WallTime until);
+
+// Returns whether the host has a certificate from the account's current CA.
+bool is_renewal(const AcmeAccount& account, const HostCertificate& host);
+// Returns true if a stored retry time still lies ahead. One that is further ahead than any delay was written
+// while the clock was wrong, and does not count.
+bool is_ahead(WallTime retry_at, WallTime now);
+
+}  // namespace panal::acme

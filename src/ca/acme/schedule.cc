@@ -1,0 +1,122 @@
+#include "ca/acme/schedule.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "ca/acme/client.h"
+#include "ca/acme/rate_limits.h"
+
+namespace panal::acme {
+
+static constexpr Duration kFirstBackoff = 15min, kMaxBackoff = 24h;
+// An order that has met only transient errors for this long is replaced.
+static constexpr Duration kMaxOrderAge = 24h;
+
+std::string settings_error(const AcmeSettings& settings, const std::string& host) {
+  if (!settings.is_enabled()) return "ACME is not configured: run panal ingress acme";
+  if (host.starts_with("*.") && settings.dns_job.empty())
+    return "a wildcard certificate needs DNS-01: run panal ingress acme --dns-job";
+  return "";
+}
+
+static bool requests_acme(const HostCertificate& host) {
+  return host.is_routed && host.source == CertificateSource::kAcme;
+}
+
+bool is_wanted(const AcmeSettings& settings, const HostCertificate& host) {
+  return requests_acme(host) && settings_error(settings, host.meta.id).empty();
+}
+
+// ---- The agenda
+
+// Returns the time at which the host needs an order, if no rate limit applied.
+static WallTime due_time(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
+  const AcmeState& state = host.acme;
+  const WallTime needed_at = !state.order && is_renewal(account, host) ? state.renew_at : now;
+  return is_ahead(state.retry_at, now) ? std::max(needed_at, state.retry_at) : needed_at;
+}
+
+// Orders in progress come first. Hosts that keep failing come last, so that they cannot use up the orders
+// that renewals need.
+static auto urgency(const HostCertificate* host) {
+  const AcmeState& state = host->acme;
+  return std::tuple(!state.order, state.failures, state.certificate.empty(), state.certificate.not_after);
+}
+
+Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
+                   WallTime now) {
+  Agenda agenda;
+  std::vector<const HostCertificate*> due;
+  for (const auto& [name, host] : hosts) {
+    const std::optional<AcmeOrder>& order = host.acme.order;
+    if (order && (order->is_over || !is_wanted(account.settings, host))) {
+      agenda.finished.push_back(name);
+      continue;
+    }
+    if (!requests_acme(host)) continue;
+    if (std::string error = settings_error(account.settings, name); !error.empty()) {
+      if (error != host.acme.error) agenda.explanations[name] = std::move(error);
+      continue;
+    }
+
+    WallTime time = due_time(account, host, now);
+    const bool is_resuming = order && !order->url.empty();
+    if (time <= now)
+      if (const auto delay = (is_resuming ? requested_delay : order_delay)(account, host, now)) {
+        time = delay->until;
+        if (host.acme.error.empty()) agenda.explanations[name] = delay->reason;
+      }
+    if (time <= now)
+      due.push_back(&host);
+    else
+      agenda.next_due = std::min(agenda.next_due.value_or(time), time);
+  }
+  std::ranges::stable_sort(due, {}, urgency);
+  for (const HostCertificate* host : due) agenda.due.push_back(host->meta.id);
+  return agenda;
+}
+
+// ---- Renewal times
+
+WallTime default_renewal_time(const IssuedCertificate& certificate) {
+  return certificate.not_after - (certificate.not_after - certificate.not_before) / 3;
+}
+
+WallTime renewal_time(const IssuedCertificate& certificate, const RenewalWindow& window) {
+  // The chain contains a random key and serial number, so its checksum spreads renewals over the window.
+  constexpr int64_t kSteps = 1009;
+  int64_t step = 0;
+  for (const char c : certificate.chain) step = (step * 31 + static_cast<uint8_t>(c)) % kSteps;
+  const WallTime latest = certificate.not_after - (certificate.not_after - certificate.not_before) / 10;
+  return std::min(window.start + (window.end - window.start) / kSteps * step, latest);
+}
+
+// ---- Outcomes
+
+// An order with a DNS record stays until the record is removed.
+static void end_order(AcmeState& state) {
+  if (state.order && !state.order->dns_value.empty())
+    state.order->is_over = true;
+  else
+    state.order.reset();
+}
+
+void record_success(AcmeState& state, IssuedCertificate certificate, const std::string& directory) {
+  state = {.certificate = std::move(certificate), .directory = directory, .order = std::move(state.order)};
+  state.renew_at = default_renewal_time(state.certificate);
+  end_order(state);
+}
+
+void record_failure(AcmeState& state, const Error& error, WallTime now) {
+  Duration backoff = kFirstBackoff;
+  for (uint64_t i = 0; i < state.failures && backoff < kMaxBackoff; ++i) backoff *= 2;
+  state.retry_at = now + std::min(backoff, kMaxBackoff);
+  ++state.failures;
+  state.error = error.message;
+  // A finalized order may already have its certificate, which counts against the CA's limits.
+  const bool is_usable = state.order && (error.is(kTransient) || error.is(kRateLimited)) &&
+                         !state.order->url.empty() && !has_elapsed(now, state.order->started, kMaxOrderAge);
+  if (!is_usable) end_order(state);
+}
+
+}  // namespace panal::acme

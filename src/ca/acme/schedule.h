@@ -1,0 +1,34 @@
+// Decides which host the ACME client works on next, and how an outcome changes the host's stored state. Pure.
+#pragma once
+#include "ca/acme/messages.h"
+#include "model/certificates.h"
+
+namespace panal::acme {
+
+// Returns whether a route wants an ACME certificate for the host, and the settings can provide it.
+bool is_wanted(const AcmeSettings& settings, const HostCertificate& host);
+// Returns why the settings cannot provide a certificate for the host, or an empty string.
+std::string settings_error(const AcmeSettings& settings, const std::string& host);
+
+struct Agenda {
+  std::vector<std::string> finished;  // hosts whose order is over or no longer wanted, and must be cleaned up
+  std::vector<std::string> due;       // hosts whose order may start or resume now, the most urgent first
+  // The hosts that cannot proceed and do not say why yet, with the explanation.
+  std::map<std::string, std::string> explanations;
+  std::optional<WallTime> next_due;  // when the first of the other hosts becomes due
+};
+Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostCertificate>& hosts,
+                   WallTime now);
+
+// Returns the time after two thirds of the certificate's lifetime.
+WallTime default_renewal_time(const IssuedCertificate& certificate);
+// Returns a time in the CA's window that depends only on the certificate, so that every leader picks the
+// same. It leaves time for retries before the certificate expires.
+WallTime renewal_time(const IssuedCertificate& certificate, const RenewalWindow& window);
+
+// Stores the certificate, and ends the order and the backoff.
+void record_success(AcmeState& state, IssuedCertificate certificate, const std::string& directory);
+// Starts or extends the backoff. The order is kept if the error leaves it usable.
+void record_failure(AcmeState& state, const Error& error, WallTime now);
+
+}  // namespace panal::acme

@@ -1,0 +1,196 @@
+#include "ca/http_ingress/host_reconciler.h"
+
+#include <set>
+#include <tuple>
+
+#include "base/log.h"
+#include "ca/acme/client.h"
+#include "ca/acme/schedule.h"
+#include "store/rules.h"
+
+namespace panal {
+
+static constexpr Duration kInternalValidity = 90 * 24h;
+static constexpr Duration kInternalBackdate = 1h;  // Allows for clients whose clocks are behind.
+// A certificate takes about a millisecond to issue, during which the event loop stands still.
+static constexpr size_t kMaxHostsPerCommit = 25;
+static constexpr Duration kCommitFailureDelay = 5s;
+// Timers run on the monotonic clock, which misses a suspend and a corrected date.
+static constexpr Duration kMaxReconcilerSleep = 1h;
+// How long the failures of a host without a route are remembered after its backoff has ended.
+static constexpr Duration kFailureMemory = 24h;
+
+Result<CertificateIssuer> find_or_create_issuer(const CertificateStore& store, WebCrypto& crypto,
+                                                WallTime now) {
+  if (store.issuer()) return *store.issuer();
+  TRY(const KeyPair ca, crypto.create_ca(now));
+  CertificateIssuer issuer{
+      .meta = {.id = kCertificateIssuerId}, .ca_certificate = ca.certificate, .ca_key = ca.key};
+  TRY(issuer.account.key, crypto.create_key());
+  TRY(issuer.account.thumbprint, acme::account_thumbprint(crypto, issuer.account.key));
+  issuer.account.settings = store.settings().acme;
+  return issuer;
+}
+
+Result<IssuedCertificate> issue_internal_certificate(const CertificateIssuer& issuer, WebCrypto& crypto,
+                                                     const std::string& host, WallTime now) {
+  return crypto.issue({issuer.ca_certificate, issuer.ca_key}, host, now - kInternalBackdate,
+                      now + kInternalValidity);
+}
+
+static bool has_same_content(const HostCertificate& a, const HostCertificate& b) {
+  const auto content = [](const HostCertificate& h) {
+    return std::tie(h.source, h.is_routed, h.secret, h.from_secret, h.secret_error, h.internal, h.acme);
+  };
+  return content(a) == content(b);
+}
+
+// ---- Running
+
+void HostReconciler::wake() {
+  if (scope_.size() == 0 && store_.is_active()) scope_.spawn(run());
+}
+
+void HostReconciler::stop() {
+  if (timer_) loop_.cancel(*std::exchange(timer_, std::nullopt));
+}
+
+// It ends with a pass that has not suspended, so no change of the store is missed.
+Task<void> HostReconciler::run() {
+  stop();
+  std::optional<WallTime> deadline;
+  while (store_.is_active()) {
+    auto plan = reconcile(loop_.wall_now());
+    if (plan && plan->changes.empty()) {
+      deadline = plan->deadline;
+      break;
+    }
+    Result<> result = plan ? co_await store_.commit(std::move(plan->changes)) : fail(plan.error());
+    if (!result && !result.error().is(kOutOfSequence)) {
+      log::warn("failed to update the ingress certificates", {{"error", result.error().message}});
+      deadline = loop_.wall_now() + kCommitFailureDelay;
+      break;
+    }
+    co_await loop_.yield();
+  }
+  if (!deadline || !store_.is_active()) co_return;
+  timer_ = loop_.call_after(std::min(*deadline - loop_.wall_now(), kMaxReconcilerSleep), [this] {
+    timer_.reset();
+    wake();
+  });
+}
+
+// ---- Planning
+
+bool HostReconciler::Plan::is_due(WallTime time, WallTime now) {
+  if (time > now) deadline = std::min(deadline.value_or(time), time);
+  return time <= now;
+}
+
+Result<HostReconciler::Plan> HostReconciler::reconcile(WallTime now) {
+  Plan plan;
+  const std::vector<CertificateRequest> requests = store_.requests();
+  if (requests.empty() && !store_.issuer()) return plan;
+  TRY(CertificateIssuer issuer, find_or_create_issuer(store_, crypto_, now));
+  if (!store_.issuer()) plan.changes.issuer = issuer;
+
+  const auto is_full = [&plan] { return plan.changes.hosts.size() >= kMaxHostsPerCommit; };
+  std::set<std::string> routed;
+  for (const CertificateRequest& request : requests) {
+    if (!routed.insert(request.host).second) continue;
+    // One host that cannot be certified must not hold up the others.
+    if (const auto done = reconcile_routed(request, issuer, now, plan); !done)
+      log::warn("failed to issue a certificate", {{"host", request.host}, {"error", done.error().message}});
+    if (is_full()) return plan;
+  }
+  for (const auto& [name, host] : store_.hosts()) {
+    if (!routed.contains(name)) reconcile_unrouted(host, now, plan);
+    if (is_full()) return plan;
+  }
+  std::erase_if(secrets_, [&routed](const auto& entry) { return !routed.contains(entry.first); });
+
+  // The account takes new settings last, when no host has any state left from the old ones.
+  AcmeAccount& account = issuer.account;
+  if (const AcmeSettings& settings = store_.settings().acme; account.settings != settings) {
+    if (account.settings.directory != settings.directory) account.retry_at = {};
+    account.settings = settings;
+    account.url.clear();
+    plan.changes.issuer = std::move(issuer);
+  }
+  return plan;
+}
+
+Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, const CertificateIssuer& issuer,
+                                          WallTime now, Plan& plan) {
+  const HostCertificate* stored = store_.find_host(request.host);
+  HostCertificate host = stored ? *stored : HostCertificate{.meta = {.id = request.host}};
+  host.is_routed = true;
+  host.source = request.source;
+  forget_old_settings(host);
+  read_secret(request, host, now, plan);
+
+  // A certificate from the future was issued while the clock was wrong.
+  if (served_source(host) != CertificateSource::kInternal) {
+    host.internal = {};
+  } else if (host.internal.not_before > now || plan.is_due(acme::default_renewal_time(host.internal), now)) {
+    TRY(host.internal, issue_internal_certificate(issuer, crypto_, request.host, now));
+  }
+  if (!stored || !has_same_content(host, *stored)) plan.changes.hosts.push_back(std::move(host));
+  return {};
+}
+
+// If the secret is unusable, the certificate of the last usable one stays.
+void HostReconciler::read_secret(const CertificateRequest& request, HostCertificate& host, WallTime now,
+                                 Plan& plan) {
+  host.secret = request.secret;
+  host.secret_error.clear();
+  if (request.source != CertificateSource::kSecret) {
+    host.from_secret = {};
+    return;
+  }
+  if (!request.secret_data) {
+    host.secret_error = "secret " + request.secret + " does not exist";
+    return;
+  }
+
+  auto parsed = secrets_.find(request.host);
+  if (parsed == secrets_.end() || parsed->second.data != *request.secret_data) {
+    ParsedSecret secret{*request.secret_data, crypto_.parse_bundle(*request.secret_data, request.host)};
+    parsed = secrets_.insert_or_assign(request.host, std::move(secret)).first;
+  }
+  const Result<IssuedCertificate>& certificate = parsed->second.certificate;
+  if (!certificate) {
+    host.secret_error = "secret " + request.secret + " is unusable: " + certificate.error().message;
+    return;
+  }
+  host.from_secret = *certificate;
+  if (plan.is_due(certificate->not_after, now))
+    host.secret_error =
+        "the certificate in secret " + request.secret + " expired on " + rfc3339(certificate->not_after);
+}
+
+// Only the ACME state is worth keeping, for as long as it can save a request to the CA.
+void HostReconciler::reconcile_unrouted(const HostCertificate& stored, WallTime now, Plan& plan) const {
+  const AcmeState& acme = stored.acme;
+  const WallTime useful_until = std::max(acme.certificate.not_after, acme.retry_at + kFailureMemory);
+  if (!acme.order && plan.is_due(useful_until, now)) {
+    plan.changes.removed_hosts.push_back(stored.meta.id);
+    return;
+  }
+  HostCertificate host{.meta = stored.meta, .source = stored.source, .is_routed = false, .acme = acme};
+  forget_old_settings(host);
+  if (!has_same_content(host, stored)) plan.changes.hosts.push_back(std::move(host));
+}
+
+// New ACME settings may be the remedy for a failure, so they end the backoff. The rate limits still apply.
+void HostReconciler::forget_old_settings(HostCertificate& host) const {
+  if (!store_.issuer()) return;
+  const AcmeSettings &before = store_.issuer()->account.settings, &after = store_.settings().acme;
+  if (before == after) return;
+  host.acme.failures = 0;
+  host.acme.retry_at = {};
+  host.acme.error.clear();
+  if (host.acme.order && before.directory != after.directory) host.acme.order->is_over = true;
+}
+
+}  // namespace panal

@@ -1,0 +1,124 @@
+#include "ca/http_ingress/user_requests.h"
+
+#include <algorithm>
+
+#include "ca/acme/dns_challenge.h"
+#include "ca/acme/rate_limits.h"
+#include "ca/acme/schedule.h"
+#include "ca/http_ingress/host_reconciler.h"
+#include "network/subnet.h"
+
+namespace panal {
+
+// Every node receives the settings, so they must stay small.
+static constexpr size_t kMaxTrustedRanges = 256;
+static constexpr size_t kMaxCaBundleBytes = 64 << 10;
+static constexpr size_t kMaxEmailBytes = 254;
+
+// ---- Settings
+
+// The address becomes a mailto URL, in which the excluded characters would add recipients or header fields.
+static bool is_plain_email(const std::string& email) {
+  const auto is_plain = [](char c) {
+    return c > ' ' && c <= '~' && !std::string_view(",;:?#%<>\"").contains(c);
+  };
+  return email.size() <= kMaxEmailBytes && std::ranges::all_of(email, is_plain) &&
+         std::ranges::count(email, '@') == 1 && !email.starts_with('@') && !email.ends_with('@');
+}
+
+static Result<std::string> normalized_ca_bundle(const std::string& text, WebCrypto& crypto) {
+  if (text.empty()) return "";
+  if (text.size() > kMaxCaBundleBytes)
+    return fail(Code::kInvalid,
+                "invalid CA file: it is larger than 64 KiB: include only the ACME server's root");
+  auto bundle = crypto.parse_certificates(text);
+  if (!bundle) return fail(wrap("invalid CA file", bundle.error()));
+  return bundle;
+}
+
+static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettingsUpdate& update,
+                                         WebCrypto& crypto) {
+  if (update.directory == "") return AcmeSettings{};
+  if (update.directory && *update.directory != settings.directory) {
+    if (!acme::is_https_url(*update.directory))
+      return fail(Code::kInvalid, "invalid ACME directory: it must be an HTTPS URL without credentials");
+    if (!update.accepts_terms)
+      return fail(Code::kInvalid, "the CA at " + *update.directory +
+                                      " requires you to accept its terms of service: add --accept-terms");
+    settings.directory = *update.directory;
+    settings.ca_bundle.clear();  // It belongs to the previous CA.
+  }
+  if (!settings.is_enabled())
+    return fail(Code::kInvalid, "ACME is off: name the CA's directory to turn it on");
+
+  settings.email = update.email.value_or(settings.email);
+  if (!settings.email.empty() && !is_plain_email(settings.email))
+    return fail(Code::kInvalid, "invalid email address: it must have the form me@example.org");
+  settings.dns_job = update.dns_job.value_or(settings.dns_job);
+  if (settings.dns_job == acme::kDnsJobName)
+    return fail(Code::kInvalid, settings.dns_job + " is the name of the DNS job's copy: name the original");
+  if (update.ca_bundle) {
+    TRY(settings.ca_bundle, normalized_ca_bundle(*update.ca_bundle, crypto));
+  }
+  return settings;
+}
+
+// A single address stands for itself.
+static Result<std::vector<std::string>> normalized_ranges(const std::vector<std::string>& ranges) {
+  if (ranges.size() > kMaxTrustedRanges)
+    return fail(Code::kInvalid, "at most " + std::to_string(kMaxTrustedRanges) + " ranges can be trusted");
+  std::vector<std::string> out;
+  for (const std::string& range : ranges) {
+    const auto subnet =
+        parse_subnet(range.contains('/') ? range : range + (is_ipv6_address(range) ? "/128" : "/32"));
+    if (!subnet)
+      return fail(Code::kInvalid,
+                  "invalid range \"" + range + "\": it must be an address or a CIDR, such as 192.0.2.0/24");
+    if (std::string text = format_subnet(*subnet); std::ranges::find(out, text) == out.end())
+      out.push_back(std::move(text));
+  }
+  return out;
+}
+
+Result<IngressSettings> updated_settings(IngressSettings settings, const IngressSettingsUpdate& update,
+                                         WebCrypto& crypto) {
+  settings.is_configured = true;
+  settings.traefik_labels = update.traefik_labels.value_or(settings.traefik_labels);
+  if (update.acme) {
+    TRY(settings.acme, updated_acme(settings.acme, *update.acme, crypto));
+  }
+  if (update.trusted_ranges) {
+    TRY(settings.trusted_ranges, normalized_ranges(*update.trusted_ranges));
+  }
+  return settings;
+}
+
+// ---- Renewals
+
+Result<CertificateChanges> renewal_changes(const CertificateStore& store, const HostCertificate& host,
+                                           WebCrypto& crypto, WallTime now) {
+  const std::string& name = host.meta.id;
+  if (host.source == CertificateSource::kSecret)
+    return fail(Code::kConflict, "the certificate of " + name +
+                                     " comes from a secret: run panal secret update " + host.secret);
+  TRY(const CertificateIssuer issuer, find_or_create_issuer(store, crypto, now));
+  HostCertificate renewed = host;
+  if (host.source == CertificateSource::kInternal) {
+    TRY(renewed.internal, issue_internal_certificate(issuer, crypto, name, now));
+    return CertificateChanges{.hosts = {std::move(renewed)}};
+  }
+
+  if (const std::string error = acme::settings_error(store.settings().acme, name); !error.empty())
+    return fail(Code::kConflict, "cannot renew " + name + ": " + error);
+  if (const auto delay = acme::order_delay(issuer.account, host, now))
+    return fail(Code::kConflict, "cannot renew " + name + " before " +
+                                     rfc3339(std::chrono::ceil<std::chrono::seconds>(delay->until)) + ": " +
+                                     delay->reason);
+  // The start of the validity lies in the past on every manager's clock.
+  renewed.acme.renew_at = host.acme.certificate.not_before;
+  renewed.acme.retry_at = {};
+  renewed.acme.error.clear();
+  return CertificateChanges{.hosts = {std::move(renewed)}};
+}
+
+}  // namespace panal

@@ -1,0 +1,18 @@
+// Validates what users request for the ingress settings and certificates, and derives the new state. It does
+// no I/O, and serves a swarm and a node without one alike.
+#pragma once
+#include "ca/http_ingress/certificate_store.h"
+#include "io/web_crypto.h"
+#include "model/ingress_settings_update.h"
+
+namespace panal {
+
+Result<IngressSettings> updated_settings(IngressSettings settings, const IngressSettingsUpdate& update,
+                                         WebCrypto& crypto);
+
+// Returns the changes that renew a host's certificate now. An internal one is issued right away. An ACME
+// order becomes due, unless a rate limit forbids it.
+Result<CertificateChanges> renewal_changes(const CertificateStore& store, const HostCertificate& host,
+                                           WebCrypto& crypto, WallTime now);
+
+}  // namespace panal

@@ -1,0 +1,49 @@
+#include "ca/http_ingress/user_requests.h"
+
+#include "ca/acme/fake_ca_test.h"
+#undef CHECK
+#include <doctest/doctest.h>
+
+namespace panal {
+
+static Result<IngressSettings> apply_update(const IngressSettings& settings,
+                                            const IngressSettingsUpdate& update) {
+  test::FakeWebCrypto crypto;
+  return updated_settings(settings, update, crypto);
+}
+
+TEST_CASE("each new ACME directory needs accepted terms, and other changes keep what they do not name") {
+  AcmeSettingsUpdate acme{.directory = "https://ca.test/dir", .email = "me@example.org", .ca_bundle = "root"};
+  CHECK(apply_update({}, {.acme = acme}).error().message.contains("--accept-terms"));
+  acme.accepts_terms = true;
+  const IngressSettings on = apply_update({}, {.acme = acme, .traefik_labels = true}).value();
+
+  const auto with_job = apply_update(on, {.acme = AcmeSettingsUpdate{.dns_job = "dns"}}).value();
+  CHECK(with_job.acme == AcmeSettings{"https://ca.test/dir", "me@example.org", "root", "dns"});
+  CHECK(with_job.traefik_labels);
+  CHECK(!apply_update(on, {.acme = AcmeSettingsUpdate{.directory = "https://other.test/dir"}}));
+  const AcmeSettingsUpdate other{.directory = "https://other.test/dir", .accepts_terms = true};
+  CHECK(apply_update(on, {.acme = other})->acme.ca_bundle.empty());
+  CHECK(apply_update(on, {.acme = AcmeSettingsUpdate{.directory = ""}})->acme == AcmeSettings{});
+}
+
+TEST_CASE("invalid ACME directories and email addresses are rejected") {
+  for (const char* url :
+       {"http://ca.test/dir", "ca.test", "https://", "https://me:pw@ca.test/", "https://ca.test/a b"})
+    CHECK_MESSAGE(!apply_update({}, {.acme = AcmeSettingsUpdate{.directory = url, .accepts_terms = true}}),
+                  url);
+  const IngressSettings on{.acme = {.directory = "https://ca.test/dir"}};
+  for (const char* email :
+       {"me", "@example.org", "a@b.org,c@d.org", "a@b.org?cc=x", "a b@c.org", "mailto:a@b.org"})
+    CHECK_MESSAGE(!apply_update(on, {.acme = AcmeSettingsUpdate{.email = email}}), email);
+}
+
+TEST_CASE("trusted ranges are stored in their canonical form") {
+  using Ranges = std::vector<std::string>;
+  CHECK(apply_update({}, {.trusted_ranges = Ranges{"10.1.2.3/8", "192.0.2.1", "FD00::1", "10.0.0.0/8"}})
+            ->trusted_ranges == Ranges{"10.0.0.0/8", "192.0.2.1/32", "fd00::1/128"});
+  for (const char* range : {"", "example.org", "10.0.0.0/33", "10.0.0.0/8 x", "10.0.0.0/8\n"})
+    CHECK_MESSAGE(!apply_update({}, {.trusted_ranges = Ranges{range}}), range);
+}
+
+}  // namespace panal

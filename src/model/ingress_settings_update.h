@@ -1,0 +1,37 @@
+// The body of POST /panal/ingress/settings, which the client and the daemon share. A member that is unset
+// keeps its value, so that concurrent commands do not undo each other.
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace panal {
+
+struct AcmeSettingsUpdate {
+  // An empty directory turns ACME off, and clears the other settings.
+  std::optional<std::string> directory = {}, email = {}, ca_bundle = {}, dns_job = {};
+  bool accepts_terms = false;  // required whenever the directory changes
+};
+
+struct IngressSettingsUpdate {
+  std::optional<AcmeSettingsUpdate> acme = {};
+  std::optional<std::vector<std::string>> trusted_ranges = {};
+  std::optional<bool> traefik_labels = {};
+};
+
+template <class A>
+void fields(A& a, AcmeSettingsUpdate& u) {
+  a.opt("Directory", u.directory);
+  a.opt("Email", u.email);
+  a.opt("CACert", u.ca_bundle);
+  a.opt("DNSJob", u.dns_job);
+  a.opt("AcceptTerms", u.accepts_terms);
+}
+template <class A>
+void fields(A& a, IngressSettingsUpdate& u) {
+  a.opt("ACME", u.acme);
+  a.opt("TrustedRanges", u.trusted_ranges);
+  a.opt("TraefikLabels", u.traefik_labels);
+}
+
+}  // namespace panal
