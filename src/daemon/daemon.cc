@@ -33,7 +33,8 @@ static Fd open_signal_fd() {
 Daemon::Daemon(DaemonDeps deps)
     : deps_(std::move(deps)),
       signals_(deps_.loop, open_signal_fd()),
-      monitoring_(deps_.loop, deps_.options, deps_.api) {}
+      monitoring_(deps_.loop, deps_.options, deps_.api),
+      certificate_issuers_(deps_.api) {}
 
 Result<> Daemon::run() {
   scope_.spawn(run_watchdog());
@@ -106,6 +107,7 @@ Task<void> Daemon::shut_down(uint32_t signal) {
   deps_.supervisor.notify("STOPPING=1");
   deps_.server.stop();
   monitoring_.stop();
+  certificate_issuers_.stop();
   deps_.swarm.executor().ingress->stop();
   // A build cannot outlive the daemon, so its containers are killed even with live-restore.
   co_await deps_.containers.lifecycle().kill_build_containers();

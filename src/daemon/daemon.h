@@ -3,6 +3,7 @@
 // systemd.
 #pragma once
 #include "api/api.h"
+#include "daemon/certificate_issuers.h"
 #include "daemon/listeners.h"
 #include "daemon/monitoring.h"
 #include "node/swarm_node.h"
@@ -45,6 +46,7 @@ class Daemon {
   DaemonDeps deps_;
   AsyncFd signals_;
   Monitoring monitoring_;
+  CertificateIssuers certificate_issuers_;
   Scope scope_;
   ApiListeners listeners_;
   std::optional<Error> start_error_;

@@ -89,6 +89,7 @@ static std::string feature_in_use(const Store& store, const Release& release) {
     if (!store.volumes.empty()) return kClusterVolumesFeature;
     for (const auto& [label, services] : store.indexes.services_by_label.all())
       if (label.starts_with("panal.ingress")) return kHttpIngressFeature;
+    if (store.cluster.ingress.is_configured || store.issuer()) return kHttpIngressFeature;
     if (uses_required_affinity(store)) return kRequiredAffinityFeature;
     return {};
   }

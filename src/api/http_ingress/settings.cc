@@ -1,0 +1,47 @@
+#include "api/http_ingress/settings.h"
+
+#include "api/body.h"
+#include "model/ingress_settings_json.h"
+#include "node/http_ingress/certificates.h"
+
+namespace panal {
+
+static Task<Result<>> handle_get_ingress_settings(IngressCertificates& certificates, Call& call) {
+  CO_TRY(const IngressSettings settings, co_await certificates.settings());
+  co_await call.http.reply(200, encode_json(settings));
+  co_return Result<>{};
+}
+
+static Task<Result<>> handle_update_ingress_settings(IngressCertificates& certificates, Call& call) {
+  CO_TRY(const Json body, co_await read_json_body(call));
+  CO_TRY(IngressSettingsUpdate update, from_json<IngressSettingsUpdate>(body));
+  CO_TRYV(co_await certificates.update_settings(std::move(update)));
+  co_return co_await handle_get_ingress_settings(certificates, call);
+}
+
+static Task<Result<>> handle_ingress_ca(IngressCertificates& certificates, Call& call) {
+  JsonObject response;
+  CO_TRY(response["Certificates"], co_await certificates.internal_roots());
+  co_await call.http.reply(200, dump(response));
+  co_return Result<>{};
+}
+
+static Task<Result<>> handle_renew_certificate(IngressCertificates& certificates, Call& call) {
+  CO_TRY(const CertificateSource source, co_await certificates.renew(call.request().param("host")));
+  JsonObject response;
+  response["Source"] = name_of(source);
+  co_await call.http.reply(200, dump(response));
+  co_return Result<>{};
+}
+
+void add_ingress_settings_routes(Api& api, IngressCertificates& certificates) {
+  const auto route = [&](const char* method, const char* path, auto handle) {
+    api.route(method, path, [&certificates, handle](Call& call) { return handle(certificates, call); });
+  };
+  route("GET", "/panal/ingress/settings", handle_get_ingress_settings);
+  route("POST", "/panal/ingress/settings", handle_update_ingress_settings);
+  route("POST", "/panal/ingress/ca", handle_ingress_ca);  // It may create the CA.
+  route("POST", "/panal/ingress/renew", handle_renew_certificate);
+}
+
+}  // namespace panal

@@ -1,0 +1,141 @@
+#include "node/http_ingress/certificates.h"
+
+#include "base/text.h"
+#include "ca/http_ingress/user_requests.h"
+#include "node/http_ingress/certificate_events.h"
+#include "store/rules.h"
+
+namespace panal {
+
+static constexpr int kMaxSettingsAttempts = 10;
+
+void IngressCertificates::Issuers::wake() {
+  reconciler.wake();
+  ordering.wake();
+}
+
+void IngressCertificates::Issuers::stop() {
+  reconciler.stop();
+  ordering.stop();
+}
+
+IngressCertificates::IngressCertificates(Deps deps)
+    : deps_(std::move(deps)),
+      swarm_store_(deps_.loop, deps_.swarm, deps_.local),
+      name_servers_(deps_.dns),
+      service_job_(deps_.loop, deps_.entropy, deps_.swarm),
+      container_job_(deps_.loop, deps_.containers),
+      swarm_issuers_(
+          acme::Deps{deps_.loop, swarm_store_, deps_.crypto, deps_.http, service_job_, name_servers_}),
+      local_issuers_(
+          acme::Deps{deps_.loop, deps_.local, deps_.crypto, deps_.http, container_job_, name_servers_}) {
+  swarm_store_.on_changed = [this] { swarm_issuers_.wake(); };
+  deps_.swarm.on_applied = [this, next = deps_.swarm.on_applied](const Store& store) {
+    if (next) next(store);
+    on_applied(store);
+  };
+
+  // The caller may be the proxy in the middle of an update, or one of the issuers itself.
+  deps_.local.on_changed = [this] { deps_.loop.post([this] { local_issuers_.wake(); }); };
+  deps_.local.on_host_written = [this](const HostCertificate* before, const HostCertificate& after) {
+    for (EngineEvent& event : certificate_events(before, after)) deps_.events.publish(std::move(event));
+  };
+}
+
+void IngressCertificates::stop() {
+  swarm_store_.stop();
+  deps_.local.stop();
+  swarm_issuers_.stop();
+  local_issuers_.stop();
+}
+
+// Like the swarm's other events, these depend only on the store, so every manager emits them.
+void IngressCertificates::on_applied(const Store& store) {
+  swarm_store_.on_applied(store);
+  for (const Replaced& change : store.replaced) {
+    const HostCertificate* after = change.kind == Kind::kCertificate ? store.certificate(change.id) : nullptr;
+    if (!after) continue;
+    const HostCertificate* before = change.before ? std::get_if<HostCertificate>(&*change.before) : nullptr;
+    for (EngineEvent& event : certificate_events(before, *after)) {
+      event.scope = "swarm";
+      event.time = change.time;
+      deps_.events.publish(std::move(event));
+    }
+  }
+}
+
+// ---- Requests of users
+
+Task<Result<CertificateStore*>> IngressCertificates::synced_store() {
+  const ManagerPtr manager = deps_.swarm.manager();
+  if (!manager) co_return &deps_.local;
+  CO_TRYV(co_await manager->catch_up());
+  if (deps_.swarm.manager() != manager) co_return fail(deps_.swarm.not_manager_error());
+  co_return &swarm_store_;
+}
+
+Result<> IngressCertificates::check_owns_settings() const {
+  const SwarmNode& swarm = deps_.swarm;
+  if (!swarm.manager() && (swarm.is_active() || swarm.lock_error())) return fail(swarm.not_manager_error());
+  return {};
+}
+
+Task<Result<IngressSettings>> IngressCertificates::settings() {
+  CO_TRY(const CertificateStore* store, co_await synced_store());
+  co_return store->settings();
+}
+
+Task<Result<>> IngressCertificates::update_settings(IngressSettingsUpdate update) {
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(const CertificateStore* store, co_await synced_store());
+    CO_TRYV(check_owns_settings());
+    CO_TRY(IngressSettings settings, updated_settings(store->settings(), update, deps_.crypto));
+    if (settings == store->settings()) co_return Result<>{};
+
+    const bool is_local = store == &deps_.local;
+    const std::string& job = settings.acme.dns_job;
+    if (!job.empty() && job != store->settings().acme.dns_job)
+      CO_TRYV(is_local ? container_job_.check_exists(job) : service_job_.check_exists(job));
+    if (is_local) co_return co_await deps_.local.set_settings(std::move(settings));
+    const auto written = co_await swarm_store_.set_settings(std::move(settings));
+    if (written || !written.error().is(kOutOfSequence) || attempt == kMaxSettingsAttempts) co_return written;
+  }
+}
+
+Task<Result<std::string>> IngressCertificates::internal_roots() {
+  CO_TRY(CertificateStore * store, co_await synced_store());
+  // A new CA on a worker would be mistaken for the swarm's.
+  if (!store->issuer()) CO_TRYV(check_owns_settings());
+  CO_TRYV(co_await commit_with_retry(*store, [&]() -> Result<CertificateChanges> {
+    if (store->issuer()) return CertificateChanges{};
+    TRY(CertificateIssuer issuer, find_or_create_issuer(*store, deps_.crypto, deps_.loop.wall_now()));
+    return CertificateChanges{.issuer = std::move(issuer)};
+  }));
+
+  std::string roots;
+  for (const CertificateIssuer* issuer : {store->issuer(), deps_.local.issuer()})
+    if (issuer && issuer->ca_certificate != roots) roots += issuer->ca_certificate;
+  co_return roots;
+}
+
+Task<Result<CertificateSource>> IngressCertificates::renew(std::string host) {
+  host = lower(host);
+  const auto find_routed = [&host](const CertificateStore& store) {
+    const HostCertificate* found = store.find_host(host);
+    return found && found->is_routed ? found : nullptr;
+  };
+  CO_TRY(CertificateStore * store, co_await synced_store());
+  if (!find_routed(*store)) store = &deps_.local;
+  if (!find_routed(*store)) CO_TRYV(check_owns_settings());
+
+  CertificateSource source{};
+  CO_TRYV(co_await commit_with_retry(*store, [&]() -> Result<CertificateChanges> {
+    const HostCertificate* found = find_routed(*store);
+    if (!found) return fail(Code::kNotFound, "no route serves " + host + " over HTTPS");
+    source = found->source;
+    return renewal_changes(*store, *found, deps_.crypto, deps_.loop.wall_now());
+  }));
+  co_return source;
+}
+
+}  // namespace panal

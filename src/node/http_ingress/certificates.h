@@ -1,0 +1,65 @@
+// Issues the certificates of the HTTP ingress on this node: always those of its standalone containers, and
+// those of the swarm's services while it is the leader. It is the API's entry point for the ingress settings,
+// which are the swarm's on a manager and the node's own outside a swarm.
+#pragma once
+#include "ca/acme/issuer.h"
+#include "ca/http_ingress/host_reconciler.h"
+#include "model/ingress_settings_update.h"
+#include "node/http_ingress/dns_jobs.h"
+#include "node/http_ingress/swarm_store.h"
+
+namespace panal {
+
+// Must be created before the swarm resumes, and must live until the process exits.
+class IngressCertificates {
+ public:
+  struct Deps {
+    Loop& loop;
+    Entropy& entropy;
+    WebCrypto& crypto;
+    HttpClient& http;
+    Events& events;
+    Containers& containers;
+    SwarmNode& swarm;
+    LocalCertificateStore& local;
+    acme::NameServers::Deps dns;
+  };
+  explicit IngressCertificates(Deps deps);
+  // Starts no more work, and aborts requests to the CA. An order in progress resumes after the restart.
+  void stop();
+
+  // On a manager, these first catch up with the leader.
+  Task<Result<IngressSettings>> settings();
+  Task<Result<>> update_settings(IngressSettingsUpdate update);
+  // Returns the root of the internal CA in PEM, and creates the CA if there is none yet. On a manager, the
+  // root for the node's standalone containers follows if it is another one.
+  Task<Result<std::string>> internal_roots();
+  // See renewal_changes(). Returns the source of the host's certificate.
+  Task<Result<CertificateSource>> renew(std::string host);
+
+ private:
+  // The two issuers that work on one store.
+  struct Issuers {
+    explicit Issuers(const acme::Deps& deps)
+        : reconciler(deps.loop, deps.store, deps.crypto), ordering(deps) {}
+    void wake();
+    void stop();
+
+    HostReconciler reconciler;
+    acme::Issuer ordering;
+  };
+  void on_applied(const Store& store);
+  // Returns the swarm's store on a manager, and the local one on any other node.
+  Task<Result<CertificateStore*>> synced_store();
+  // Fails on a worker, and on a manager that is locked.
+  Result<> check_owns_settings() const;
+
+  Deps deps_;
+  SwarmCertificateStore swarm_store_;
+  acme::NameServers name_servers_;
+  ServiceDnsJob service_job_;
+  ContainerDnsJob container_job_;
+  Issuers swarm_issuers_, local_issuers_;
+};
+
+}  // namespace panal

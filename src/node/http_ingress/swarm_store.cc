@@ -1,0 +1,156 @@
+#include "node/http_ingress/swarm_store.h"
+
+#include "base/log.h"
+#include "swarm/http_ingress/routes.h"
+#include "swarm/http_ingress/sources.h"
+#include "swarm/spec/feature_gates.h"
+
+namespace panal {
+
+static constexpr Duration kInheritanceRetryDelay = 1s;
+
+const Store& SwarmCertificateStore::store() const {
+  static const Store kEmpty;
+  return swarm_.manager() ? swarm_.manager()->store() : kEmpty;
+}
+
+bool SwarmCertificateStore::is_active() const {
+  return !stopping_ && swarm_.manager() && swarm_.manager()->is_leader() && !can_inherit();
+}
+
+// ---- Following the store
+
+// Only a service's labels decide which certificates it needs.
+static bool changes_labels(const Store& store, const Replaced& change) {
+  if (change.kind != Kind::kService) return false;
+  const Service* before = change.before ? std::get_if<Service>(&*change.before) : nullptr;
+  const Service* after = store.service(change.id);
+  return !before || !after || before->spec.labels != after->spec.labels;
+}
+
+void SwarmCertificateStore::on_applied(const Store& store) {
+  bool may_change_requests =
+      std::exchange(settings_version_, store.cluster.meta.version) != store.cluster.meta.version;
+  for (const Replaced& change : store.replaced) {
+    may_change_requests |= changes_labels(store, change);
+    has_changed_ |=
+        change.kind == Kind::kSecret || change.kind == Kind::kCertificate || change.kind == Kind::kIssuer;
+  }
+  if (may_change_requests) requests_.reset();
+  has_changed_ |= may_change_requests;
+
+  const ManagerPtr& manager = swarm_.manager();
+  if (stopping_ || !manager || followed_ == manager.get()) return;
+  if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(follow(manager));
+}
+
+// Runs until this node stops being a manager.
+Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
+  followed_ = manager.get();
+  co_await loop_.yield();  // The manager is in the middle of applying a command.
+  for (bool was_active = false; !stopping_ && swarm_.manager() == manager;) {
+    if (manager->is_leader() && can_inherit()) {
+      if (const auto inherited = co_await propose(inheritance()); !inherited) {
+        log::warn("failed to copy this node's ingress settings to the swarm",
+                  {{"error", inherited.error().message}});
+        co_await loop_.sleep(kInheritanceRetryDelay);
+      }
+      continue;
+    }
+    // A snapshot replaces the store without listing the changes, but only while the node is a follower.
+    const bool is_elected = !std::exchange(was_active, is_active()) && was_active;
+    if (is_elected) requests_.reset();
+    if (was_active && (std::exchange(has_changed_, false) || is_elected))
+      on_changed();
+    else
+      (void)co_await manager->changed().wait(loop_);  // It has no timeout.
+  }
+  if (followed_ == manager.get()) followed_ = nullptr;
+}
+
+// ---- Inheriting from the node
+
+bool SwarmCertificateStore::can_inherit() const {
+  return store().nodes.size() == 1 &&
+         ((local_.settings().is_configured && !settings().is_configured) || (local_.issuer() && !issuer()));
+}
+
+Command SwarmCertificateStore::inheritance() const {
+  Command command;
+  if (local_.settings().is_configured && !settings().is_configured) {
+    ClusterSettings cluster = store().cluster;
+    cluster.ingress = local_.settings();
+    command.put(Kind::kCluster, std::move(cluster), store().cluster.meta.version);
+  }
+  if (!local_.issuer() || issuer()) return command;
+  command.put(Kind::kIssuer, *local_.issuer(), /*base_version=*/0);
+  // A service that takes over a container's host finds its certificate.
+  for (const auto& [name, host] : local_.hosts()) {
+    HostCertificate copy{.meta = {.id = name}, .source = host.source, .is_routed = false, .acme = host.acme};
+    copy.acme.order.reset();
+    if (!copy.acme.certificate.empty()) command.put(Kind::kCertificate, std::move(copy));
+  }
+  return command;
+}
+
+// ---- Reading
+
+static CertificateSource source_of(RouteTls tls) {
+  if (tls == RouteTls::kAcme) return CertificateSource::kAcme;
+  return tls == RouteTls::kSecret ? CertificateSource::kSecret : CertificateSource::kInternal;
+}
+
+std::vector<CertificateRequest> SwarmCertificateStore::requests() const {
+  if (!requests_) {
+    requests_.emplace();
+    for (const auto& [host, tls] : tls_requests(resolve_routes(route_sources(store()), settings())))
+      requests_->push_back({.host = host, .source = source_of(tls.source), .secret = tls.secret});
+  }
+  std::vector<CertificateRequest> requests = *requests_;
+  for (CertificateRequest& request : requests)
+    if (const auto& ids = store().indexes.secrets_by_name(request.secret); !ids.empty())
+      request.secret_data = store().secrets.at(*ids.begin()).data;
+  return requests;
+}
+
+// A proxy that cannot start is not worth waiting for.
+bool SwarmCertificateStore::is_served(const HostCertificate&) const {
+  if (!swarm_.manager()) return false;
+  bool is_any_serving = false;
+  for (const auto& [node, status] : swarm_.manager()->ingress_statuses().reports()) {
+    if (!status.is_serving && status.error.empty()) return false;
+    is_any_serving |= status.is_serving;
+  }
+  return is_any_serving;
+}
+
+// ---- Writing
+
+Task<Result<>> SwarmCertificateStore::set_settings(IngressSettings settings) {
+  ClusterSettings cluster = store().cluster;
+  cluster.ingress = std::move(settings);
+  Command command;
+  command.put(Kind::kCluster, std::move(cluster), store().cluster.meta.version);
+  co_return co_await propose(std::move(command));
+}
+
+Task<Result<>> SwarmCertificateStore::commit(CertificateChanges changes) {
+  Command command;
+  if (changes.issuer) command.put(Kind::kIssuer, *changes.issuer, changes.issuer->meta.version);
+  for (const HostCertificate& host : changes.hosts) command.put(Kind::kCertificate, host, host.meta.version);
+  for (const std::string& name : changes.removed_hosts)
+    if (const HostCertificate* host = find_host(name))
+      command.changes.push_back({.kind = Kind::kCertificate, .id = name, .base_version = host->meta.version});
+  co_return co_await propose(std::move(command));
+}
+
+// A manager of an older release could not apply the command.
+Task<Result<>> SwarmCertificateStore::propose(Command command) {
+  const ManagerPtr manager = swarm_.manager();
+  if (!manager) co_return fail(swarm_.not_manager_error());
+  CO_TRYV(check_managers_support(manager->store(), kHttpIngressFeature, kRelease8));
+  command.time = loop_.wall_now();
+  co_return co_await manager->propose(std::move(command));
+}
+
+}  // namespace panal
