@@ -22,5 +22,6 @@ CommandTable swarm_maintenance_commands();
 CommandTable ui_commands();
 CommandTable doctor_commands();
 CommandTable ingress_commands();
+CommandTable ingress_settings_commands();
 
 }  // namespace panal::cli

@@ -1,0 +1,151 @@
+// Implements the commands of `panal ingress` that show and change its settings and certificates. Each setting
+// command prints the current value, after changing it if it has arguments.
+#include <cstdio>
+
+#include "base/fd.h"
+#include "base/terminal_text.h"
+#include "base/text.h"
+#include "cli/command/session.h"
+#include "cli/command/tables.h"
+#include "client/ingress_settings.h"
+
+namespace panal::cli {
+
+namespace {
+
+constexpr const char* kLetsEncryptDirectory = "https://acme-v02.api.letsencrypt.org/directory";
+constexpr size_t kMaxCaFileBytes = 1 << 20;
+
+constexpr Flag kAcmeFlags[] = {
+    {"accept-terms", 0, FlagType::kBool, "Accept the CA's terms of service, which turning ACME on requires"},
+    {"ca-file", 0, FlagType::kString,
+     "PEM file with the root of the ACME server's own certificate (default: the system's roots)"},
+    {"directory", 0, FlagType::kString,
+     "URL of the CA's ACME directory (default: the current one, or Let's Encrypt)"},
+    {"dns-job", 0, FlagType::kString,
+     "Service, or container outside a swarm, that sets DNS records for DNS-01 (\"\" returns to HTTP-01)"},
+    {"email", 0, FlagType::kString, "Contact address of the ACME account"},
+    {"off", 0, FlagType::kBool, "Turn ACME off"},
+};
+
+void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
+
+// Returns nullopt if no flag is given.
+Result<std::optional<AcmeSettingsUpdate>> read_acme_flags(const Args& args, const AcmeSettings& current) {
+  const auto is_setting = [&args](const Flag& flag) { return flag.name != "off" && args.has(flag.name); };
+  const bool has_settings = std::ranges::any_of(kAcmeFlags, is_setting);
+  if (args.get_bool("off")) {
+    if (has_settings) return fail(Code::kInvalid, "--off cannot be combined with other flags");
+    return AcmeSettingsUpdate{.directory = ""};
+  }
+  if (!has_settings) return std::nullopt;
+
+  const auto value = [&args](const char* name) {
+    return args.has(name) ? std::optional(args.get(name)) : std::nullopt;
+  };
+  AcmeSettingsUpdate update{.directory = value("directory"),
+                            .email = value("email"),
+                            .ca_bundle = value("ca-file"),
+                            .dns_job = value("dns-job"),
+                            .accepts_terms = args.get_bool("accept-terms")};
+  // An unset shell variable must neither turn ACME off nor select the public CA.
+  if (update.directory == "") return fail(Code::kInvalid, "--directory is empty: use --off to turn ACME off");
+  if (!update.directory && !current.is_enabled()) update.directory = kLetsEncryptDirectory;
+  if (const std::string path = args.get("ca-file"); !path.empty()) {
+    TRY(const std::string text, read_file(path, kMaxCaFileBytes));
+    if (text.empty()) return fail(Code::kInvalid, "invalid CA file: " + path + " is empty");
+    update.ca_bundle = to_utf8(text);  // JSON cannot carry the byte order mark of UTF-16.
+  }
+  return update;
+}
+
+Result<int> configure_acme(Session& session) {
+  const client::IngressSettingsApi api(session.client);
+  TRY(IngressSettings settings, api.get());
+  TRY(const auto update, read_acme_flags(session.args, settings.acme));
+  if (update) {
+    TRY(settings, api.update({.acme = update}));
+  }
+
+  const AcmeSettings& acme = settings.acme;
+  if (!acme.is_enabled()) {
+    print_line("ACME is off");
+    return 0;
+  }
+  print_line("Directory: " + acme.directory);
+  print_line("Email:     " + (acme.email.empty() ? "none" : acme.email));
+  print_line("Challenge: " + (acme.dns_job.empty() ? "HTTP-01" : "DNS-01 with the job " + acme.dns_job));
+  return 0;
+}
+
+Result<int> print_internal_ca(Session& session) {
+  TRY(const std::string roots, client::IngressSettingsApi(session.client).internal_roots());
+  print_line(std::string(trim(roots)));
+  return 0;
+}
+
+Result<int> configure_trust(Session& session) {
+  std::vector<std::string> ranges;
+  for (const std::string& argument : session.args.positional)
+    for (const std::string& range : split(argument, ',')) ranges.emplace_back(trim(range));
+  if (ranges == std::vector<std::string>{"none"}) ranges.clear();
+
+  const client::IngressSettingsApi api(session.client);
+  TRY(const IngressSettings settings,
+      session.args.positional.empty() ? api.get() : api.update({.trusted_ranges = ranges}));
+  print_line(settings.trusted_ranges.empty() ? "none" : join(settings.trusted_ranges, "\n"));
+  return 0;
+}
+
+Result<int> configure_traefik(Session& session) {
+  const std::vector<std::string>& words = session.args.positional;
+  if (!words.empty() && words[0] != "on" && words[0] != "off")
+    return fail(Code::kInvalid, "invalid argument \"" + words[0] + "\": it must be on or off");
+  const client::IngressSettingsApi api(session.client);
+  TRY(const IngressSettings settings,
+      words.empty() ? api.get() : api.update({.traefik_labels = words[0] == "on"}));
+  print_line(settings.traefik_labels ? "on" : "off");
+  return 0;
+}
+
+Result<int> renew_certificates(Session& session) {
+  std::vector<std::string> errors;
+  for (const std::string& host : session.args.positional) {
+    const auto source = client::IngressSettingsApi(session.client).renew(host);
+    if (source)
+      print_line(host + (*source == "acme" ? ": ordering; panal ingress ls shows the result" : ": renewed"));
+    else
+      errors.push_back(source.error().message);
+  }
+  return print_errors(errors);
+}
+
+}  // namespace
+
+CommandTable ingress_settings_commands() {
+  static const Command kCommands[] = {
+      {"ingress acme",
+       "",
+       "",
+       "Show or set the ACME CA that issues certificates for routes",
+       {kAcmeFlags},
+       configure_acme},
+      {"ingress ca", "", "", "Print the root certificate of the internal CA", {}, print_internal_ca},
+      {"ingress renew", "", "HOST [HOST...]", "Renew the certificates of hosts now", {}, renew_certificates},
+      {"ingress traefik",
+       "",
+       "[on|off]",
+       "Show or set whether Traefik's labels define routes",
+       {},
+       configure_traefik},
+      {"ingress trust",
+       "",
+       "[CIDR...]",
+       "Show or set the proxies whose X-Forwarded-For and related headers are kept (none clears them)",
+       {},
+       configure_trust},
+  };
+  return kCommands;
+}
+
+}  // namespace panal::cli
