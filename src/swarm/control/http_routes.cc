@@ -32,8 +32,9 @@ static Result<> check_route_defaults(const Store& store, const RouteSource& sour
 static Result<std::vector<std::string>> check_spec_routes(const Store& store, const ServiceSpec& spec,
                                                           const std::string& id,
                                                           std::optional<uint16_t> image_port) {
+  // A Compose file that is also used without a swarm has the label in both places.
   for (const auto& [key, value] : spec.task.container.labels)
-    if (is_http_route_label(key))
+    if (is_http_route_label(key) && !spec.labels.contains(key))
       return fail(Code::kInvalid, "label " + key +
                                       " must be a service label, not a container label: use --label, or "
                                       "deploy.labels in a stack file");

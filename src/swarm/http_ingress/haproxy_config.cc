@@ -25,7 +25,8 @@ static constexpr const char* kThumbprintsMap = "thumbprints.map";
 static constexpr int kMaxTrustedProxies = 4;
 
 // The keep-alive timeout also bounds how long an old worker forwards requests after a reload. The other
-// timeouts are long, because gRPC streams, server-sent events and WebSockets may be idle.
+// timeouts are long, because gRPC streams, server-sent events and WebSockets may be idle. TCP keepalives end
+// the requests to a node that has died.
 static std::string render_haproxy_globals(const HaproxyOptions& options) {
   std::string out = fmt::format("global\n  maxconn {}\n", options.max_connections);
   if (options.threads > 0) out += fmt::format("  nbthread {}\n", options.threads);
@@ -40,6 +41,10 @@ defaults
   balance roundrobin
   option idle-close-on-response
   option redispatch 1
+  option srvtcpka
+  srvtcpka-idle 10s
+  srvtcpka-intvl 5s
+  srvtcpka-cnt 3
   retries 3
   timeout connect 2s
   timeout http-request 15s

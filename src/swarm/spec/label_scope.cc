@@ -18,10 +18,18 @@ struct ScopeLabels {
 
 }  // namespace
 
+static constexpr const char* kRouteLabel = "panal.ingress";
+
+// Unlike the other labels of services, a route's label may also be on their containers.
+static std::vector<std::string> with_route_label(std::vector<std::string> labels) {
+  labels.emplace_back(kRouteLabel);
+  return labels;
+}
+
 static const std::map<LabelScope, ScopeLabels>& labels_by_scope() {
   static const std::map<LabelScope, ScopeLabels> kScopes = {
-      {LabelScope::kService, {"services", service_labels()}},
-      {LabelScope::kNode, {"nodes", {kManagerCandidateLabel, "panal.ingress"}}},
+      {LabelScope::kService, {"services", with_route_label(service_labels())}},
+      {LabelScope::kNode, {"nodes", {kManagerCandidateLabel, kRouteLabel}}},
       {LabelScope::kSecret, {"secrets and configs", {kVersionsLabel, kVersionOfLabel}}},
       {LabelScope::kSwarm, {"the swarm (panal swarm managers)", {kManagersLabel}}},
   };
@@ -32,10 +40,10 @@ std::string explain_ineffective_label(const std::string& label, LabelScope scope
   const std::string lowercase = lower(label);
   if (!lowercase.starts_with("panal.")) return {};
   // The name of a route follows this prefix, so the whole label is in no list.
-  if (constexpr std::string_view kRoute = "panal.ingress."; lowercase.starts_with(kRoute)) {
+  if (const std::string prefix = std::string(kRouteLabel) + "."; lowercase.starts_with(prefix)) {
     if (scope != LabelScope::kService)
       return "label " + label + " has no effect here: it applies only to services";
-    return label.starts_with(kRoute) ? "" : "unknown label " + label + ": did you mean " + lowercase + "?";
+    return label.starts_with(prefix) ? "" : "unknown label " + label + ": did you mean " + lowercase + "?";
   }
   const auto& allowed = labels_by_scope().at(scope).labels;
   if (std::ranges::find(allowed, label) != allowed.end()) return {};

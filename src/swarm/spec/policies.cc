@@ -237,7 +237,6 @@ const std::vector<std::string>& service_labels() {
     labels.insert(labels.end(), std::begin(kDeviceLabels), std::end(kDeviceLabels));
     labels.emplace_back(kVolumeAffinityLabel);
     labels.insert(labels.end(), {kPreSnapshotLabel, kPostSnapshotLabel});
-    labels.emplace_back("panal.ingress");
     return labels;
   }();
   return kKnown;
