@@ -8,6 +8,8 @@ services:
       GREETING: ${GREETING-Saludos desde}
     # On one machine, each replica gets one of these ports. On a swarm, every port balances across all replicas.
     ports: ["3000-3002:3000"]
+    # Serves http://hostname.localhost and its HTTPS. One machine reads this label, and a swarm the one under deploy.
+    labels: {panal.ingress: hostname.localhost tls=internal}
     healthcheck:
       test: ["CMD", "python", "-c", "import urllib.request; urllib.request.urlopen('http://localhost:3000')"]
       interval: 10s
@@ -15,6 +17,7 @@ services:
       start_interval: 200ms # check more often until the first success
     deploy:
       replicas: 3
+      labels: {panal.ingress: hostname.localhost tls=internal}
       update_config: {order: start-first, failure_action: rollback, monitor: "${MONITOR:-3s}"}
 
   pinger:

@@ -3,8 +3,9 @@
 services:
   hostname:
     ports: !reset []
+    labels: !reset {}
     deploy:
-      labels:
+      labels: !override
         traefik.enable: "true"
         traefik.http.routers.hostname.rule: Host(`hostname.local`)
         traefik.http.services.hostname.loadbalancer.server.port: "3000"

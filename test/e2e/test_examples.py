@@ -9,6 +9,7 @@ import lab
 import net
 from case import EngineCase, SwarmCase
 from lab import until
+from proxy_client import Client
 from typed import STOCK_ONLY
 
 # What a service is made or changed with goes on by itself: the tests look at what comes of it.
@@ -46,6 +47,7 @@ class OneMachine(EngineCase):
         answers = {net.get(self.host, lab.HOST_ADDRESS, port) for port in (3000, 3001, 3002)}
         self.assertEqual(len(answers), 3, answers)
         self.assertTrue(all(answer.startswith("Saludos desde ") for answer in answers), answers)
+        self.assertIn(Client(self.host).wait("hostname.localhost").text.strip(), {answer.strip() for answer in answers})
         until(lambda: "64 bytes from" in run(self.host, "hostname-and-pinger", "panal", "compose", "logs", "pinger").out, "the pinger has an answer")
         taken = self.docker("compose", "up", "-d", cwd=copy_of(self.host, "hostname-and-pinger")).check()
         self.assertNotIn("Recreate", taken.err, "Docker Compose takes the project over as it is")
@@ -76,6 +78,7 @@ class OnASwarm(SwarmCase):
         run(host, "hostname-and-pinger", "panal", "compose", "-p", "hello", "up", "--swarm", MONITOR="300ms").check()
         self.cluster.wait_tasks("hello_hostname", 3)
         self.assertTrue(self.greets("Saludos desde"))
+        self.assertIn("Saludos desde", Client.of_node(self.cluster, 2).wait("hostname.localhost").text)
         run(host, "hostname-and-pinger", "panal", "service", "update", "-d", "--env-add", "GREETING=Hola desde", "hello_hostname").check()
         until(lambda: self.greets("Hola desde"), "the update has reached all tasks")
         bad = run(host, "hostname-and-pinger", "panal", "service", "update", "--env-add", "GREETING=", "hello_hostname")
