@@ -442,7 +442,12 @@ Task<Result<std::optional<std::string>>> H2Connection::read(std::shared_ptr<H2St
 
 Task<Result<>> H2Connection::write(std::shared_ptr<H2Stream> stream, std::string message) {
   auto self = shared_from_this();
-  while (is_write_blocked(*stream) && !stream->closed && !closed_) (void)co_await stream->event.wait(loop_);
+  while (is_write_blocked(*stream) && !stream->closed && !closed_) {
+    // A server that has ended the call reads no more, so the window would never open again.
+    if (side_ == Side::kClient && stream->remote_done)
+      co_return fail(Code::kUnavailable, "the call has ended");
+    (void)co_await stream->event.wait(loop_);
+  }
   if (stream->closed || closed_ || stream->local_done || stream->reply_status >= 0)
     co_return fail(Code::kUnavailable, "connection lost");
   const size_t n = message.size();
