@@ -94,6 +94,8 @@ class ClusterVolumeCommandsTest(SwarmCase):
         other = int(primary[-1])  # This node has to forward the requests.
         backup = self.volume("backup", "shop_data", node=other).check().out_bytes
         self.assertFails(self.volume("restore", "shop_data", node=other), "nothing to restore")
+        # The primary rejects this before it has read more than its flow control window.
+        self.assertFails(self.volume("restore", "shop_data", node=other, input=b"x" * (16 << 20)), "not a tar archive")
         self.assertIn("Its previous data is kept as", self.volume("restore", "shop_data", "one", node=other).check().out)
         task, row = self.run_in_task("cat /data/row", after=task)
         self.assertEqual(row, "one\n")

@@ -45,6 +45,7 @@ Task<Result<Volume>> create_cluster_volume(Api& api, control::VolumeRequest requ
   if (local && (*local)->driver != kClusterVolumeDriver && !manager->store().volume_by_name(request.name))
     co_return fail(Code::kConflict, "volume " + request.name + " already exists with the driver " +
                                         (*local)->driver + ": `panal volume adopt` converts a local volume");
+  if (request.name.empty()) request.name = deps.entropy.hex_id();
   request.preferred_node_id = deps.swarm->node_id();
   uint64_t operation_id = 0;
   const auto build = [&](const control::Context& context) -> Result<Command> {
