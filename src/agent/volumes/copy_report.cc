@@ -19,13 +19,28 @@ static void add_primary_fields(const VolumeCopy& copy, VolumeReport& report) {
   }
 }
 
+// The leader forgets a retired node as soon as it has no copy, and its last report may be from before that
+// role.
+static bool may_have_data(const VolumeCopy& copy) {
+  switch (copy.role()) {
+    case VolumeRole::kPrimary:
+      return !copy.volume.has_data;
+    case VolumeRole::kReplica:
+      return true;
+    case VolumeRole::kRetired:
+      return !copy.is_ready;
+    case VolumeRole::kNone:
+      break;
+  }
+  // A pool that cannot be opened may still have the data.
+  return !copy.error.empty() && !copy.saved_text.empty();
+}
+
 VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host) {
   VolumeReport report;
   report.volume_id = copy.id();
   report.epoch = copy.volume.epoch;
-  // A pool that cannot be opened may still have the data.
-  report.has_copy = copy.has_directory ||
-                    (!copy.error.empty() && copy.role() != VolumeRole::kPrimary && !copy.saved_text.empty());
+  report.has_copy = copy.has_directory || may_have_data(copy);
   const bool is_foreign = copy.record.was_standalone && copy.ownership == Ownership::kAssigned;
   if (copy.version.is_promotable && !is_foreign) {
     report.snapshot = copy.version.snapshot;

@@ -34,7 +34,11 @@ Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
   const auto lock = co_await copy->mutex.lock(context_.loop);
   if (term->is_cancelled()) co_return term_has_ended();
   // A removal must also work on a full disk, so it comes before any write.
-  if (copy->volume.is_removed) co_return co_await delete_data(copy);
+  if (copy->volume.is_removed) {
+    CO_TRYV(co_await delete_data(copy));
+    copy->is_ready = copy->role() == VolumeRole::kRetired && !term->is_cancelled();
+    co_return Result<>{};
+  }
 
   CO_TRYV(co_await inspect(copy));
   if (term->is_cancelled()) co_return term_has_ended();

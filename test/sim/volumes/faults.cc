@@ -9,7 +9,7 @@ int Faults::pick_node() {
   for (const auto& host : hosts_) {
     const auto is_running = [](const auto& entry) { return entry.second.state == Database::State::kRunning; };
     const size_t weight =
-        1 + !host->disk.volumes.empty() + (std::ranges::any_of(host->containers, is_running) ? 3 : 0);
+        1 + !host->disk.volumes.empty() + (std::ranges::any_of(host->containers, is_running) ? 4 : 0);
     weighted.insert(weighted.end(), weight, host->index);
   }
   return random_.pick(weighted);
@@ -83,12 +83,9 @@ void Faults::fill_disk(int node, Duration duration) {
   });
 }
 
-void Faults::inject_one() {
+void Faults::inject_one(Duration duration) {
   const int node = pick_node();
   if (!world_.is_up(node) || hosts_[static_cast<size_t>(node)]->is_asleep) return;
-  // Long faults outlast a lease.
-  const Duration duration = random_.chance(0.5) ? random_.between(Duration(200ms), Duration(12s))
-                                                : random_.between(Duration(14s), Duration(40s));
   switch (random_.between(0, 7)) {
     case 0:
       return suspend(node, duration);

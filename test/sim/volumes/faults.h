@@ -10,7 +10,7 @@ class Faults {
   Faults(sim::SimWorld& world, Hosts& hosts, const Checker& checker)
       : world_(world), hosts_(hosts), checker_(checker), random_(world.random.fork(20)) {}
 
-  void inject_one();
+  void inject_one(Duration duration);
   // Stops the daemon as for an upgrade, and starts it again after `downtime`.
   void restart_daemon(int node, Duration downtime);
   void cut_power(int node);

@@ -8,6 +8,7 @@
 namespace panal::volume_sim {
 
 static constexpr Duration kWriteInterval = 200ms;
+static constexpr Duration kFaultTime = 75s;
 // This covers an extended lease, and the backoff after repeated failures.
 static constexpr Duration kConvergeTimeout = 12min;
 static constexpr Duration kQuietTime = 11s;        // longer than any snapshot interval
@@ -69,16 +70,22 @@ class Scenario {
     world_.loop.call_after(kWriteInterval, [this] { write_rows(); });
   }
 
-  // Some requests are followed by a fault within a second, which hits the short phases of a move.
+  // Some steps follow each other within a second, so that faults hit the short phases of a move.
   void interfere() {
-    world_.run_for(random_.between(Duration(0s), Duration(8s)));
-    const double fault_share = random_.chance(0.1) ? 0 : 0.45;
-    for (int steps = random_.between(6, 14); steps > 0; --steps) {
-      if (random_.chance(fault_share))
-        faults_.inject_one();
-      else
+    world_.run_for(random_.between(Duration(0s), Duration(10s)));
+    const double fault_share = random_.chance(0.1) ? 0 : 0.5;
+    for (const MonoTime end = world_.timeline.now + kFaultTime;
+         world_.timeline.now < end && world_.violation().empty();) {
+      if (!random_.chance(fault_share)) {
         workload_.make_request();
-      world_.run_for(random_.between(Duration(0s), Duration(random_.chance(0.5) ? 1500ms : 16s)));
+      } else if (random_.chance(0.6)) {
+        faults_.inject_one(random_.between(Duration(200ms), Duration(20s)));
+      } else {  // This one lasts until a failover has taken place.
+        faults_.inject_one(random_.between(Duration(21s), Duration(35s)));
+        world_.run_for(random_.between(Duration(15s), Duration(22s)));
+        workload_.make_request();
+      }
+      world_.run_for(random_.between(Duration(0s), Duration(random_.chance(0.6) ? 1500ms : 10s)));
     }
   }
 

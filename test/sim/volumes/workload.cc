@@ -129,7 +129,7 @@ void Workload::make_request() {
   const Service& service = sim::pick_object(store.services, random_);
   const Node* primary = store.node(volume.primary);
   const Node& node = primary && random_.chance(0.6) ? *primary : sim::pick_object(store.nodes, random_);
-  if (primary && primary->state == NodeState::kDown && random_.chance(0.6))
+  if (primary && primary->state == NodeState::kDown && random_.chance(0.8))
     return leader->process->scope.spawn(replace_primary(leader, volume.name));
 
   switch (random_.between(0, 9)) {
