@@ -25,33 +25,14 @@ std::unexpected<Error> TarWriter::last_error() {
   return fail(Code::kInternal, std::string("archive: ") + archive_error_text(writer_.get()));
 }
 
-void TarWriter::set_output_options() {
+Result<> TarWriter::open(int fd) {
+  archive_write_set_format_pax_restricted(writer_.get());
   // Extended attributes are written only as SCHILY.xattr records, the form that Docker reads. The output is
   // written in large blocks, and the last one is not padded.
   archive_write_set_options(writer_.get(), "xattrheader=SCHILY");
   archive_write_set_bytes_per_block(writer_.get(), 1 << 18);
   archive_write_set_bytes_in_last_block(writer_.get(), 1);
-}
-
-Result<> TarWriter::open(int fd) {
-  archive_write_set_format_pax_restricted(writer_.get());
-  set_output_options();
   if (archive_write_open_fd(writer_.get(), fd) != ARCHIVE_OK) return last_error();
-  return {};
-}
-
-Result<> TarWriter::open_exact(Output output) {
-  output_ = std::move(output);
-  archive_write_set_format_pax(writer_.get());
-  set_output_options();
-  const auto on_write = [](archive* writer, void* context, const void* data, size_t size) -> la_ssize_t {
-    const Result<> written = (*static_cast<Output*>(context))({static_cast<const char*>(data), size});
-    if (written) return static_cast<la_ssize_t>(size);
-    archive_set_error(writer, EIO, "%s", written.error().message.c_str());
-    return -1;
-  };
-  if (archive_write_open(writer_.get(), &output_, nullptr, on_write, nullptr) != ARCHIVE_OK)
-    return last_error();
   return {};
 }
 

@@ -1,11 +1,11 @@
-// Writes a tar stream in the POSIX pax format.
+// Writes a tar stream to a file descriptor. As in Docker, the format is POSIX pax with times in whole
+// seconds.
 #pragma once
 #include <archive.h>
 #include <archive_entry.h>
 #include <sys/stat.h>
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -22,11 +22,7 @@ void set_entry(archive_entry* entry, const std::string& path, const struct stat&
 
 class TarWriter {
  public:
-  using Output = std::function<Result<>(std::string_view)>;
-  // As in Docker, times are in whole seconds.
   Result<> open(int fd);
-  // Gives every entry a pax header, so that times keep their nanoseconds.
-  Result<> open_exact(Output output);
   Result<> write_header(archive_entry* entry);
   // Writes `entry` as a hard link to the earlier path `first`.
   Result<> write_hard_link(archive_entry* entry, const std::string& first);
@@ -38,10 +34,8 @@ class TarWriter {
   Result<> close();
 
  private:
-  void set_output_options();
   std::unexpected<Error> last_error();
 
-  Output output_;  // The writer uses it until it is freed.
   std::unique_ptr<archive, decltype(&archive_write_free)> writer_{archive_write_new(), archive_write_free};
   std::unique_ptr<ReadBuffer> chunk_ = std::make_unique_for_overwrite<ReadBuffer>();
   int64_t entry_count_ = 0;

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
+#include "base/text.h"
 #include "filetree/manifest.h"
 #include "sys/tls/sha256_digest.h"
 
@@ -15,6 +17,17 @@ namespace panal {
 // an unknown one.
 inline constexpr std::string_view kBackupMarker = "panal-backup-1";
 inline constexpr std::string_view kChecksumsName = ".panal-backup.sha256";
+
+// Names start with "./", as in an archive from `tar -C DIR .`.
+inline std::string tar_member_name(const std::string& path) { return "./" + path; }
+
+// Like sha256sum, it starts the line with a backslash if it has escaped the name.
+inline std::string checksum_line(const Sha256Value& hash, const std::string& path) {
+  std::string name;
+  for (const char c : tar_member_name(path))
+    name += c == '\\' ? "\\\\" : c == '\n' ? "\\n" : std::string(1, c);
+  return (name.contains('\\') ? "\\" : "") + hex({hash.data(), hash.size()}) + "  " + name + "\n";
+}
 
 // Hashes a file from its runs of data, in ascending order.
 class SparseFileHash {

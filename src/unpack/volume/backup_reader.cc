@@ -5,16 +5,22 @@
 #include "unpack/archive_reader.h"
 #include "unpack/tar_headers.h"
 #include "unpack/volume/backup_format.h"
+#include "unpack/volume/pax_header.h"
 #include "unpack/volume/tar_entry.h"
 
 namespace panal {
 namespace {
 
-constexpr int64_t kTarBlockBytes = 512;
 constexpr size_t kMaxChecksumLineBytes = 256 << 10;
 
 std::unexpected<Error> damaged_archive(const std::string& reason) {
   return fail(Code::kInvalid, "the archive is damaged or incomplete: " + reason);
+}
+
+Sha256Value hash_of_line(std::string_view line) {
+  Sha256Digest digest;
+  digest.add(line);
+  return digest.finish_bytes();
 }
 
 bool has_backup_marker(archive_entry* member) {
@@ -42,7 +48,7 @@ class BackupReader {
   ArchiveHandle decompressor_ = make_decompressing_reader();
   ArchiveHandle tar_{archive_read_new(), archive_read_free};
   bool awaits_checksums_ = false;
-  std::vector<Sha256Value> hashes_;
+  std::vector<Sha256Value> hashes_;  // Of the checksum line that each file must have, which is longer.
   BackupResult result_;
 };
 
@@ -127,7 +133,7 @@ Result<> BackupReader::read_file(const FileEntry& entry, int fd) {
     TRYV(builder_->space().claim(std::ssize(bytes)));
     return write_at(fd, offset, bytes);
   }));
-  if (awaits_checksums_) hashes_.push_back(hash.finish(entry.size));
+  if (awaits_checksums_) hashes_.push_back(hash_of_line(checksum_line(hash.finish(entry.size), entry.path)));
   ++result_.file_count;
   result_.size_bytes += std::min(entry.size, INT64_MAX - result_.size_bytes);
   return {};
@@ -139,14 +145,11 @@ Result<> BackupReader::verify_checksums() {
   std::string line;
   TRYV(for_each_block(tar_.get(), [&](int64_t, std::string_view bytes) -> Result<> {
     for (const char c : bytes) {
-      if (c != '\n') {
-        if (line.size() < kMaxChecksumLineBytes && !(line.empty() && c == '\\')) line += c;
-        continue;
-      }
+      if (line.size() < kMaxChecksumLineBytes) line += c;
+      if (c != '\n') continue;
       if (index == hashes_.size()) return damaged_archive("a file is missing");
-      const std::string expected = hex({hashes_[index].data(), hashes_[index].size()}) + "  ";
-      if (!line.starts_with(expected))
-        return damaged_archive("the SHA-256 of " + line.substr(std::min(expected.size(), line.size())) +
+      if (hash_of_line(line) != hashes_[index])
+        return damaged_archive("the SHA-256 of " + std::string(trim(line.substr(line.find(' ') + 1))) +
                                " is wrong");
       ++index;
       line.clear();

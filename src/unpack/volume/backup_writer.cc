@@ -3,97 +3,89 @@
 #include <ctime>
 
 #include "unpack/volume/backup_format.h"
-#include "unpack/volume/tar_entry.h"
+#include "unpack/volume/pax_header.h"
 #include "unpack/volume/zstd_writer.h"
 
 namespace panal {
 namespace {
 
 constexpr int kBackupCompressionLevel = 3;
+constexpr int64_t kBackupReadBytes = 256 << 10;
 
-// sha256sum starts a line with a backslash if it has escaped the name.
-std::string checksum_line(const Sha256Value& hash, const std::string& path) {
-  std::string name;
-  for (const char c : tar_member_name(path))
-    name += c == '\\' ? "\\\\" : c == '\n' ? "\\n" : std::string(1, c);
-  return (name.contains('\\') ? "\\" : "") + hex({hash.data(), hash.size()}) + "  " + name + "\n";
-}
-
-Result<> add_sparse_map(archive_entry* member, SparseFile& file, int64_t size) {
+Result<std::vector<FileRange>> list_data(SparseFile& file, int64_t size) {
+  std::vector<FileRange> runs;
   for (int64_t position = 0; position < size;) {
-    // The last run is empty if the file ends in a hole.
-    TRY(const FileRange data, file.next_data({position, size}));
-    if (data.length() < size) archive_entry_sparse_add_entry(member, data.begin, data.length());
-    position = data.end;
+    TRY(const FileRange run, file.next_data({position, size}));
+    if (run.length() > 0) runs.push_back(run);
+    position = run.end;
   }
-  return {};
+  return runs;
 }
 
 class BackupWriter {
  public:
   BackupWriter(TreeVersion& version, int output)
-      : version_(version), compressor_(kBackupCompressionLevel, [output](std::string_view bytes) {
+      : version_(version), archive_(kBackupCompressionLevel, [output](std::string_view bytes) {
           return write_all(output, bytes);
         }) {}
 
   Result<BackupResult> run() {
-    TRYV(tar_.open_exact([this](std::string_view bytes) { return compressor_.write(bytes); }));
-    TRYV(version_.for_each(
-        [this](const FileEntry& entry, const std::string& link_to) { return add(entry, link_to); }));
+    TRYV(version_.for_each([this](const FileEntry& entry, const std::string& link_to) {
+      if (entry.is_regular() && link_to.empty()) return add_regular(entry);
+      const std::string group_name(entry.path.empty() ? kBackupMarker : "");
+      return archive_.write(
+          format_pax_header({.entry = entry, .link_to = link_to, .group_name = group_name}));
+    }));
     TRYV(add_checksums());
-    TRYV(tar_.close());
-    TRYV(compressor_.finish());
+    TRYV(archive_.write(std::string(2 * kTarBlockBytes, '\0')));  // The end of the archive.
+    TRYV(archive_.finish());
     return result_;
   }
 
  private:
-  Result<> add(const FileEntry& entry, const std::string& link_to) {
-    const EntryHandle member = to_tar_entry(entry);
-    if (entry.path.empty()) archive_entry_set_gname(member.get(), std::string(kBackupMarker).c_str());
-    if (!link_to.empty()) return tar_.write_hard_link(member.get(), tar_member_name(link_to));
-    return entry.is_regular() ? add_regular(entry, member.get()) : tar_.write_header(member.get());
-  }
-
-  Result<> add_regular(const FileEntry& entry, archive_entry* member) {
+  Result<> add_regular(const FileEntry& entry) {
     TRY(SparseFile file, version_.open_data(entry));
-    TRYV(add_sparse_map(member, file, entry.size));
-    TRYV(tar_.write_header(member));
-    // libarchive expects the zeros of the holes too, and drops them.
+    PaxMember member{.entry = entry};
+    TRY(member.data, list_data(file, entry.size));
+    TRYV(archive_.write(format_pax_header(member)));
     SparseFileHash hash;
-    int64_t position = 0;
-    TRYV(file.for_each_chunk({0, entry.size}, [&](const FileChunk& chunk) -> Result<> {
-      if (chunk.offset > position) TRYV(tar_.write_zeros(chunk.offset - position));
-      position = chunk.offset + std::ssize(chunk.bytes);
-      hash.add(chunk.offset, chunk.bytes);
-      return tar_.write_data(chunk.bytes);
-    }));
-    if (entry.size > position) TRYV(tar_.write_zeros(entry.size - position));
+    int64_t stored_bytes = 0;
+    std::string buffer;
+    for (const FileRange run : member.data) {
+      for (int64_t offset = run.begin; offset < run.end; offset += std::ssize(buffer)) {
+        buffer.resize(std::min(run.end - offset, kBackupReadBytes));
+        TRYV(read_exactly(file.fd(), offset, buffer));
+        hash.add(offset, buffer);
+        TRYV(archive_.write(buffer));
+      }
+      stored_bytes += run.length();
+    }
     hashes_.push_back(hash.finish(entry.size));
     checksums_bytes_ += std::ssize(checksum_line(hashes_.back(), entry.path));
     ++result_.file_count;
     result_.size_bytes += entry.size;
-    return {};
+    return archive_.write(tar_padding(stored_bytes));
   }
 
   Result<> add_checksums() {
     const FileTime now{::time(nullptr)};
-    const EntryHandle member = to_tar_entry({.path = std::string(kChecksumsName),
-                                             .mode = S_IFREG | 0600,
-                                             .atime = now,
-                                             .mtime = now,
-                                             .size = checksums_bytes_});
-    archive_entry_set_gname(member.get(), std::string(kBackupMarker).c_str());
-    TRYV(tar_.write_header(member.get()));
+    const FileEntry checksums{.path = std::string(kChecksumsName),
+                              .mode = S_IFREG | 0600,
+                              .atime = now,
+                              .mtime = now,
+                              .size = checksums_bytes_};
+    TRYV(archive_.write(format_pax_header(
+        {.entry = checksums, .group_name = std::string(kBackupMarker), .data = {{0, checksums_bytes_}}})));
     size_t index = 0;
-    return version_.for_each([&](const FileEntry& entry, const std::string& link_to) -> Result<> {
+    TRYV(version_.for_each([&](const FileEntry& entry, const std::string& link_to) -> Result<> {
       if (!entry.is_regular() || !link_to.empty()) return {};
-      return tar_.write_data(checksum_line(hashes_[index++], entry.path));
-    });
+      return archive_.write(checksum_line(hashes_[index++], entry.path));
+    }));
+    return archive_.write(tar_padding(checksums_bytes_));
   }
 
   TreeVersion& version_;
-  ZstdWriter compressor_;
-  TarWriter tar_;  // It writes to the compressor until it is destroyed.
+  ZstdWriter archive_;
   std::vector<Sha256Value> hashes_;
   int64_t checksums_bytes_ = 0;
   BackupResult result_;

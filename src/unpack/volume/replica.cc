@@ -150,7 +150,10 @@ Result<> Replica::stage_and_commit(Channel& channel) {
   TRYV(staging.list_chunks([&](const Sha256Value& hash) { return channel.send(StagedChunk{hash}); }));
   TRYV(channel.send(EndOfList{}));
   TRYV(channel.flush());
-  TRYV(stage_changes(channel, staging));
+  if (auto staged = stage_changes(channel, staging); !staged) {
+    TRYV(staging.remove_links());
+    return staged;
+  }
   if (auto synced = tree_.sync(); !synced) {
     // The page cache may hold data that is not on the disk, so it must not be offered again.
     TRYV(remove_tree(path_of(kStagingDir)));

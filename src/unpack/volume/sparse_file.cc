@@ -74,6 +74,12 @@ Result<> SparseFile::for_each_chunk(FileRange range, const std::function<Result<
   }
 }
 
+Result<> read_exactly(int fd, int64_t offset, std::string& buffer) {
+  TRY(const size_t count, read_at(fd, offset, buffer.data(), buffer.size()));
+  if (count < buffer.size()) return fail(Code::kInternal, "a file was truncated while it was being read");
+  return {};
+}
+
 Result<> write_at(int fd, int64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t count = ::pwrite(fd, bytes.data(), bytes.size(), offset);
@@ -101,8 +107,7 @@ Result<> copy_range(int from, int to, FileRange range) {
   std::string buffer;
   while (range.length() > 0) {
     buffer.resize(std::min(range.length(), kVolumeChunkBytes));
-    TRY(const size_t count, read_at(from, range.begin, buffer.data(), buffer.size()));
-    if (count < buffer.size()) return fail(Code::kInternal, "the source of a copy is shorter than expected");
+    TRYV(read_exactly(from, range.begin, buffer));
     TRYV(write_at(to, range.begin, buffer));
     range.begin += std::ssize(buffer);
   }

@@ -46,6 +46,8 @@ class SparseFile {
   FileRange found_;
 };
 
+// Fills the buffer, or fails.
+Result<> read_exactly(int fd, int64_t offset, std::string& buffer);
 Result<> write_at(int fd, int64_t offset, std::string_view bytes);
 Result<> punch_hole(int fd, FileRange range);
 // Copies a range to the same offset of another file. A large range becomes a reflink if possible.

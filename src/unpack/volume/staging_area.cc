@@ -25,15 +25,20 @@ Sha256Value staged_chunk_hash(const std::string& name, int64_t offset, std::stri
   return hash.finish_bytes();
 }
 
+Result<> StagingArea::remove_links() {
+  TRY(const auto names, list_names(dir_));
+  for (const std::string& name : names)
+    if (name.ends_with(kStagedLinkSuffix) && ::unlinkat(dir_, name.c_str(), 0) != 0)
+      return fail(sys_error(errno, "unlink", name));
+  return {};
+}
+
 Result<> StagingArea::list_chunks(const std::function<Result<>(const Sha256Value&)>& visit) {
+  TRYV(remove_links());
   TRY(const auto names, list_names(dir_));
   size_t count = 0;
   for (const std::string& name : names) {
-    if (name.ends_with(kStagedLinkSuffix)) {
-      if (::unlinkat(dir_, name.c_str(), 0) != 0) return fail(sys_error(errno, "unlink", name));
-      continue;
-    }
-    if (count == kMaxStagedChunks) continue;
+    if (count == kMaxStagedChunks) break;
     SparseFile file(Fd(::openat(dir_, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)));
     struct stat info;
     if (::fstat(file.fd(), &info) != 0) return fail(sys_error(errno, "open", name));

@@ -29,9 +29,10 @@ class StagingArea {
   StagingArea(int dir, int journal, ConfinedTree& tree, SpaceGuard& space)
       : dir_(dir), journal_(journal), tree_(tree), space_(space) {}
 
-  // Visits the hashes of what earlier transfers have left. Call it first, because it also removes their
-  // links.
+  // Visits the hashes of what earlier transfers have left. Call it first.
   Result<> list_chunks(const std::function<Result<>(const Sha256Value&)>& visit);
+  // Removes the hard links to the replica's files that an interrupted transfer has made.
+  Result<> remove_links();
   // Accepts a change or its data. Commit completes the journal, if there is space to apply it.
   Result<> add(const Message& message);
 

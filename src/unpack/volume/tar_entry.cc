@@ -1,5 +1,6 @@
 #include "unpack/volume/tar_entry.h"
 
+#include <archive.h>
 #include <linux/posix_acl.h>
 
 #include <algorithm>
@@ -23,17 +24,6 @@ constexpr std::array<AclTag, 6> kAclTags{{{ACL_USER_OBJ, ARCHIVE_ENTRY_ACL_USER_
                                           {ACL_GROUP, ARCHIVE_ENTRY_ACL_GROUP},
                                           {ACL_MASK, ARCHIVE_ENTRY_ACL_MASK},
                                           {ACL_OTHER, ARCHIVE_ENTRY_ACL_OTHER}}};
-
-void add_acl(archive_entry* member, int type, std::string_view value) {
-  for (const AclEntry& entry : decode_acl(value)) {
-    const auto tag = std::ranges::find(kAclTags, entry.tag, &AclTag::kernel);
-    if (tag == kAclTags.end()) continue;
-    // libarchive cannot print an ID above INT_MAX, but it prints a name as it is.
-    const bool has_id = entry.tag == ACL_USER || entry.tag == ACL_GROUP;
-    archive_entry_acl_add_entry(member, type, entry.permissions, tag->archive, static_cast<int>(entry.id),
-                                has_id ? std::to_string(entry.id).c_str() : nullptr);
-  }
-}
 
 // The names of a container's users are unknown on the host, so only numbers and "root" have a meaning.
 Result<uint32_t> acl_qualifier(int id, const char* name) {
@@ -86,31 +76,6 @@ Result<Xattrs> read_xattrs(archive_entry* member) {
 
 }  // namespace
 
-std::string tar_member_name(const std::string& path) { return "./" + path; }
-
-EntryHandle to_tar_entry(const FileEntry& entry) {
-  EntryHandle handle = new_entry();
-  archive_entry* member = handle.get();
-  archive_entry_set_pathname(member, tar_member_name(entry.path).c_str());
-  archive_entry_set_mode(member, entry.mode);
-  archive_entry_set_uid(member, entry.uid);
-  archive_entry_set_gid(member, entry.gid);
-  archive_entry_set_atime(member, entry.atime.seconds, entry.atime.nanoseconds);
-  archive_entry_set_mtime(member, entry.mtime.seconds, entry.mtime.nanoseconds);
-  archive_entry_set_size(member, entry.size);
-  archive_entry_set_rdev(member, entry.device);
-  if (S_ISLNK(entry.mode)) archive_entry_set_symlink(member, entry.link_target.c_str());
-  for (const auto& [name, value] : entry.xattrs) {
-    if (name == kAccessAclXattr)
-      add_acl(member, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, value);
-    else if (name == kDefaultAclXattr)
-      add_acl(member, ARCHIVE_ENTRY_ACL_TYPE_DEFAULT, value);
-    else
-      archive_entry_xattr_add_entry(member, name.c_str(), value.data(), value.size());
-  }
-  return handle;
-}
-
 Result<std::string> path_of_tar_member(const char* name) {
   if (!name) return fail(Code::kInvalid, "the archive has an entry without a name");
   auto path = confined_path(name);
@@ -122,7 +87,7 @@ Result<FileEntry> from_tar_entry(archive_entry* member) {
   FileEntry entry;
   TRY(entry.path, path_of_tar_member(archive_entry_pathname(member)));
   const auto invalid = [&](const std::string& reason) {
-    return fail(Code::kInvalid, "cannot restore " + tar_member_name(entry.path) + ": " + reason);
+    return fail(Code::kInvalid, "cannot restore ./" + entry.path + ": " + reason);
   };
   const int64_t uid = archive_entry_uid(member), gid = archive_entry_gid(member);
   if (uid < 0 || uid >= UINT32_MAX || gid < 0 || gid >= UINT32_MAX)

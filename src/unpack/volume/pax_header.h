@@ -1,0 +1,26 @@
+// Formats the headers of a pax archive as GNU tar does with --acls, --xattrs and --sparse, with numeric IDs.
+// TarWriter cannot do this, because libarchive 3.6 truncates the long name of a sparse file.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "filetree/file_entry.h"
+#include "unpack/volume/sparse_file.h"
+
+namespace panal {
+
+inline constexpr int64_t kTarBlockBytes = 512;
+
+struct PaxMember {
+  FileEntry entry;
+  std::string link_to;  // If set, the member is a hard link to that path, and has no data.
+  std::string group_name;
+  std::vector<FileRange> data;  // The runs of a regular file that are not holes.
+};
+
+// Returns the blocks that precede the member's data. The caller appends the runs, and tar_padding().
+std::string format_pax_header(const PaxMember& member);
+// Returns the zeros that fill the last block after that many bytes.
+std::string tar_padding(int64_t size);
+
+}  // namespace panal
