@@ -19,6 +19,7 @@
 #include "lab/mounts.h"
 #include "lab/process.h"
 #include "sys/netlink/namespaces.h"
+#include "sys/volumes/freezer.h"
 
 namespace panal {
 namespace {
@@ -224,16 +225,17 @@ Result<> LabMachines::wait_ready(const LabNode& node) const {
 }
 
 void LabMachines::kill_background_processes(const LabNode& node) {
+  kill_by_name(node, "panal-watchdog");  // It comes first, or it would freeze the containers again.
   kill_containers(node);
-  kill_wireguard_go(node);
+  kill_by_name(node, "wireguard-go");
 }
 
-// The process is identified by its network namespace, because each node runs it with the same arguments.
-void LabMachines::kill_wireguard_go(const LabNode& node) const {
+// The process is identified by its network namespace, because each node may run it with the same arguments.
+void LabMachines::kill_by_name(const LabNode& node, const std::string& program) const {
   for (const std::string& name : list_dir("/proc")) {
     const auto pid = parse_int(name);
     if (!pid || !is_same_file("/proc/" + name + "/ns/net", state_.netns_path(node.name))) continue;
-    if (read_file("/proc/" + name + "/comm").value_or("") != "wireguard-go\n") continue;
+    if (read_file("/proc/" + name + "/comm").value_or("") != program + "\n") continue;
     terminate_process(static_cast<int>(*pid), process_start_time(static_cast<int>(*pid)), SIGKILL);
   }
 }
@@ -250,6 +252,8 @@ void LabMachines::kill_containers(const LabNode& node) {
   kill_matching_processes("cgroup", [&](const std::string& cgroups) {
     return cgroups.contains("/panal/") && mentions_container(cgroups);
   });
+  // With cgroup v1, frozen processes exit only when they are thawed.
+  for (const std::string& id : ids) Freezer("/panal/" + id).thaw();
   remove_container_cgroups(ids);
 }
 

@@ -17,7 +17,8 @@ class LabMachines {
   Result<> spawn_daemon(LabNode& node);
   // Waits until the daemon responds. If it exits instead, the error quotes the end of its log.
   Result<> wait_ready(const LabNode& node) const;
-  // Kills what outlives the node's daemon: its containers, their conmon processes and wireguard-go.
+  // Kills what outlives the node's daemon: its containers, their conmon processes, wireguard-go and the
+  // volume watchdog.
   void kill_background_processes(const LabNode& node);
   // Removes one machine with its data.
   Result<> destroy(const LabNode& node);
@@ -26,7 +27,7 @@ class LabMachines {
 
  private:
   void kill_containers(const LabNode& node);
-  void kill_wireguard_go(const LabNode& node) const;
+  void kill_by_name(const LabNode& node, const std::string& program) const;
   Result<> spawn_init(LabNode& node);
   Result<> enter_init_namespaces(const LabNode& node) const;
   [[noreturn]] void exec_daemon(const LabNode& node) const;

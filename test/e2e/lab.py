@@ -173,10 +173,14 @@ class Host:
         if not self.process:
             return
         self.process.stdin.close()  # process 1 ends, and with it everything
-        thaw(self.cgroups)
-        try:
-            self.process.wait(10)
-        except subprocess.TimeoutExpired:
+        for _ in range(20):  # a snapshot or the volume watchdog may freeze a container again before it is killed
+            thaw(self.cgroups)
+            try:
+                self.process.wait(0.5)
+                break
+            except subprocess.TimeoutExpired:
+                pass
+        else:
             self.process.kill()
             self.process.wait()
         self.process.stdout.close()
@@ -527,4 +531,5 @@ def sweep_one(folder):
             state = {"cgroups": [], "pid": 0, "started": ""}
         if state["pid"] and state["started"] and start_time(state["pid"]) == state["started"]:
             os.kill(state["pid"], signal.SIGKILL)  # unshare --kill-child takes process 1 with it
+        thaw(state["cgroups"])
         remove_remains(folder, state["cgroups"])
