@@ -9,9 +9,9 @@ namespace panal {
 
 struct HttpIngressServices {
   // `secrets_dir` is on a memory-backed file system.
-  HttpIngressServices(AsioLoop& loop, Database& db, Containers& containers, Networks& networks,
-                      Executor& executor, const std::string& secrets_dir)
-      : host(loop),
+  HttpIngressServices(AsioLoop& loop, Database& db, ContainerRules& rules, Containers& containers,
+                      Networks& networks, Executor& executor, const std::string& secrets_dir)
+      : host(loop, rules),
         certificates(db),
         node({loop, containers, networks, host, certificates, secrets_dir + "/" + kProxyDirectory}) {
     executor.ingress = &node;

@@ -397,7 +397,8 @@ Result<> run(DaemonOptions options) {
                          devices, storage.plugins, describe_node(info), secrets_dir, ids});
   ClusterVolumes cluster_volumes(loop, entropy, transport, events, containers, storage, options,
                                  program_dir + "/panal-unpack", ids);
-  HttpIngressServices ingress(loop, *db, containers, networks, executor, secrets_dir);
+  HttpIngressServices ingress(loop, *db, kernel.container_rules(), containers, networks, executor,
+                              secrets_dir);
   LinuxHostNetwork host_network(loop, std::bind_front(&LinuxNetwork::set_discovery_ports, &kernel));
   SwarmNode swarm(
       {loop, entropy, transport, *crypto, http, executor, &peers, make_posix_files(), host_network,

@@ -102,19 +102,22 @@ Task<Result<uint64_t>> ContainerRules::count_requests(std::string ns_path) {
   };
   CO_TRY(const std::optional<uint64_t> known, co_await blocking(loop_, read));
   if (known) co_return *known;
+  CO_TRYV(co_await change(ns_path, run_nft(loop_, ns_path, nft::request_counter_table())));
+  co_return 0;
+}
 
+Task<Result<>> ContainerRules::change(std::string ns_path, Task<Result<>> work) {
   auto lock = co_await mutex_.lock(loop_);
   const auto generation = [ns_path]() -> Result<uint32_t> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
     return nft::generation();
   };
   CO_TRY(const uint32_t before, co_await blocking(loop_, generation));
-  CO_TRYV(co_await run_nft(loop_, ns_path, nft::request_counter_table()));
+  CO_TRYV(co_await std::move(work));
   CO_TRY(const uint32_t after, co_await blocking(loop_, generation));
-  // Otherwise the next check would take this for another program's change.
   if (const auto rules = rules_.find(ns_path); rules != rules_.end() && rules->second.generation == before)
     rules->second.generation = after;
-  co_return 0;
+  co_return Result<>{};
 }
 
 Task<std::set<std::string>> ContainerRules::refusing_addresses(std::string ns_path) {

@@ -26,6 +26,8 @@ class ContainerRules {
   // The first call installs the counter and returns 0.
   Task<Result<uint64_t>> count_requests(std::string ns_path);
   Task<std::set<std::string>> refusing_addresses(std::string ns_path);
+  // Runs a change of the namespace's ruleset, which repair() then does not take for another program's.
+  Task<Result<>> change(std::string ns_path, Task<Result<>> work);
   // Records a redirect that the caller has installed, and the ruleset's generation after that.
   void track_dns_redirect(const std::string& ns_path, DnsRedirect redirect, uint32_t generation);
   // Call it when a namespace is created or removed, because a new one at the same path starts empty.

@@ -76,7 +76,7 @@ Task<Result<std::string>> LinuxProxyHost::exchange(std::string path, std::string
 }
 
 Task<Result<>> LinuxProxyHost::install_filter(std::string ns_path) {
-  return run_nft(loop_, std::move(ns_path), kProxyFilter);
+  co_return co_await rules_.change(ns_path, run_nft(loop_, ns_path, kProxyFilter));
 }
 
 Task<Result<>> LinuxProxyHost::allow_targets(std::string ns_path, std::set<ProxyTarget> targets) {
@@ -89,7 +89,7 @@ Task<Result<>> LinuxProxyHost::allow_targets(std::string ns_path, std::set<Proxy
                       nft::Bytes().ip4(target.address).pad().port(target.port).pad().data());
     return transaction.commit();
   };
-  co_return co_await blocking(loop_, replace);
+  co_return co_await rules_.change(ns_path, blocking(loop_, replace));
 }
 
 }  // namespace panal

@@ -2,13 +2,13 @@
 // namespace and ends with it.
 #pragma once
 #include "io/proxy_host.h"
-#include "sys/loop/asio_loop.h"
+#include "sys/network/container_rules.h"
 
 namespace panal {
 
 class LinuxProxyHost final : public ProxyHost {
  public:
-  explicit LinuxProxyHost(AsioLoop& loop) : loop_(loop) {}
+  LinuxProxyHost(AsioLoop& loop, ContainerRules& rules) : loop_(loop), rules_(rules) {}
 
   std::string find_haproxy() override;
   Task<Result<std::string>> exchange(std::string path, std::string request, Duration timeout) override;
@@ -17,6 +17,7 @@ class LinuxProxyHost final : public ProxyHost {
 
  private:
   AsioLoop& loop_;
+  ContainerRules& rules_;
 };
 
 }  // namespace panal
