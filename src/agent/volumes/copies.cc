@@ -99,6 +99,7 @@ Task<Result<>> VolumeCopies::erase(CopyPtr copy) {
 void VolumeCopies::end_term(VolumeCopy& copy) {
   copy.is_ready = false;
   copy.error.clear();
+  copy.known_replicas.clear();
   std::exchange(copy.term, std::make_shared<CancelToken>())->cancel();
   notify(copy);
 }

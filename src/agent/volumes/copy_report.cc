@@ -53,6 +53,7 @@ VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host) {
     if (!copy.volume.is_removed && host.has_other_volume(name)) report.diverged.push_back(name);
   for (const KeptSnapshot& kept : copy.record.named) report.named_snapshots.push_back({kept.name, kept.time});
   if (copy.role() == VolumeRole::kPrimary) add_primary_fields(copy, report);
+  if (copy.role() == VolumeRole::kReplica) report.replicas = copy.known_replicas;
   return report;
 }
 

@@ -9,7 +9,10 @@
 namespace panal {
 
 static constexpr Duration kMinReconcileDelay = 1s;
-static constexpr Duration kMaxReconcileDelay = 1min;
+static constexpr Duration kMaxReconcileDelay = 10s;
+// An attempt that fails late, such as a copy onto a full disk, is retried after this multiple of its
+// duration.
+static constexpr int kSlowRetryFactor = 10;
 // The reported free space changes only in steps of this fraction of the disk, so that a busy disk does not
 // cause a report with every heartbeat.
 static constexpr int64_t kSpaceSteps = 100;
@@ -173,6 +176,7 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
   Duration retry_delay = kMinReconcileDelay;
   while (!is_stopping_ && copies_.find(copy->id()) == copy) {
     const Term term = copy->term;
+    const MonoTime start = loop.now();
     Result<> result = co_await reconciler_.reconcile(copy, term);
     const bool is_gone = copy->ownership != Ownership::kAssigned && !copy->has_directory &&
                          (copy->volume.is_removed || copy->record.primary_epoch == 0);
@@ -187,7 +191,7 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
 
     if (result && copy->is_primary()) co_await act_as_primary(copy, term);
     if (result && copy->role() == VolumeRole::kReplica) scope_.spawn(receiver_.announce(copy, term));
-    const MonoTime retry_at = loop.now() + retry_delay;
+    const MonoTime retry_at = loop.now() + std::max(retry_delay, kSlowRetryFactor * (loop.now() - start));
     while (!term->is_cancelled() && (result || loop.now() < retry_at))
       (void)co_await copy->changed.wait(loop, result ? std::nullopt : std::optional(retry_at - loop.now()));
     retry_delay = result ? kMinReconcileDelay : std::min(2 * retry_delay, kMaxReconcileDelay);
@@ -195,11 +199,12 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
 }
 
 Task<void> NodeVolumes::act_as_primary(CopyPtr copy, Term term) {
+  // The next role must not wait for a backup to a file server that hangs.
+  scope_.spawn(schedules_.run_calendar(copy, term));
   Scope work;
   work.spawn(sender_.run(copy, term));
   work.spawn(mover_.run(copy, term));
   work.spawn(schedules_.run_interval(copy, term));
-  work.spawn(schedules_.run_calendar(copy, term));
   co_await work.join();
   copy->operation = {};
   copy->warnings.clear();

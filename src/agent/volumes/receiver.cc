@@ -86,6 +86,12 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
   CO_TRYV(check_names(offer.named));
   CO_TRY(const CopyPtr copy, co_await authorize(peer, offer));
 
+  copy->known_replicas.clear();
+  for (const std::string& node_id : copy->volume.replicas)
+    if (const auto it = std::ranges::find(offer.replicas, node_id, &ReplicaProgress::node_id);
+        it != offer.replicas.end() && node_id != copy->node_id)
+      copy->known_replicas.push_back({node_id, it->snapshot, it->synced_at});
+
   // The primary makes one offer at a time, so an earlier call belongs to a connection that it has given up.
   if (const auto earlier = std::exchange(copy->reception, reception)) earlier->cancel();
   const Term term = copy->term;

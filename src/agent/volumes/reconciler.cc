@@ -29,19 +29,18 @@ static Result<> check_promotable(const VolumeCopy& copy) {
 }
 
 Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
+  const auto lock = co_await copy->mutex.lock(context_.loop);
+  Result<> inspected;
+  // A removal must also work on a full disk, so nothing may be written before it.
+  if (!copy->volume.is_removed) inspected = co_await inspect(copy);
+  // The steps below can take minutes, and must not hold up the node's report.
+  if (inspected && !std::exchange(copy->is_inspected, true)) context_.copies.notify(*copy);
   if (copy->is_deposed() || copy->role() == VolumeRole::kRetired)
     CO_TRYV(co_await context_.host.stop_users(copy->id()));
-  const auto lock = co_await copy->mutex.lock(context_.loop);
+  CO_TRYV(inspected);
   if (term->is_cancelled()) co_return term_has_ended();
-  // A removal must also work on a full disk, so it comes before any write.
-  if (copy->volume.is_removed) {
-    CO_TRYV(co_await delete_data(copy));
-    copy->is_ready = copy->role() == VolumeRole::kRetired && !term->is_cancelled();
-    co_return Result<>{};
-  }
+  if (copy->volume.is_removed) co_return co_await delete_data(copy);
 
-  CO_TRYV(co_await inspect(copy));
-  if (term->is_cancelled()) co_return term_has_ended();
   if (copy->is_deposed()) {
     CO_TRYV(co_await divergence_.demote(copy));
   } else if (const VolumeRole role = copy->role();

@@ -29,6 +29,14 @@ static void confirm(const VolumeCopy& copy, ReplicaLink& link, const DataVersion
     link.progress.synced_at = std::max(version.time, copy.unchanged_until);
 }
 
+static TransferOffer describe_offer(const VolumeCopy& copy, const PoolStatus& pool) {
+  TransferOffer offer{copy.id(), copy.record.primary_epoch, copy.version.size_bytes,
+                      !pool.supports_snapshots(), copy.record.named};
+  for (const auto& [node_id, link] : copy.links)
+    offer.replicas.push_back({node_id, link->progress.snapshot, link->progress.synced_at});
+  return offer;
+}
+
 static void close(ReplicaLink& link) {
   link.is_closed = true;
   link.transfer->cancel();
@@ -129,9 +137,7 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
          co_await open_volume_call(context_.transport, address, node_id, kReceiveVolumeMethod));
   VolumeCall call(context_.loop, *stream, link->transfer, kOfferTimeout);
 
-  const TransferOffer offer{copy->id(), copy->record.primary_epoch, copy->version.size_bytes, is_live,
-                            copy->record.named};
-  CO_TRYV(co_await call.write_message(encode_json(offer)));
+  CO_TRYV(co_await call.write_message(encode_json(describe_offer(*copy, context_.pool.status()))));
   CO_TRY(const std::string response, co_await call.read_message());
   CO_TRY(const auto replica, decode_json<ReplicaContents>(response));
   confirm(*copy, *link, replica.version);

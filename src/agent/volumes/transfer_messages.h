@@ -2,6 +2,7 @@
 #pragma once
 #include "agent/volumes/copy_json.h"
 #include "agent/volumes/decisions.h"
+#include "swarm/volumes/report_json.h"
 
 namespace panal {
 
@@ -24,6 +25,7 @@ struct TransferOffer {
   uint64_t size_bytes = 0;
   bool is_live = false;  // The primary has no snapshots, and sends its data directory.
   std::vector<KeptSnapshot> named;
+  std::vector<ReplicaProgress> replicas = {};
 };
 template <class A>
 void fields(A& a, TransferOffer& o) {
@@ -32,6 +34,7 @@ void fields(A& a, TransferOffer& o) {
   a.opt("SizeBytes", o.size_bytes);
   a.opt("Live", o.is_live);
   a.opt("NamedSnapshots", o.named);
+  a.opt("Replicas", o.replicas);
 }
 
 template <class A>
