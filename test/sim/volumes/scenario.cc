@@ -141,11 +141,16 @@ class Scenario {
 
   void check_upgrade() {
     const int node = static_cast<int>(random_.below(hosts_.size()));
-    if (!world_.violation().empty() || !world_.is_up(node)) return;
+    if (!world_.violation().empty() || !world_.is_up(node) || !world_.leader()) return;
+    // Any other task is replaced if the daemon's last message is lost and its node is marked down.
+    const auto has_lease = [this](const TaskVolume& used) {
+      return store().volume(used.id)->is_lease_enforced;
+    };
     std::vector<std::pair<const Host*, std::string>> databases;
     for (const auto& host : hosts_)
       for (const auto& [id, database] : host->containers)
-        if (host->can_write(id)) databases.emplace_back(host.get(), id);
+        if (host->can_write(id) && std::ranges::any_of(database.volumes, has_lease))
+          databases.emplace_back(host.get(), id);
     faults_.restart_daemon(node, kUpgradeDowntime);
     const auto is_interrupted = [&] {
       return std::ranges::any_of(databases, [](const auto& entry) {
