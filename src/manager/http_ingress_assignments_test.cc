@@ -129,8 +129,19 @@ TEST_CASE("http ingress: routes follow their secrets and the Traefik setting") {
   CHECK(c.table()->settings.traefik_labels);
 }
 
+TEST_CASE("http ingress: of two requests that create the swarm's network, the second is retried") {
+  RoutedCluster c;
+  const auto first = c.creation("shop", {{"panal.ingress", "shop.org"}});
+  const auto second = c.creation("blog", {{"panal.ingress", "blog.org"}});
+  c.add_node("b");  // An unrelated write fails neither.
+  CHECK(control::recheck_routes(c.store, first.value()));
+  c.apply(*first);
+  CHECK(control::recheck_routes(c.store, second.value()).error().is(kOutOfSequence));
+}
+
 TEST_CASE("http ingress: the leader rejects the second of two concurrent claims to a host") {
   RoutedCluster c;
+  REQUIRE(c.create("other", {{"panal.ingress", "other.org"}}) == "");
   const auto first = c.creation("shop", {{"panal.ingress", "shop.org"}});
   const auto second = c.creation("blog", {{"panal.ingress", "shop.org"}});
   REQUIRE(control::changes_routes(c.store, second.value()));

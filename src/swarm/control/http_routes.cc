@@ -97,8 +97,6 @@ Result<Command> with_http_network(const Context& context, Command command) {
   if (!choose_overlay_subnet(context.store, network, local_routes, prefix))
     TRYV(choose_overlay_subnet(context.store, network, local_routes));
   command.put(Kind::kNetwork, std::move(network), 0);
-  // If a concurrent request creates the network first, this one is retried instead of failing on its name.
-  command.base_index = context.store.index;
   return command;
 }
 
@@ -112,16 +110,32 @@ static const Service* service_with_new_routes(const Store& store, const Change& 
   return labels.empty() || is_unchanged ? nullptr : &service;
 }
 
+static bool creates_http_network(const Command& command) {
+  // A user who creates a network of this name sends a command with only that change.
+  return command.changes.size() > 1 && std::ranges::any_of(command.changes, [](const Change& change) {
+           return change.kind == Kind::kNetwork && change.object && change.base_version == 0 &&
+                  std::get<ClusterNetwork>(*change.object).network.name == kHttpIngressNetwork;
+         });
+}
+
 bool changes_routes(const Store& store, const Command& command) {
-  return std::ranges::any_of(command.changes, [&store](const Change& change) {
+  const auto has_new_routes = [&store](const Change& change) {
     return service_with_new_routes(store, change) != nullptr;
-  });
+  };
+  return creates_http_network(command) || std::ranges::any_of(command.changes, has_new_routes);
 }
 
 Result<> recheck_routes(const Store& store, const Command& command) {
-  for (const Change& change : command.changes)
-    if (const Service* service = service_with_new_routes(store, change))
-      TRYV(check_service_routes(store, service->spec, store.service(change.id)));
+  // A concurrent request may have created or removed the network, which a retry takes into account.
+  const bool has_network = find_network(store, kHttpIngressNetwork) != nullptr;
+  const bool creates_network = creates_http_network(command);
+  if (has_network && creates_network) return out_of_sequence();
+  for (const Change& change : command.changes) {
+    const Service* service = service_with_new_routes(store, change);
+    if (!service) continue;
+    if (service->spec.task.joins_http_network && !has_network && !creates_network) return out_of_sequence();
+    TRYV(check_service_routes(store, service->spec, store.service(change.id)));
+  }
   return {};
 }
 
