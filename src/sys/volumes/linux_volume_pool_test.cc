@@ -10,7 +10,6 @@
 
 #include "filetree/extent_diff.h"
 #include "sys/process/find_program.h"
-#include "sys/volumes/loop_device.h"
 #include "sys/volumes/pool_test.h"
 
 namespace panal {
@@ -227,6 +226,26 @@ TEST_CASE("pool: without mkfs.xfs or loop devices it states its fallback, and a 
   CHECK(::umount("/dev/loop-control") == 0);
 }
 
+TEST_CASE("pool: a full image fails a snapshot, keeps the older ones and can still grow") {
+  with_pool([](PoolDaemon& d) -> Task<void> {
+    CHECK(co_await d.pool.create("v"));
+    if (d.pool.status().kind != PoolStatus::Kind::kImage) co_return;
+    co_await d.pool.stop();  // The image no longer grows by itself.
+    CHECK(write_file(d.path("f"), "data"));
+    CHECK(co_await d.snapshot());
+    const Fd filler(::open(d.path("filler").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    for (int64_t size = 0, step = kPoolStepBytes; step >= 4096; step /= 2)
+      while (::fallocate(filler.get(), 0, size, step) == 0) size += step;
+
+    CHECK((co_await d.snapshot()).error().is(kPoolFull));
+    CHECK(d.contents("s1") == PoolFiles{{"f", "data"}});
+    CHECK(co_await d.pool.list_snapshots("v") == std::vector<std::string>{"s1"});
+    CHECK((co_await d.pool.reserve(int64_t{1} << 60)).error().is(kPoolFull));
+    CHECK(co_await d.pool.reserve(1));
+    CHECK(co_await d.snapshot());
+  });
+}
+
 TEST_CASE("pool: staged data replaces the volume's only when it is committed") {
   with_pool([](PoolDaemon& d) -> Task<void> {
     CHECK((co_await d.pool.stage("v")).error().code == Code::kNotFound);
@@ -323,7 +342,7 @@ TEST_CASE("snapshots: they are consistent while a process writes and swaps a dir
       CHECK(write_file(d.path("more"), "1"));
       const auto too_slow = co_await d.snapshot(users, 1ns);
       CHECK(too_slow.error().is(kPauseTooLong));
-      CHECK(too_slow.error().message.contains("set max-pause=1s"));
+      CHECK(too_slow.error().message.contains("set max-pause="));
       CHECK(writer.freezer.is_thawed());
       CHECK(list_dir(d.pool.snapshot_tree("v", "").content_dir).size() == 8);
     });

@@ -28,16 +28,18 @@ Result<bool> Pause::begin(const StartWatchdog& start_watchdog) {
   TRYV(deadlines_.write(Deadlines::Kind::kPause, entry_));
   // A process cannot stop while it waits for the disk.
   const Duration timeout = std::min(limit_, std::max<Duration>(200ms, limit_ / 5));
-  while (boot_time() < start_ + timeout) {
+  do {
     // With cgroup v1, a process that was forking may stop only at a repeated request.
     for (const auto& user : entry_.users) TRYV(deadlines_.freezer(user.cgroup).freeze());
     if (are_all_frozen()) return true;
     std::this_thread::sleep_for(kFreezePollInterval);
-  }
+  } while (boot_time() < start_ + timeout);
   return false;
 }
 
-bool Pause::is_intact() const { return are_all_frozen() && boot_time() < entry_.deadline; }
+bool Pause::is_intact() const {
+  return are_all_frozen() && (entry_.users.empty() || boot_time() < entry_.deadline);
+}
 
 Duration Pause::end() {
   if (entry_.key.empty()) return {};

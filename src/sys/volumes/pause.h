@@ -16,7 +16,8 @@ class Pause {
 
   // Returns false if the processes did not stop within a fifth of the limit, or 200 ms if that is longer.
   Result<bool> begin(const StartWatchdog& start_watchdog);
-  // Returns true if the limit has not passed, and nothing else has thawed a user.
+  // Returns true if no user has run since begin(). The limit does not apply to those that were frozen
+  // already.
   bool is_intact() const;
   // Thaws the users, and returns how long they were frozen.
   Duration end();

@@ -112,8 +112,10 @@ TEST_CASE("pause: the watchdog ends it at the limit, and so does the next daemon
 TEST_CASE("pause: its end thaws neither a paused container nor one whose lease has expired") {
   for_each_freezer([](WatchdogFixture& f) {
     REQUIRE(f.process.freezer.freeze());
-    Pause of_paused(f.deadlines, f.users(), 1min);
+    while (!f.process.freezer.is_frozen()) ::sched_yield();
+    Pause of_paused(f.deadlines, f.users(), 1ns);
     REQUIRE(of_paused.begin(start_no_watchdog) == true);
+    CHECK(of_paused.is_intact());
     CHECK(of_paused.end() == Duration{});
     CHECK_FALSE(f.is_running());
 
