@@ -1,0 +1,301 @@
+#include "swarm/orchestrator/volumes/reconciler.h"
+
+#include "store/snapshot.h"
+#include "swarm/control/nodes.h"
+#include "swarm/control/services.h"
+#include "swarm/control/volumes.h"
+#include "swarm/spec/feature_gates.h"
+#include "swarm/testing/fake_cluster_test.h"
+#include "swarm/volumes/task_rules.h"
+
+namespace panal {
+namespace {
+
+// Three nodes, whose reports each test writes by hand. The volume simulator covers the real nodes.
+struct VolumeCluster : test::Cluster {
+  VolumeObservations observations{store};
+  std::map<std::string, NodeVolumeReport> reports;
+  ServiceSpec spec = make_spec("db", 1);
+
+  VolumeCluster() {
+    for (const char* id : {"a", "b", "c"}) add_node(id);
+    Mount& mount = spec.task.container.mounts.emplace_back();
+    mount.type = "volume";
+    mount.source = "data";
+    mount.target = "/data";
+    mount.driver_name = kClusterVolumeDriver;
+    on_write = [this](const Store&) {
+      for (const auto& [id, stored] : store.volumes) observations.on_volume_written(id, mono());
+    };
+  }
+
+  MonoTime mono() const { return MonoTime(now.time_since_epoch()); }
+  control::Context context() { return {.store = store, .entropy = random, .now = now}; }
+  const ClusterVolume& volume() const { return *store.volume_by_name("data"); }
+  Mount& mount() { return spec.task.container.mounts.front(); }
+  const Service& service() const { return store.services.begin()->second; }
+
+  Result<Command> create_command() {
+    TRY(const Service created, control::new_service(context(), spec));
+    return control::create_service(context(), created);
+  }
+  void run() {
+    for (int round = 0; round < 100; ++round) {
+      observations.set_time(mono());
+      AgentProgress agents = agent_progress();
+      agents.volumes = &observations;
+      const Command command = reconcile(store, now, random, agents).command;
+      if (!command.empty()) apply(command);
+      const bool was_acknowledged = acknowledged_index == store.index;
+      if (!step_agents(8) && command.empty() && was_acknowledged) return;
+    }
+    FAIL("the plan is never empty");
+  }
+  void submit(const Result<Command>& command) {
+    REQUIRE_MESSAGE(command.has_value(), command.error().message);
+    apply(*command);
+    run();
+  }
+  void report(const std::string& node, SnapshotId snapshot, OperationProgress operation = {}) {
+    reports[node].volumes = {{.volume_id = volume().meta.id,
+                              .epoch = volume().epoch,
+                              .has_copy = true,
+                              .snapshot = snapshot,
+                              .operation = std::move(operation)}};
+    observations.record_report(node, reports[node], mono());
+    run();
+  }
+  void report_operation(OperationState state, SnapshotId snapshot = {1, 1}) {
+    report(volume().primary, snapshot, {volume().operation->id, state});
+  }
+  void pass(Duration time) {
+    now += time;
+    run();
+  }
+  void lose(const std::string& node) {
+    observations.on_disconnected(node);
+    set_state(node, NodeState::kDown);
+    run();
+  }
+  // Leaves the task and the primary on a, and a complete replica on b.
+  void deploy(const Labels& options = {}) {
+    mount().driver_options = options;
+    submit(create_command());
+    report_operation(OperationState::kDone);
+    report("b", {1, 1});
+    REQUIRE(task_node() == "a");
+  }
+  std::string task_node() const {
+    const auto up =
+        tasks("", [this](const ClusterTask& task) { return is_up(task) && store.node(task.node_id); });
+    return up.size() == 1 ? up.front().node_id : "";
+  }
+  std::string task_message() const {
+    for (const auto& [id, task] : store.tasks)
+      if (should_run(task)) return is_placed(task) ? volume_task_note(store, task) : task.status.error;
+    return "";
+  }
+};
+
+using Nodes = std::vector<std::string>;
+
+}  // namespace
+
+TEST_CASE("cluster volumes: a task waits until its volume has been created") {
+  VolumeCluster c;
+  c.submit(c.create_command());
+  CHECK(c.task_message() == "creating volume data on a");
+  c.report("a", {}, {1, OperationState::kFailed, 0, 0, "no pool"});
+  CHECK(c.task_message() == "cannot create volume data on a: no pool");
+  c.pass(15s);
+  c.report_operation(OperationState::kDone);
+  CHECK(c.running("").at(0).volumes == std::vector<TaskVolume>{{"data", c.volume().meta.id, 1}});
+  CHECK(c.volume().replicas == Nodes{"b"});
+}
+
+TEST_CASE("cluster volumes: a move copies ahead, and commits only when the target has the final snapshot") {
+  VolumeCluster c;
+  c.deploy();
+  SUBCASE("a drain") { c.set_availability("a", Availability::kDrain); }
+  SUBCASE("a constraint") {
+    c.spec.task.placement.constraints = {"node.hostname!=a"};
+    c.update(c.service().meta.id, c.spec);
+  }
+  SUBCASE("a request") { c.submit(control::move_volume(c.context(), "data", "")); }
+  c.pass(2s);
+  c.pass(2s);
+  c.report("a", {1, 1}, {c.volume().operation->id, OperationState::kRunning, 640'000'000, 980'000'000});
+  CHECK(c.task_node() == "a");
+  CHECK(c.task_message() == "copying volume data from a to b: 640 of 980 MB");
+
+  c.report_operation(OperationState::kPrepared);
+  CHECK(c.task_node().empty());
+  c.report_operation(OperationState::kDone, {1, 2});
+  CHECK(c.volume().primary == "a");
+  c.report("b", {1, 2});
+  CHECK(c.volume().epoch == 2);
+  CHECK(c.task_node() == "b");
+}
+
+TEST_CASE("cluster volumes: a move that keeps failing tries another node while the task runs") {
+  VolumeCluster c;
+  c.deploy();
+  c.set_availability("a", Availability::kDrain);
+  c.run();
+  c.report("a", {1, 1}, {c.volume().operation->id, OperationState::kRunning, 0, 0, "the disk is full"});
+  c.pass(61s);
+  CHECK(c.volume().last_result.error == "the disk is full");
+  CHECK(c.volume().operation->target == "c");
+  CHECK(c.task_node() == "a");
+}
+
+TEST_CASE("cluster volumes: a manual failover waits for the user") {
+  VolumeCluster c;
+  c.deploy();
+  const auto fail_over = [&] {
+    return control::fail_over_volume(c.context(), "data", "", {c.observations.status(c.volume())});
+  };
+  CHECK(fail_over().error().message.contains("panal volume move data"));
+  c.lose("a");
+  c.pass(1h);
+  CHECK(c.task_message().contains("panal volume failover data"));
+  SUBCASE("by a request") { c.submit(fail_over()); }
+  SUBCASE("by removing the node") {
+    c.submit(control::remove_node(c.context(), "a", control::NodeRemoval::kForce));
+  }
+  CHECK(c.task_node() == "b");
+  CHECK(descends_from(c.volume(), {1, 1}));
+  CHECK(!descends_from(c.volume(), {1, 2}));
+}
+
+TEST_CASE("cluster volumes: an automatic failover waits for the lease") {
+  VolumeCluster c;
+  c.deploy({{"failover", "auto"}, {"replicas", "2"}});
+  Duration wait = 20s;
+  SUBCASE("an ordinary lease") {}
+  SUBCASE("an extended lease") {
+    ClusterVolume extended = c.volume();
+    extended.lease_extension = 7;
+    c.put(Kind::kVolume, extended);
+    wait = 5min + 5s;
+  }
+  SUBCASE("a newer replica that is offline") {
+    c.report("c", {1, 2});
+    c.lose("c");
+    wait = 20s + 2min;
+  }
+  c.observations.record_renewal(c.volume(), 0, c.mono());
+  c.lose("a");
+  c.pass(wait - 1s);
+  CHECK(c.task_node() == "a");
+  c.pass(1s);
+  CHECK(c.task_node() == "b");
+}
+
+TEST_CASE("cluster volumes: a primary that has not heard of automatic failover is not replaced") {
+  VolumeCluster c;
+  c.deploy();
+  c.lose("a");
+  c.submit(control::create_volume(c.context(), {.name = "data", .options = {{"failover", "auto"}}}));
+  c.pass(1h);
+  CHECK(c.volume().primary == "a");
+}
+
+TEST_CASE("cluster volumes: replicas prefer another zone, and need room") {
+  VolumeCluster c;
+  SUBCASE("a zone") {
+    Node node = c.store.nodes.at("c");
+    node.spec.labels["zone"] = "attic";
+    c.put(Kind::kNode, node);
+  }
+  SUBCASE("too little room") {
+    c.observations.record_report("b", {.free_bytes = 9'000'000'000, .total_bytes = 100'000'000'000},
+                                 c.mono());
+  }
+  c.submit(c.create_command());
+  c.report_operation(OperationState::kDone);
+  CHECK(c.volume().replicas == Nodes{"c"});
+}
+
+TEST_CASE("cluster volumes: an offline replica is retired only when its replacement is complete") {
+  VolumeCluster c;
+  c.deploy();
+  c.lose("b");
+  c.pass(59min);
+  CHECK(c.volume().replicas == Nodes{"b"});
+  c.pass(2min);
+  CHECK(c.volume().replicas == Nodes{"b", "c"});
+  c.report("c", {1, 1});
+  CHECK(c.volume().retired == Nodes{"b"});
+}
+
+TEST_CASE("cluster volumes: a service that could have two writers or hide local data is rejected") {
+  VolumeCluster c;
+  std::string expected;
+  SUBCASE("replicas") {
+    c.spec.replicas = 2;
+    expected = "it has 2 replicas";
+  }
+  SUBCASE("global") {
+    c.spec.mode = ServiceMode::kGlobal;
+    expected = "it is global";
+  }
+  SUBCASE("start-first") {
+    c.spec.rollback = UpdateConfig{.order = UpdateOrder::kStartFirst};
+    expected = "start-first";
+  }
+  SUBCASE("a local volume") {
+    ServiceSpec other = c.spec;
+    other.name = "other";
+    other.task.container.mounts.front().driver_name.clear();
+    c.add_service(other);
+    expected = "panal volume adopt data";
+  }
+  SUBCASE("an older manager") {
+    Node node = c.store.nodes.at("c");
+    node.spec.role = NodeRole::kManager;
+    node.description.engine_version = "0.7.0";
+    c.put(Kind::kNode, node);
+    expected = "does not support cluster volumes";
+  }
+  const auto command = c.create_command();
+  REQUIRE(!command);
+  CHECK(command.error().message.contains(expected));
+}
+
+TEST_CASE("cluster volumes: an adoption restarts the tasks of the local volume") {
+  VolumeCluster c;
+  c.mount().driver_name.clear();
+  c.submit(c.create_command());
+  c.submit(control::adopt_volume(c.context(), {.name = "data"}, c.task_node()));
+  CHECK(c.task_message() == "adopting volume data on a");
+  c.report_operation(OperationState::kDone);
+  CHECK(c.running("").at(0).volumes.size() == 1);
+}
+
+TEST_CASE(
+    "cluster volumes: the record survives a snapshot, and outlives its removal until the copies are gone") {
+  VolumeCluster c;
+  c.deploy({{"keep", "daily:7"}});
+  StoreSnapshotSource source(c.store);
+  StoreSnapshotBuilder builder;
+  while (const auto chunk = source.next_chunk()) REQUIRE(builder.add_chunk(chunk()).has_value());
+  Store restored;
+  builder.swap_into(restored);
+  CHECK(*restored.volume_by_name("data") == c.volume());
+  CHECK(!check_manager_release(restored, "old", "0.7.0"));
+
+  CHECK(control::remove_volume(c.context(), "data").error().message.contains("service db"));
+  c.submit(control::remove_service(c.context(), "db"));
+  const std::string id = c.volume().meta.id;
+  c.submit(control::remove_volume(c.context(), "data"));
+  CHECK(!c.store.volume_by_name("data"));
+  for (const char* node : {"a", "b"}) {
+    CHECK(c.store.volume(id));
+    c.observations.record_report(node, {.volumes = {{.volume_id = id}}}, c.mono());
+    c.run();
+  }
+  CHECK(c.store.volumes.empty());
+}
+
+}  // namespace panal
