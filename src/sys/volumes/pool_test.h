@@ -66,10 +66,9 @@ class CgroupProcess {
 
  private:
   static pid_t start(const std::function<void()>& step) {
-    const pid_t pid = ::fork();
-    if (pid == 0) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    while (pid == 0) step();
-    return pid;
+    if (const pid_t pid = ::fork(); pid != 0) return pid;
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    for (;;) step();
   }
 
   pid_t pid_;
