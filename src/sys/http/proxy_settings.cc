@@ -80,15 +80,15 @@ ProxySettings proxy_settings(const std::function<std::string(const std::string&)
   return {either_case("HTTP_PROXY"), either_case("HTTPS_PROXY"), either_case("NO_PROXY")};
 }
 
-std::string ProxyServer::url() const {
+std::string ForwardProxy::url() const {
   const std::string userinfo =
       has_credentials() ? url_encode(username) + ":" + url_encode(password) + "@" : "";
   return scheme + "://" + userinfo + address.text();
 }
 
-Result<ProxyServer> parse_proxy(std::string_view text) {
+Result<ForwardProxy> parse_proxy(std::string_view text) {
   text = trim(text);
-  ProxyServer proxy{.scheme = "http"};
+  ForwardProxy proxy{.scheme = "http"};
   if (const size_t end = text.find("://"); end != std::string_view::npos) {
     proxy.scheme = lower(text.substr(0, end));
     text.remove_prefix(end + 3);
@@ -130,8 +130,8 @@ bool bypasses_proxy(std::string_view no_proxy, const HostPort& given) {
                              [&](const std::string& entry) { return entry_matches(entry, target, ip); });
 }
 
-Result<std::optional<ProxyServer>> select_proxy(const ProxySettings& settings, TargetScheme scheme,
-                                                const HostPort& target) {
+Result<std::optional<ForwardProxy>> select_proxy(const ProxySettings& settings, TargetScheme scheme,
+                                                 const HostPort& target) {
   const bool https = scheme == TargetScheme::kHttps;
   const std::string& value = https ? settings.https_proxy : settings.http_proxy;
   if (trim(value).empty() || bypasses_proxy(settings.no_proxy, target)) return std::nullopt;

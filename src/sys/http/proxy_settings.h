@@ -20,7 +20,7 @@ struct ProxySettings {
 // `variable` returns the value of an environment variable, or "". Uppercase names take precedence.
 ProxySettings proxy_settings(const std::function<std::string(const std::string& name)>& variable);
 
-struct ProxyServer {
+struct ForwardProxy {
   std::string scheme;  // http, https, socks5, socks5h, socks4 or socks4a
   HostPort address;
   std::string username;  // percent-decoded, like the password
@@ -32,7 +32,7 @@ struct ProxyServer {
 };
 
 // Parses a URL or HOST[:PORT]. An error never contains the text, which may hold a password.
-Result<ProxyServer> parse_proxy(std::string_view text);
+Result<ForwardProxy> parse_proxy(std::string_view text);
 
 // Whether `no_proxy` excludes the target. Loopback addresses and "localhost" are always excluded.
 bool bypasses_proxy(std::string_view no_proxy, const HostPort& target);
@@ -41,7 +41,7 @@ enum class TargetScheme { kHttp, kHttps };
 
 // Returns nullopt for a direct connection. Unlike Go, an invalid setting is an error, so that traffic does
 // not bypass the proxy unnoticed.
-Result<std::optional<ProxyServer>> select_proxy(const ProxySettings& settings, TargetScheme scheme,
-                                                const HostPort& target);
+Result<std::optional<ForwardProxy>> select_proxy(const ProxySettings& settings, TargetScheme scheme,
+                                                 const HostPort& target);
 
 }  // namespace panal
