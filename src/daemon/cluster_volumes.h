@@ -1,7 +1,7 @@
 // Constructs the `panal` volume driver from the node's storage and its engine, and registers it. It starts
 // nothing until the node has such a volume.
 #pragma once
-#include "agent/volumes/engine_volumes.h"
+#include "agent/engine_volumes.h"
 #include "agent/volumes/node_volumes.h"
 #include "daemon/volume_storage.h"
 #include "sys/disk/posix_files.h"

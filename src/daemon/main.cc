@@ -371,7 +371,6 @@ Result<> run(DaemonOptions options) {
   TRYV(storage.load());
   SystemInfo info = collect_system_info(options, entropy);
   TRY(auto settings, prepare_container_settings(loop, options, ids, info));
-  const WatchFile watcher = [&loop](const std::string& path) { return watch_file(loop, path); };
   Containers containers(
       {loop, entropy, runtime, host_files, layers, files, *db, events, images, networks, storage.volumes},
       std::move(settings));
@@ -406,13 +405,29 @@ Result<> run(DaemonOptions options) {
        [](const raft::Settings& settings) { return raft::make_libraft_core(settings); },
        options.data_root + "/swarm", open_vault(options.data_root + "/swarm"), &kernel.tunnel(),
        default_transport(options), &cluster_volumes.node});
-  Api api({loop, entropy, events, images, containers, networks, storage.volumes, layers, watcher, info, http,
-           registry.client, registry.pull, registry.push, build_services.builder, build_services.buildkit,
-           &swarm, make_component_lookup(loop), make_http_handler(loop)});
-  add_all_routes(api);
   DiskUsage disk({loop, images, layers, containers, storage.volumes, options.data_root});
-  api.deps().disk = &disk;
-  api.deps().volume_operations = &cluster_volumes.node.operations();
+  Api api({loop,
+           entropy,
+           events,
+           images,
+           containers,
+           networks,
+           storage.volumes,
+           layers,
+           std::bind_front(watch_file, std::ref(loop)),
+           info,
+           http,
+           registry.client,
+           registry.pull,
+           registry.push,
+           build_services.builder,
+           build_services.buildkit,
+           &swarm,
+           make_component_lookup(loop),
+           make_http_handler(loop),
+           &disk,
+           &cluster_volumes.node.operations()});
+  add_all_routes(api);
   ImageCollector image_collector({loop, images, layers, registry.pull, containers, swarm, options.data_root,
                                   options.disk_watermark_percent});
   IdleMemory idle_memory(loop, events);

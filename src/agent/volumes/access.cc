@@ -164,11 +164,10 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
 }
 
 Task<Result<>> VolumeAccess::remove(std::string name) {
-  const CopyPtr assigned = context_.copies.find_by_name(name);
-  if (!assigned) co_return Result<>{};
-  const CopyPtr copy =
-      assigned->ownership == Ownership::kAssigned ? context_.copies.find_namesake(*assigned) : assigned;
-  if (!copy) co_return fail(Code::kConflict, "this is a cluster volume: remove it on a manager");
+  const CopyPtr copy = context_.copies.find_by_name(name);
+  if (!copy) co_return Result<>{};
+  if (copy->ownership == Ownership::kAssigned)
+    co_return fail(Code::kConflict, "this is a cluster volume: remove it on a manager");
 
   copy->volume.is_removed = true;
   context_.copies.end_term(*copy);

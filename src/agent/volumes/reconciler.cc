@@ -93,6 +93,7 @@ Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
     case VolumeRole::kReplica:
       // The epoch must be durable before any data of that epoch arrives.
       CO_TRYV(co_await context_.copies.update(copy));
+      CO_TRYV(co_await rename_namesake(copy));
       CO_TRYV(check_name_is_free(*copy));
       co_await snapshots_.prune(copy);
       break;
@@ -120,10 +121,12 @@ Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
       record.was_standalone = is_standalone;
       record.version = copy->version;
     }));
+    copy->unchanged_until = context_.loop.wall_now();  // Nothing has written to the data in this epoch.
     log::info("this node is now the primary of a volume", {{"volume", copy->volume.name}, {"epoch", epoch}});
   }
   CO_TRYV(co_await context_.streams.detach(copy->id()));
   if (copy->record.is_adopting) CO_TRYV(co_await finish_adoption(copy));
+  CO_TRYV(co_await rename_namesake(copy));
   CO_TRYV(check_name_is_free(*copy));
   co_return co_await context_.host.publish(copy->volume.name);
 }
@@ -201,6 +204,28 @@ Task<Result<>> CopyReconciler::finish_adoption(CopyPtr copy) {
   }
   context_.host.unlock_local(copy->volume.name);
   co_return co_await context_.copies.update(copy, [](CopyRecord& record) { record.is_adopting = false; });
+}
+
+// A copy from an earlier swarm, or from no swarm, gives up its name to the cluster volume and keeps its data.
+Task<Result<>> CopyReconciler::rename_namesake(CopyPtr copy) {
+  const CopyPtr namesake = context_.copies.find_namesake(*copy);
+  if (!namesake || copy->ownership != Ownership::kAssigned) co_return Result<>{};
+  const std::string name = copy->volume.name;
+  if (!context_.host.users(namesake->id()).empty())
+    co_return fail(Code::kConflict,
+                   "a container on the node uses an older volume named " + name + ": stop it");
+
+  const auto is_taken = [this](const std::string& other) {
+    return context_.copies.find_by_name(other) || context_.host.has_other_volume(other);
+  };
+  const std::string new_name = unused_name(name + "-old-" + minute_stamp(context_.loop.wall_now()), is_taken);
+  namesake->volume.name = new_name;
+  context_.host.unpublish(name);
+  context_.copies.end_term(*namesake);
+  log::warn("renamed a volume that had the name of a cluster volume",
+            {{"volume", name}, {"new_name", new_name}});
+  context_.host.emit_event(name, "rename", {{"saved-as", new_name}});
+  co_return co_await context_.copies.update(namesake);
 }
 
 Result<> CopyReconciler::check_name_is_free(const VolumeCopy& copy) const {

@@ -25,6 +25,7 @@ class CopyReconciler {
   Task<Result<>> create_data(CopyPtr copy, VolumeOperationKind kind, Term term);
   Result<std::string> lock_adoption_source(const VolumeCopy& copy);
   Task<Result<>> finish_adoption(CopyPtr copy);
+  Task<Result<>> rename_namesake(CopyPtr copy);
   Result<> check_name_is_free(const VolumeCopy& copy) const;
   Task<Result<>> delete_data(CopyPtr copy);
 

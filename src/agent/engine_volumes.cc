@@ -1,4 +1,4 @@
-#include "agent/volumes/engine_volumes.h"
+#include "agent/engine_volumes.h"
 
 #include <algorithm>
 
