@@ -183,11 +183,22 @@ Task<void> Worker::wait_for_devices(TaskPtr local) {
 
 Task<void> Worker::wait_for_volumes(TaskPtr local) {
   if (local->task.volumes.empty()) co_return;
+  // The leader does not wait for the task of a removed service, or for one on a node that was down.
+  const auto is_stopping_task = [this](const std::string& container_id) {
+    for (const auto& [task_id, task_container] : executor_.task_containers()) {
+      if (task_container != container_id) continue;
+      const auto it = tasks_.find(task_id);
+      const bool is_wanted =
+          it != tasks_.end() && it->second->should_run && !is_terminal(it->second->status.state);
+      return !is_wanted && executor_.stage(container_id) == Executor::Stage::kRunning;
+    }
+    return false;
+  };
   const TaskStatus& status = local->status;
   const MonoTime notice_time = loop_.now() + kVolumeWaitNoticeDelay;
   while (local->should_run && !stopping_) {
-    const std::string reason =
-        volumes_ ? volumes_->wait_reason(local->task) : "this node does not support cluster volumes";
+    const std::string reason = volumes_ ? volumes_->wait_reason(local->task, is_stopping_task)
+                                        : "this node does not support cluster volumes";
     const bool is_shown = loop_.now() >= notice_time;
     if (is_shown && reason != status.error) set_status(*local, status.state, status.message, reason);
     if (reason.empty()) break;

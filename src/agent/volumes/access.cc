@@ -1,5 +1,7 @@
 #include "agent/volumes/access.h"
 
+#include <algorithm>
+
 #include "base/path.h"
 #include "swarm/volumes/options.h"
 
@@ -34,7 +36,8 @@ std::string VolumeAccess::obstacle(const VolumeCopy& copy) const {
   return "";
 }
 
-std::string VolumeAccess::wait_reason(const ClusterTask& task) const {
+std::string VolumeAccess::wait_reason(const ClusterTask& task,
+                                      const std::function<bool(const std::string&)>& is_predecessor) const {
   for (const TaskVolume& volume : task.volumes) {
     const CopyPtr copy = context_.copies.find(volume.id);
     const bool is_assigned = copy && copy->ownership == Ownership::kAssigned &&
@@ -43,6 +46,8 @@ std::string VolumeAccess::wait_reason(const ClusterTask& task) const {
                                    ? obstacle(*copy)
                                    : "this node is not the primary of epoch " + std::to_string(volume.epoch);
     if (!reason.empty()) return "waiting for volume " + volume.name + ": " + reason;
+    if (std::ranges::any_of(context_.host.users(volume.id), is_predecessor, &VolumeUser::container_id))
+      return "waiting for volume " + volume.name + ": an earlier task is still stopping";
   }
   return "";
 }

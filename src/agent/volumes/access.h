@@ -17,8 +17,10 @@ class VolumeAccess {
   // Call it once the node knows whether it is in a swarm. Requests wait until then.
   void open();
 
-  // Returns what the task has to wait for, or an empty string if it may start.
-  std::string wait_reason(const ClusterTask& task) const;
+  // Returns what the task has to wait for, or an empty string if it may start. It also waits for
+  // each container on its volumes for which `is_predecessor` returns true.
+  std::string wait_reason(const ClusterTask& task,
+                          const std::function<bool(const std::string&)>& is_predecessor) const;
   // Returns why a restore has stopped this container, or an empty string.
   std::string stop_reason(const std::string& container_id) const;
 

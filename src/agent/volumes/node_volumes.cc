@@ -36,7 +36,10 @@ NodeVolumes::NodeVolumes(Deps deps)
       commands_(context_, snapshots_, sender_, schedules_, divergence_),
       router_(context_, access_, commands_) {
   copies_.load();
-  deps_.host.on_users_changed = std::bind_front(&LeaseGuard::on_users_changed, &leases_);
+  deps_.host.on_users_changed = [this](const std::string& id) {
+    leases_.on_users_changed(id);
+    copies_.notify_all();  // A task may be waiting for a container to exit.
+  };
 }
 
 void NodeVolumes::start() {
