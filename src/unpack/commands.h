@@ -30,6 +30,9 @@ Result<> print_changes(const TreeJob& job);
 Result<> digest_sources(const TreeJob& job);
 Result<> copy_sources(const TreeJob& job);
 
+// Cluster volumes. `job_json` is a VolumeJob.
+Result<> run_volume_command(const std::string& command, const std::string& job_json);
+
 // HTTP.
 Result<> fetch();
 

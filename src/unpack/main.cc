@@ -45,7 +45,6 @@
 
 #include "base/json.h"
 #include "unpack/commands.h"
-#include "unpack/volume/volume_commands.h"
 
 namespace panal {
 namespace {

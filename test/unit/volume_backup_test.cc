@@ -121,6 +121,7 @@ TEST_CASE_FIXTURE(BackupFixture,
             "../outside links/dir"));
   const std::vector<std::pair<std::string, std::string>> cases{
       {": > bad", "is empty"},
+      {"head -c 10240 /dev/zero > bad", "is empty"},
       {"echo 'SELECT 1;' > bad", "not a tar archive"},
       {"head -c -2 backup.tar.zst > bad", ""},
       {"sed s/precious/vandaled/ backup.tar > bad", "the SHA-256 of ./a is wrong"},

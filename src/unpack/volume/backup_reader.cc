@@ -95,6 +95,8 @@ Result<BackupResult> BackupReader::run(ArchiveInput& input) {
   for (bool is_first = true;; is_first = false) {
     archive_entry* member = nullptr;
     const int code = headers.next(tar_.get(), &member);
+    // A file of zeros looks like that, and must not wipe a volume.
+    if (code == ARCHIVE_EOF && is_first) return fail(Code::kInvalid, "the archive is empty");
     if (code == ARCHIVE_EOF) break;
     // A warning only means that a name is not in the locale's encoding.
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return damaged_archive(archive_error_text(tar_.get()));

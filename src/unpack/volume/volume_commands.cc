@@ -1,5 +1,4 @@
-#include "unpack/volume/volume_commands.h"
-
+// The volume commands of panal-unpack. Each one enters a sandbox that has only the directories of its job.
 #include <fcntl.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "filetree/volume_job.h"
+#include "unpack/commands.h"
 #include "unpack/paths.h"
 #include "unpack/sandbox.h"
 #include "unpack/volume/backup_reader.h"
