@@ -343,6 +343,19 @@ step('the Resources tab lists images with their nodes, and networks', async (pag
   await page.locator('tr', { hasText: 'ingress' }).first().waitFor();
 });
 
+step('a real cluster volume is created, replicated and removed', async (page) => {
+  await page.getByRole('link', { name: 'Resources' }).click();
+  await page.getByRole('button', { name: 'New volume' }).click();
+  await page.getByRole('textbox', { name: 'Name' }).fill('ledger');
+  await page.getByRole('textbox', { name: 'Driver', exact: true }).fill('panal');
+  await page.getByRole('button', { name: 'Create ledger' }).click();
+  const row = page.locator('.resources section', { hasText: 'Cluster volumes' }).locator('tr:not(.asked)', { hasText: 'ledger' });
+  await waitUntil('it has a replica', () => row.innerText(), (text) => /Healthy.*node1\s+node\d \d+ s behind/s.test(text), timeoutMs);
+  await row.getByRole('button').click();
+  await page.locator('.confirm-form .go').click();
+  await row.waitFor({ state: 'detached' });
+});
+
 step('an image is removed from the connected node, and unused ones are pruned', async (page) => {
   const names = () => inNode('node1', "docker images --format '{{.Repository}}:{{.Tag}}'").split('\n').sort();
   inNode('node1', 'docker commit $(docker create saludos:1) spare:1 && docker tag spare:1 spare:2');

@@ -40,8 +40,8 @@ class ClusterVolumeCommandsTest(SwarmCase):
 
     def wait_healthy(self, name, node=1):
         def status():
-            found = self.inspect(name, "volume", node)["Status"]
-            return found if found["State"] == "healthy" else None
+            found = self.inspect(name, "volume", node).get("Status", {})  # A local volume has none.
+            return found if found.get("State") == "healthy" else None
         return until(status, f"volume {name} is healthy", PATIENCE)
 
     def run_in_task(self, script, after=None):
@@ -113,11 +113,13 @@ class ClusterVolumeCommandsTest(SwarmCase):
         self.create("shop_db", "--constraint", "node.hostname==node2", "--mount", "src=old,dst=/data", "--stop-signal", "KILL", image="alpine", command=("sleep", "1000"))
         task, _ = self.run_in_task("echo kept > /data/row")
         self.assertFails(self.volume("create", "-d", "panal", "old", node=2), "panal volume adopt")
+        self.docker("volume", "create", "old").check()  # an outdated copy on this manager
         self.volume("adopt", "-o", "replicas=0", "old").check()
-        self.assertEqual(self.wait_healthy("old")["Primary"], "node2")
+        self.assertEqual(self.wait_healthy("old", node=2)["Primary"], "node2")
         self.assertEqual(self.run_in_task("cat /data/row", after=task)[1], "kept\n")
         self.docker("service", "rm", "shop_db").check()
-        until(lambda: self.docker("volume", "rm", "old").code == 0, "the unused volume is removed", PATIENCE)
+        until(lambda: self.cluster.host(1).api("DELETE", "/volumes/old?scope=global").status == 204, "the unused volume is removed", PATIENCE)
+        self.assertEqual(self.docker("volume", "ls", "--format", "{{.Driver}} {{.Name}}").lines, ["local old"])
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Panal's own volume driver")

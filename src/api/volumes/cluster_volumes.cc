@@ -22,6 +22,19 @@ static Task<void> wait_for_agent(Loop& loop, std::function<bool()> is_done) {
   while (!is_done() && loop.now() < deadline) co_await loop.sleep(kAgentPollInterval);
 }
 
+// If this node has just become the volume's primary, this waits until a container can mount the volume.
+static Task<void> wait_until_mountable(ApiDeps& deps, std::string name) {
+  const auto is_done = [&] {
+    const ClusterVolume* volume = find_cluster_volume(deps, name);
+    if (!volume || volume->primary != deps.swarm->node_id()) return true;
+    const auto status = deps.volume_operations->local_status(name);
+    const auto record = deps.volumes.find(name);
+    return status && status->volume.has_data && status->volume.epoch >= volume->epoch && record &&
+           (*record)->driver == kClusterVolumeDriver;
+  };
+  co_await wait_for_agent(deps.loop, is_done);
+}
+
 // ---- Creating and removing
 
 static Task<Result<>> wait_for_creation(ApiDeps& deps, Manager& manager, std::string name,
@@ -30,11 +43,7 @@ static Task<Result<>> wait_for_creation(ApiDeps& deps, Manager& manager, std::st
   // The request has only changed the options of an existing volume.
   if (volume->has_data && volume->operation) co_return Result<>{};
   CO_TRYV(co_await manager.volumes().wait_for_operation(volume->meta.id, operation_id, kCreationTimeout));
-  const auto is_usable = [&] {
-    const auto status = deps.volume_operations->local_status(name);
-    return status && status->volume.has_data;
-  };
-  co_await wait_for_agent(deps.loop, is_usable);
+  co_await wait_until_mountable(deps, name);
   co_return Result<>{};
 }
 
@@ -101,8 +110,10 @@ static Task<Result<>> run_operation(Api& api, Call& call, ManagerPtr manager, Co
   while (!call.http.is_closed() && api.deps().swarm->manager() == manager) {
     const auto result =
         co_await manager->volumes().wait_for_operation(volume_id, operation_id, kPollInterval);
-    if (result) co_return co_await reply_with_cluster_volume(api, call);
-    if (result.error().code != Code::kTimeout) co_return result;
+    if (!result && result.error().code == Code::kTimeout) continue;
+    CO_TRYV(result);
+    co_await wait_until_mountable(api.deps(), call.arg());
+    co_return co_await reply_with_cluster_volume(api, call);
   }
   co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the operation continues");
 }

@@ -130,6 +130,9 @@ static Task<Result<>> update_volume(Api& api, Call& call) {
 
 static Task<Result<>> remove_volume(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
+  // This parameter reaches a cluster volume that a local volume hides.
+  if (call.request().param("scope") == "global" && !refers_to_cluster_volume(deps, call.arg()))
+    co_return co_await remove_cluster_volume(api, call.arg());
   if (!refers_to_cluster_volume(deps, call.arg())) CO_TRYV(co_await deps.volumes.discover(call.arg()));
   const auto users = deps.containers.records().containers_using_volume(call.arg());
   if (!users.empty()) {
