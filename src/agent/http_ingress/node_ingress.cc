@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/node_tables.h"
 #include "base/log.h"
+#include "swarm/assignments.h"
 
 namespace panal {
 
@@ -61,10 +61,11 @@ void NodeIngress::wake() {
 // ---- Inputs
 
 // Saved tables have the index 0, and no routes.
-void NodeIngress::on_tables_changed(const NodeTables& tables) {
-  tables_index_ = tables.assignments.index;
+void NodeIngress::on_tables_changed(const Assignments& assignments,
+                                    const std::set<std::string>& unreachable_nodes) {
+  tables_index_ = assignments.index;
   if (tables_index_ != 0) is_adopted_ = false;
-  if (routes_.set_tables(tables) || proxy_.live()) wake();
+  if (routes_.set_tables(assignments, unreachable_nodes) || proxy_.live()) wake();
 }
 
 void NodeIngress::on_container_changed(const Container& container) {

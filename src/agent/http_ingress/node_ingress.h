@@ -38,7 +38,7 @@ class NodeIngress {
   // ---- For the executor
 
   // Call this once the kernel has the tables, and whenever the unreachable nodes have changed.
-  void on_tables_changed(const NodeTables& tables);
+  void on_tables_changed(const Assignments& assignments, const std::set<std::string>& unreachable_nodes);
   void on_container_changed(const Container& container);
 
   // ---- For the agent

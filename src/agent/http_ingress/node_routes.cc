@@ -2,15 +2,16 @@
 
 #include <algorithm>
 
-#include "agent/node_tables.h"
+#include "swarm/assignments.h"
 #include "swarm/http_ingress/routes.h"
 
 namespace panal {
 
-bool NodeRoutes::set_tables(const NodeTables& tables) {
-  if (!table_ && !tables.assignments.http) return false;
-  table_ = tables.assignments.http;
-  task_endpoints_ = table_ ? collect_task_endpoints(tables, table_->sources) : RouteEndpoints{};
+bool NodeRoutes::set_tables(const Assignments& assignments, const std::set<std::string>& unreachable_nodes) {
+  if (!table_ && !assignments.http) return false;
+  table_ = assignments.http;
+  task_endpoints_ =
+      table_ ? collect_task_endpoints(assignments, unreachable_nodes, table_->sources) : RouteEndpoints{};
   if (table_) local_store_.adopt_swarm_settings(table_->settings);
   is_stale_ = true;
   return true;

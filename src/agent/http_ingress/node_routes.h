@@ -14,7 +14,7 @@ class NodeRoutes {
       : containers_(containers), networks_(networks), local_store_(certificates) {}
 
   // These two return whether the routes or their endpoints may have changed.
-  bool set_tables(const NodeTables& tables);
+  bool set_tables(const Assignments& assignments, const std::set<std::string>& unreachable_nodes);
   bool on_container_changed(const Container& container);
   void mark_stale() { is_stale_ = true; }
   bool is_stale() const { return is_stale_; }

@@ -1,20 +1,22 @@
 #include "agent/http_ingress/route_endpoints.h"
 
-#include "agent/node_tables.h"
+#include "swarm/assignments.h"
 
 namespace panal {
 
-RouteEndpoints collect_task_endpoints(const NodeTables& tables, std::span<const RouteSource> sources) {
+RouteEndpoints collect_task_endpoints(const Assignments& assignments,
+                                      const std::set<std::string>& unreachable_nodes,
+                                      std::span<const RouteSource> sources) {
   std::set<std::string_view> services;
   for (const RouteSource& source : sources) services.insert(source.id);
   if (services.empty()) return {};
 
   RouteEndpoints reachable;
   RouteEndpoints unreachable;
-  for (const NetworkTable& table : tables.assignments.networks)
+  for (const NetworkTable& table : assignments.networks)
     for (const EndpointRow& row : table.rows) {
       if (!row.serving || !services.contains(row.service_id)) continue;
-      RouteEndpoints& endpoints = tables.unreachable_nodes.contains(row.node_id) ? unreachable : reachable;
+      RouteEndpoints& endpoints = unreachable_nodes.contains(row.node_id) ? unreachable : reachable;
       endpoints[{row.service_id, table.network.meta.id}].push_back(
           {row.task_id, row.address, row.exposed_port});
     }

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-struct NodeTables;
+struct Assignments;
 
 // A serving task or container on one network.
 struct RouteEndpoint {
@@ -19,7 +19,9 @@ struct RouteEndpoint {
 using RouteEndpoints = std::map<std::pair<std::string, std::string>, std::vector<RouteEndpoint>>;
 
 // Leaves out the tasks on unreachable nodes, unless a service has no others.
-RouteEndpoints collect_task_endpoints(const NodeTables& tables, std::span<const RouteSource> sources);
+RouteEndpoints collect_task_endpoints(const Assignments& assignments,
+                                      const std::set<std::string>& unreachable_nodes,
+                                      std::span<const RouteSource> sources);
 
 struct RouteTargets {
   ServersByBackend servers;  // Has an entry for each route.

@@ -2,13 +2,14 @@
 
 #include <doctest/doctest.h>
 
-#include "agent/node_tables.h"
+#include "swarm/assignments.h"
 
 namespace panal {
 
 TEST_CASE("route endpoints: a route gets the serving tasks on reachable nodes") {
-  NodeTables tables;
-  NetworkTable& table = tables.assignments.networks.emplace_back();
+  Assignments assignments;
+  std::set<std::string> unreachable;
+  NetworkTable& table = assignments.networks.emplace_back();
   table.network.meta.id = "front";
   const auto add_task = [&](const std::string& id, const std::string& node) -> EndpointRow& {
     EndpointRow& row = table.rows.emplace_back();
@@ -29,16 +30,16 @@ TEST_CASE("route endpoints: a route gets the serving tasks on reachable nodes") 
   std::vector<HttpRoute> routes = {{.id = "route", .source_id = "shop", .network_id = "front"}};
   std::set<std::string> networks = {"front"};
   const auto targets = [&] {
-    return find_route_targets(routes, collect_task_endpoints(tables, sources), networks);
+    return find_route_targets(routes, collect_task_endpoints(assignments, unreachable, sources), networks);
   };
   const ProxyServer first{"a", {"10.0.1.1", 3000}};
   const ProxyServer second{"b", {"10.0.1.2", 3000}};
   CHECK(targets().servers.at("route") == std::set{first, second});
 
   SUBCASE("nodes become unreachable") {
-    tables.unreachable_nodes = {"node2"};
+    unreachable = {"node2"};
     CHECK(targets().servers.at("route") == std::set{first});
-    tables.unreachable_nodes = {"node1", "node2"};
+    unreachable = {"node1", "node2"};
     CHECK(targets().servers.at("route") == std::set{first, second});
   }
   SUBCASE("a task does not expose exactly one port") {
