@@ -188,6 +188,7 @@ class PostLoad:
     def _run(self, client: Client, path: str) -> None:
         connection = None
         while not self.stopping.wait(self.pause) and len(self.failures) < 100:
+            sent = time.monotonic()
             try:
                 if not connection or not connection.sock:
                     connection = client.connection(self.name, HTTP1)
@@ -198,7 +199,7 @@ class PostLoad:
                     raise http.client.HTTPException(reply)
                 self.containers.append(reply.container)
             except (OSError, http.client.HTTPException) as error:
-                self.failures.append(f"{self.step}: {client.address}{path} at {time.monotonic() - self.start:.2f} s: {error!r}")
+                self.failures.append(f"{self.step}: {client.address}{path} at {sent - self.start:.2f} s, after {time.monotonic() - sent:.2f} s: {error!r}")
                 if connection:
                     connection.close()
         if connection:
