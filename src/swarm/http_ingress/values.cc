@@ -179,9 +179,10 @@ const RouteNetwork* find_route_network(const RouteSource& source, const std::str
 
 Result<std::string> default_route_network(const RouteSource& source) {
   if (source.networks.empty())
-    return fail(Code::kInvalid, source.name +
-                                    " has no network that the proxy can join: a service needs an overlay "
-                                    "network, and a container a bridge or overlay network");
+    return fail(Code::kInvalid,
+                source.name +
+                    " has no network that the proxy can join: it must not use host or none, and a service "
+                    "that predates its route needs one `docker service update`");
   return source.networks.front().id;
 }
 
