@@ -7,6 +7,7 @@
 #include "swarm/control/secrets.h"
 #include "swarm/control/services.h"
 #include "swarm/http_ingress/report.h"
+#include "swarm/http_ingress/routes.h"
 #include "swarm/http_ingress/table.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/testing/fake_cluster_test.h"
@@ -127,6 +128,20 @@ TEST_CASE("http ingress: routes follow their secrets and the Traefik setting") {
   c.put(Kind::kCluster, settings);
   CHECK(c.table()->sources.size() == 2);
   CHECK(c.table()->settings.traefik_labels);
+}
+
+TEST_CASE("http ingress: a route in a stack names the stack's secrets without their prefix") {
+  RoutedCluster c;
+  c.put_secret("global", "$6$salt$global");
+  c.put(Kind::kSecret, SecretObject{.meta = {.id = "own"}, .name = "shop_admins", .data = "bo:$6$salt$own"});
+  c.put(Kind::kSecret, SecretObject{.meta = {.id = "pem"}, .name = "shop_site", .data = "pem"});
+  REQUIRE(c.create("web", {{"panal.ingress", "shop.org auth=admins tls=secret:site"},
+                           {kStackNamespaceLabel, "shop"}}) == "");
+  const HttpRoute route = resolve_routes(c.table()->sources, {}).at(0);
+  CHECK(route.tls_secret == "shop_site");
+  CHECK(std::get<middleware::BasicAuth>(route.middlewares.at(0)).users.contains("bo"));
+  CHECK(!control::remove_secret(c.context(), Kind::kSecret, "shop_site"));
+  CHECK(control::remove_secret(c.context(), Kind::kSecret, "admins"));
 }
 
 TEST_CASE("http ingress: of two requests that create the swarm's network, the second is retried") {

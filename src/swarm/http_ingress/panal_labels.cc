@@ -15,6 +15,8 @@ static constexpr size_t kMaxRouteLabelBytes = 64 << 10;
 static constexpr size_t kMaxRouteNameBytes = 63;
 static constexpr std::string_view kNamedRoutePrefix = "panal.ingress.";
 static constexpr std::string_view kTlsSecretPrefix = "secret:";
+static constexpr std::string_view kPasswordSecretField = "auth=";
+static constexpr std::string_view kCertificateSecretField = "tls=secret:";
 
 using RouteFields = std::map<std::string, std::string>;
 
@@ -237,11 +239,23 @@ static std::vector<std::string> route_field_values(const std::map<std::string, s
 }
 
 std::vector<std::string> password_secrets(const std::map<std::string, std::string>& labels) {
-  return route_field_values(labels, "auth=");
+  return route_field_values(labels, kPasswordSecretField);
 }
 
 std::vector<std::string> certificate_secrets(const std::map<std::string, std::string>& labels) {
-  return route_field_values(labels, "tls=secret:");
+  return route_field_values(labels, kCertificateSecretField);
+}
+
+void rename_route_secrets(std::map<std::string, std::string>& labels,
+                          const std::function<std::string(const std::string&)>& rename) {
+  for (auto& [key, value] : labels) {
+    if (!is_http_route_label(key)) continue;
+    std::vector<std::string> words = route_label_words(value);
+    for (std::string& word : words)
+      for (const std::string_view field : {kPasswordSecretField, kCertificateSecretField})
+        if (word.starts_with(field)) word = std::string(field) + rename(word.substr(field.size()));
+    value = join(words, " ");
+  }
 }
 
 }  // namespace panal

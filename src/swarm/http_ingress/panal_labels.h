@@ -1,6 +1,7 @@
 // Parses the labels "panal.ingress" and "panal.ingress.NAME". Their value is "HOST[/PATH],...
 // FIELD=VALUE...", and docs/reference/http-ingress.md lists the fields. Pure.
 #pragma once
+#include <functional>
 #include <string_view>
 
 #include "model/ingress_settings.h"
@@ -17,5 +18,8 @@ std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const Ingre
 // Returns the secrets that the labels name, without validating the labels.
 std::vector<std::string> password_secrets(const std::map<std::string, std::string>& labels);
 std::vector<std::string> certificate_secrets(const std::map<std::string, std::string>& labels);
+// Replaces the name of each such secret with the result of `rename`.
+void rename_route_secrets(std::map<std::string, std::string>& labels,
+                          const std::function<std::string(const std::string&)>& rename);
 
 }  // namespace panal

@@ -32,8 +32,19 @@ static std::vector<RouteNetwork> overlay_networks_of(const Store& store, const T
   return networks;
 }
 
+// A stack's own secret, which has the stack's name as a prefix, comes before one with the exact name.
+static Labels labels_with_full_secret_names(const Store& store, const ServiceSpec& spec) {
+  Labels labels = routing_labels(spec.labels, store.cluster.ingress);
+  if (const auto stack = spec.labels.find("com.docker.stack.namespace"); stack != spec.labels.end())
+    rename_route_secrets(labels, [&](const std::string& name) {
+      const std::string scoped = stack->second + "_" + name;
+      return store.indexes.secrets_by_name(scoped).empty() ? name : scoped;
+    });
+  return labels;
+}
+
 std::optional<RouteSource> route_source(const Store& store, const Service& service) {
-  RouteSource source{.labels = routing_labels(service.spec.labels, store.cluster.ingress)};
+  RouteSource source{.labels = labels_with_full_secret_names(store, service.spec)};
   if (source.labels.empty()) return std::nullopt;
   source.id = service.meta.id;
   source.name = service.spec.name;
@@ -65,8 +76,9 @@ std::vector<std::string> services_routing_with_secret(const Store& store, const 
   std::vector<std::string> names;
   for (const std::string& id : routed_services(store)) {
     const ServiceSpec& spec = store.service(id)->spec;
-    if (std::ranges::count(password_secrets(spec.labels), secret_name) ||
-        std::ranges::count(certificate_secrets(spec.labels), secret_name))
+    const Labels labels = labels_with_full_secret_names(store, spec);
+    if (std::ranges::count(password_secrets(labels), secret_name) ||
+        std::ranges::count(certificate_secrets(labels), secret_name))
       names.push_back(spec.name);
   }
   return names;

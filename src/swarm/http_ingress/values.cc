@@ -179,10 +179,9 @@ const RouteNetwork* find_route_network(const RouteSource& source, const std::str
 
 Result<std::string> default_route_network(const RouteSource& source) {
   if (source.networks.empty())
-    return fail(Code::kInvalid,
-                source.name +
-                    " has no network that the proxy can join: it must not use host or none, and a service "
-                    "that predates its route needs one `docker service update`");
+    return fail(Code::kInvalid, source.name +
+                                    " has no network that the proxy can join: the networks host and none "
+                                    "have no routes, and any other service joins one with its next update");
   return source.networks.front().id;
 }
 
