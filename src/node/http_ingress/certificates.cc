@@ -1,7 +1,7 @@
 #include "node/http_ingress/certificates.h"
 
 #include "base/text.h"
-#include "ca/http_ingress/user_requests.h"
+#include "ca/hosts/user_requests.h"
 #include "node/http_ingress/certificate_events.h"
 #include "store/rules.h"
 

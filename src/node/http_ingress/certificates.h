@@ -3,7 +3,7 @@
 // which are the swarm's on a manager and the node's own outside a swarm.
 #pragma once
 #include "ca/acme/issuer.h"
-#include "ca/http_ingress/host_reconciler.h"
+#include "ca/hosts/host_reconciler.h"
 #include "model/ingress_settings_update.h"
 #include "node/http_ingress/dns_jobs.h"
 #include "node/http_ingress/swarm_store.h"

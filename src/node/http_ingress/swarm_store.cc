@@ -57,13 +57,13 @@ Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
       }
       continue;
     }
-    // A snapshot replaces the store without listing the changes, but only while the node is a follower.
-    const bool is_elected = !std::exchange(was_active, is_active()) && was_active;
-    if (is_elected) requests_.reset();
-    if (was_active && (std::exchange(has_changed_, false) || is_elected))
+    const bool is_elected = is_active() && !was_active;
+    was_active = is_active();
+    if (is_elected) requests_.reset();  // The first snapshot that a manager loads lists no changes.
+    if (is_active() && (std::exchange(has_changed_, false) || is_elected))
       on_changed();
     else
-      (void)co_await manager->changed().wait(loop_);  // It has no timeout.
+      (void)co_await manager->changed().wait(loop_);  // A manager that stops notifies, too.
   }
   if (followed_ == manager.get()) followed_ = nullptr;
 }

@@ -1,4 +1,4 @@
-#include "ca/http_ingress/host_reconciler.h"
+#include "ca/hosts/host_reconciler.h"
 
 #include <set>
 #include <tuple>

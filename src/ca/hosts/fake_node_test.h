@@ -1,14 +1,14 @@
-// Runs the certificate issuers of one node on virtual time, against the CA of fake_ca_test.h. A restart keeps
-// only the database, as a change of leader keeps only the store.
+// Runs the certificate issuers of one node on virtual time, against the CA of ca/acme/fake_ca_test.h. A
+// restart keeps only the database, as a change of leader keeps only the store.
 #pragma once
 #include <list>
 
 #include "base/log.h"
 #include "ca/acme/fake_ca_test.h"
 #include "ca/acme/issuer.h"
-#include "ca/http_ingress/host_reconciler.h"
+#include "ca/hosts/host_reconciler.h"
+#include "ca/hosts/user_requests.h"
 #include "ca/http_ingress/local_store.h"
-#include "ca/http_ingress/user_requests.h"
 #include "io/loop_test.h"
 #include "swarm/testing/seeded_entropy_test.h"
 

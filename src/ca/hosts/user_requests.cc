@@ -1,11 +1,11 @@
-#include "ca/http_ingress/user_requests.h"
+#include "ca/hosts/user_requests.h"
 
 #include <algorithm>
 
 #include "ca/acme/dns_challenge.h"
 #include "ca/acme/rate_limits.h"
 #include "ca/acme/schedule.h"
-#include "ca/http_ingress/host_reconciler.h"
+#include "ca/hosts/host_reconciler.h"
 #include "network/subnet.h"
 
 namespace panal {

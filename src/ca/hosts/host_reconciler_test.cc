@@ -1,4 +1,4 @@
-#include "ca/acme/fake_node_test.h"
+#include "ca/hosts/fake_node_test.h"
 #undef CHECK
 #include <doctest/doctest.h>
 

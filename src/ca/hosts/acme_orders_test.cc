@@ -1,4 +1,5 @@
-#include "ca/acme/fake_node_test.h"
+// Tests acme::Issuer together with the reconciler that creates its hosts.
+#include "ca/hosts/fake_node_test.h"
 #undef CHECK
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "ca/http_ingress/user_requests.h"
+#include "ca/hosts/user_requests.h"
 
 #include "ca/acme/fake_ca_test.h"
 #undef CHECK
