@@ -254,11 +254,17 @@ class VolumeFaultTest(ReplicationCase):
         self.shell(1, "echo three > /data/marker")
         self.assertFails(self.volume("backup", "db", node=2), "run the command on a manager")
         self.move_by_drain(1, 2)
+        self.assertFails(self.volume("restore", "db", input=os.urandom(20 << 20)))
+        backup = self.volume("backup", "db").check().out_bytes
         for name in ("two", "one"):
             task = self.wait_task_on(2)
             self.volume("restore", "db", name).check()
             self.wait_task_on(2, after=task)
             self.assertEqual(self.shell(2, "cat /data/marker"), name + "\n")
+        task = self.wait_task_on(2)
+        self.volume("restore", "db", input=backup).check()
+        self.wait_task_on(2, after=task)
+        self.assertEqual(self.shell(2, "cat /data/marker"), "three\n")
 
     def test_a_slow_move_shows_its_progress_and_survives_restarts(self):
         self.cluster.host(2).engine_flags += ["--volume-rate", "2m"]
@@ -312,6 +318,16 @@ class VolumeFaultTest(ReplicationCase):
         until(lambda: not os.listdir(os.path.join(host.data_root, "volume-records")), "the copies are deleted", PATIENCE)
         self.assertEqual(host.docker("volume", "ls", "-q").check().lines, [])
 
+    def test_a_recreated_service_waits_for_its_predecessor(self):
+        script = "echo start >> /data/log; trap 'sleep 4; echo stop >> /data/log; exit 0' TERM; while :; do sleep 0.2; done"
+        options = ("--mount", "src=db,dst=/data,volume-driver=panal", "--constraint", "node.role==manager")
+        self.create("db", *options, image="alpine", command=("sh", "-c", script))
+        self.wait_task_on(1)
+        self.docker("service", "rm", "db").check()
+        self.create("db", *options, image="alpine", command=("sh", "-c", script))
+        self.wait_task_on(1)
+        self.assertEqual(self.shell(1, "until [ $(grep -c start /data/log) = 2 ]; do sleep 0.1; done; cat /data/log"), "start\nstop\nstart\n")
+
     def test_a_failing_hook_skips_the_snapshot(self):
         self.create_writer("--label", "panal.snapshot.pre=[ ! -e /tmp/broken ] || { echo no space; exit 3; }", node=1)
         self.wait_replicated(2)
@@ -334,7 +350,17 @@ class VolumeFaultTest(ReplicationCase):
         self.docker("swarm", "leave", node=2).check()
         replica.load("alpine")
         self.assertEqual(self.docker("run", "--rm", "-v", "db:/data", "alpine", "cat", "/data/file", node=2).check().line, "seeded")
-        self.docker("volume", "rm", "db", node=2).check()
+
+        # In the meantime, the name has been given to another cluster volume.
+        until(lambda: self.cluster.nodes()["node2"]["Status"] == "Down", "node2 has left", PATIENCE)
+        self.docker("node", "rm", "node2").check()
+        self.docker("volume", "rm", "db").check()
+        self.docker("volume", "create", "-d", "panal", "-o", "interval=1s", "db").check()
+        self.cluster.join(2, "worker")
+        self.wait_replicated(2)
+        old = until(lambda: self.docker("volume", "ls", "-q", "-f", "name=db-old-", node=2).check().line, "the old volume has a new name", PATIENCE)
+        self.assertEqual(self.docker("run", "--rm", "-v", f"{old}:/data", "alpine", "cat", "/data/file", node=2).check().line, "seeded")
+        self.docker("volume", "rm", old, node=2).check()
 
 
 @unittest.skipIf(lab.IS_DOCKERD, "Panal's own volume driver")
