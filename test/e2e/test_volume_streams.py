@@ -94,7 +94,7 @@ class StreamCase(OwnClusterCase):
         self.assertEqual(sorted(differences)[:6], [])
 
 
-class RandomChangesTest(StreamCase):
+class ReplicaContentTest(StreamCase):
     def test_a_replica_and_a_backup_equal_the_primary(self):
         primary, rng = self.create_service(), random.Random(1)
         for _ in range(3):
@@ -116,6 +116,18 @@ class RandomChangesTest(StreamCase):
         wait_replicated(self.cluster, "files", 2)
         for node in (1, 2):
             self.assert_same_tree(extracted, data_directory(self.cluster, "files", primary=1, node=node))
+
+    def test_a_replica_that_fails_during_a_transfer_is_repaired(self):
+        primary = self.create_service()
+        self.cluster.exec("files", "sh", "-c", "echo first > /data/a").check()
+        wait_replicated(self.cluster, "files", 2)
+        replica = data_directory(self.cluster, "files", primary=1, node=2)
+        os.unlink(replica + "/a")
+        # The receiver fails at the first file, while the sender still has much to write.
+        self.cluster.exec("files", "sh", "-c", "echo second >> /data/a && head -c 8000000 /dev/urandom > /data/z").check()
+        wait_replicated(self.cluster, "files", 2)
+        self.assert_same_tree(primary, replica)
+        self.assertIn("the replica is damaged", self.cluster.host(1).engine_log(200))
 
 
 class RemappedNodeTest(StreamCase):
