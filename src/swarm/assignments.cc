@@ -95,7 +95,7 @@ Result<> AssignmentView::apply_http_row(const std::string& key, const std::strin
   return apply_http_ingress_row(*changed_http_, {key, json});
 }
 
-// manager/assignment_cache.cc defines the scopes and keys. An empty `json` is a tombstone.
+// manager/assignment_rows.cc defines the scopes and keys. An empty `json` is a tombstone.
 Result<> AssignmentView::apply_row(const std::string& scope, const std::string& key,
                                    const std::string& json) {
   const auto [scope_kind, owner] = split_key(scope);
