@@ -164,7 +164,7 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
   run_copy_(copy);
   (void)co_await wait_until([&] { return copy->is_ready || !copy->error.empty() || copy->volume.is_removed; },
                             kDataTimeout);
-  if (copy->is_ready) co_return copy;
+  if (copy->is_primary()) co_return copy;
   co_return fail(Code::kConflict, copy->volume.is_removed ? copy->operation.error : obstacle(*copy));
 }
 

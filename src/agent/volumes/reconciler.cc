@@ -39,7 +39,12 @@ Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
     CO_TRYV(co_await context_.host.stop_users(copy->id()));
   CO_TRYV(inspected);
   if (term->is_cancelled()) co_return term_has_ended();
-  if (copy->volume.is_removed) co_return co_await delete_data(copy);
+  if (copy->volume.is_removed) {
+    CO_TRYV(co_await delete_data(copy));
+    // The leader keeps the volume's record until the node reports this.
+    copy->is_ready = copy->role() == VolumeRole::kRetired && !term->is_cancelled();
+    co_return Result<>{};
+  }
 
   if (copy->is_deposed()) {
     CO_TRYV(co_await divergence_.demote(copy));
