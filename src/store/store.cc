@@ -92,34 +92,39 @@ std::string encode(const Command& command) { return encode_json(command); }
 
 Result<Command> decode_command(const std::string& bytes) { return decode_json<Command>(bytes); }
 
-Meta* Store::find_meta(Kind kind, const std::string& id) {
-  const auto find_in = [&](auto& table) -> Meta* {
-    auto it = table.find(id);
-    return it == table.end() ? nullptr : &it->second.meta;
-  };
+// Calls `visit` with the table of that kind. The cluster settings are in no table.
+template <class Visit>
+static void visit_table(Store& store, Kind kind, const Visit& visit) {
   switch (kind) {
     case Kind::kNode:
-      return find_in(nodes);
+      return visit(store.nodes);
     case Kind::kService:
-      return find_in(services);
+      return visit(store.services);
     case Kind::kTask:
-      return find_in(tasks);
+      return visit(store.tasks);
     case Kind::kNetwork:
-      return find_in(networks);
+      return visit(store.networks);
     case Kind::kSecret:
-      return find_in(secrets);
+      return visit(store.secrets);
     case Kind::kConfig:
-      return find_in(configs);
+      return visit(store.configs);
     case Kind::kCertificate:
-      return find_in(certificates);
+      return visit(store.certificates);
     case Kind::kIssuer:
-      return find_in(issuers);
+      return visit(store.issuers);
     case Kind::kVolume:
-      return find_in(volumes);
+      return visit(store.volumes);
     case Kind::kCluster:
-      return cluster.meta.id == id ? &cluster.meta : nullptr;
+      return;
   }
-  return nullptr;
+}
+
+Meta* Store::find_meta(Kind kind, const std::string& id) {
+  Meta* found = kind == Kind::kCluster && cluster.meta.id == id ? &cluster.meta : nullptr;
+  visit_table(*this, kind, [&](auto& table) {
+    if (const auto it = table.find(id); it != table.end()) found = &it->second.meta;
+  });
+  return found;
 }
 
 // Appends the object's current value to `replaced`. Removing an object that does not exist records nothing.
@@ -170,43 +175,13 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
       indexes.add(c.kind, c.id, object);
       table[c.id] = std::move(object);
     };
-    switch (c.kind) {
-      case Kind::kNode:
-        write(nodes);
-        break;
-      case Kind::kService:
-        write(services);
-        break;
-      case Kind::kTask:
-        write(tasks);
-        break;
-      case Kind::kNetwork:
-        write(networks);
-        break;
-      case Kind::kSecret:
-        write(secrets);
-        break;
-      case Kind::kConfig:
-        write(configs);
-        break;
-      case Kind::kCertificate:
-        write(certificates);
-        break;
-      case Kind::kIssuer:
-        write(issuers);
-        break;
-      case Kind::kVolume:
-        write(volumes);
-        break;
-      case Kind::kCluster:
-        if (c.object) {
-          const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
-          cluster = std::get<ClusterSettings>(*c.object);
-          cluster.meta.created = created;
-          cluster.meta.updated = command.time;
-          cluster.meta.version = cluster.meta.user_version = new_index;
-        }
-        break;
+    visit_table(*this, c.kind, write);
+    if (c.kind == Kind::kCluster && c.object) {
+      const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
+      cluster = std::get<ClusterSettings>(*c.object);
+      cluster.meta.created = created;
+      cluster.meta.updated = command.time;
+      cluster.meta.version = cluster.meta.user_version = new_index;
     }
   }
   return {};

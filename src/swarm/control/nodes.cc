@@ -29,6 +29,15 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   return replacement(context, Kind::kNode, std::move(node), version);
 }
 
+// Removing the primary of a cluster volume forces a failover, or loses the only copy.
+static Result<> check_is_no_primary(const Store& store, const Node& node) {
+  for (const auto& id : store.indexes.volumes_by_node(node.meta.id))
+    if (const ClusterVolume& volume = *store.volume(id); volume.primary == node.meta.id && volume.has_data)
+      return failed_precondition("node " + node.meta.id + " is the primary of volume " + volume.name +
+                                 ": use --force to accept the loss of the writes that no replica has");
+  return {};
+}
+
 Result<Command> remove_node(const Context& context, const std::string& name, NodeRemoval mode) {
   TRY(const Node* node, find_node(context.store, name));
   const std::string& id = node->meta.id;
@@ -38,6 +47,7 @@ Result<Command> remove_node(const Context& context, const std::string& name, Nod
                                "demoted to worker before removal");
   if (node->state == NodeState::kReady && mode != NodeRemoval::kForce)
     return failed_precondition("node " + id + " is not down and can't be removed");
+  if (mode != NodeRemoval::kForce) TRYV(check_is_no_primary(context.store, *node));
   Command command = removal(context, Kind::kNode, id);
   keep_local_volume_records(context.store, *node, command);
   return command;

@@ -200,7 +200,8 @@ bool Workload::remove_next() {
     submit("remove " + name,
            [&](const control::Context& context) { return control::remove_volume(context, name); });
   }
-  return !store.volumes.empty();
+  return std::ranges::any_of(store.volumes,
+                             [](const auto& entry) { return !member_nodes(entry.second).empty(); });
 }
 
 }  // namespace panal::volume_sim

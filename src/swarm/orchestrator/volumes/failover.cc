@@ -19,8 +19,8 @@ static std::string choose_replica(const VolumeGroup& group, const ClusterVolume&
         !group.observations.is_connected(id))
       continue;
     const SnapshotId snapshot = group.snapshot_on(volume, id);
-    const std::tuple rank(descends_from(volume, snapshot), snapshot,
-                          group.is_eligible(*group.draft.node(id)));
+    const bool is_current = snapshot.epoch > volume.epoch || descends_from(volume, snapshot);
+    const std::tuple rank(is_current, snapshot, group.is_eligible(*group.draft.node(id)));
     // The ID breaks ties, so that the volumes of a group end up on the same node.
     if (!snapshot.is_set() || (!best.empty() && std::tie(rank, best) <= std::tie(best_rank, id))) continue;
     best = id;

@@ -56,8 +56,10 @@ static bool has_current_task(const VolumeGroup& group, const Service& service, c
 
 // As for other tasks, a running task stays on a paused or full node, but a new one does not start there.
 static bool needs_move(const VolumeGroup& group) {
-  if (group.active_services.empty()) return false;
   const Node& primary = *group.draft.node(group.volumes.front().primary);
+  // The volumes of stopped services and of jobs leave a drained node, too, because it may be removed next.
+  if (group.active_services.empty())
+    return !group.services.empty() && primary.spec.availability == Availability::kDrain;
   const auto is_elsewhere = [&](const ClusterVolume& volume) { return volume.primary != primary.meta.id; };
   if (std::ranges::any_of(group.volumes, is_elsewhere)) return true;
   const auto can_stay = [&](const Service* service) {

@@ -93,13 +93,21 @@ static void update_members(const VolumeGroup& group, ClusterVolume& volume) {
   });
 }
 
+// The last record is never deleted. It keeps managers before 0.8.0 out of the swarm, which could not decode
+// the writes of volumes that are still in the Raft log.
+static bool is_last_record(const Draft& draft, const std::string& volume_id) {
+  return std::ranges::none_of(draft.base.volumes, [&](const auto& entry) {
+    return entry.first != volume_id && draft.volume(entry.first);
+  });
+}
+
 static void reconcile_removal(VolumeGroup& group) {
   ClusterVolume& volume = group.volumes.front();
   update_members(group, volume);
   const bool is_result_needed =
       !volume.last_result.error.empty() &&
       !group.draft.has_elapsed(group.subject(), volume.last_result.time, kResultRetention);
-  if (volume.retired.empty() && !is_result_needed)
+  if (volume.retired.empty() && !is_result_needed && !is_last_record(group.draft, volume.meta.id))
     group.draft.erase_volume(volume.meta.id);
   else
     group.write_changes();

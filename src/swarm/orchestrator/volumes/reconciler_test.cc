@@ -137,6 +137,16 @@ TEST_CASE("cluster volumes: a move copies ahead, and commits only when the targe
   CHECK(c.task_node() == "b");
 }
 
+TEST_CASE("cluster volumes: the volume of a stopped service leaves a drained node") {
+  VolumeCluster c;
+  c.deploy();
+  c.scale(c.service().meta.id, 0);
+  c.set_availability("a", Availability::kDrain);
+  c.run();
+  REQUIRE(c.volume().operation);
+  CHECK(c.volume().operation->target == "b");
+}
+
 TEST_CASE("cluster volumes: a move that keeps failing tries another node while the task runs") {
   VolumeCluster c;
   c.deploy();
@@ -159,6 +169,7 @@ TEST_CASE("cluster volumes: a manual failover waits for the user") {
   c.lose("a");
   c.pass(1h);
   CHECK(c.task_message().contains("panal volume failover data"));
+  CHECK(!control::remove_node(c.context(), "a", control::NodeRemoval::kIfDown));
   SUBCASE("by a request") { c.submit(fail_over()); }
   SUBCASE("by removing the node") {
     c.submit(control::remove_node(c.context(), "a", control::NodeRemoval::kForce));
@@ -291,11 +302,14 @@ TEST_CASE(
   c.submit(control::remove_volume(c.context(), "data"));
   CHECK(!c.store.volume_by_name("data"));
   for (const char* node : {"a", "b"}) {
-    CHECK(c.store.volume(id));
+    CHECK(role_of(*c.store.volume(id), node) == VolumeRole::kRetired);
     c.observations.record_report(node, {.volumes = {{.volume_id = id}}}, c.mono());
     c.run();
   }
-  CHECK(c.store.volumes.empty());
+  CHECK(member_nodes(*c.store.volume(id)).empty());
+  CHECK(!check_manager_release(c.store, "old", "0.7.0"));
+  c.submit(control::create_volume(c.context(), {.name = "data"}));
+  CHECK(!c.store.volume(id));
 }
 
 }  // namespace panal
