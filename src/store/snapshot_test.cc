@@ -128,7 +128,7 @@ TEST_CASE("chunks hold the state at the start of the snapshot despite concurrent
     builder.swap_into(other);
     CHECK((other.snapshot() == original));
     CHECK((store.snapshot() == current));
-    CHECK(other.touched.size() == 7);
+    CHECK(other.touched.size() == static_cast<size_t>(Kind::kCluster) + 1);
   }
   CHECK(max_chunks > 3);
 }

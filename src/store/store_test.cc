@@ -375,7 +375,7 @@ TEST_CASE("a restored snapshot has the same hash, also after further commands") 
   CHECK(a.hash() == b.hash());
   CHECK(difference(a.snapshot(), b.snapshot()) == "");
   CHECK(b.index == 1);
-  CHECK(b.touched.size() == 7);
+  CHECK(b.touched.size() == static_cast<size_t>(Kind::kCluster) + 1);
   Command next;
   next.time = kTime + 1s;
   Node n = full_node();
