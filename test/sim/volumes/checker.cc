@@ -139,8 +139,10 @@ std::string Checker::explain_copies(const Store& store, const ClusterVolume& vol
 std::string Checker::explain_unconverged(const Store& store) const {
   for (const auto& [id, volume] : store.volumes) {
     if (volume.is_removed) return volume.name + " has not been deleted";
-    if (volume.operation || !volume.wait_reason.empty() || volume.lease_extension != 0)
-      return describe(store, volume);
+    // Under manual failover the extension stays, in case the mode changes back before the primary knows of
+    // it.
+    const bool is_extended = volume.is_lease_enforced && volume.lease_extension != 0;
+    if (volume.operation || !volume.wait_reason.empty() || is_extended) return describe(store, volume);
     if (const std::string reason = explain_copies(store, volume); !reason.empty())
       return describe(store, volume) + reason;
   }
