@@ -85,9 +85,13 @@ class Client:
             return Reply(0, repr(error))
 
     def wait(self, name: str, status: int = 200, path: str = "/", tls: ssl.SSLContext | None = None) -> Reply:
-        replies = []
+        replies: list[Reply] = []
+
+        def has_status() -> bool:
+            replies.append(self.try_get(name, path, tls))
+            return replies[-1].status == status
         try:
-            until(lambda: replies.append(self.try_get(name, path, tls)) or replies[-1].status == status, f"status {status} for {name} from {self.address}", 40)
+            until(has_status, f"status {status} for {name} from {self.address}", 40)
         except AssertionError as error:
             raise AssertionError(f"{error}; last: {replies[-1]}") from None
         return replies[-1]
