@@ -123,9 +123,11 @@ Task<Result<>> Issuer::connect(Client& client) {
   if (!account.url.empty()) co_return Result<>{};
   CO_TRY(const std::string url, co_await client.register_account());
   const auto stored = co_await commit_with_retry(deps_.store, [&]() -> Result<CertificateChanges> {
-    if (!deps_.store.is_active() || deps_.store.issuer()->account.settings != account.settings)
+    // This node may lead another swarm by now, which has no issuer or another key.
+    const CertificateIssuer* issuer = deps_.store.is_active() ? deps_.store.issuer() : nullptr;
+    if (!issuer || issuer->account.key != account.key || issuer->account.settings != account.settings)
       return fail(Code::kCancelled, "the account has changed");
-    CertificateChanges changes{.issuer = *deps_.store.issuer()};
+    CertificateChanges changes{.issuer = *issuer};
     changes.issuer->account.url = url;
     return changes;
   });
@@ -133,24 +135,24 @@ Task<Result<>> Issuer::connect(Client& client) {
   co_return stored;
 }
 
-// A rate limit may concern one domain and last for days, so it delays only these hosts. Any other error with
-// a Retry-After means that the CA is overloaded, and delays the whole account.
+// The Retry-After of an overloaded CA delays the whole account. That of a rate limit, which may concern one
+// domain and last for days, delays only these hosts. So does that of an order that is still being processed.
 Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, Error error,
                                      std::optional<Duration> retry_after) {
   const WallTime now = deps_.loop.wall_now();
-  co_return co_await edit_hosts(deps_.store, std::move(hosts),
-                                [&](HostCertificate& host, AcmeAccount& account) {
-                                  record_failure(host.acme, error, now);
-                                  if (error.is(kUnknownAccount)) {
-                                    account.url.clear();
-                                    if (host.acme.failures == 1)
-                                      host.acme.retry_at = now;  // Registering again usually helps.
-                                  }
-                                  if (retry_after && error.code == Code::kUnavailable && error.is(kTransient))
-                                    account.retry_at = now + *retry_after;
-                                  else if (retry_after && (error.is(kRateLimited) || error.is(kTransient)))
-                                    defer_host(account, host, now + *retry_after);
-                                });
+  const bool is_overloaded = error.is(kTransient) && error.code == Code::kUnavailable;
+  const StateEdit record = [&](HostCertificate& host, AcmeAccount& account) {
+    record_failure(host.acme, error, now);
+    if (error.is(kUnknownAccount)) {
+      account.url.clear();
+      if (host.acme.failures == 1) host.acme.retry_at = now;  // Registering again usually helps.
+    }
+    if (retry_after && is_overloaded)
+      account.retry_at = now + *retry_after;
+    else if (retry_after && (error.is(kRateLimited) || error.is(kTransient)))
+      defer_host(account, host, now + *retry_after);
+  };
+  co_return co_await edit_hosts(deps_.store, std::move(hosts), record);
 }
 
 // ---- Renewal times that the CA suggests

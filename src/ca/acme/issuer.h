@@ -15,7 +15,6 @@ class Issuer {
   void wake();
   // Aborts the request in progress. The store must be inactive from now on.
   void stop();
-  Task<void> join() { co_await scope_.join(); }
 
  private:
   Task<void> run();

@@ -14,6 +14,7 @@ struct Limit {
   const char* description;
 };
 
+// The figures in the comments are from https://letsencrypt.org/docs/rate-limits/.
 // Let's Encrypt allows 300 orders, and one more every 36 seconds.
 constexpr Limit kAccountOrders = {"orders", 100, 72s, "orders for all hosts"};
 // It allows 5 failed validations for a host, and one more every 12 minutes. An order validates only once.
@@ -104,6 +105,7 @@ std::optional<Delay> order_delay(const AcmeAccount& account, const HostCertifica
   std::optional<Delay> longest = requested_delay(account, host, now);
   for (const auto& buckets : {order_buckets(host), certificate_buckets(account, host)})
     for (const Bucket& bucket : buckets) {
+      // A bucket has its first token when all the others are still missing.
       const WallTime until = full_at(account, bucket, now) - (bucket.limit.burst - 1) * bucket.limit.refill;
       if (until > (longest ? longest->until : now))
         longest = {until,

@@ -8,6 +8,7 @@
 
 namespace panal::acme {
 
+// Let's Encrypt eventually pauses a host whose validation keeps failing more than once a day.
 static constexpr Duration kFirstBackoff = 15min, kMaxBackoff = 24h;
 // An order that has met only transient errors for this long is replaced.
 static constexpr Duration kMaxOrderAge = 24h;
@@ -84,7 +85,7 @@ WallTime default_renewal_time(const IssuedCertificate& certificate) {
 
 WallTime renewal_time(const IssuedCertificate& certificate, const RenewalWindow& window) {
   // The chain contains a random key and serial number, so its checksum spreads renewals over the window.
-  constexpr int64_t kSteps = 1009;
+  constexpr int64_t kSteps = 1009;  // A prime, so that every byte of the chain affects the checksum.
   int64_t step = 0;
   for (const char c : certificate.chain) step = (step * 31 + static_cast<uint8_t>(c)) % kSteps;
   const WallTime latest = certificate.not_after - (certificate.not_after - certificate.not_before) / 10;

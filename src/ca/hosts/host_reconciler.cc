@@ -12,8 +12,9 @@ namespace panal {
 
 static constexpr Duration kInternalValidity = 90 * 24h;
 static constexpr Duration kInternalBackdate = 1h;  // Allows for clients whose clocks are behind.
-// A certificate takes about a millisecond to issue, during which the event loop stands still.
-static constexpr size_t kMaxHostsPerCommit = 25;
+// The event loop stands still while a pass issues certificates and parses secrets, for a millisecond or more
+// each.
+static constexpr size_t kMaxHostsPerPass = 25;
 static constexpr Duration kCommitFailureDelay = 5s;
 // Timers run on the monotonic clock, which misses a suspend and a corrected date.
 static constexpr Duration kMaxReconcilerSleep = 1h;
@@ -57,11 +58,15 @@ void HostReconciler::stop() {
 
 // It ends with a pass that has not suspended, so no change of the store is missed.
 Task<void> HostReconciler::run() {
-  stop();
+  if (timer_) loop_.cancel(*std::exchange(timer_, std::nullopt));
   std::optional<WallTime> deadline;
   while (store_.is_active()) {
     auto plan = reconcile(loop_.wall_now());
     if (plan && plan->changes.empty()) {
+      if (plan->is_full()) {  // A new leader parses every secret, although nothing has changed.
+        co_await loop_.yield();
+        continue;
+      }
       deadline = plan->deadline;
       break;
     }
@@ -82,6 +87,10 @@ Task<void> HostReconciler::run() {
 
 // ---- Planning
 
+bool HostReconciler::Plan::is_full() const {
+  return std::max(changes.hosts.size(), parsed_secrets) >= kMaxHostsPerPass;
+}
+
 bool HostReconciler::Plan::is_due(WallTime time, WallTime now) {
   if (time > now) deadline = std::min(deadline.value_or(time), time);
   return time <= now;
@@ -94,18 +103,17 @@ Result<HostReconciler::Plan> HostReconciler::reconcile(WallTime now) {
   TRY(CertificateIssuer issuer, find_or_create_issuer(store_, crypto_, now));
   if (!store_.issuer()) plan.changes.issuer = issuer;
 
-  const auto is_full = [&plan] { return plan.changes.hosts.size() >= kMaxHostsPerCommit; };
   std::set<std::string> routed;
   for (const CertificateRequest& request : requests) {
     if (!routed.insert(request.host).second) continue;
     // One host that cannot be certified must not hold up the others.
     if (const auto done = reconcile_routed(request, issuer, now, plan); !done)
       log::warn("failed to issue a certificate", {{"host", request.host}, {"error", done.error().message}});
-    if (is_full()) return plan;
+    if (plan.is_full()) return plan;
   }
   for (const auto& [name, host] : store_.hosts()) {
     if (!routed.contains(name)) reconcile_unrouted(host, now, plan);
-    if (is_full()) return plan;
+    if (plan.is_full()) return plan;
   }
   std::erase_if(secrets_, [&routed](const auto& entry) { return !routed.contains(entry.first); });
 
@@ -129,7 +137,8 @@ Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, con
   forget_old_settings(host);
   read_secret(request, host, now, plan);
 
-  // A certificate from the future was issued while the clock was wrong.
+  // An internal certificate exists only while it is served. One from the future was issued while the clock
+  // was wrong.
   if (served_source(host) != CertificateSource::kInternal) {
     host.internal = {};
   } else if (host.internal.not_before > now || plan.is_due(acme::default_renewal_time(host.internal), now)) {
@@ -157,6 +166,7 @@ void HostReconciler::read_secret(const CertificateRequest& request, HostCertific
   if (parsed == secrets_.end() || parsed->second.data != *request.secret_data) {
     ParsedSecret secret{*request.secret_data, crypto_.parse_bundle(*request.secret_data, request.host)};
     parsed = secrets_.insert_or_assign(request.host, std::move(secret)).first;
+    ++plan.parsed_secrets;
   }
   const Result<IssuedCertificate>& certificate = parsed->second.certificate;
   if (!certificate) {

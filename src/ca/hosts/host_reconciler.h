@@ -23,13 +23,15 @@ class HostReconciler {
   void wake();
   // The store must be inactive from now on.
   void stop();
-  Task<void> join() { co_await scope_.join(); }
 
  private:
   struct Plan {
     CertificateChanges changes;
     std::optional<WallTime> deadline;  // when the passing of time will require the next change
+    size_t parsed_secrets = 0;
 
+    // Returns true if the pass must end here to let the event loop run. Another pass then follows.
+    bool is_full() const;
     // Returns true if `time` has come, and otherwise makes it the deadline if it is the earliest.
     bool is_due(WallTime time, WallTime now);
   };

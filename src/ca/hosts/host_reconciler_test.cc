@@ -49,4 +49,19 @@ TEST_CASE("an unusable secret is reported while the last good certificate or an 
   CHECK(!node.renew("a.test"));
 }
 
+TEST_CASE("after a restart, the last of many unchanged secrets is still reported when it expires") {
+  test::FakeCertificateNode node;
+  const std::string bundle =
+      test::fake_chain("bought", node.loop.wall_now(), node.loop.wall_now() + 2h) + "\nkey";
+  std::vector<CertificateRequest> requests(60, {"", CertificateSource::kSecret, "tls", bundle});
+  for (size_t i = 0; i < requests.size(); ++i) requests[i].host = "h" + std::to_string(i) + ".test";
+  node.route(requests);
+  node.loop.run_for(0s);
+  node.restart();
+  node.loop.run_for(1h);
+  CHECK(certificate_error(node.host("h59.test")).empty());
+  node.loop.run_for(1h);
+  CHECK(certificate_error(node.host("h59.test")).contains("expired"));
+}
+
 }  // namespace panal

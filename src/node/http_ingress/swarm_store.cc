@@ -20,8 +20,10 @@ bool SwarmCertificateStore::is_active() const {
 
 // ---- Following the store
 
-// Only a service's labels decide which certificates it needs.
-static bool changes_labels(const Store& store, const Replaced& change) {
+// A service's labels decide which certificates it needs. In a stack, the secret that a label names also
+// depends on which secrets exist.
+static bool affects_requests(const Store& store, const Replaced& change) {
+  if (change.kind == Kind::kSecret) return !change.before || !store.secrets.contains(change.id);
   if (change.kind != Kind::kService) return false;
   const Service* before = change.before ? std::get_if<Service>(&*change.before) : nullptr;
   const Service* after = store.service(change.id);
@@ -32,7 +34,7 @@ void SwarmCertificateStore::on_applied(const Store& store) {
   bool may_change_requests =
       std::exchange(settings_version_, store.cluster.meta.version) != store.cluster.meta.version;
   for (const Replaced& change : store.replaced) {
-    may_change_requests |= changes_labels(store, change);
+    may_change_requests |= affects_requests(store, change);
     has_changed_ |=
         change.kind == Kind::kSecret || change.kind == Kind::kCertificate || change.kind == Kind::kIssuer;
   }
