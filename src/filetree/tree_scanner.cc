@@ -42,6 +42,8 @@ Result<std::vector<std::string>> read_sorted_names(int dir) {
     }
   }
   std::ranges::sort(names);
+  // A name that is removed and created again between two reads can be listed twice.
+  names.erase(std::ranges::unique(names).begin(), names.end());
   return names;
 }
 
