@@ -82,7 +82,6 @@ struct PoolDaemon {
 };
 
 void with_pool(const std::function<Task<void>(PoolDaemon&)>& test) {
-  if (!can_mount_pools()) return;
   const test::PrivateDirectory dir;
   PoolDaemon(dir.path, dir.path).run(test);
 }
@@ -139,8 +138,8 @@ int64_t allocated_size(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("pool: it exists only while it has volumes, and survives restarts and reboots") {
-  if (!can_mount_pools()) return;
+TEST_CASE("pool: it exists only while it has volumes, and survives restarts and reboots" *
+          doctest::skip(!can_mount_pools())) {
   const test::PrivateDirectory dir;
   const auto check_data = [](PoolDaemon& d) -> Task<void> {
     CHECK(co_await d.pool.list() == std::vector<std::string>{"v"});
@@ -172,8 +171,8 @@ TEST_CASE("pool: it exists only while it has volumes, and survives restarts and 
   });
 }
 
-TEST_CASE("pool: an image grows and shrinks without losing data, and every usable block is allocated") {
-  if (!can_mount_pools()) return;
+TEST_CASE("pool: an image grows and shrinks without losing data, and every usable block is allocated" *
+          doctest::skip(!can_mount_pools())) {
   const test::PrivateDirectory dir;
   const std::string path = dir.path + "/pool/image";
   PoolDaemon(dir.path, dir.path).run([](PoolDaemon& d) -> Task<void> { CHECK(co_await d.pool.create("v")); });
@@ -196,8 +195,8 @@ TEST_CASE("pool: an image grows and shrinks without losing data, and every usabl
   CHECK((read_file(file) == data));
 }
 
-TEST_CASE("pool: without mkfs.xfs or loop devices it states its fallback, and a full disk is an error") {
-  if (!can_mount_pools()) return;
+TEST_CASE("pool: without mkfs.xfs or loop devices it states its fallback, and a full disk is an error" *
+          doctest::skip(!can_mount_pools())) {
   const test::PrivateDirectory dir;
   const auto falls_back_for = [&](const std::string& cause) {
     for (int daemon = 0; daemon < 2; ++daemon)
@@ -226,7 +225,8 @@ TEST_CASE("pool: without mkfs.xfs or loop devices it states its fallback, and a 
   CHECK(::umount("/dev/loop-control") == 0);
 }
 
-TEST_CASE("pool: a full image fails a snapshot, keeps the older ones and can still grow") {
+TEST_CASE("pool: a full image fails a snapshot, keeps the older ones and can still grow" *
+          doctest::skip(!can_mount_pools())) {
   with_pool([](PoolDaemon& d) -> Task<void> {
     CHECK(co_await d.pool.create("v"));
     if (d.pool.status().kind != PoolStatus::Kind::kImage) co_return;
@@ -246,7 +246,8 @@ TEST_CASE("pool: a full image fails a snapshot, keeps the older ones and can sti
   });
 }
 
-TEST_CASE("pool: staged data replaces the volume's only when it is committed") {
+TEST_CASE("pool: staged data replaces the volume's only when it is committed" *
+          doctest::skip(!can_mount_pools())) {
   with_pool([](PoolDaemon& d) -> Task<void> {
     CHECK((co_await d.pool.stage("v")).error().code == Code::kNotFound);
     CHECK(co_await d.pool.create("v"));
@@ -261,7 +262,8 @@ TEST_CASE("pool: staged data replaces the volume's only when it is committed") {
   });
 }
 
-TEST_CASE("snapshots: they share unchanged files, and an unchanged volume gets none") {
+TEST_CASE("snapshots: they share unchanged files, and an unchanged volume gets none" *
+          doctest::skip(!can_mount_pools())) {
   with_pool([](PoolDaemon& d) -> Task<void> {
     CHECK(co_await d.pool.create("v"));
     CHECK(make_dirs(d.path("a")));
@@ -286,10 +288,22 @@ TEST_CASE("snapshots: they share unchanged files, and an unchanged volume gets n
     CHECK(co_await d.pool.remove_snapshots("v", {"named"}));
     CHECK_FALSE(exists(unreferenced));
     CHECK(d.contents("s3") == d.live_contents());
+
+    // The file in a renamed directory keeps its inode and ctime.
+    CHECK(::rename(d.path("a").c_str(), d.path("b").c_str()) == 0);
+    CHECK(write_file(d.path("a"), "3"));
+    CHECK((co_await d.snapshot())->changed);
+    CHECK(d.contents("s4") == PoolFiles{{"a", "3"}, {"a.edited", "2"}, {"b/same", "1"}});
+
+    // A damaged manifest serves as no previous snapshot.
+    std::filesystem::resize_file(d.pool.snapshot_tree("v", "s4").manifest_path, 100);
+    CHECK((co_await d.snapshot())->changed);
+    CHECK(d.contents("s5") == d.live_contents());
   });
 }
 
-TEST_CASE("snapshots: changed ranges reproduce writes, holes, truncations and writes to memory maps") {
+TEST_CASE("snapshots: changed ranges reproduce writes, holes, truncations and writes to memory maps" *
+          doctest::skip(!can_mount_pools())) {
   with_pool([](PoolDaemon& d) -> Task<void> {
     co_await check_random_changes(d);
     // The pool's own file system serves as a data root with reflinks.
@@ -303,8 +317,8 @@ TEST_CASE("snapshots: changed ranges reproduce writes, holes, truncations and wr
   });
 }
 
-TEST_CASE("snapshots: they are consistent while a process writes and swaps a directory for a symlink") {
-  if (!can_mount_pools()) return;
+TEST_CASE("snapshots: they are consistent while a process writes and swaps a directory for a symlink" *
+          doctest::skip(!can_mount_pools() || test::freezer_roots().empty())) {
   for (const auto& root : test::freezer_roots()) {
     CAPTURE(root);
     const test::PrivateDirectory dir;

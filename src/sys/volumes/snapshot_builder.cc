@@ -33,38 +33,14 @@ void wait_for_clock_tick() {
     std::this_thread::sleep_for(Duration(tick.tv_nsec) / 2);
 }
 
-// Follows a scan through an older manifest, which has the same order.
-class ManifestCursor {
- public:
-  explicit ManifestCursor(const Fd& file) {
-    if (auto reader = ManifestReader::open(file.get())) reader_.emplace(std::move(*reader));
-    advance();
+Result<> for_each_entry(const Fd& manifest, const std::function<Result<>(const FileEntry&)>& visit) {
+  TRY(ManifestReader reader, ManifestReader::open(manifest.get()));
+  for (;;) {
+    TRY(const auto entry, reader.next());
+    if (!entry) return {};
+    TRYV(visit(*entry));
   }
-
-  // Returns the manifest's entry if the scanned one has not changed since.
-  std::optional<FileEntry> take_unchanged(const FileEntry& scanned) {
-    while (entry_ && path_precedes(entry_->path, scanned.path)) advance();
-    if (!entry_ || entry_->path != scanned.path) return std::nullopt;
-    std::optional<FileEntry> old = std::move(entry_);
-    advance();
-    if (old->inode != scanned.inode || old->ctime != scanned.ctime || old->mode != scanned.mode ||
-        old->size != scanned.size)
-      return std::nullopt;
-    return old;
-  }
-  // Returns how many entries have been read, which includes one more than were taken unless it is at the end.
-  int64_t entries_read() const { return entries_read_; }
-
- private:
-  void advance() {
-    entry_ = reader_ ? reader_->next().value_or(std::nullopt) : std::nullopt;
-    if (entry_) ++entries_read_;
-  }
-
-  std::optional<ManifestReader> reader_;
-  std::optional<FileEntry> entry_;
-  int64_t entries_read_ = 0;
-};
+}
 
 // Opens the scanned file, and fails with kNotFound if its name now refers to something else. Opening a device
 // could have side effects, so the type is checked first.
@@ -100,17 +76,31 @@ void SnapshotBuilder::count(const FileEntry& entry) {
   if (!entry.is_directory()) ++usage_.file_count;
 }
 
+void SnapshotBuilder::index_previous_snapshot() {
+  ManifestIndex index;
+  const auto read = for_each_entry(manifest_, [&](const FileEntry& entry) -> Result<> {
+    index.add(entry);
+    return {};
+  });
+  if (!read) {
+    manifest_.reset();
+    return;
+  }
+  index.finish();
+  index_ = std::move(index);
+}
+
 Result<bool> SnapshotBuilder::is_unchanged() {
-  ManifestCursor previous(manifest_);
-  int64_t entry_count = 0;
+  index_previous_snapshot();
+  size_t entry_count = 0;
   const auto scanned = scan_directory(data_dir_, [&](FileEntry& entry, int, const std::string&) -> Result<> {
-    if (!previous.take_unchanged(entry)) return fail(Code::kCancelled, kFoundChange, "");
+    if (!index_.find(entry)) return fail(Code::kCancelled, kFoundChange, "");
     ++entry_count;
     count(entry);
     return {};
   });
   if (!scanned && !scanned.error().is(kFoundChange)) return fail(scanned.error());
-  return scanned && entry_count == previous.entries_read();
+  return scanned && entry_count == index_.size();
 }
 
 Result<> SnapshotBuilder::create_generation(const std::string& manifest_id) {
@@ -163,29 +153,65 @@ Result<bool> SnapshotBuilder::capture(FileEntry& entry, int dir, const std::stri
   return is_stable.has_value();
 }
 
-Result<bool> SnapshotBuilder::run_pass() {
-  TRY(Fd manifest, store_.create_manifest());
-  TRY(ManifestWriter writer, ManifestWriter::create(manifest.get()));
+Result<bool> SnapshotBuilder::capture_changes() {
+  TRY(changes_, store_.create_manifest());
+  TRY(ManifestWriter writer, ManifestWriter::create(changes_.get()));
   if (generation_.empty()) {
     TRYV(create_generation(writer.id()));
     wait_for_clock_tick();
   }
   usage_ = {};
   was_disturbed_ = false;
-  ManifestCursor previous(manifest_);
+  is_unchanged_.assign(index_.size(), false);
   TRYV(scan_directory(data_dir_, [&](FileEntry& entry, int dir, const std::string& name) -> Result<> {
-    if (auto unchanged = previous.take_unchanged(entry)) {
-      entry = std::move(*unchanged);
+    // The root always counts as changed, because a manifest must start with it.
+    if (const auto known = index_.find(entry); known && !entry.path.empty()) {
+      is_unchanged_[*known] = true;
     } else {
       TRY(const bool exists, capture(entry, dir, name));
       if (!exists) return {};
+      TRYV(writer.add(entry));
     }
     count(entry);
-    return writer.add(entry);
+    return {};
   }));
   TRYV(writer.finish());
-  manifest_ = std::move(manifest);
   return !was_disturbed_;
+}
+
+Result<> SnapshotBuilder::write_manifest() {
+  TRY(Fd manifest, store_.create_manifest());
+  TRY(ManifestWriter writer, ManifestWriter::create(manifest.get()));
+  TRY(ManifestReader changes, ManifestReader::open(changes_.get()));
+  TRY(auto changed, changes.next());
+  ManifestIndex index;
+  const auto add = [&](const FileEntry& entry) {
+    index.add(entry);
+    return writer.add(entry);
+  };
+  const auto add_next_change = [&]() -> Result<> {
+    TRYV(add(*changed));
+    TRY(changed, changes.next());
+    return {};
+  };
+  const auto add_if_unchanged = [&](const FileEntry& old) -> Result<> {
+    if (const auto known = index_.find(old); !known || !is_unchanged_[*known]) return {};
+    while (changed && path_precedes(changed->path, old.path)) TRYV(add_next_change());
+    return add(old);
+  };
+  if (manifest_) TRYV(for_each_entry(manifest_, add_if_unchanged));
+  while (changed) TRYV(add_next_change());
+  TRYV(writer.finish());
+  index.finish();
+  manifest_ = std::move(manifest);
+  index_ = std::move(index);
+  changes_.reset();
+  return {};
+}
+
+Result<> SnapshotBuilder::run_pass() {
+  TRYV(capture_changes());  // The next pass repeats the files that changed meanwhile.
+  return write_manifest();
 }
 
 }  // namespace panal

@@ -6,6 +6,7 @@
 // mappings, in a later tick of the kernel's clock.
 #pragma once
 #include "filetree/manifest.h"
+#include "sys/volumes/manifest_index.h"
 #include "sys/volumes/snapshot_store.h"
 
 namespace panal {
@@ -17,8 +18,13 @@ class SnapshotBuilder {
 
   // Returns true if the volume equals the previous snapshot. It writes nothing. Call it before any pass.
   Result<bool> is_unchanged();
-  // Brings the snapshot up to date. Returns false if a file changed while the pass was cloning it.
-  Result<bool> run_pass();
+  // The first half of a pass, and the only one that reads the volume. An unchanged file costs one stat() and
+  // one lookup in memory. Returns false if a file changed while it was being cloned.
+  Result<bool> capture_changes();
+  // The second half, which merges the last captured changes into a new manifest.
+  Result<> write_manifest();
+  // Runs both halves.
+  Result<> run_pass();
   Result<> publish(const std::string& name) const { return store_.publish(manifest_, name); }
   // Removes the clones of a snapshot that is not published.
   void discard() const;
@@ -26,6 +32,7 @@ class SnapshotBuilder {
   const VolumeUsage& usage() const { return usage_; }
 
  private:
+  void index_previous_snapshot();
   Result<> create_generation(const std::string& manifest_id);
   Result<bool> capture(FileEntry& entry, int dir, const std::string& name);
   Result<bool> clone_file(FileEntry& entry, int dir, const std::string& name);
@@ -33,8 +40,12 @@ class SnapshotBuilder {
 
   SnapshotStore store_;
   std::string data_dir_;
-  Fd manifest_;  // Of the last pass, or of the previous snapshot.
-  std::string generation_;
+  Fd manifest_;          // Of the last pass, or of the previous snapshot.
+  ManifestIndex index_;  // Of `manifest_`.
+  // What capture_changes() has found: a manifest of the changed entries, and which of `index_` are unchanged.
+  Fd changes_;
+  std::vector<bool> is_unchanged_;
+  std::string generation_;  // The directory of this snapshot's new clones. It is empty before the first pass.
   Fd generation_dir_;
   VolumeUsage usage_;
   bool was_disturbed_ = false;

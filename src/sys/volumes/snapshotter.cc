@@ -17,7 +17,7 @@ Result<Snapshotter::Attempt> Snapshotter::run_frozen_pass(SnapshotBuilder& build
                                                           Duration limit) const {
   Attempt attempt{.time = loop_.wall_now()};
   if (users.empty()) {
-    TRY(attempt.is_consistent, builder.run_pass());
+    TRY(attempt.is_consistent, builder.capture_changes());
     return attempt;
   }
   Pause pause(deadlines_, users, limit);
@@ -28,7 +28,7 @@ Result<Snapshotter::Attempt> Snapshotter::run_frozen_pass(SnapshotBuilder& build
     return attempt;
   }
   // A pass that exceeds the limit goes on after the watchdog has thawed the users, which shows its length.
-  TRY(const bool is_complete, builder.run_pass());
+  TRY(const bool is_complete, builder.capture_changes());
   attempt.is_consistent = is_complete && pause.is_intact();
   attempt.pause = pause.end();
   if (attempt.pause >= limit) attempt.needed_pause = 2 * attempt.pause;
@@ -58,7 +58,11 @@ Task<Result<Snapshotter::Attempt>> Snapshotter::build(SnapshotBuilder& builder,
   for (int i = 0; i < kPauseAttempts; ++i) {
     if (!current_users(options).empty()) CO_TRYV(co_await blocking(loop_, pass, Lane::kLong));
     CO_TRY(const Attempt attempt, co_await attempt_pause(builder, options));
-    if (attempt.is_consistent) co_return attempt;
+    if (attempt.is_consistent) {
+      const auto write_manifest = [&builder] { return builder.write_manifest(); };
+      CO_TRYV(co_await blocking(loop_, write_manifest, Lane::kLong));
+      co_return attempt;
+    }
     needed_pause = std::max(needed_pause, attempt.needed_pause);
   }
   if (needed_pause == Duration{})

@@ -6,6 +6,8 @@
 namespace panal {
 namespace {
 
+bool lacks_freezer() { return test::freezer_roots().empty(); }
+
 Result<> start_no_watchdog(const Deadlines&) { return {}; }
 
 // The test steps the watchdog itself, at the times that it chooses.
@@ -33,7 +35,8 @@ void for_each_freezer(const std::function<void(WatchdogFixture&)>& test) {
 
 }  // namespace
 
-TEST_CASE("watchdog: the users of a lease are frozen from its deadline until it is renewed") {
+TEST_CASE("watchdog: the users of a lease are frozen from its deadline until it is renewed" *
+          doctest::skip(lacks_freezer())) {
   for_each_freezer([](WatchdogFixture& f) {
     REQUIRE(f.leases.arm({"v", f.future, f.users()}));
     CHECK(f.watchdog.step(f.future - 1ns) == f.future);
@@ -57,7 +60,8 @@ TEST_CASE("watchdog: the users of a lease are frozen from its deadline until it 
   });
 }
 
-TEST_CASE("watchdog: a renewal that comes just before the freeze still thaws the users") {
+TEST_CASE("watchdog: a renewal that comes just before the freeze still thaws the users" *
+          doctest::skip(lacks_freezer())) {
   for_each_freezer([](WatchdogFixture& f) {
     REQUIRE(f.leases.arm({"v", f.future, f.users()}));
     f.watchdog.step(f.future);
@@ -68,7 +72,8 @@ TEST_CASE("watchdog: a renewal that comes just before the freeze still thaws the
   });
 }
 
-TEST_CASE("watchdog: a renewal thaws neither a paused container nor one with another expired lease") {
+TEST_CASE("watchdog: a renewal thaws neither a paused container nor one with another expired lease" *
+          doctest::skip(lacks_freezer())) {
   for_each_freezer([](WatchdogFixture& f) {
     REQUIRE(f.leases.arm({"a", f.past, f.users()}));
     REQUIRE(f.leases.arm({"b", f.past, f.users()}));
@@ -82,7 +87,7 @@ TEST_CASE("watchdog: a renewal thaws neither a paused container nor one with ano
   });
 }
 
-TEST_CASE("watchdog: frozen users can be killed") {
+TEST_CASE("watchdog: frozen users can be killed" * doctest::skip(lacks_freezer())) {
   for_each_freezer([](WatchdogFixture& f) {
     REQUIRE(f.leases.arm({"v", f.past, f.users()}));
     f.watchdog.step(boot_time());
@@ -92,7 +97,8 @@ TEST_CASE("watchdog: frozen users can be killed") {
   });
 }
 
-TEST_CASE("pause: the watchdog ends it at the limit, and so does the next daemon") {
+TEST_CASE("pause: the watchdog ends it at the limit, and so does the next daemon" *
+          doctest::skip(lacks_freezer())) {
   for_each_freezer([](WatchdogFixture& f) {
     Pause overdue(f.deadlines, f.users(), 1min);
     REQUIRE(overdue.begin(start_no_watchdog) == true);
@@ -109,7 +115,8 @@ TEST_CASE("pause: the watchdog ends it at the limit, and so does the next daemon
   });
 }
 
-TEST_CASE("pause: its end thaws neither a paused container nor one whose lease has expired") {
+TEST_CASE("pause: its end thaws neither a paused container nor one whose lease has expired" *
+          doctest::skip(lacks_freezer())) {
   for_each_freezer([](WatchdogFixture& f) {
     REQUIRE(f.process.freezer.freeze());
     while (!f.process.freezer.is_frozen()) ::sched_yield();
