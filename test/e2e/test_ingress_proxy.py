@@ -217,6 +217,11 @@ class ProxyRecoveryTest(OwnHostCase):
         until(lambda: proxy_pid(self.host) not in (0, pid), "a new proxy runs")
         client.wait("shop.test", tls=HTTP1)
 
+        pid = proxy_pid(self.host)
+        self.docker("network", "disconnect", "panal_ingress", PROXY).check()
+        until(lambda: proxy_pid(self.host) not in (0, pid), "the disconnected proxy is replaced")
+        client.wait("shop.test", tls=HTTP1)
+
         self.host.power_off()
         self.host.power_on()
         self.host.start()

@@ -205,3 +205,17 @@ class IngressFailureTest(_IngressCase):
             self.docker("swarm", "leave", node=2).check()
             self.docker("node", "update", "--label-add", "panal.ingress=no", "node1").check()
             until(lambda: not any(proxy_pid(self.cluster.host(number)) for number in (1, 2)), "the proxies are removed")
+
+
+class IngressRecoveryTest(_IngressCase):
+    long = True
+    managers, workers = 1, 0
+
+    def test_a_forced_new_cluster_keeps_the_proxy(self):
+        self.create_routed("shop", "shop.test")
+        self.clients[0].wait("shop.test", tls=HTTP1)
+        pid = proxy_pid(self.cluster.host(1))
+        self.docker("swarm", "init", "--force-new-cluster", "--advertise-addr", self.cluster.address(1)).check()
+        self.create_routed("blog", "blog.test")
+        self.clients[0].wait("blog.test", tls=HTTP1)
+        self.assertEqual(proxy_pid(self.cluster.host(1)), pid)

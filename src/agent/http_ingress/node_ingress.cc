@@ -60,9 +60,11 @@ void NodeIngress::wake() {
 
 // ---- Inputs
 
-// Saved tables have the index 0, and no routes.
 void NodeIngress::on_tables_changed(const Assignments& assignments,
                                     const std::set<std::string>& unreachable_nodes) {
+  // Saved tables have the index 0 and no routes. The agent applies them whenever it starts, for example after
+  // --force-new-cluster. Leaving the swarm also yields the index 0, and does remove the routes.
+  if (assignments.index == 0 && deps_.networks.is_in_swarm()) return;
   tables_index_ = assignments.index;
   if (tables_index_ != 0) is_adopted_ = false;
   if (routes_.set_tables(assignments, unreachable_nodes) || proxy_.live()) wake();
@@ -92,7 +94,7 @@ Task<void> NodeIngress::run() {
 
 // A restarted daemon does not know the swarm's routes until a manager responds, but the proxy still has them.
 bool NodeIngress::keeps_configuration() const {
-  return is_adopted_ && proxy_.is_running() && deps_.networks.is_in_swarm();
+  return is_adopted_ && proxy_.is_intact() && deps_.networks.is_in_swarm();
 }
 
 Task<Result<>> NodeIngress::reconcile() {
@@ -106,7 +108,7 @@ Task<Result<>> NodeIngress::reconcile() {
     co_return co_await proxy_.remove();
   }
 
-  if (!proxy_.is_running()) CO_TRYV(co_await start_proxy());
+  if (!proxy_.is_intact()) CO_TRYV(co_await start_proxy());
   networks_.reconcile(routes_.networks());
   targets_ = find_route_targets(routes_.routes(), routes_.endpoints(), networks_.connected());
   config_.set_desired(
@@ -124,7 +126,7 @@ Task<Result<>> NodeIngress::reconcile() {
 
 Task<Result<>> NodeIngress::start_proxy() {
   if (const LivePtr& live = proxy_.live(); live && status_.is_serving)
-    log::warn("the ingress proxy has exited; starting a new one",
+    log::warn("the ingress proxy has exited or was modified; starting a new one",
               {{"exit_code", live->record.state.exit_code}});
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
   if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
@@ -154,6 +156,7 @@ Task<Result<>> NodeIngress::configure_proxy() {
   co_await config_.update_certificates();
 
   if (!config_.needs_reload()) reload_result_ = {};
+  // The first reload opens the ports. See kFirstConnectTimeout.
   const bool awaits_servers = !config_.is_listening() && (!networks_.is_settled() || needs_pass_) &&
                               now < started_at_ + kFirstConnectTimeout;
   if (!config_.needs_reload() || now < next_reload_at_ || awaits_servers) co_return reload_result_;
@@ -168,6 +171,7 @@ Task<Result<>> NodeIngress::configure_proxy() {
 
 Task<Result<>> NodeIngress::reload() {
   CO_TRYV(co_await servers_.retire_worker());
+  // The leader must learn of the drain hold now, because a slow reload delays acknowledgements, too.
   ++report_version_;
   notify_agent();
 
@@ -177,6 +181,8 @@ Task<Result<>> NodeIngress::reload() {
   const auto stats = co_await haproxy_.backend_stats();
   CO_TRYV(co_await config_.reload(std::move(servers)));
   log::debug("the ingress proxy has reloaded", {{"routes", routes_.routes().size()}});
+  servers_.on_reloaded();
+  ++report_version_;
 
   // The new worker counts from zero.
   if (stats)

@@ -101,7 +101,7 @@ Result<std::vector<std::string>> NodeRoutes::check(const std::string& name, cons
   const Container container = preview_container(name, config, host, endpoints);
   if (!has_container_routes(container, settings)) return {};
   RouteSource source = container_route_source(containers_, networks_, container, settings);
-  source.rank = UINT64_MAX;
+  source.rank = UINT64_MAX;  // The new container loses every conflict.
 
   std::vector<RouteSource> others = table_ ? table_->sources : std::vector<RouteSource>{};
   ContainerRoutes local = collect_container_routes(containers_, networks_, settings);

@@ -25,6 +25,11 @@ static constexpr const char* kInitialProxyConfig = R"(global
 void ProxyContainer::adopt() {
   for (const auto& [id, live] : deps_.containers.all())
     if (live->record.is_ingress_proxy) live_ = live;
+  if (live_) pid_ = live_->record.state.pid;
+}
+
+bool ProxyContainer::is_intact() const {
+  return is_running() && live_->record.state.pid == pid_ && live_->record.networks.contains(kProxyBridge);
 }
 
 bool ProxyContainer::has_ipv6() const {
@@ -162,11 +167,13 @@ Task<Result<>> ProxyContainer::create_and_start(std::string program) {
                 fmt::format("{}/{}", kProxyConfigMount, kHaproxyConfigFile)};
 
   // If a user's container has the name, the engine picks a random one.
-  const bool has_name = deps_.containers.records().check_name_free(kIngressProxyName).has_value();
-  CO_TRY(const auto created, co_await deps_.containers.create(has_name ? kIngressProxyName : "", config, host,
-                                                              {}, ContainerOrigin::kIngress));
+  const bool is_name_free = deps_.containers.records().check_name_free(kIngressProxyName).has_value();
+  CO_TRY(const auto created, co_await deps_.containers.create(is_name_free ? kIngressProxyName : "", config,
+                                                              host, {}, ContainerOrigin::kIngress));
   CO_TRY(live_, deps_.containers.find(created.id));
-  co_return co_await deps_.containers.lifecycle().start(live_);
+  CO_TRYV(co_await deps_.containers.lifecycle().start(live_));
+  pid_ = live_->record.state.pid;
+  co_return Result<>{};
 }
 
 // ---- Removing

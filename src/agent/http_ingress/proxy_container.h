@@ -32,9 +32,12 @@ class ProxyContainer {
   // Returns null if there is no container.
   const LivePtr& live() const { return live_; }
   bool is_running() const { return live_ && !live_->removed && live_->record.state.phase == Phase::kRunning; }
+  // Returns false also if a user has restarted the container, which drops its packet filter, or has
+  // disconnected it from kProxyBridge.
+  bool is_intact() const;
   bool has_ipv6() const;
 
-  // Replaces a stopped container. The new HAProxy listens on no port until its first reload, and can connect
+  // Replaces the container. The new HAProxy listens on no port until its first reload, and can connect
   // nowhere. An error includes the remedy.
   Task<Result<>> start();
   // Also removes the network and the files.
@@ -63,6 +66,7 @@ class ProxyContainer {
 
   const Deps deps_;
   LivePtr live_;
+  int pid_ = 0;                         // Of the container when it was started or adopted.
   std::optional<Error> port_conflict_;  // From the last check.
 };
 

@@ -110,7 +110,8 @@ Task<Result<>> ProxyServers::update_filter(const ServersByBackend& desired) {
 
 Task<Result<>> ProxyServers::retire_worker() {
   CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
-  tracker_.retire_worker(processes.worker, loop_.now());
+  retired_pid_ = processes.worker;
+  tracker_.retire_worker(retired_pid_, loop_.now());
   needs_read_ = true;
   co_return Result<>{};
 }

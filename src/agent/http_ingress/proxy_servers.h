@@ -23,6 +23,8 @@ class ProxyServers {
                            uint64_t index);
   // Call this right before a reload.
   Task<Result<>> retire_worker();
+  // Restarts the drain time of the retired worker, which has accepted connections until the reload ended.
+  void on_reloaded() { tracker_.retire_worker(retired_pid_, loop_.now()); }
 
   const ServerTracker& tracker() const { return tracker_; }
   // Returns false until the servers of the container have been read once.
@@ -40,6 +42,7 @@ class ProxyServers {
   const ProxyContainer& proxy_;
   HaproxyClient& haproxy_;
   ServerTracker tracker_;
+  int retired_pid_ = 0;
   bool is_known_ = false;
   bool needs_read_ = true;                        // `tracker_` may differ from the current worker.
   std::optional<std::set<ProxyTarget>> allowed_;  // What the filter allows; unset if that is unknown.

@@ -68,6 +68,8 @@ Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlat
                                      std::vector<std::string>& warnings) {
   const ContainerSettings& settings = deps_.settings;
   apply_defaults(c.host, settings.defaults, *settings.default_runtime);
+  // HAProxy rejects its configuration if a default limit leaves it too few files for its connections.
+  if (c.is_ingress_proxy) c.host.ulimits.clear();
   TRYV(validate_container(c.config, c.host, settings.machine));
   TRYV(check_user_namespace_options(c.host, settings.ids));
   if (!c.is_ingress_proxy) TRYV(apply_image(c, platform));
