@@ -17,7 +17,9 @@ static std::string compose_label(const Container& container, const std::string& 
 static std::string source_name_of(const Container& container) {
   const std::string project = compose_label(container, "project");
   const std::string service = compose_label(container, "service");
-  return project.empty() || service.empty() ? container.name : project + "/" + service;
+  // Any container can inherit those two from an image that Compose has built, but not "oneoff".
+  const bool is_from_compose = !compose_label(container, "oneoff").empty();
+  return is_from_compose && !project.empty() && !service.empty() ? project + "/" + service : container.name;
 }
 
 static std::string source_id_of(const Container& container) {
