@@ -35,8 +35,7 @@ static Problem certificate_problem(const RouteReport& route) {
               route.host, route.certificate_error),
           .fix =
               "For tls=secret:NAME, put a valid chain and its key in the secret. For ACME, make sure that "
-              "the host "
-              "name leads to port 80 of the nodes, and then order the certificate again.",
+              "the host name leads to port 80 of the nodes, and then order the certificate again.",
           .commands = {"panal ingress renew " + shell_quote(route.host)}};
 }
 

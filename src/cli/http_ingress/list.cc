@@ -28,7 +28,7 @@ JsonObject route_row(const RouteReport& route) {
           {"Nodes", std::to_string(route.serving_nodes) + "/" + std::to_string(route.expected_nodes)},
           {"Path", route.path},
           {"Route", route.host + (route.path == "/" ? "" : route.path)},
-          {"Service", route.service},
+          {"Service", ingress_cell(route.service)},
           {"Tasks", std::to_string(route.tasks)}};
 }
 

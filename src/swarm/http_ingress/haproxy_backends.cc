@@ -178,7 +178,7 @@ class BackendWriter {
   std::string out_;
   std::map<PasswordUsers, std::string> userlists_;  // their names
   std::string acl_;                                 // a name for the current step's ACL
-  bool compresses_ = false;                         // the current route does
+  bool compresses_ = false;                         // true if the current route has a Compress step
 };
 
 }  // namespace

@@ -8,9 +8,8 @@
 
 // The frontend sets these variables for each request:
 // - txn.scheme is "http" or "https", as the client sees it.
-// - txn.host is the Host header in lowercase, without its port. The name in the TLS handshake selects only
-// the
-//   certificate, and every restriction belongs to a backend, so a different name gains nothing.
+// - txn.host is the Host header in lowercase, without its port. The name in the TLS handshake selects
+//   only the certificate, and every restriction belongs to a backend, so another name gains nothing.
 // - txn.client is the client's address behind trusted proxies. It is set only if there are any.
 // - txn.route is the name of the backend.
 // Rules cost time even if they do not apply, so each group of them is rendered only if a route needs it.

@@ -198,7 +198,7 @@ static Result<> parse_route_label(const std::string& value, const RouteSource& s
       return fail(Code::kInvalid,
                   "the name of a route must have 1 to 63 letters, digits, dots, dashes or underscores");
     // "panal.ingress.auth=admins" would otherwise be a route for the host "admins", and protect nothing.
-    const std::string field = split(name, '.').back();
+    const std::string field = lower(split(name, '.').back());
     if (std::ranges::count(route_field_names(), field) && (field == "allow" || !value.contains('.')))
       return fail(Code::kInvalid, "write " + field + "=VALUE after the host, in the same label");
   }

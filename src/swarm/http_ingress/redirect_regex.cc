@@ -61,6 +61,7 @@ class RegexChecker {
   // Returns the length of the first token, or 0 if it is not supported.
   size_t read_token(std::string_view text) {
     const Token previous = std::exchange(last_, Token::kOther);
+    // A "?" after a quantifier makes it lazy.
     const size_t quantifier_length = text.substr(1).starts_with('?') ? 2 : 1;
     switch (text.front()) {
       case '*':

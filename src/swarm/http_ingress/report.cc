@@ -105,7 +105,7 @@ IngressReport report_service_routes(const Store& store, const IngressStatusMap& 
         .expected_nodes = proxies.expected_nodes,
         .error = failures.first_error};
     if (proxies.expected_nodes == 0)
-      common.error = "no node runs the proxy: check their labels panal.ingress";
+      common.error = "no node runs the proxy: check the node label panal.ingress";
     count_route_tasks(store, route, common);
     add_route_reports(route, std::move(common), store.certificates, now, report);
   }

@@ -16,6 +16,7 @@ struct RouteCandidate {
 using RouteCandidates = std::vector<RouteCandidate>;
 using WinnersByKey = std::map<std::string, const HttpRoute*>;
 
+// Returns the match's path keys without their site. RouteMaps describes the format.
 std::vector<std::string> path_keys(const RouteMatch& match) {
   if (match.kind == PathMatch::kExact) return {match.path + "?"};
   if (match.kind == PathMatch::kPrefix || match.path == "/") return {match.path};
@@ -40,6 +41,16 @@ auto priority_order(const RouteCandidate& c) {
 }
 
 // Traefik's rules first compete by priority. Then the most specific host wins, and then the longest path.
+const HttpRoute* best_route(const RouteCandidates& candidates) {
+  RouteCandidates finalists, rules;
+  for (const RouteCandidate& candidate : candidates)
+    (candidate.match->kind == PathMatch::kSegments ? finalists : rules).push_back(candidate);
+  if (!rules.empty()) finalists.push_back(std::ranges::max(rules, {}, priority_order));
+  return std::ranges::max(finalists, {}, specificity_order).route;
+}
+
+// A match that another source has taken yields to that source. It still competes with the other routes of its
+// own source, which would otherwise receive the requests that it protects.
 const HttpRoute* select_route(const RouteCandidates& matching) {
   const auto yields = [&matching](const RouteMatch& match) {
     return match.is_taken && std::ranges::any_of(matching, [&match](const RouteCandidate& other) {
@@ -47,14 +58,17 @@ const HttpRoute* select_route(const RouteCandidates& matching) {
                     other.match->path == match.path;
            });
   };
-  RouteCandidates finalists, rules;
+  RouteCandidates competing, yielding;
   for (const RouteCandidate& candidate : matching)
-    if (!yields(*candidate.match))
-      (candidate.match->kind == PathMatch::kSegments ? finalists : rules).push_back(candidate);
-  if (!rules.empty()) finalists.push_back(std::ranges::max(rules, {}, priority_order));
-  return std::ranges::max(finalists, {}, specificity_order).route;
+    (yields(*candidate.match) ? yielding : competing).push_back(candidate);
+  const HttpRoute* winner = best_route(competing);
+  if (yielding.empty()) return winner;
+  for (const RouteCandidate& candidate : yielding)
+    if (candidate.route->source_id == winner->source_id) competing.push_back(candidate);
+  return best_route(competing);
 }
 
+// Returns the winner for each path key. The candidates of its prefixes compete, too.
 WinnersByKey select_routes(const RouteCandidates& candidates) {
   std::map<std::string, RouteCandidates, std::less<>> by_key;
   for (const RouteCandidate& candidate : candidates)
@@ -106,6 +120,7 @@ void add_site(const std::string& site, const RouteCandidates& candidates, RouteM
   for (const auto& [key, zone] : zones) maps.zones[site + key] = std::to_string(zone);
 }
 
+// A host also gets the candidates of its wildcard, and those that name no host.
 void add_sites(const std::string& scheme, const std::map<std::string, RouteCandidates>& by_host,
                RouteMaps& maps) {
   for (const auto& [host, own] : by_host) {

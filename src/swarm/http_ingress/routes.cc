@@ -66,6 +66,7 @@ class RouteClaims {
     std::string source_id, source_name, label;
   };
 
+  // Two matches conflict if they share a key. An explicit priority lets a router share a host and path.
   static std::vector<std::string> keys_of(const HttpRoute& route, const RouteMatch& match) {
     const std::string key = match.host + match.path + (match.kind == PathMatch::kExact ? " exact" : "") +
                             (route.has_explicit_priority ? " " + std::to_string(match.priority) : "");
@@ -89,6 +90,20 @@ std::map<std::string, std::string> routing_labels(const std::map<std::string, st
   return out;
 }
 
+// A label without tls= is redirected like the label that chooses the certificate of its hosts. Otherwise, a
+// path with a password would stay on plain HTTP while the rest of its host is redirected.
+static void inherit_https_redirects(std::vector<HttpRoute>& routes) {
+  const auto requests = tls_requests(routes);
+  const auto has_trusted_certificate = [&requests](const RouteMatch& match) {
+    const auto request = requests.find(match.host);
+    return request != requests.end() && request->second.source != RouteTls::kInternal;
+  };
+  for (HttpRoute& route : routes)
+    if (is_http_route_label(route.label) && !route.has_explicit_tls &&
+        std::ranges::all_of(route.matches, has_trusted_certificate))
+      route.plain_http = PlainHttp::kRedirect;
+}
+
 std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, const IngressSettings& settings) {
   RouteParser parser(settings);
   std::vector<const RouteSource*> by_rank;
@@ -106,6 +121,7 @@ std::vector<HttpRoute> resolve_routes(std::span<const RouteSource> sources, cons
       if (std::string conflict = claims.add(route); route.error.empty()) route.error = std::move(conflict);
       routes.push_back(std::move(route));
     }
+  inherit_https_redirects(routes);
   return routes;
 }
 
@@ -161,7 +177,8 @@ Result<std::vector<std::string>> check_routes(const RouteSource& source, std::sp
   RouteParser parser(settings);
   parser.add(source);
   if (parser.traefik_labels(source))
-    for (const RouteSource& other : others) parser.add(other);
+    for (const RouteSource& other : others)
+      if (other.id != source.id) parser.add(other);  // `others` may have the version that this one replaces.
   std::vector<HttpRoute> routes = parser.parse(source);
   for (const HttpRoute& route : routes)
     if (!route.error.empty() && is_http_route_label(route.label)) return fail(Code::kInvalid, route.error);
@@ -183,7 +200,9 @@ Result<std::vector<std::string>> check_routes(const RouteSource& source, std::sp
       return fail(Code::kConflict, "label " + route.label + ": " + conflict);
     warnings.push_back(route_warning(route, settings));
   }
-  if (const TraefikLabels* labels = parser.traefik_labels(source); labels && labels->has_tcp_or_udp)
+  const TraefikLabels* labels = parser.traefik_labels(source);
+  if (labels && labels->routers.empty()) warnings.push_back(labels->error);  // No route reports it.
+  if (labels && labels->has_tcp_or_udp)
     warnings.emplace_back("Traefik's TCP and UDP routers are ignored: publish the port instead");
   std::erase(warnings, "");
   return warnings;

@@ -91,6 +91,16 @@ TEST_CASE("http routes: the default certificate is internal until ACME is set up
   CHECK(only_route(routed("shop", "192.0.2.1"), acme).tls == RouteTls::kOff);
 }
 
+TEST_CASE("http routes: a label without tls= is redirected if its host has a trusted certificate") {
+  const auto plain_http_of = [](const std::string& label) {
+    const std::array sources = {routed("shop", "a.org tls=secret:site", 1), routed("admin", label, 2)};
+    return resolve_routes(sources, {}).at(1).plain_http;
+  };
+  CHECK(plain_http_of("a.org/admin auth=admins") == PlainHttp::kRedirect);
+  CHECK(plain_http_of("a.org/admin tls=off") == PlainHttp::kServe);
+  CHECK(plain_http_of("b.org/admin") == PlainHttp::kServe);
+}
+
 TEST_CASE("http routes: an invalid label is rejected with the reason") {
   const std::pair<const char*, const char*> cases[] = {
       {"", "must start with a host"},
@@ -129,6 +139,7 @@ TEST_CASE("http routes: an invalid label is rejected with the reason") {
   }
   CHECK(rejection(labeled("shop", {{"panal.ingress.allow", "10.0.0.0/8"}})).contains("in the same label"));
   CHECK(rejection(labeled("shop", {{"panal.ingress.api.auth", "admins"}})).contains("in the same label"));
+  CHECK(rejection(labeled("shop", {{"panal.ingress.Auth", "admins"}})).contains("in the same label"));
   CHECK(rejection(labeled("shop", {{"panal.ingress.auth", "auth.example.org"}})) == "");
 }
 
@@ -239,6 +250,41 @@ TEST_CASE("traefik labels: whatever is not understood returns 503 and warns") {
     REQUIRE_MESSAGE(warnings.value_or(std::vector<std::string>{}).size() >= 1, what);
     CHECK(warnings->front().contains("returns 503"));
   }
+}
+
+TEST_CASE("traefik labels: a failed router protects its own tasks on the host of another service") {
+  const std::vector sources = {
+      traefik("front", {{"routers.site.rule", "Host(`a.org`)"}}, 1),
+      traefik("back",
+              {{"routers.api.rule", "Host(`a.org`) && PathPrefix(`/api`)"},
+               {"routers.admin.rule", "Host(`a.org`) && PathRegexp(`^/api/(admin|internal)`)"}},
+              2)};
+  CHECK(served_by(sources, "http:a.org", "/api/admin") == "503");
+  CHECK(served_by(sources, "http:a.org", "/") == "front site");
+}
+
+TEST_CASE("traefik labels: a protected router without entry points also applies to HTTPS") {
+  RouteLabels labels = {{"routers.site.rule", "Host(`a.org`)"},
+                        {"routers.site.tls", ""},
+                        {"routers.admin.rule", "Host(`a.org`) && PathPrefix(`/admin`)"},
+                        {"routers.admin.middlewares", "m"},
+                        {"middlewares.m.basicauth.users", kBcryptEntry}};
+  CHECK(served_by({traefik("s", labels)}, "https:a.org", "/") == "s site");
+  CHECK(served_by({traefik("s", labels)}, "https:a.org", "/admin") == "s admin");
+  labels["routers.admin.middlewares"] = "sso@file";
+  CHECK(served_by({traefik("s", labels)}, "https:a.org", "/admin") == "503");
+}
+
+TEST_CASE("traefik labels: a write warns about a removed middleware, and about labels without a router") {
+  RouteLabels labels = {{"routers.r.rule", "Host(`a.org`)"}, {"routers.r.middlewares", "m"}};
+  const RouteSource updated = traefik("s", labels);
+  labels["middlewares.m.compress"] = "true";
+  const std::array stored = {traefik("s", labels)};
+  CHECK(check_routes(updated, stored, with_traefik()).value().at(0).contains("no label defines it"));
+
+  const RouteSource version1 =
+      labeled("s", {{"traefik.enable", "true"}, {"traefik.frontend.rule", "Host:a.org"}});
+  CHECK(check_routes(version1, {}, with_traefik()).value().at(0).contains("not supported"));
 }
 
 TEST_CASE("traefik labels: a router may use the middleware of another service") {

@@ -93,6 +93,7 @@ static Result<> take_router_rule(TraefikOptions& router, HttpRoute& route) {
   route.has_explicit_priority = priority.value_or(0) != 0;
   // If the priority is unknown, the router's 503 must win.
   const int64_t known = priority.value_or(INT64_MAX);
+  // Traefik's default priority is the length of the rule.
   for (RouteMatch& match : route.matches) match.priority = known != 0 ? known : std::ssize(text);
 
   if (text.empty()) return fail(Code::kInvalid, "it has no rule");
@@ -116,6 +117,8 @@ static Result<> take_router_schemes(TraefikOptions& router, const IngressSetting
       return fail(Code::kInvalid,
                   "the entry point " + quote_label_text(name) + " is unknown: use web or websecure");
   }
+  // Traefik reads a label "tls" without a value as true.
+  if (const auto tls = router.find("tls"); tls != router.end() && tls->second.empty()) tls->second = "true";
   TRY(bool has_tls, take_traefik_flag(router, "tls"));
   const auto is_tls_option = [](const auto& option) { return option.first.starts_with("tls."); };
   has_tls |= std::ranges::any_of(router, is_tls_option);
@@ -180,7 +183,7 @@ static Result<> take_router_middlewares(TraefikOptions& router, const TraefikLab
 }
 
 // A failed router whose hosts are unknown would block every site. It can protect only the tasks of its own
-// source, so it is narrowed to the hosts on which the source's labels expose them.
+// source, so it is narrowed to the hosts on which the source's routers expose them.
 static void narrow_to_hosts(const std::set<std::string>& hosts, HttpRoute& route) {
   for (RouteMatch& match : std::exchange(route.matches, {})) {
     if (!match.host.empty()) {
@@ -200,6 +203,7 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
   for (const auto& [name, options] : labels.routers) {
     HttpRoute& route = routes.emplace_back(new_route(source, "traefik.http.routers." + name));
     TraefikOptions router = options;
+    const bool names_entry_points = options.contains("entrypoints") && !options.at("entrypoints").empty();
     erase_options(router, "observability.");
     router.erase("rulesyntax");
     // All steps run, because even a failed route needs its matches and its schemes.
@@ -209,6 +213,9 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
                                 check_no_traefik_options(router)};
     const auto failed = std::ranges::find_if(results, [](const Result<>& result) { return !result; });
     route.error = failed == results.end() ? labels.error : "router " + name + ": " + failed->error().message;
+    // Such a router is on all of Traefik's entry points, whose own configuration may turn on TLS. Over HTTPS,
+    // its requests must therefore not fall through to an open router.
+    if (!names_entry_points && is_protected(route)) route.serves_https = true;
     for (const RouteMatch& match : route.matches)
       if (route.error.empty() || !match.host.empty()) exposed_hosts.insert(match.host);
   }
