@@ -10,6 +10,7 @@
 #include "swarm/spec/feature_gates.h"
 #include "swarm/volumes/mounts.h"
 #include "swarm/volumes/options.h"
+#include "swarm/volumes/outdated_record.h"
 #include "swarm/volumes/transitions.h"
 
 namespace panal::control {
@@ -56,6 +57,7 @@ Result<Command> create_volume(const Context& context, const VolumeRequest& reque
   }
   TRY(ClusterVolume volume, new_volume(context, request));
   TRYV(check_name_is_unused(context.store, request.name));
+  // If a service has used a local volume of this name, the leader starts the creation on that node instead.
   const Node* node = context.store.node(request.preferred_node_id);
   if (node && is_schedulable(*node) && context.store.indexes.nodes_by_local_volume(request.name).empty())
     start_creation(volume, node->meta.id, VolumeOperationKind::kCreate, context.now);
@@ -183,8 +185,12 @@ static bool has_working_primary(const Store& store, const ClusterVolume& volume,
                                 const std::vector<VolumeStatus>& statuses) {
   const Node* primary = store.node(volume.primary);
   const VolumeReport* report = find_report(statuses, volume, volume.primary);
-  return primary && primary->state == NodeState::kReady &&
-         (!report || (report->error.empty() && report->epoch <= volume.epoch));
+  const auto is_ahead = [&](const std::string& id) {
+    const VolumeReport* found = find_report(statuses, volume, id);
+    return found && is_ahead_of_store(volume, id, *found);
+  };
+  return primary && primary->state == NodeState::kReady && (!report || report->error.empty()) &&
+         std::ranges::none_of(member_nodes(volume), is_ahead);
 }
 
 // Returns `preferred` if it has a complete replica, or else the newest replica, or else an empty string.

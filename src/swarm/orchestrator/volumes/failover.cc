@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "swarm/orchestrator/volumes/steps.h"
+#include "swarm/volumes/outdated_record.h"
 #include "swarm/volumes/transitions.h"
 
 namespace panal {
@@ -19,6 +20,7 @@ static std::string choose_replica(const VolumeGroup& group, const ClusterVolume&
         !group.observations.is_connected(id))
       continue;
     const SnapshotId snapshot = group.snapshot_on(volume, id);
+    // A snapshot from an abandoned epoch is the last resort. One that is ahead of the store is the newest.
     const bool is_current = snapshot.epoch > volume.epoch || descends_from(volume, snapshot);
     const std::tuple rank(is_current, snapshot, group.is_eligible(*group.draft.node(id)));
     // The ID breaks ties, so that the volumes of a group end up on the same node.
@@ -52,14 +54,24 @@ static void promote(const VolumeGroup& group, ClusterVolume& volume, const std::
   start_epoch(volume, std::move(start));
 }
 
+// Returns a node that has seen a newer epoch than the store, or an empty string.
+static std::string find_node_ahead(const VolumeGroup& group, const ClusterVolume& volume) {
+  for (const std::string& id : member_nodes(volume))
+    if (const VolumeReport* report = group.observations.report(volume, id);
+        report && is_ahead_of_store(volume, id, *report))
+      return id;
+  return {};
+}
+
 // Returns what is wrong with the primary as the end of a sentence, or an empty string.
 static std::string explain_primary(const VolumeGroup& group, const ClusterVolume& volume) {
   if (!group.draft.node(volume.primary)) return "was removed from the swarm";
   if (!group.is_ready(volume.primary)) return "is down";
   if (volume.is_lease_enforced && group.observations.lease_remaining(volume) <= 0s)
     return "does not renew its lease";
+  if (const std::string ahead = find_node_ahead(group, volume); !ahead.empty())
+    return "is outdated, because " + group.name_of(ahead) + " has seen a newer primary";
   const VolumeReport* report = group.observations.report(volume, volume.primary);
-  if (report && report->epoch > volume.epoch) return "has seen a newer primary than the swarm's records";
   return report && !report->error.empty() ? "cannot use it: " + report->error : "";
 }
 
@@ -80,8 +92,11 @@ static std::string try_failover(const VolumeGroup& group, ClusterVolume& volume)
   const bool is_needed = !group.active_services.empty() && (is_removed || volume.is_lease_enforced);
   const Duration remaining = group.observations.lease_remaining(volume);
   const bool is_renewing = group.is_ready(volume.primary) && remaining > 0s;
-  if (!is_requested && (!is_needed || is_renewing))
-    return "wait for it, or accept the loss of its latest writes with: panal volume failover " + volume.name;
+  if (!is_requested && (!is_needed || is_renewing)) {
+    const std::string command = "panal volume failover " + volume.name;
+    if (!find_node_ahead(group, volume).empty()) return "promote the newest replica with: " + command;
+    return "wait for it, or accept the loss of its latest writes with: " + command;
+  }
   if (is_auto && remaining > 0s) return "waiting for its lease to expire";
 
   if (const std::string newer = find_newer_replica(group, volume, replica);

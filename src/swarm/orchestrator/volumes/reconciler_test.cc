@@ -212,6 +212,19 @@ TEST_CASE("cluster volumes: a primary that has not heard of automatic failover i
   CHECK(c.volume().primary == "a");
 }
 
+TEST_CASE("cluster volumes: the primary in a restored backup gives way to a replica that is ahead") {
+  VolumeCluster c;
+  c.deploy();
+  const VolumeReport ahead{.volume_id = c.volume().meta.id, .epoch = 2, .has_copy = true, .snapshot = {2, 1}};
+  c.observations.record_report("b", {.volumes = {ahead}}, c.mono());
+  c.run();
+  CHECK(c.task_message().contains("is outdated, because b has seen a newer primary"));
+  c.submit(control::fail_over_volume(c.context(), "data", "", {c.observations.status(c.volume())}));
+  CHECK(c.volume().epoch == 3);
+  CHECK(c.task_node() == "b");
+  CHECK(!descends_from(c.volume(), {1, 1}));
+}
+
 TEST_CASE("cluster volumes: replicas prefer another zone, and need room") {
   VolumeCluster c;
   SUBCASE("a zone") {
