@@ -95,18 +95,18 @@ Task<Result<>> reply_with_cluster_volume(Api& api, Call& call) {
 // Proposes an operation, and waits until it has ended. It continues if the client disconnects.
 static Task<Result<>> run_operation(Api& api, Call& call, ManagerPtr manager, CommandBuilder start) {
   uint64_t operation_id = 0;
+  std::string volume_id;  // A failed adoption frees the name, so only the ID leads to its error.
   const auto build = [&](const control::Context& context) -> Result<Command> {
     TRY(Command command, start(context));
+    volume_id = command.changes.front().id;
     operation_id = control::started_operation(command, call.arg());
     return command;
   };
   CO_TRYV(co_await propose_with_retry(api.deps(), *manager, build));
-  CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), call.arg()));
-  const std::string volume_id = volume->meta.id;
   if (operation_id == 0 || call.request().flag("detach"))
     co_return co_await reply_with_cluster_volume(api, call);
 
-  call.http.on_close([] {});
+  call.http.on_close([] {});  // This makes the server watch the connection for is_closed().
   while (!call.http.is_closed() && api.deps().swarm->manager() == manager) {
     const auto result =
         co_await manager->volumes().wait_for_operation(volume_id, operation_id, kPollInterval);
@@ -147,13 +147,13 @@ static Task<Result<>> handle_failover(Api& api, Call& call) {
   };
   CO_TRYV(co_await propose_with_retry(deps, *manager, build));
 
-  call.http.on_close([] {});
+  call.http.on_close([] {});  // This makes the server watch the connection for is_closed().
   while (!call.http.is_closed() && deps.swarm->manager() == manager) {
     CO_TRY(const ClusterVolume* volume, control::find_volume(manager->store(), call.arg()));
     if (volume->epoch > old_epoch) co_return co_await reply_with_cluster_volume(api, call);
     if (volume->failover_target.empty())
       co_return fail(Code::kConflict, "the failover of volume " + call.arg() +
-                                          " was canceled: its primary has returned, or the replica is down");
+                                          " was canceled: the replica is down or not complete");
     (void)co_await manager->changed().wait(deps.loop, kPollInterval);  // The loop checks again either way.
   }
   co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the failover continues");
