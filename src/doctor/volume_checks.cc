@@ -26,8 +26,7 @@ static Problem primary_is_down(const VolumeSummary& summary) {
   if (!replica) return problem;
   problem.fix = fmt::format(
       "Start that node. If it is switched off and will not return soon, fail over to {}, which has the data "
-      "as "
-      "of {} ago.",
+      "as of {} ago.",
       replica->hostname, format_lag(*replica));
   problem.commands = {"panal volume failover " + shell_quote(name)};
   return problem;

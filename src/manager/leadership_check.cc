@@ -57,7 +57,8 @@ Task<bool> LeadershipCheck::confirm(raft::Id excluded) {
   }
   // Every call has a timeout, which also ends this wait.
   while (round->confirmations * 2 <= voters && round->pending > 0) (void)co_await round->changed.wait(loop_);
-  co_return round->confirmations * 2 > voters&& raft_.is_leader() && raft_.replica().term() == round->term;
+  const bool has_majority = round->confirmations * 2 > voters;
+  co_return has_majority&& raft_.is_leader() && raft_.replica().term() == round->term;
 }
 
 }  // namespace panal

@@ -51,6 +51,7 @@ bool has_run(const ClusterTask& task) {
 
 // Returns the task that has the service's latest data, or null if no task has run.
 const ClusterTask* find_last_writer(const Store& store, const Service& service) {
+  // A task that should run wins over a newer one, such as the failed step of a start-first update.
   const auto rank = [](const ClusterTask& task) {
     return std::tuple(should_run(task), should_run(task) && is_placed(task), task.meta.create_index);
   };

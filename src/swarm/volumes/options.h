@@ -1,5 +1,5 @@
-// Parses and validates the name and the driver options of a cluster volume. docs/guides/volumes.md lists the
-// options. Each error names the option and says what it accepts.
+// Parses and validates the name and the driver options of a cluster volume. docs/reference/volumes.md lists
+// them. Each error names the option and says what it accepts.
 #pragma once
 #include "base/result.h"
 #include "model/cluster_volume.h"

@@ -37,9 +37,9 @@ static const Node* find_local_namesake(const VolumeGroup& group, const ClusterVo
 // Whether the volume should be created on another node. A node that has failed for any reason but its disk
 // space keeps the volume, because it may have a local volume with the data that the user expects.
 static bool needs_other_node(const VolumeGroup& group, const ClusterVolume& volume) {
-  if (!group.draft.node(volume.primary)) return true;
+  if (!group.draft.node(volume.primary)) return true;  // It has none yet, or the node was removed.
   if (find_local_namesake(group, volume)) return false;
-  if (!volume.operation) return !group.has_room(volume, volume.primary);
+  if (!volume.operation) return !group.has_room(volume, volume.primary);  // The last attempt has failed.
   return volume.operation->kind == VolumeOperationKind::kCreate && !group.is_ready(volume.primary) &&
          !group.recent_failure(volume, volume.primary);
 }
