@@ -14,6 +14,7 @@ static constexpr Duration kHookTimeout = 30s;
 // How long a start or a `docker cp` may keep the volume mounted after its containers have stopped.
 static constexpr Duration kReleaseTimeout = 1min;
 
+// A container that is still starting is described by the cgroup that it will get.
 static VolumeUser as_user(const Container& container) {
   const std::string cgroup = is_up(container.state.phase)
                                  ? cgroup_of(container)
@@ -76,6 +77,8 @@ Task<Result<>> EngineVolumes::stop_users(std::string id) {
     auto stopped = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
     if (!stopped && is_up(live->record.state.phase))
       outcome = fail(wrap("stop container " + live->record.name, stopped.error()));
+    const bool was_running = stopped || stopped.error().code != Code::kNotModified;
+    if (was_running && !live->record.managed_by_swarm) stopped_.insert(live->record.id);
   };
   // A stop waits for a start that is in progress.
   Scope stops;
@@ -93,8 +96,9 @@ Task<Result<>> EngineVolumes::stop_users(std::string id) {
 }
 
 Task<void> EngineVolumes::restart(std::string container_id) {
+  // A container that has mounted the volume only for `docker cp` counts as a user, but must not start.
   const LivePtr live = deps_.containers.records().get(container_id);
-  if (!live || live->record.managed_by_swarm) co_return;
+  if (stopped_.erase(container_id) == 0 || !live) co_return;
   const auto started = co_await deps_.containers.lifecycle().start(live);
   if (!started && started.error().code != Code::kNotModified)
     log::warn("failed to start a container again after a restore",

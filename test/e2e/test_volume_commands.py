@@ -128,14 +128,20 @@ class StandaloneVolumeCommandsTest(EngineCase):
         def run(script):
             return self.docker("run", "--rm", "-v", "db:/data", "alpine", "sh", "-c", script).check().out
 
+        self.docker("volume", "create", "--label", "team=shop", "db").check()
         run("echo one > /data/row")
         self.assertFails(panal(self.host, "volume", "snapshot", "db"), "panal")
         panal(self.host, "volume", "adopt", "db").check()
         found = self.host.inspect("db", "volume")
         self.assertEqual((found["Driver"], found["Scope"], found["Status"]["Warnings"]), ("panal", "local", []))
+        self.assertEqual(found["Labels"], {"team": "shop"})
         panal(self.host, "volume", "snapshot", "db", "one").check()
         run("echo two > /data/row")
+        self.docker("run", "-d", "--name", "writer", "--stop-signal", "KILL", "-v", "db:/data", "alpine", "sleep", "600").check()
+        self.docker("create", "--name", "idle", "-v", "db:/data", "alpine", "sleep", "600").check()
+        self.docker("cp", "idle:/data/row", self.host.scratch).check()
         panal(self.host, "volume", "restore", "db", "one").check()
+        self.assertEqual([self.host.inspect(name)["State"]["Status"] for name in ("writer", "idle")], ["running", "created"])
         self.assertEqual(run("cat /data/row"), "one\n")
         self.assertFails(panal(self.host, "volume", "move", "db"), "not a swarm manager")
 

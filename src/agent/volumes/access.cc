@@ -136,11 +136,12 @@ Task<Result<CopyPtr>> VolumeAccess::ensure(std::string name, Labels labels, Labe
   co_return co_await find_primary(name);
 }
 
-Task<Result<>> VolumeAccess::adopt(std::string name, Labels options) {
+Task<Result<>> VolumeAccess::adopt(std::string name, Labels labels, Labels options) {
   if (!context_.swarm.node_id.empty())
     co_return fail(Code::kUnavailable, "this node is in a swarm: run the command on a manager");
   if (owns(name)) co_return fail(Code::kConflict, "volume " + name + " already has the driver panal");
-  CO_TRYV(co_await create_standalone(std::move(name), {}, std::move(options), VolumeOperationKind::kAdopt));
+  CO_TRYV(co_await create_standalone(std::move(name), std::move(labels), std::move(options),
+                                     VolumeOperationKind::kAdopt));
   co_return Result<>{};
 }
 

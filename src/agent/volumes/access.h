@@ -35,7 +35,7 @@ class VolumeAccess {
 
   // Returns the copy of that name. Outside a swarm it creates the volume, and on a manager it claims it.
   Task<Result<CopyPtr>> ensure(std::string name, Labels labels, Labels options);
-  Task<Result<>> adopt(std::string name, Labels options);
+  Task<Result<>> adopt(std::string name, Labels labels, Labels options);
   // Removes a copy that no swarm manages.
   Task<Result<>> remove(std::string name);
 

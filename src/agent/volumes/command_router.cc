@@ -126,8 +126,8 @@ Task<Result<std::vector<ReplicaCheck>>> CommandRouter::verify(std::string volume
   co_return std::move(output.checks);
 }
 
-Task<Result<>> CommandRouter::adopt(std::string volume, std::map<std::string, std::string> options) {
-  return access_.adopt(std::move(volume), std::move(options));
+Task<Result<>> CommandRouter::adopt(std::string volume, Labels labels, Labels options) {
+  return access_.adopt(std::move(volume), std::move(labels), std::move(options));
 }
 
 std::optional<VolumeStatus> CommandRouter::local_status(const std::string& volume) const {

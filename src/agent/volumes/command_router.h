@@ -18,7 +18,7 @@ class CommandRouter final : public VolumeOperations {
   Task<Result<>> backup(std::string volume, std::string snapshot, Sink sink) override;
   Task<Result<std::string>> restore(std::string volume, RestoreRequest request) override;
   Task<Result<std::vector<ReplicaCheck>>> verify(std::string volume) override;
-  Task<Result<>> adopt(std::string volume, std::map<std::string, std::string> options) override;
+  Task<Result<>> adopt(std::string volume, Labels labels, Labels options) override;
   std::optional<VolumeStatus> local_status(const std::string& volume) const override;
 
  private:

@@ -75,6 +75,7 @@ Task<Result<NamedSnapshot>> VolumeCommands::snapshot(CopyPtr copy, std::string n
                                        "letter or digit");
   CO_TRYV(co_await snapshots_.take(copy));
   auto lock = co_await copy->mutex.lock(context_.loop);
+  CO_TRYV(check_exclusive_use(*copy));  // A name that follows the final copy of a move would stay behind.
   if (name.empty()) name = unused_snapshot_name(*copy, "snapshot-" + minute_stamp(context_.loop.wall_now()));
   CO_TRY(const KeptSnapshot kept, co_await snapshots_.name_latest(copy, std::move(name), ""));
   lock.release();
@@ -190,6 +191,7 @@ Task<Result<std::string>> VolumeCommands::replace_data(CopyPtr copy, Term term) 
   co_return saved_as;
 }
 
+// Returns the name of the snapshot that keeps the data, or without snapshots that of a `local` volume.
 Task<Result<std::string>> VolumeCommands::save_current_data(CopyPtr copy) {
   CO_TRYV(co_await context_.host.stop_users(copy->id()));
   const std::string name = "before-restore-" + minute_stamp(context_.loop.wall_now());

@@ -38,6 +38,7 @@ Task<void> VolumeMover::run(CopyPtr copy, Term term) {
   }
 }
 
+// Repeats the work of the move's current phase until `has_ended` returns true, and reports its progress.
 Task<void> VolumeMover::follow_phase(CopyPtr copy, VolumeOperation move, std::function<bool()> has_ended) {
   Loop& loop = context_.loop;
   OperationProgress& progress = copy->operation;
@@ -73,8 +74,11 @@ Task<Result<>> VolumeMover::copy_ahead(CopyPtr copy, const VolumeOperation& move
                                        std::function<bool()> has_ended) {
   if (snapshots_.check_supported()) {
     const auto lock = co_await copy->mutex.lock(context_.loop);
-    // Without a new snapshot, the final copy has more to send, but the move can go on.
-    snapshots_.set_outcome(*copy, "snapshot", co_await snapshots_.take_locked(copy));
+    const auto taken = co_await snapshots_.take_locked(copy);
+    snapshots_.set_outcome(*copy, "snapshot", taken);
+    // On a full disk, the final snapshot would fail too, and the tasks would have stopped for nothing. After
+    // any other failure, the final copy only has more to send.
+    if (!taken && taken.error().is(kPoolFull)) co_return fail(wrap("take a snapshot", taken.error()));
   }
   co_return co_await send_latest(copy, move, has_ended);
 }
@@ -115,7 +119,8 @@ Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
     CO_TRYV(co_await snapshots_.take_locked(copy));
     version = copy->version;
   } else {  // The data directory itself serves as the final snapshot.
-    version = {next_snapshot_id(*copy), context_.loop.wall_now(), copy->version.size_bytes, true};
+    version = {next_snapshot_id(*copy), context_.loop.wall_now(), copy->version.size_bytes,
+               /*is_promotable=*/true};
   }
   if (!copy->is_primary() || !copy->is_sealed()) co_return fail(Code::kCancelled, "the move was cancelled");
   CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {

@@ -181,6 +181,7 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
     const Term term = copy->term;
     const MonoTime start = loop.now();
     Result<> result = co_await reconciler_.reconcile(copy, term);
+    // An unassigned copy without data needs no record, unless it is a primary whose pool may come back.
     const bool is_gone = copy->ownership != Ownership::kAssigned && !copy->has_directory &&
                          (copy->volume.is_removed || copy->record.primary_epoch == 0);
     if (result && is_gone && !term->is_cancelled()) result = co_await copies_.erase(copy);
@@ -194,6 +195,7 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
 
     if (result && copy->is_primary()) co_await act_as_primary(copy, term);
     if (result && copy->role() == VolumeRole::kReplica) scope_.spawn(receiver_.announce(copy, term));
+    // After a success, this waits for the next term, and after a failure at most until the retry.
     const MonoTime retry_at = loop.now() + std::max(retry_delay, kSlowRetryFactor * (loop.now() - start));
     while (!term->is_cancelled() && (result || loop.now() < retry_at))
       (void)co_await copy->changed.wait(loop, result ? std::nullopt : std::optional(retry_at - loop.now()));

@@ -4,7 +4,6 @@
 // A manager and the primary may run every command, and a replica those that do not change the data. Other
 // workers get kForbidden, so that a compromised node cannot read volumes that it does not hold.
 #pragma once
-#include <map>
 #include <vector>
 
 #include "io/stream.h"
@@ -48,7 +47,7 @@ class VolumeOperations {
   virtual Task<Result<std::string>> restore(std::string volume, RestoreRequest request) = 0;
   virtual Task<Result<std::vector<ReplicaCheck>>> verify(std::string volume) = 0;
   // Converts an unused `local` volume to the `panal` driver, on a node that is in no swarm.
-  virtual Task<Result<>> adopt(std::string volume, std::map<std::string, std::string> options) = 0;
+  virtual Task<Result<>> adopt(std::string volume, Labels labels, Labels options) = 0;
   // Returns what this node knows about its own copy, or nullopt if it has none.
   virtual std::optional<VolumeStatus> local_status(const std::string& volume) const = 0;
 };

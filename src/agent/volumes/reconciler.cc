@@ -18,6 +18,8 @@ static void forget_data(CopyRecord& record) {
   record.named.clear();
 }
 
+// A copy may become the primary if it is a new volume, or if it is complete and at least as recent as the
+// snapshot from which the leader has started the epoch.
 static Result<> check_promotable(const VolumeCopy& copy) {
   const DataVersion& version = copy.version;
   const bool is_new = version.snapshot == SnapshotId{copy.volume.epoch, 0};
@@ -144,8 +146,7 @@ Task<Result<>> CopyReconciler::run_creation(CopyPtr copy, Term term) {
     co_return Result<>{};
   copy->operation = {operation->id};
   const auto created = co_await create_data(copy, operation->kind, term);
-  if (!created && operation->kind == VolumeOperationKind::kAdopt)
-    context_.host.unlock_local(copy->volume.name);
+  if (!created && operation->kind == VolumeOperationKind::kAdopt) co_await abandon_adoption(copy);
   if (term->is_cancelled()) co_return term_has_ended();
 
   copy->operation.state = created ? OperationState::kDone : OperationState::kFailed;
@@ -196,6 +197,21 @@ Result<std::string> CopyReconciler::lock_adoption_source(const VolumeCopy& copy)
   if (!context_.host.users(source->id()).empty())
     return fail(Code::kConflict, "a running container uses volume " + copy.volume.name);
   return context_.pool.data_path(source->id());
+}
+
+// The leader does not retire a node whose adoption has failed. A partial copy would therefore keep its space,
+// and be taken for the source of the next attempt.
+Task<void> CopyReconciler::abandon_adoption(CopyPtr copy) {
+  context_.host.unlock_local(copy->volume.name);
+  // The leader may have recorded an attempt that succeeded before the daemon restarted.
+  const bool was_complete = copy->version.snapshot.is_set() || copy->record.primary_epoch != 0;
+  if (!copy->has_directory || was_complete) co_return;
+  if (const auto removed = co_await context_.pool.remove(copy->id()); !removed) {
+    log::warn("failed to remove the partial copy of a volume",
+              {{"volume", copy->volume.name}, {"error", removed.error().message}});
+    co_return;
+  }
+  copy->has_directory = false;
 }
 
 // The source goes only now, because the leader removes a volume whose adoption it has not recorded.

@@ -1,6 +1,6 @@
 // Brings the data of a copy in line with its role: it creates, promotes, demotes and deletes copies. It
-// creates empty data only on the leader's order, and deletes data only when the node is retired. Each step
-// can be repeated after a crash.
+// creates empty data only on the leader's order, and deletes a complete copy only when the node is retired.
+// Each step can be repeated after a crash.
 #pragma once
 #include "agent/volumes/divergence.h"
 #include "agent/volumes/receiver.h"
@@ -24,6 +24,7 @@ class CopyReconciler {
   Task<Result<>> run_creation(CopyPtr copy, Term term);
   Task<Result<>> create_data(CopyPtr copy, VolumeOperationKind kind, Term term);
   Result<std::string> lock_adoption_source(const VolumeCopy& copy);
+  Task<void> abandon_adoption(CopyPtr copy);
   Task<Result<>> finish_adoption(CopyPtr copy);
   Task<Result<>> rename_namesake(CopyPtr copy);
   Result<> check_name_is_free(const VolumeCopy& copy) const;

@@ -18,6 +18,7 @@ static constexpr Duration kVerificationTimeout = 24h;
 Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
   Loop& loop = context_.loop;
   MonoTime last_start = loop.now();
+  // It brings the next snapshot forward at the start, for the first replica and after a failure.
   Duration max_delay = kFirstSnapshotDelay;
   bool had_replicas = true;
   while (!term->is_cancelled()) {
@@ -80,8 +81,8 @@ std::vector<VolumeSchedules::Job> VolumeSchedules::jobs_of(const CopyPtr& copy, 
 
 Task<void> VolumeSchedules::run_calendar(CopyPtr copy, Term term) {
   struct Attempt {
-    WallTime period;
-    MonoTime retry_at = MonoTime::max();
+    WallTime period;                      // the start of the period in which the job ran
+    MonoTime retry_at = MonoTime::max();  // The maximum means that it has not failed.
   };
   Loop& loop = context_.loop;
   const MonoTime start = loop.now() + std::min(kFirstSnapshotDelay, copy->volume.options.interval);

@@ -21,6 +21,7 @@ Urgency transfer_urgency(const VolumeCopy& copy, const std::string& node_id) {
   return move->phase == VolumeOperationPhase::kExecuting ? Urgency::kFinalCopy : Urgency::kMove;
 }
 
+// Records that the replica has `version`. An incomplete copy counts as having nothing.
 static void confirm(const VolumeCopy& copy, ReplicaLink& link, const DataVersion& version) {
   link.has_responded = true;
   link.progress.snapshot = version.is_promotable ? version.snapshot : SnapshotId{};
@@ -120,6 +121,7 @@ Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
 
 Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, LinkPtr link) {
   const std::string& node_id = link->progress.node_id;
+  // A node without snapshots can only send its data directory, and does so only for a move.
   const bool is_live = !snapshots_.check_supported();
   if (is_live && transfer_urgency(*copy, node_id) == Urgency::kReplication) co_return Progress::kCurrent;
 
@@ -137,10 +139,13 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
          co_await open_volume_call(context_.transport, address, node_id, kReceiveVolumeMethod));
   VolumeCall call(context_.loop, *stream, link->transfer, kOfferTimeout);
 
-  CO_TRYV(co_await call.write_message(encode_json(describe_offer(*copy, context_.pool.status()))));
+  const TransferOffer offer = describe_offer(*copy, context_.pool.status());
+  CO_TRYV(co_await call.write_message(encode_json(offer)));
   CO_TRY(const std::string response, co_await call.read_message());
   CO_TRY(const auto replica, decode_json<ReplicaContents>(response));
   confirm(*copy, *link, replica.version);
+  // A replica can keep only the snapshot that it is at, so it must see a new name before it gets newer data.
+  if (offer.named != copy->record.named) co_return Progress::kMoreToSend;
 
   const std::optional<Transfer> transfer = choose_transfer(*copy, *link, replica);
   if (!transfer) co_return Progress::kCurrent;
@@ -154,6 +159,7 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   co_return has_new_name || needs_verification ? Progress::kMoreToSend : Progress::kCurrent;
 }
 
+// Returns nullopt if the replica needs nothing.
 std::optional<VolumeSender::Transfer> VolumeSender::choose_transfer(const VolumeCopy& copy,
                                                                     const ReplicaLink& link,
                                                                     const ReplicaContents& replica) const {

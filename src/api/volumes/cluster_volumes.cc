@@ -165,13 +165,23 @@ static std::string default_adoption_node(const ApiDeps& deps, const Store& store
   return location && location->node ? location->node->meta.id : deps.swarm->node_id();
 }
 
+// Returns the labels of this node's volume. The hash would make Compose offer to recreate the volume, without
+// its data, once the Compose file names the new driver.
+static Labels labels_to_adopt(const ApiDeps& deps, const std::string& name) {
+  const auto volume = deps.volumes.find(name);
+  Labels labels = volume ? (*volume)->labels : Labels{};
+  labels.erase("com.docker.compose.config-hash");
+  return labels;
+}
+
 static Task<Result<>> handle_adopt(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Json body, co_await read_json_body(call));
-  const control::VolumeRequest request{.name = call.arg(), .options = string_map_at(body, {"DriverOpts"})};
+  control::VolumeRequest request{.name = call.arg(), .options = string_map_at(body, {"DriverOpts"})};
   std::string node = call.request().param("node");
   if (!is_in_swarm(deps) && node.empty()) {
-    CO_TRYV(co_await deps.volume_operations->adopt(request.name, request.options));
+    CO_TRYV(co_await deps.volume_operations->adopt(request.name, labels_to_adopt(deps, request.name),
+                                                   request.options));
     CO_TRY(const Volume* volume, deps.volumes.find(request.name));
     co_await call.http.reply(200, dump(volume_json(deps, *volume)));
     co_return Result<>{};
@@ -180,6 +190,10 @@ static Task<Result<>> handle_adopt(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   node =
       node.empty() ? default_adoption_node(deps, manager->store(), request.name) : resolve_self(deps, node);
+  // A manager does not know the labels of another node's volume.
+  if (const auto source = control::find_node(manager->store(), node);
+      source && (*source)->meta.id == deps.swarm->node_id())
+    request.labels = labels_to_adopt(deps, request.name);
   const auto start = [&](const control::Context& context) {
     return control::adopt_volume(context, request, node);
   };
