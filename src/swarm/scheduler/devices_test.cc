@@ -87,6 +87,26 @@ TEST_CASE("devices: a start-first update keeps its device from a task that has b
   CHECK(c.running(waiting).empty());
 }
 
+TEST_CASE("devices: the old task keeps serving if another node can take the new one") {
+  test::Cluster c;
+  add_node_with_devices(c, "pi");
+  ServiceSpec spec = spec_with_device(c, "holder", "/dev/stick");
+  const std::string id = c.add_service(spec);
+  c.settle();
+  const std::string old = c.running(id).at(0).meta.id;
+  c.set_availability("pi", Availability::kPause);
+  spec.task.container.image = "image:2";
+  c.update(id, spec);
+  c.settle();
+
+  c.set_availability("pi", Availability::kActive);
+  add_node_with_devices(c, "laptop");
+  c.reconcile_once();
+  CHECK(c.store.task(old)->serving);
+  c.settle();
+  CHECK(c.running(id).at(0).node_id == "laptop");
+}
+
 TEST_CASE("devices: two start-first updates can swap their devices") {
   test::Cluster c;
   add_node_with_devices(c, "pi");

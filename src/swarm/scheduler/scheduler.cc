@@ -99,18 +99,8 @@ class Scheduler {
 
   bool is_blocked_by(const ClusterTask& next, const ClusterTask& old) {
     cache_requirements(next);
-    const Node* node = draft_.node(old.node_id);
-    // Devices and ports are checked last, so the node passes all other filters. If it passes every filter,
-    // the result is nullopt, which compares as less.
-    if (node && failed_filter(next, *node) >= SchedulingFilter::kDevicesInUse) {
-      Reservations remaining = draft_.inventory.reservations_on(old.node_id);
-      for (const auto& port : old.ports)
-        if (port.mode == PublishMode::kHost) remaining.host_ports.erase({port.protocol, port.published});
-      release_devices(old, remaining.devices);
-      if (claim_devices_on(*node, next, remaining.devices) && !has_port_conflict(next, remaining))
-        return true;
-    }
-    return has_exclusive_device(old.devices) && waits_for_earlier_update(next, old);
+    // The error of `next` dates from an earlier pass, and another node may have become available since.
+    return waits_for_resources_of(next, old) && !choose_node(next);
   }
 
   std::optional<TaskMove> find_better_node(const Service& service) {
@@ -135,6 +125,22 @@ class Scheduler {
   }
 
  private:
+  // Whether `next` could get the host ports and devices that it needs if `old` stopped.
+  bool waits_for_resources_of(const ClusterTask& next, const ClusterTask& old) {
+    const Node* node = draft_.node(old.node_id);
+    // Devices and ports are checked last, so the node passes all other filters. If it passes every filter,
+    // the result is nullopt, which compares as less.
+    if (node && failed_filter(next, *node) >= SchedulingFilter::kDevicesInUse) {
+      Reservations remaining = draft_.inventory.reservations_on(old.node_id);
+      for (const auto& port : old.ports)
+        if (port.mode == PublishMode::kHost) remaining.host_ports.erase({port.protocol, port.published});
+      release_devices(old, remaining.devices);
+      if (claim_devices_on(*node, next, remaining.devices) && !has_port_conflict(next, remaining))
+        return true;
+    }
+    return has_exclusive_device(old.devices) && waits_for_earlier_update(next, old);
+  }
+
   // Whether `next` waits for devices that an earlier update of another service is about to release. That
   // update may in turn wait for the devices of `old`, so the later update gives way.
   bool waits_for_earlier_update(const ClusterTask& next, const ClusterTask& old) {
