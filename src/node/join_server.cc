@@ -75,7 +75,12 @@ Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, 
   // A node without --advertise-addr may advertise the address from which its request came.
   response.address = peer.address;
   response.has_tunnel = store.cluster.transport.has_tunnel();
-  response.data_port = deps_.identity.membership().data_port;
+  const Membership& own = deps_.identity.membership();
+  response.data_port = own.data_port;
+  // The store may not have this manager's new address yet, and the node needs one that works to finish
+  // joining.
+  for (auto& [id, address] : response.managers)
+    if (id == own.node_id) address = own.manager_address();
   co_return encode_json(response);
 }
 
