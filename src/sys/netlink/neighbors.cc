@@ -44,6 +44,17 @@ Result<> set_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac,
   return change_neighbor(rtnl, RTM_NEWNEIGH, AF_BRIDGE, name, destination, mac, true);
 }
 
+// NUD_NOARP makes the entry static. The kernel removes it with the port.
+Result<> set_bridge_fdb(Rtnl& rtnl, const std::string& port, const std::string& mac) {
+  Message message(RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE);
+  *message.body<ndmsg>() = {.ndm_family = AF_BRIDGE,
+                            .ndm_ifindex = rtnl.index(port),
+                            .ndm_state = NUD_NOARP,
+                            .ndm_flags = NTF_MASTER};
+  mnl_attr_put(message.header, NDA_LLADDR, 6, parse_mac(mac).bytes.data());
+  return rtnl.request(message.header, "set the bridge port of " + mac + " to", port);
+}
+
 Result<> remove_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac,
                     const std::string& destination) {
   return change_neighbor(rtnl, RTM_DELNEIGH, AF_BRIDGE, name, destination, mac, true);

@@ -7,6 +7,7 @@
 #include "network/subnet.h"
 #include "sys/netlink/link_kinds.h"
 #include "sys/netlink/namespaces.h"
+#include "sys/netlink/neighbors.h"
 #include "sys/netlink/rtnl.h"
 #include "sys/network/host_addresses.h"
 #include "sys/network/subinterfaces.h"
@@ -44,6 +45,10 @@ static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortI
   TRYV(rtnl.remove(plan.host_name));
   TRYV(netlink::add_veth(rtnl, plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
   auto configured = configure_bridge_port(rtnl, plan, isolation);
+  // An overlay's bridge may have learned the address when a container on another node had it. It would drop
+  // the frames for this container until that sends one.
+  if (configured && !plan.bridge_ns.empty())
+    configured = netlink::set_bridge_fdb(rtnl, plan.host_name, plan.mac);
   // A running container could bring it up without isolation.
   if (!configured) TRYV(rtnl.remove(plan.host_name));
   return configured;
