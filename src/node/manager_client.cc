@@ -9,6 +9,8 @@ namespace panal {
 
 static constexpr int kMaxLeaderCallRounds = 20;
 static constexpr Duration kLeaderCallTimeout = 20s;
+// No further round starts after this time. Each round takes long if all managers have moved.
+static constexpr Duration kLeaderCallRetryPeriod = 60s;
 static constexpr Duration kLeaderCallRetryDelay = 300ms;
 static constexpr Duration kNotifyLeaveTimeout = 2s;
 
@@ -61,7 +63,8 @@ Task<Result<std::string>> ManagerClient::call_leader(std::string method, std::st
                                                      OnRejection on_rejection) {
   Error last_error{Code::kUnavailable, "no manager responded"};
   std::string redirect;
-  for (int round = 0; round < kMaxLeaderCallRounds && !aborting_; ++round) {
+  const MonoTime deadline = loop_.now() + kLeaderCallRetryPeriod;
+  for (int round = 0; round < kMaxLeaderCallRounds && loop_.now() < deadline && !aborting_; ++round) {
     auto addresses = manager_addresses();
     if (!redirect.empty()) addresses.insert(addresses.begin(), std::exchange(redirect, {}));
 
