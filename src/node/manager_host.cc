@@ -100,6 +100,7 @@ Task<void> ManagerHost::retry_start() {
     }
     start_error_.clear();
     log::info("the swarm manager has started");
+    deps_.on_recovered();
   }
 }
 

@@ -27,6 +27,7 @@ class ManagerHost {
     const DigestResolver& resolve_digest;
     std::function<void(const Store&, const Command*)> on_command;
     std::function<void(const Store&)> on_applied;
+    std::function<void()> on_recovered;  // Called when a start succeeds after a failed one.
   };
   explicit ManagerHost(Deps deps) : deps_(std::move(deps)) {}
 

@@ -80,7 +80,8 @@ SwarmNode::SwarmNode(Deps deps)
                  [this](const Store& store) {
                    autolock_.reconcile();
                    if (on_applied) on_applied(store);
-                 }}),
+                 },
+             .on_recovered = [this] { roles_.reconcile(); }}),
       client_(deps_.loop, deps_.transport, identity_, host_, directory_,
               [this] { return transport_.outer_manager_addresses(); }),
       transport_({.loop = deps_.loop,
