@@ -23,7 +23,7 @@ CMD ["cat", "/out.txt"]
 
 # A command as typed, and what its output must match (a regular expression; "" for anything).
 COMMANDS = r"""
-docker version                                                                  => Server:[^$]*Engine:[^$]*API version: +1\.51
+docker version                                                                  => Server:[^$]*Engine:[^$]*API version: +1\.55
 docker info --format '{{.ServerVersion}} {{.Driver}} {{.OSType}}'               => ^\d+\.\d+\.\d+ overlay2 linux$
 docker run alpine echo hello world                                              => ^hello world$
 docker run --name test -e FOO=bar --rm alpine env                               => ^FOO=bar$
