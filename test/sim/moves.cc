@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "sim/services/specs.h"
+#include "swarm/spec/policies.h"
 
 namespace panal::sim {
 
@@ -96,13 +97,18 @@ std::string Moves::run_trial(const Store& store) {
   return random_.chance(0.15) ? try_lost_literal_address(store) : try_move(store);
 }
 
+// A new leader whose clock is ahead finds that the waiting time of an automatic rebalance has passed.
+static bool may_rebalance(const SimWorld& world, const Service& service) {
+  return !world.manager_clocks_accurate && service.spec.labels.contains(kRebalanceLabel);
+}
+
 // Returns the containers that must survive a move, each with the number of its current run.
 static std::map<std::string, uint64_t> lasting_containers(const SimWorld& world, const Store& store) {
   std::map<std::string, uint64_t> containers;
   for (const auto& node : world.nodes)
     for (const auto& [id, container] : node->machine->containers)
       if (const Service* service = store.service(container.service_id);
-          container.running && service && runs_indefinitely(service->spec))
+          container.running && service && runs_indefinitely(service->spec) && !may_rebalance(world, *service))
         containers[id] = container.run_id;
   return containers;
 }
