@@ -33,6 +33,7 @@ void ClassicProgress::on_plan(const Dockerfile& file, const BuildPlan& plan) {
     stages_[0].pending += stream_line(step_header(++number, instruction.text));
 }
 
+// A warning goes into the output of the first stage, so that it precedes all steps.
 Task<void> ClassicProgress::on_warning(std::string text) { return emit(0, "[Warning] " + text + "\n"); }
 
 Task<void> ClassicProgress::on_step_started(size_t stage, int number, const Instruction& step,

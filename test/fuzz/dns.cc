@@ -1,7 +1,7 @@
 // Fuzzes DNS packets from containers. Every response must repeat the query's ID and have a bounded size. The
 // input also serves as a hosts file that a container has edited.
-#include "network/dns.h"
 #include "fuzz.h"
+#include "network/dns_message.h"
 #include "network/hosts_file.h"
 
 using namespace panal;

@@ -129,7 +129,7 @@ void LifecycleDriver::announce_start(const LivePtr& live) {
         std::ranges::any_of(namespace_dependencies(other->record), is_started))
       sharing.push_back(other);
   restarts_.on_started(live->record);
-  for (const auto& other : sharing) scope_.spawn(rejoin_namespaces(other));
+  for (const auto& other : sharing) scope_.spawn(report_namespaces_replaced(other));
 }
 
 Result<> LifecycleDriver::send_signal(const Container& c, const lifecycle::SendSignal& action) {
@@ -188,9 +188,10 @@ Task<void> LifecycleDriver::restart(LivePtr live) {
               {{"container", live->record.id}, {"error", started.error().message}});
 }
 
-Task<void> LifecycleDriver::rejoin_namespaces(LivePtr live) {
+// The state machine stops the container, but only if its restart policy will start it again.
+Task<void> LifecycleDriver::report_namespaces_replaced(LivePtr live) {
   if (auto stopped = co_await handle(live, lifecycle::NamespacesReplaced{live->exit_count}); !stopped)
-    log::warn("failed to stop a container that shares a namespace with a stopped container",
+    log::warn("failed to stop a container that shares a namespace with a restarted container",
               {{"container", live->record.id}, {"error", stopped.error().message}});
 }
 

@@ -61,7 +61,7 @@ class LifecycleDriver {
 
   // These report inputs for which no client waits.
   Task<void> restart(LivePtr live);
-  Task<void> rejoin_namespaces(LivePtr live);
+  Task<void> report_namespaces_replaced(LivePtr live);
   Task<void> report_health(LivePtr live, HealthResult result);
 
   Deps deps_;

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "engine/networks/service_discovery.h"
-#include "network/dns.h"
+#include "network/dns_message.h"
 
 namespace panal {
 

@@ -47,7 +47,8 @@ Result<> RaftLog::remove_empty_tail_segments() {
     const std::string path = segment_path(segments_.back());
     TRY(const std::string data, files_->read(path, kMaxRaftFileBytes));
     size_t offset = 0;
-    // A valid first record holds entries unless it is a seal's name, in which case the second one decides.
+    // A valid first record holds entries unless it names the encryption key, in which case the second one
+    // decides.
     if (const auto name = decode_record(data, offset); name && !key_id_of_seal(*name)) break;
     const size_t size = record_body_size(std::string_view(data).substr(offset));
     size_t next = offset + kRecordHeaderBytes + size;

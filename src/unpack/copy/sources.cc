@@ -37,6 +37,7 @@ std::string unescaped(const std::string& pattern) {
   return out;
 }
 
+// Such a path needs no copy of its own, because it is copied with its directory.
 bool is_inside_any(const std::string& path, const std::set<std::string>& dirs) {
   for (size_t slash = path.find('/'); slash != std::string::npos; slash = path.find('/', slash + 1))
     if (dirs.contains(path.substr(0, slash))) return true;

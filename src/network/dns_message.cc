@@ -1,4 +1,4 @@
-#include "network/dns.h"
+#include "network/dns_message.h"
 
 #include <arpa/inet.h>
 
