@@ -28,6 +28,7 @@ static constexpr Duration kResyncDelay = 2s;
 // The leader takes up to 2 ms per node to tell all nodes about a change of one. Nodes also wait this much
 // longer before they leave the tunnel to ask for keys, so that an election does not make them all ask.
 static constexpr Duration kDelayPerNode = 4ms;
+static constexpr Duration kReportRepeatInterval = 20s;
 
 TransportReconciler::TransportReconciler(Deps deps)
     : deps_(std::move(deps)),
@@ -328,6 +329,7 @@ Task<void> TransportReconciler::run() {
     const auto state_without_error = paths() ? kOpen : kClosed;
     if (is_running_) switch_.reconcile(settings, reconciled ? state_without_error : kFailed);
     update_report();
+    repeat_report_during_switch();
   }
 }
 
@@ -393,6 +395,20 @@ void TransportReconciler::update_report() {
                       .error = to_utf8(device_error_),
                       .unreachable_nodes = switch_.unreachable_nodes(),
                       .indirect_managers = relay_feedback_.indirect_managers()});
+}
+
+// A call that has timed out can still take effect, and then replaces a later report. The leader would wait
+// for this node forever.
+void TransportReconciler::repeat_report_during_switch() {
+  if (!deps_.directory.settings().is_switching()) return next_report_repeat_.reset();
+  const MonoTime now = deps_.loop.now();
+  if (next_report_repeat_ && now >= *next_report_repeat_) {
+    client_.invalidate();
+    next_report_repeat_.reset();
+  }
+  if (!next_report_repeat_)
+    next_report_repeat_ = now + kReportRepeatInterval + kDelayPerNode * deps_.directory.node_count();
+  wake_after(*next_report_repeat_ - now);
 }
 
 // ---- Queries

@@ -87,6 +87,7 @@ class TransportReconciler {
   Task<Result<>> reconcile_device();
   Result<> renew_key();
   void update_report();
+  void repeat_report_during_switch();
   void wake_after(Duration delay);
 
   Deps deps_;
@@ -103,6 +104,7 @@ class TransportReconciler {
   bool holds_port_ = false;
   std::string device_error_;
   std::optional<MonoTime> next_key_known_since_;  // When the leader's assignments first had the next key.
+  std::optional<MonoTime> next_report_repeat_;    // Set during a switch.
   std::optional<MonoTime> session_failing_since_;
 
   bool is_running_ = false, is_shut_down_ = false;
