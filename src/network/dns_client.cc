@@ -5,7 +5,7 @@
 #include <array>
 
 #include "base/text.h"
-#include "network/dns.h"
+#include "network/dns_message.h"
 
 namespace panal {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "network/dns.h"
 #include "network/dns_client.h"
+#include "network/dns_message.h"
 
 namespace panal::acme {
 

@@ -1,7 +1,7 @@
 #include "ca/acme/dns_challenge.h"
 
-#include "network/dns.h"
 #include "network/dns_client.h"
+#include "network/dns_message.h"
 #include "swarm/testing/seeded_entropy_test.h"
 #undef CHECK
 #include <doctest/doctest.h>
