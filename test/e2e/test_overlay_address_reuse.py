@@ -7,13 +7,13 @@ from lab import until
 
 class AddressReuseTest(SwarmCase):
     managers, workers = 1, 1
-    images = ("echo",)
+    images = ("hostname",)
 
     def test_a_silent_container_is_reachable_at_an_address_that_another_node_had(self):
         first, second = self.cluster.hosts
-        second.load("echo")
+        second.load("hostname")
         self.docker("network", "create", "--driver", "overlay", "--attachable", "--subnet", "10.9.0.0/24", "front").check()
-        self.docker("run", "-d", "--name", "client", "--network", "front", "echo").check()
+        self.docker("run", "-d", "--name", "client", "--network", "front", "hostname").check()
         namespace = f"/proc/{first.inspect('client')['State']['Pid']}/ns/net"
 
         for host in (second, first):
