@@ -38,8 +38,12 @@ static void send_frame(int fd, int type, int flags, const uint8_t* stream, const
 
 // It never decodes headers, and sends too little data to need flow control.
 static void serve_grpc(int fd) {
-  static const char kResponse[] = "\x88\x0f\x10\x10" "application/grpc";  // HPACK: status 200, content-type
-  static const char kTrailers[] = "\x00\x0bgrpc-status\x01" "0";
+  static const char kResponse[] =
+      "\x88\x0f\x10\x10"
+      "application/grpc";  // HPACK: status 200, content-type
+  static const char kTrailers[] =
+      "\x00\x0bgrpc-status\x01"
+      "0";
   uint8_t header[kFrameHeaderBytes] = {0}, payload[kBufferBytes];
   const uint8_t* stream = header + 5;
   if (!receive_all(fd, payload, strlen("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"))) return;
@@ -58,10 +62,12 @@ static void serve_grpc(int fd) {
 
 // The accepted key belongs to the sample key of RFC 6455, which the tests send.
 static void serve_websocket(int fd) {
-  dprintf(fd, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-              "Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n");
+  dprintf(fd,
+          "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+          "Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n");
   char buffer[kBufferBytes];
-  for (ssize_t count; (count = recv(fd, buffer, sizeof buffer, 0)) > 0;) send(fd, buffer, count, MSG_NOSIGNAL);
+  for (ssize_t count; (count = recv(fd, buffer, sizeof buffer, 0)) > 0;)
+    send(fd, buffer, count, MSG_NOSIGNAL);
 }
 
 // Returns 0 when the connection has ended.
@@ -89,8 +95,8 @@ static int serve_request(int fd) {
   const int is_fixed = strstr(request, "/1k ") != NULL;
   const char* first = is_fixed ? "" : hostname;
   const char* second = is_fixed ? kilobyte : request;
-  size = sprintf(response, "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\n\r\n%s%s", strlen(first) + strlen(second),
-                 first, second);
+  size = sprintf(response, "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\n\r\n%s%s",
+                 strlen(first) + strlen(second), first, second);
   return send(fd, response, size, MSG_NOSIGNAL) > 0;
 }
 
@@ -98,7 +104,8 @@ static void* serve_connection(void* argument) {
   const int fd = (int)(intptr_t)argument, on = 1;
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   char start[3];
-  if (recv(fd, start, sizeof start, MSG_PEEK | MSG_WAITALL) == sizeof start && !memcmp(start, "PRI", sizeof start))
+  if (recv(fd, start, sizeof start, MSG_PEEK | MSG_WAITALL) == sizeof start &&
+      !memcmp(start, "PRI", sizeof start))
     serve_grpc(fd);
   else
     while (serve_request(fd)) continue;
@@ -115,7 +122,8 @@ static void start_thread(void* (*function)(void*), intptr_t argument) {
 static void* listen_on(void* port) {
   const struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons((uint16_t)(intptr_t)port)};
   const int listener = socket(AF_INET, SOCK_STREAM, 0);
-  if (bind(listener, (const struct sockaddr*)&address, sizeof address) != 0 || listen(listener, 1024) != 0) exit(1);
+  if (bind(listener, (const struct sockaddr*)&address, sizeof address) != 0 || listen(listener, 1024) != 0)
+    exit(1);
   for (;;) {
     const int fd = accept(listener, NULL, NULL);
     if (fd >= 0) start_thread(serve_connection, fd);
