@@ -5,9 +5,9 @@
 // It lives as long as the daemon. Call start() once the containers are adopted and the swarm has resumed.
 #pragma once
 #include "agent/http_ingress/node_routes.h"
-#include "agent/http_ingress/proxy_config.h"
+#include "agent/http_ingress/proxy_filter.h"
+#include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
-#include "agent/http_ingress/proxy_servers.h"
 
 namespace panal {
 
@@ -64,6 +64,7 @@ class NodeIngress {
  private:
   Task<void> run();
   void wake();
+  ProxyInstance::Callbacks proxy_callbacks();
   void restore_routes();
   bool keeps_configuration() const;
   Task<Result<>> reconcile();
@@ -72,28 +73,23 @@ class NodeIngress {
   Task<Result<>> update_servers(uint64_t index);
   void update_networks();
   Task<Result<>> configure_proxy();
-  Task<Result<>> reload();
+  std::set<ProxyServer> servers_in_use() const;
   std::optional<Duration> time_to_next_pass() const;
-  Task<Result<std::map<std::string, ProxyStat>>> route_stats();
   void update_status(const Result<>& result);
   void notify_agent();
 
   const Deps deps_;
   NodeRoutes routes_;
   SavedRoutes saved_routes_;
-  ProxyContainer proxy_;
-  HaproxyClient haproxy_;
+  ProxyInstance proxy_;
   ProxyNetworks networks_;
-  ProxyServers servers_;
-  ProxyConfig config_;
+  ProxyFilter filter_;
 
   uint64_t tables_index_ = 0;  // 0 until a manager has sent tables.
   uint64_t served_index_ = 0;  // Of the newest tables that the proxy's servers follow completely.
   bool lacks_routes_ = false;  // The proxy is that of an earlier daemon, whose routes could not be restored.
   RouteTargets targets_;
-  std::map<std::string, RequestCounts> retired_counts_;  // Of earlier workers, by route.
-  MonoTime started_at_, next_start_at_, next_reload_at_, next_upgrade_check_at_, next_secret_check_at_;
-  Result<> reload_result_;  // Of the last attempt, while a reload is still needed.
+  MonoTime started_at_, next_start_at_, next_secret_check_at_;
 
   IngressStatus status_;
   uint64_t report_version_ = 0;

@@ -34,6 +34,7 @@ class ProxyConfig {
   std::string backend_of(const std::string& route_id) const { return worker_.backend_of(route_id); }
   // Returns the servers under the names of the running worker's backends.
   ServersByBackend worker_servers(const ServersByBackend& by_route) const;
+  const std::vector<HttpRoute>& routes() const { return routes_; }
   // Lists the excluded routes and certificates.
   std::vector<RouteProblem> problems() const;
 

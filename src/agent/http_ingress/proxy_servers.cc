@@ -10,7 +10,6 @@ void ProxyServers::reset() {
   tracker_ = {};
   is_known_ = false;
   needs_read_ = true;
-  allowed_.reset();
 }
 
 Task<Result<>> ProxyServers::refresh() {
@@ -20,8 +19,6 @@ Task<Result<>> ProxyServers::refresh() {
 }
 
 Task<Result<>> ProxyServers::reconcile(const ServersByBackend& desired, uint64_t index) {
-  CO_TRYV(co_await update_filter(desired));
-
   needs_read_ = true;  // Stays set if a command fails.
   for (ServerChange& change : tracker_.reconcile(desired, loop_.now()))
     CO_TRYV(co_await apply(std::move(change)));
@@ -29,12 +26,11 @@ Task<Result<>> ProxyServers::reconcile(const ServersByBackend& desired, uint64_t
   needs_read_ = false;
 
   tracker_.update_drains(desired, index, loop_.now());
-  co_return co_await update_filter(desired);
+  co_return Result<>{};
 }
 
 // An earlier daemon may have reloaded a moment ago, so old workers count as retired just now.
 Task<Result<>> ProxyServers::adopt() {
-  CO_TRYV(co_await host_.install_filter(proxy_.namespace_path()));
   CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
   CO_TRYV(co_await read_servers());
   for (const int pid : processes.old_workers) tracker_.retire_worker(pid, loop_.now());
@@ -90,19 +86,6 @@ Task<Result<>> ProxyServers::poll_drains() {
     CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
     tracker_.forget_old_workers_except(processes.old_workers);
   }
-  co_return Result<>{};
-}
-
-// A draining server keeps its exception, but never gains one: a compromised proxy could report any server.
-Task<Result<>> ProxyServers::update_filter(const ServersByBackend& desired) {
-  std::set<ProxyTarget> targets;
-  for (const auto& [backend, servers] : desired)
-    for (const ProxyServer& server : servers) targets.insert(server.target);
-  for (const ProxyServer& server : tracker_.servers_in_use(loop_.now()))
-    if (allowed_ && allowed_->contains(server.target)) targets.insert(server.target);
-  if (targets == allowed_) co_return Result<>{};
-  CO_TRYV(co_await host_.allow_targets(proxy_.namespace_path(), targets));
-  allowed_ = std::move(targets);
   co_return Result<>{};
 }
 

@@ -1,9 +1,7 @@
-// Keeps the servers of the running HAProxy equal to the tasks of its routes, without a reload, and lets the
-// proxy connect only to those. It feeds a ServerTracker with what HAProxy reports. After an error it reads
-// the servers from HAProxy again.
+// Keeps the servers of the running HAProxy equal to the tasks of its routes, without a reload. It feeds a
+// ServerTracker with what HAProxy reports. After an error it reads the servers from HAProxy again.
 #pragma once
 #include "agent/http_ingress/haproxy_client.h"
-#include "agent/http_ingress/proxy_container.h"
 #include "agent/http_ingress/server_tracker.h"
 #include "swarm/http_ingress/haproxy_config.h"
 
@@ -13,8 +11,7 @@ RouteServer as_route_server(const ProxyServer& server);
 
 class ProxyServers {
  public:
-  ProxyServers(Loop& loop, ProxyHost& host, const ProxyContainer& proxy, HaproxyClient& haproxy)
-      : loop_(loop), host_(host), proxy_(proxy), haproxy_(haproxy) {}
+  ProxyServers(Loop& loop, HaproxyClient& haproxy) : loop_(loop), haproxy_(haproxy) {}
 
   // Call this for each container, whether it is new or adopted.
   void reset();
@@ -36,17 +33,13 @@ class ProxyServers {
   Task<Result<>> read_servers();
   Task<Result<>> apply(ServerChange change);
   Task<Result<>> poll_drains();
-  Task<Result<>> update_filter(const ServersByBackend& desired);
 
   Loop& loop_;
-  ProxyHost& host_;
-  const ProxyContainer& proxy_;
   HaproxyClient& haproxy_;
   ServerTracker tracker_;
   int retired_pid_ = 0;
   bool is_known_ = false;
-  bool needs_read_ = true;                        // `tracker_` may differ from the current worker.
-  std::optional<std::set<ProxyTarget>> allowed_;  // What the filter allows; unset if that is unknown.
+  bool needs_read_ = true;  // `tracker_` may differ from the current worker.
 };
 
 }  // namespace panal
