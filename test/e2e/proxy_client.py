@@ -20,6 +20,7 @@ from cluster import Cluster
 from lab import until
 
 PROXY = "panal-ingress"  # the name of the proxy's container
+SECONDARY_PROXY = "panal-ingress-secondary"
 
 
 def tls_context(protocol: str) -> ssl.SSLContext:
@@ -77,10 +78,10 @@ class Client:
         finally:
             connection.close()
 
-    def try_get(self, name: str, path: str = "/", tls: ssl.SSLContext | None = None) -> Reply:
+    def try_get(self, name: str, path: str = "/", tls: ssl.SSLContext | None = None, headers: dict[str, str] | None = None) -> Reply:
         """Returns the status 0 if there is no response."""
         try:
-            return self.get(name, path, tls)
+            return self.get(name, path, tls, headers)
         except (OSError, http.client.HTTPException) as error:
             return Reply(0, repr(error))
 
@@ -225,9 +226,9 @@ def make_certificate(directory: str, name: str, key: tuple[str, ...] = ("ec", "-
     return path, ssl.PEM_cert_to_DER_cert(certificate)
 
 
-def proxy_pid(host: lab.Host) -> int:
+def proxy_pid(host: lab.Host, container: str = PROXY) -> int:
     """The PID of HAProxy's master process in the host, or 0."""
-    response = host.api("GET", f"/containers/{PROXY}/json")
+    response = host.api("GET", f"/containers/{container}/json")
     return response.json["State"]["Pid"] if response.status == 200 else 0
 
 

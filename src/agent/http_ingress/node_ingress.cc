@@ -22,7 +22,8 @@ NodeIngress::NodeIngress(Deps deps)
     : deps_(std::move(deps)),
       routes_(deps_.containers, deps_.networks, deps_.certificates),
       saved_routes_(deps_.containers.host_files(), deps_.dir),
-      proxy_(deps_.loop, {deps_.containers, deps_.networks, deps_.host, deps_.dir}, proxy_callbacks()),
+      proxy_(deps_.loop, proxy_deps(), proxy_callbacks()),
+      secondary_(deps_.loop, proxy_, proxy_deps(), proxy_callbacks()),
       networks_(deps_.loop, deps_.containers, deps_.networks, proxy_.container(), [this] { wake(); }),
       filter_(deps_.host, proxy_.container()) {
   deps_.certificates.on_served_changed = [this] {
@@ -30,9 +31,10 @@ NodeIngress::NodeIngress(Deps deps)
     wake();
   };
   deps_.certificates.is_proxy_current = [this] {
-    return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current();
+    return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current() && secondary_.is_ready();
   };
   proxy_.container().adopt();
+  secondary_.instance().container().adopt();
 }
 
 ProxyInstance::Callbacks NodeIngress::proxy_callbacks() {
@@ -44,9 +46,16 @@ ProxyInstance::Callbacks NodeIngress::proxy_callbacks() {
           .on_configured = [this] { needs_pass_ = true; }};
 }
 
+std::vector<const ProxyInstance*> NodeIngress::running_proxies() const {
+  std::vector proxies = {&proxy_, &secondary_.instance()};
+  std::erase_if(proxies, [](const ProxyInstance* proxy) { return !proxy->container().is_running(); });
+  return proxies;
+}
+
 Result<> NodeIngress::start() {
   TRYV(deps_.certificates.load());
   if (proxy_.container().is_running()) reset_proxy_state();
+  if (secondary_.instance().container().is_running()) secondary_.instance().reset();
   // A proxy that outlived the last daemon serves the swarm's routes, which no manager has sent again yet.
   if (proxy_.container().is_running() && tables_index_ == 0 && deps_.networks.is_in_swarm()) restore_routes();
   scope_.spawn(run());
@@ -126,6 +135,7 @@ Task<Result<>> NodeIngress::reconcile() {
   if (routes_.routes().empty()) {
     targets_ = {};
     networks_.reconcile({}, {});
+    CO_TRYV(co_await secondary_.instance().container().remove());
     co_return co_await proxy_.container().remove();
   }
 
@@ -133,8 +143,10 @@ Task<Result<>> NodeIngress::reconcile() {
   // Saving comes first, so that the next daemon never takes the proxy back to older routes.
   if (const auto saved = saved_routes_.save(routes_.swarm()); !saved)
     log::debug("failed to save the ingress routes", {{"error", saved.error().message}});
-  proxy_.config().set_desired(
-      {routes_.routes(), routes_.certificates(), deps_.certificates.settings().trusted_ranges});
+  ProxyConfig::Desired desired{routes_.routes(), routes_.certificates(),
+                               deps_.certificates.settings().trusted_ranges};
+  proxy_.config().set_desired(desired);
+  co_await secondary_.prepare(std::move(desired));
   // The servers come first, because a worker can no longer be changed once a reload has replaced it.
   const auto updated = co_await update_servers(index);
   update_networks();
@@ -158,18 +170,27 @@ Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   if (!targets_.keeps_removed_task) served_index_ = index;
   // The filter opens before a server is added, and closes after it has drained.
   CO_TRYV(co_await filter_.update(targets_.servers, servers_in_use()));
+  co_await secondary_.update_servers(targets_.servers, served_index_);
   CO_TRYV(co_await proxy_.update_servers(targets_.servers, served_index_));
   co_return co_await filter_.update(targets_.servers, servers_in_use());
 }
 
 std::set<ProxyServer> NodeIngress::servers_in_use() const {
-  return proxy_.servers().tracker().servers_in_use(deps_.loop.now());
+  std::set<ProxyServer> servers;
+  for (const ProxyInstance* proxy : running_proxies())
+    servers.merge(proxy->servers().tracker().servers_in_use(deps_.loop.now()));
+  return servers;
+}
+
+bool NodeIngress::is_draining() const {
+  return std::ranges::any_of(
+      running_proxies(), [](const ProxyInstance* proxy) { return proxy->servers().tracker().is_draining(); });
 }
 
 // Leaving a network cuts the connections on it, including those of a route that has just been removed.
 void NodeIngress::update_networks() {
   std::set<std::string> kept = occupied_networks(routes_.endpoints());
-  if (proxy_.servers().tracker().is_draining()) {
+  if (is_draining()) {
     const std::vector<std::string>& current = routes_.endpoints().current_networks;
     kept.insert(current.begin(), current.end());
   }
@@ -183,6 +204,7 @@ Task<Result<>> NodeIngress::start_proxy() {
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
   if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
+  CO_TRYV(co_await secondary_.instance().container().remove());
   const auto started = co_await proxy_.container().start();
   if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
   if (!started) co_return started;
@@ -198,6 +220,8 @@ void NodeIngress::reset_proxy_state() {
 }
 
 Task<Result<>> NodeIngress::configure_proxy() {
+  co_await secondary_.configure(targets_.servers);
+  if (!secondary_.is_ready()) co_return Result<>{};
   // The first reload opens the ports. See kFirstConnectTimeout.
   const bool awaits_servers = !proxy_.config().is_listening() && (!networks_.is_settled() || needs_pass_) &&
                               deps_.loop.now() < started_at_ + kFirstConnectTimeout;
@@ -207,7 +231,7 @@ Task<Result<>> NodeIngress::configure_proxy() {
 // Returns nullopt if only an input can cause work.
 std::optional<Duration> NodeIngress::time_to_next_pass() const {
   if (!proxy_.container().live() || keeps_configuration()) return std::nullopt;
-  if (proxy_.servers().tracker().is_draining() || proxy_.config().needs_reload()) return kDrainPollInterval;
+  if (is_draining() || proxy_.config().needs_reload() || !secondary_.is_ready()) return kDrainPollInterval;
   return networks_.has_errors() ? kIngressRetryInterval : kProxyFileCheckInterval;
 }
 
@@ -216,7 +240,9 @@ std::optional<Duration> NodeIngress::time_to_next_pass() const {
 void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
   if (!result) status.error = result.error().message;
-  if (proxy_.container().is_running()) status.problems = proxy_.config().problems();
+  for (const ProxyInstance* proxy : running_proxies())
+    for (RouteProblem& problem : proxy->config().problems())
+      if (std::ranges::count(status.problems, problem) == 0) status.problems.push_back(std::move(problem));
   for (const HttpRoute& route : routes_.routes()) {
     std::string error = networks_.error(route.network_id);
     if (targets_.routes_without_port.contains(route.id))
@@ -243,19 +269,24 @@ void NodeIngress::notify_agent() {
 
 // Without a running proxy, there is no limit.
 uint64_t NodeIngress::ack_limit() const {
-  return proxy_.container().is_running() ? proxy_.servers().tracker().drained_index() : UINT64_MAX;
+  uint64_t limit = UINT64_MAX;
+  for (const ProxyInstance* proxy : running_proxies())
+    limit = std::min(limit, proxy->servers().tracker().drained_index());
+  return limit;
 }
 
 bool NodeIngress::may_forward_to(const std::string& task_id) const {
-  if (!proxy_.container().is_running()) return false;
-  // Until the servers have been read, the proxy may have any task.
-  return !proxy_.servers().is_known() ||
+  // Until its servers have been read, a proxy may have any task.
+  const auto is_unknown = [](const ProxyInstance* proxy) { return !proxy->servers().is_known(); };
+  return std::ranges::any_of(running_proxies(), is_unknown) ||
          std::ranges::count(servers_in_use(), task_id, &ProxyServer::task_id) > 0;
 }
 
 Duration NodeIngress::drain_hold() const {
-  const Duration left = proxy_.servers().tracker().old_worker_time_left(deps_.loop.now());
-  return proxy_.container().is_running() && left > 0s ? left + kDrainHoldMargin : Duration{};
+  Duration left{};
+  for (const ProxyInstance* proxy : running_proxies())
+    left = std::max(left, proxy->servers().tracker().old_worker_time_left(deps_.loop.now()));
+  return left > 0s ? left + kDrainHoldMargin : Duration{};
 }
 
 size_t NodeIngress::server_count(const std::string& route_id) const {
@@ -266,8 +297,17 @@ size_t NodeIngress::server_count(const std::string& route_id) const {
 Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
   std::vector<RouteMetrics> metrics;
   if (!status_.is_serving) co_return metrics;
-  const auto stats = co_await proxy_.route_stats();
+  auto stats = co_await proxy_.route_stats();
   if (!stats) co_return metrics;
+  if (secondary_.instance().container().is_running()) {
+    const auto diverted = co_await secondary_.instance().route_stats();
+    if (!diverted) co_return metrics;
+    for (const auto& [route_id, stat] : *diverted) {
+      ProxyStat& total = (*stats)[route_id];
+      total.counts += stat.counts;
+      total.response_time_ms = std::max(total.response_time_ms, stat.response_time_ms);
+    }
+  }
 
   for (const HttpRoute& route : routes_.routes()) {
     const auto stat = stats->find(route.id);

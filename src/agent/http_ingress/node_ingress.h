@@ -6,8 +6,8 @@
 #pragma once
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_filter.h"
-#include "agent/http_ingress/proxy_instance.h"
 #include "agent/http_ingress/proxy_networks.h"
+#include "agent/http_ingress/secondary_proxy.h"
 
 namespace panal {
 
@@ -64,7 +64,11 @@ class NodeIngress {
  private:
   Task<void> run();
   void wake();
+  ProxyContainer::Deps proxy_deps() const {
+    return {deps_.containers, deps_.networks, deps_.host, deps_.dir};
+  }
   ProxyInstance::Callbacks proxy_callbacks();
+  std::vector<const ProxyInstance*> running_proxies() const;
   void restore_routes();
   bool keeps_configuration() const;
   Task<Result<>> reconcile();
@@ -74,6 +78,7 @@ class NodeIngress {
   void update_networks();
   Task<Result<>> configure_proxy();
   std::set<ProxyServer> servers_in_use() const;
+  bool is_draining() const;
   std::optional<Duration> time_to_next_pass() const;
   void update_status(const Result<>& result);
   void notify_agent();
@@ -82,6 +87,7 @@ class NodeIngress {
   NodeRoutes routes_;
   SavedRoutes saved_routes_;
   ProxyInstance proxy_;
+  SecondaryProxy secondary_;
   ProxyNetworks networks_;
   ProxyFilter filter_;
 

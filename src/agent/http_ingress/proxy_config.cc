@@ -11,6 +11,8 @@ namespace panal {
 static constexpr const char* kLoadedFile = "loaded";
 static constexpr size_t kMaxLoadedFileBytes = 256 << 20;
 static constexpr const char* kCheckDirectory = "check";
+// OpenSSL 3.0 loads this many in about 0.2 seconds. With fewer, a reload is as fast as a secondary proxy.
+static constexpr size_t kMinCertificatesToDivert = 100;
 
 static std::string path_in_proxy(const std::string& name) { return kProxyConfigMount + ("/" + name); }
 
@@ -31,8 +33,8 @@ void ProxyConfig::reset() {
   rejected_certificates_.clear();
 }
 
-void ProxyConfig::set_desired(Desired desired) {
-  if (desired_ == desired) return;
+bool ProxyConfig::set_desired(Desired desired) {
+  if (desired_ == desired) return false;
   desired_ = std::move(desired);
   std::erase_if(rejected_routes_, [this](const auto& entry) {
     return std::ranges::count(desired_->routes, entry.second.value) == 0;
@@ -41,6 +43,7 @@ void ProxyConfig::set_desired(Desired desired) {
     return std::ranges::count(desired_->certificates, entry.second.value) == 0;
   });
   apply_exclusions();
+  return true;
 }
 
 // An excluded route responds with 503. If it were left out, another route could receive its requests.
@@ -61,7 +64,7 @@ void ProxyConfig::apply_exclusions() {
       if (previous == loaded_certificates_.end() || previous->second == certificate.pem) continue;
       certificate.pem = previous->second;
     }
-    pem_files_[name] = certificate.pem;
+    if (!proxy_.is_secondary()) pem_files_[name] = certificate.pem;
     certificates_.push_back(std::move(certificate));
   }
   plan_map_changes();
@@ -72,7 +75,14 @@ void ProxyConfig::plan_map_changes() {
   std::vector<HttpRoute> routes = routes_;
   for (HttpRoute& route : routes) route.id = worker_.backend_of(route.id);
   // Servers are left out, because they change through the socket and never require a reload.
-  map_changes_ = worker_.plan_changes(WorkerConfig(render_haproxy(routes, {}, certificates_, options(""))));
+  const WorkerConfig desired(render_haproxy(routes, {}, certificates_, options("")));
+  map_changes_ = worker_.plan_changes(desired);
+  diverts_sites_ = false;
+  if (map_changes_ || pem_files_.size() < kMinCertificatesToDivert) return;
+  if (const auto partial = worker_.divert_sites(desired)) {
+    map_changes_ = worker_.plan_changes(*partial);
+    diverts_sites_ = partial->has_diverted_sites();
+  }
 }
 
 // The backend of a removed route keeps its servers for as long as a map may lead to it.
@@ -101,14 +111,15 @@ std::vector<RouteProblem> ProxyConfig::problems() const {
 HaproxyOptions ProxyConfig::options(const std::string& dir) const {
   return {.directory = dir.empty() ? kProxyConfigMount : path_in_proxy(dir),
           .listens_on_ipv6 = proxy_.has_ipv6(),
-          .trusted_ranges = desired_->trusted_ranges};
+          .trusted_ranges = desired_->trusted_ranges,
+          .is_secondary = proxy_.is_secondary()};
 }
 
 // Also removes the files that the configuration no longer has, which may hold private keys.
 Result<> ProxyConfig::write_files(const std::string& dir, std::map<std::string, std::string> contents,
                                   std::span<const ServedCertificate> certificates) {
   for (const ServedCertificate& certificate : certificates)
-    contents[certificate_file_name(certificate.host)] = certificate.pem;
+    if (!proxy_.is_secondary()) contents[certificate_file_name(certificate.host)] = certificate.pem;
   for (const auto& [name, text] : contents) TRYV(proxy_.write_file(dir + "/" + name, text));
 
   const std::string path = proxy_.config_dir() + "/" + dir + "/";
@@ -123,7 +134,7 @@ Result<> ProxyConfig::write_files(const std::string& dir, std::map<std::string, 
 Task<void> ProxyConfig::update_worker() {
   if (needs_reload() || is_current()) co_return;
   auto applied = co_await apply_map_changes();
-  if (applied) applied = co_await apply_certificates();
+  if (applied && !proxy_.is_secondary()) applied = co_await apply_certificates();
   if (applied) co_return;
   log::debug("failed to update the ingress proxy without a reload", {{"error", applied.error().message}});
   request_reload();
@@ -134,6 +145,10 @@ Task<Result<>> ProxyConfig::apply_map_changes() {
   const std::vector<MapChange> changes = map_changes_.value_or(std::vector<MapChange>{});
   if (changes.empty()) co_return Result<>{};
   CO_TRYV(proxy_.write_file(kLoadedFile, ""));
+  if (diverts_sites_ && !worker_.uses_secondary()) {
+    CO_TRYV(co_await haproxy_.enable_server(fmt::format("{}/{}", kUnroutedBackend, kSecondaryServer)));
+    worker_.record_use_of_secondary();
+  }
   for (const MapChange& change : changes) {
     CO_TRYV(co_await haproxy_.change_map(path_in_proxy(change.map), change));
     worker_.record(change);
@@ -201,6 +216,7 @@ Task<Result<>> ProxyConfig::reload(RouteServers servers) {
   is_reload_requested_ = false;
   worker_ = WorkerConfig(render_haproxy(routes, {}, certificates_, options("")));
   map_changes_.emplace();
+  diverts_sites_ = false;
   loaded_certificates_ = pem_files_;
   // Without this file, the next daemon only reloads once more.
   (void)proxy_.write_file(kLoadedFile, worker_.encode());

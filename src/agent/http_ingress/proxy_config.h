@@ -22,8 +22,8 @@ class ProxyConfig {
 
   // Call this for each container, whether it is new or adopted, and then set_desired().
   void reset();
-  // Must not be called while one of the coroutines runs.
-  void set_desired(Desired desired);
+  // Returns whether anything has changed. Must not be called while one of the coroutines runs.
+  bool set_desired(Desired desired);
 
   // Returns false while HAProxy has only its initial configuration.
   bool is_listening() const { return is_listening_; }
@@ -31,6 +31,8 @@ class ProxyConfig {
   void request_reload() { is_reload_requested_ = true; }
   bool has_current_routes() const { return !is_reload_requested_ && map_changes_ && map_changes_->empty(); }
   bool is_current() const { return has_current_routes() && loaded_certificates_ == pem_files_; }
+  // Returns whether the worker forwards to the secondary proxy, or will after update_worker().
+  bool needs_secondary() const { return !needs_reload() && (diverts_sites_ || worker_.uses_secondary()); }
   std::string backend_of(const std::string& route_id) const { return worker_.backend_of(route_id); }
   // Returns the servers under the names of the running worker's backends.
   ServersByBackend worker_servers(const ServersByBackend& by_route) const;
@@ -74,6 +76,7 @@ class ProxyConfig {
   std::vector<ServedCertificate> certificates_;
   PemFiles pem_files_;
   std::optional<std::vector<MapChange>> map_changes_;  // Unset if only a reload can give it the routes.
+  bool diverts_sites_ = false;                         // The changed maps lead to the secondary proxy.
 
   // What HAProxy has.
   WorkerConfig worker_;

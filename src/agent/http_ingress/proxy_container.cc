@@ -12,6 +12,7 @@ namespace panal {
 static constexpr uint16_t kProxyPorts[] = {80, 443};
 static constexpr const char* kProxyRunMount = "/run/ingress";
 static constexpr const char* kProxyProgramMount = "/usr/sbin";
+static constexpr const char* kSecondaryProxyName = "panal-ingress-secondary";
 static constexpr const char* kProxyBridgeLabel = "panal.system";
 static constexpr Duration kConfigCheckTimeout = 60s;
 static constexpr int kProxyStopSeconds = 1;
@@ -24,12 +25,13 @@ static constexpr const char* kInitialProxyConfig = R"(global
 
 void ProxyContainer::adopt() {
   for (const auto& [id, live] : deps_.containers.all())
-    if (live->record.is_ingress_proxy) live_ = live;
+    if (live->record.is_ingress_proxy && joins_network(live->record) == is_secondary()) live_ = live;
   if (live_) pid_ = live_->record.state.pid;
 }
 
 bool ProxyContainer::is_intact() const {
-  return is_running() && live_->record.state.pid == pid_ && live_->record.networks.contains(kProxyBridge);
+  return is_running() && live_->record.state.pid == pid_ &&
+         (is_secondary() || live_->record.networks.contains(kProxyBridge));
 }
 
 bool ProxyContainer::has_ipv6() const {
@@ -44,7 +46,7 @@ Task<Result<>> ProxyContainer::start() {
   std::string program = deps_.host.find_haproxy();
   if (program.empty())
     co_return fail(Code::kNotFound, "haproxy is not installed: run \"apt install haproxy\" on this node");
-  CO_TRYV(check_ports());
+  if (!is_secondary()) CO_TRYV(check_ports());
 
   auto started = co_await create_and_start(std::move(program));
   if (started) co_return started;
@@ -122,40 +124,46 @@ static Mount proxy_mount(std::string source, std::string target) {
   return mount;
 }
 
-static HostConfig proxy_host_config() {
-  HostConfig host;
+static void configure_primary_network(HostConfig& host) {
   host.network_mode = kProxyBridge;
   for (const uint16_t port : kProxyPorts)
     host.port_bindings[fmt::format("{}/tcp", port)] = std::vector<PortBinding>{{"", std::to_string(port)}};
-  host.readonly_rootfs = true;
-  host.cap_drop = {"ALL"};
-  host.security_opt = {"no-new-privileges"};
   host.sysctls["net.ipv4.ip_unprivileged_port_start"] = "0";
   // A request that was sent to a failed node ends after about 100 seconds instead of 15 minutes.
   host.sysctls["net.ipv4.tcp_retries2"] = "8";
+}
+
+HostConfig ProxyContainer::host_config(const std::string& program_dir) {
+  HostConfig host;
+  if (is_secondary())
+    host.network_mode = "container:" + deps_.primary->live()->record.id;
+  else
+    configure_primary_network(host);
+  host.readonly_rootfs = true;
+  host.cap_drop = {"ALL"};
+  host.security_opt = {"no-new-privileges"};
   // The daemon's defaults are meant for the user's containers.
   host.userns_mode = "host";
   host.runtime = "crun";
   host.init = false;
   host.log_config = {"json-file", {{"max-size", "1m"}}};
-  return host;
-}
 
-// A reload executes the program again. Because directories are mounted instead of files, it then finds the
-// versions that a package upgrade has installed.
-Task<Result<>> ProxyContainer::create_and_start(std::string program) {
-  CO_TRYV(create_directories());
-  CO_TRYV(co_await ensure_bridge());
-
-  const size_t slash = program.rfind('/');
-  HostConfig host = proxy_host_config();
-  host.mounts = {proxy_mount(program.substr(0, slash), kProxyProgramMount),
-                 proxy_mount(config_dir(), kProxyConfigMount),
+  // A reload executes the program again. Because directories are mounted instead of files, it then finds the
+  // versions that a package upgrade has installed.
+  host.mounts = {proxy_mount(program_dir, kProxyProgramMount), proxy_mount(config_dir(), kProxyConfigMount),
                  proxy_mount(deps_.dir + "/run", kProxyRunMount)};
   host.mounts.back().read_only = false;
   for (const char* dir : {"/lib", "/lib64", "/usr/lib", "/usr/lib64"})
     if (const auto source = files().real_path(dir)) host.mounts.push_back(proxy_mount(*source, dir));
+  return host;
+}
 
+Task<Result<>> ProxyContainer::create_and_start(std::string program) {
+  CO_TRYV(create_directories());
+  if (!is_secondary()) CO_TRYV(co_await ensure_bridge());
+
+  const size_t slash = program.rfind('/');
+  const HostConfig host = host_config(program.substr(0, slash));
   ContainerConfig config;
   config.user = fmt::format("{0}:{0}", kProxyUser);
   // -W runs a master process with workers, -db keeps it in the foreground, and -S opens the master's socket.
@@ -168,9 +176,10 @@ Task<Result<>> ProxyContainer::create_and_start(std::string program) {
                 fmt::format("{}/{}", kProxyConfigMount, kHaproxyConfigFile)};
 
   // If a user's container has the name, the engine picks a random one.
-  const bool is_name_free = deps_.containers.records().check_name_free(kIngressProxyName).has_value();
-  CO_TRY(const auto created, co_await deps_.containers.create(is_name_free ? kIngressProxyName : "", config,
-                                                              host, {}, ContainerOrigin::kIngress));
+  std::string name = is_secondary() ? kSecondaryProxyName : kIngressProxyName;
+  if (!deps_.containers.records().check_name_free(name)) name.clear();
+  CO_TRY(const auto created,
+         co_await deps_.containers.create(name, config, host, {}, ContainerOrigin::kIngress));
   CO_TRY(live_, deps_.containers.find(created.id));
   CO_TRYV(co_await deps_.containers.lifecycle().start(live_));
   pid_ = live_->record.state.pid;
@@ -195,6 +204,7 @@ Task<Result<>> ProxyContainer::remove() {
   port_conflict_.reset();
   CO_TRYV(co_await remove_container());
   if (files().exists(deps_.dir)) CO_TRYV(files().remove_tree(deps_.dir));
+  if (is_secondary()) co_return Result<>{};
   const auto bridge = deps_.networks.find(kProxyBridge);
   // The network stays if a user has created it, or has connected a container to it.
   if (bridge && (*bridge)->labels.contains(kProxyBridgeLabel) &&

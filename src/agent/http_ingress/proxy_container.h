@@ -24,11 +24,14 @@ class ProxyContainer {
     Networks& networks;
     ProxyHost& host;
     std::string dir;  // On a memory-backed file system.
+    // If set, this is the secondary proxy. It joins the network namespace of `primary`, and has no ports.
+    const ProxyContainer* primary = nullptr;
   };
   explicit ProxyContainer(Deps deps) : deps_(std::move(deps)) {}
 
   // Finds the container of an earlier daemon.
   void adopt();
+  bool is_secondary() const { return deps_.primary != nullptr; }
   // Returns null if there is no container.
   const LivePtr& live() const { return live_; }
   bool is_running() const { return live_ && !live_->removed && live_->record.state.phase == Phase::kRunning; }
@@ -61,6 +64,7 @@ class ProxyContainer {
   Result<> check_ports();
   Result<> create_directories();
   Task<Result<>> ensure_bridge();
+  HostConfig host_config(const std::string& program_dir);
   Task<Result<>> create_and_start(std::string program);
   Task<Result<>> remove_container();
 

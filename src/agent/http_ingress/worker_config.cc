@@ -16,6 +16,7 @@ static constexpr size_t kMinSparesPerKind = 8;
 static constexpr size_t kRoutesPerSpare = 8;
 static constexpr size_t kMaxMiddlewareKinds = 16;
 static constexpr std::string_view kBackendHeader = "backend ";
+static constexpr const char* kFrontendHeader = "frontend ingress";
 // The maps that can change without a reload. An entry refers only to the maps before its own.
 static constexpr std::array kChangeableMaps = {kPathsMap, kThumbprintsMap, kSitesMap};
 
@@ -113,6 +114,7 @@ void fields(A& a, WorkerConfig& config) {
   a("Sections", config.sections_);
   a("Maps", config.maps_);
   a("Spares", config.spares_);
+  a.opt("UsesSecondary", config.uses_secondary_);
 }
 
 std::string WorkerConfig::encode() const { return encode_json(*this); }
@@ -194,6 +196,80 @@ void WorkerConfig::record(const MapChange& change) {
     maps_[change.map].erase(change.key);
   else
     maps_[change.map][change.key] = change.value;
+}
+
+// ---- Diverting sites
+
+// Returns the entries of a site in the map of paths or of zones. Each path begins with a slash.
+static auto site_entries(const std::map<std::string, std::string>& map, const std::string& site) {
+  constexpr char kAfterSlash = '/' + 1;
+  return std::ranges::subrange(map.lower_bound(site + '/'), map.lower_bound(site + kAfterSlash));
+}
+
+// Compares the rules that do not belong to any route.
+bool WorkerConfig::has_common_rules_of(const WorkerConfig& desired) const {
+  const auto before_routing = [](const std::string& body) {
+    return body.substr(0, body.find(kFirstRoutingLine));
+  };
+  return std::ranges::all_of(desired.sections_, [&](const auto& section) {
+    const auto& [header, body] = section;
+    const auto loaded = sections_.find(header);
+    if (header.starts_with(kBackendHeader) && header != std::string(kBackendHeader) + kUnroutedBackend)
+      return true;
+    if (loaded == sections_.end()) return header.starts_with("userlist ");
+    return header == kFrontendHeader ? before_routing(loaded->second) == before_routing(body)
+                                     : loaded->second == body;
+  });
+}
+
+// `map_value` has the form BACKEND or BACKEND:ZONE.
+bool WorkerConfig::has_backend_of(const WorkerConfig& desired, const std::string& map_value) const {
+  const std::string header = std::string(kBackendHeader) + map_value.substr(0, map_value.find(':'));
+  const auto loaded = sections_.find(header);
+  return loaded != sections_.end() && loaded->second == desired.sections_.at(header);
+}
+
+// The frontend has only the groups of rules that were needed at the last reload.
+bool WorkerConfig::can_serve(const WorkerConfig& desired, const std::string& site) const {
+  const std::string& frontend = sections_.at(kFrontendHeader);
+  const std::string host = site.substr(site.find(':') + 1);
+  if (host.starts_with('*') && frontend != desired.sections_.at(kFrontendHeader)) return false;
+  if (desired.maps_.at(kThumbprintsMap).contains(host) && !frontend.contains(kThumbprintsMap)) return false;
+  if (const std::string& value = desired.maps_.at(kSitesMap).at(site); !value.starts_with('@'))
+    return has_backend_of(desired, value);
+
+  if (!frontend.contains(kPathsMap)) return false;
+  const auto zones = site_entries(desired.maps_.at(kZonesMap), site);
+  if (!zones.empty() && !std::ranges::equal(zones, site_entries(maps_.at(kZonesMap), site))) return false;
+  return std::ranges::all_of(site_entries(desired.maps_.at(kPathsMap), site), [&](const auto& path) {
+    const bool is_settable = maps_.at(kPathsMap).contains(path.first) || fits_in_command({.key = path.first});
+    return is_settable && has_backend_of(desired, path.second);
+  });
+}
+
+// A wildcard that the frontend does not look up also ends in kUnroutedBackend, which is the default.
+std::optional<WorkerConfig> WorkerConfig::divert_sites(const WorkerConfig& desired) const {
+  const auto map_names = [](const WorkerConfig& config) { return std::views::keys(config.maps_); };
+  if (!has_common_rules_of(desired) || !std::ranges::equal(map_names(*this), map_names(desired)))
+    return std::nullopt;
+
+  WorkerConfig partial = *this;
+  if (sections_.at(kFrontendHeader).contains(kThumbprintsMap))
+    partial.maps_[kThumbprintsMap] = desired.maps_.at(kThumbprintsMap);
+  Entries& sites = partial.maps_[kSitesMap] = desired.maps_.at(kSitesMap);
+  Entries& paths = partial.maps_[kPathsMap] = {};
+  for (auto& [site, value] : sites) {
+    const auto site_paths = site_entries(desired.maps_.at(kPathsMap), site);
+    if (can_serve(desired, site))
+      paths.insert(site_paths.begin(), site_paths.end());
+    else
+      value = kUnroutedBackend;
+  }
+  return partial;
+}
+
+bool WorkerConfig::has_diverted_sites() const {
+  return std::ranges::count(std::views::values(maps_.at(kSitesMap)), kUnroutedBackend) > 0;
 }
 
 }  // namespace panal

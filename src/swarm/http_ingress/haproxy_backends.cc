@@ -31,6 +31,10 @@ static std::string haproxy_format_word(std::string_view text) {
   return haproxy_word(escape_bytes(text, "", double_percent));
 }
 
+std::string client_address_sample(const HaproxyOptions& options) {
+  return options.trusted_ranges.empty() && !options.is_secondary ? "src" : "var(txn.client)";
+}
+
 static std::string regex_literal(std::string_view text) {
   return escape_bytes(text, "/_-", [](const std::string& byte) { return "\\" + byte; });
 }
@@ -48,8 +52,7 @@ using PasswordUsers = std::map<std::string, std::string>;
 // HAProxy computes a hash for each user when it starts.
 class BackendWriter {
  public:
-  explicit BackendWriter(const HaproxyOptions& options)
-      : client_(options.trusted_ranges.empty() ? "src" : "var(txn.client)") {}
+  explicit BackendWriter(const HaproxyOptions& options) : client_(client_address_sample(options)) {}
 
   void add(const HttpRoute& route, std::span<const RouteServer> servers) {
     out_ += "\nbackend " + haproxy_word(route.id) + "\n";

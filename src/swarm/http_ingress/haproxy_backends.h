@@ -14,4 +14,7 @@ std::string haproxy_word(std::string_view text);
 std::string render_haproxy_backends(std::span<const HttpRoute> routes, const RouteServers& servers,
                                     const HaproxyOptions& options);
 
+// Returns HAProxy's expression for the address of a request's client.
+std::string client_address_sample(const HaproxyOptions& options);
+
 }  // namespace panal

@@ -10,7 +10,8 @@
 // - txn.scheme is "http" or "https", as the client sees it.
 // - txn.host is the Host header in lowercase, without its port. The name in the TLS handshake selects
 //   only the certificate, and every restriction belongs to a backend, so another name gains nothing.
-// - txn.client is the client's address behind trusted proxies. It is set only if there are any.
+// - txn.client is the client's address behind trusted proxies. It is set only if there are any, and always in
+//   the secondary proxy.
 // - txn.route is the name of the backend.
 // Rules cost time even if they do not apply, so each group of them is rendered only if a route needs it.
 
@@ -106,6 +107,38 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
 )";
 }
 
+// Accepts the clients' connections, and sets txn.scheme and the forwarding headers.
+static std::string render_primary_entry(const HaproxyOptions& options, const std::string& directory) {
+  return render_binds(options, directory) + "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
+         (options.trusted_ranges.empty() ? render_forwarding_headers()
+                                         : render_trusted_forwarding_headers(options.trusted_ranges));
+}
+
+// Only the primary proxy can reach this abstract socket, because the two have a network namespace to
+// themselves. It has already set the forwarding headers.
+static constexpr const char* kSecondaryEntry = R"(  bind abns@secondary
+  http-request set-var(txn.scheme) req.fhdr(x-panal-scheme)
+  http-request set-var(txn.client) req.hdr_ip(x-panal-client)
+  http-request del-header x-panal-scheme
+  http-request del-header x-panal-client
+)";
+
+// Each request to the secondary proxy has a connection of its own, so none is idle when that proxy reloads.
+// Unlike nbsrv(), srv_is_up() still works in an old worker.
+static std::string render_unrouted_backend(const HaproxyOptions& options) {
+  if (options.is_secondary)
+    return fmt::format("\nbackend {}\n  http-request deny deny_status 404\n", kUnroutedBackend);
+  return fmt::format(R"(
+backend {0}
+  option http-server-close
+  http-request deny deny_status 404 unless {{ srv_is_up({0}/{1}) }}
+  http-request set-header x-panal-scheme %[var(txn.scheme)]
+  http-request set-header x-panal-client %[{2}]
+  server {1} abns@secondary disabled
+)",
+                     kUnroutedBackend, kSecondaryServer, client_address_sample(options));
+}
+
 // Looks up "SCHEME:HOST" in the map of sites until one form matches: the Host header as it was sent, without
 // its port and trailing dots, as a wildcard, and finally "*".
 // A malformed host must not reach a wildcard, because the application might read it as a protected one.
@@ -114,8 +147,8 @@ static std::string render_site_lookup(const RouteMaps& maps, const std::string& 
     return fmt::format("  http-request set-var(txn.route) var(txn.scheme),concat({}),map_str({}/{})", host,
                        directory, kSitesMap);
   };
-  std::string out =
-      "  acl routed var(txn.route) -m found\n  http-request set-var(txn.host) req.fhdr(host),lower\n";
+  std::string out = kFirstRoutingLine;
+  out += "  http-request set-var(txn.host) req.fhdr(host),lower\n";
   out += lookup(":,txn.host") + "\n";
   out += R"(  http-request set-var(txn.host) 'var(txn.host),regsub("[.]*(:[0-9]*)?$",)' unless routed)"
          "\n";
@@ -156,9 +189,9 @@ static std::string render_path_lookup(const std::string& directory) {
   http-request set-var(txn.decoded) path,url_dec if by_path
   http-request set-var(txn.decoded) var(txn.decoded),url_dec if by_path
   http-request deny deny_status 400 if by_path ambiguous || by_path !{{ var(txn.decoded) -m found }} || by_path !{{ url -m beg -i / http:// https:// }}
-  http-request set-var(txn.route) var(txn.site),concat(,txn.path,?),map_beg({}/{},unrouted) if by_path
+  http-request set-var(txn.route) var(txn.site),concat(,txn.path,?),map_beg({}/{},{}) if by_path
 )",
-                     directory, kPathsMap);
+                     directory, kPathsMap, kUnroutedBackend);
 }
 
 // On a site with a protected route, the path lookup yields "ROUTE:ZONE". A request is rejected if an
@@ -211,21 +244,14 @@ std::map<std::string, std::string> render_haproxy(std::span<const HttpRoute> rou
 
   const RouteMaps maps = build_route_maps(routes);
   const std::string directory = haproxy_word(options.directory);
-  std::string config =
-      render_haproxy_globals(options) + "\nfrontend ingress\n" + render_binds(options, directory);
-  config += "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n";
-  config += options.trusted_ranges.empty() ? render_forwarding_headers()
-                                           : render_trusted_forwarding_headers(options.trusted_ranges);
+  std::string config = render_haproxy_globals(options) + "\nfrontend ingress\n";
+  config += options.is_secondary ? kSecondaryEntry : render_primary_entry(options, directory);
   config += render_site_lookup(maps, directory);
   if (!thumbprints.empty()) config += render_acme_response(directory);
   if (!maps.paths.empty()) config += render_path_lookup(directory);
   if (!maps.zones.empty()) config += render_zone_check(directory);
-  config += R"(  use_backend %[var(txn.route)]
-  default_backend unrouted
-
-backend unrouted
-  http-request deny deny_status 404
-)";
+  config += fmt::format("  use_backend %[var(txn.route)]\n  default_backend {}\n", kUnroutedBackend);
+  config += render_unrouted_backend(options);
   config += render_haproxy_backends(routes, servers, options);
 
   return {{kHaproxyConfigFile, std::move(config)}, {kHaproxyCertificateList, std::move(certificate_list)},

@@ -17,6 +17,13 @@ constexpr const char* kPathsMap = "paths.map";
 constexpr const char* kZonesMap = "zones.map";
 constexpr const char* kThumbprintsMap = "thumbprints.map";
 
+// The backend of the requests that have no route. It responds with 404, unless its only server is enabled.
+// That server is the secondary proxy, which then routes them.
+constexpr const char* kUnroutedBackend = "unrouted";
+constexpr const char* kSecondaryServer = "secondary";
+// The frontend's lines before this one do not depend on the routes.
+constexpr const char* kFirstRoutingLine = "  acl routed var(txn.route) -m found\n";
+
 struct HaproxyOptions {
   std::string directory = {};  // as HAProxy sees it
   uint16_t http_port = 80, https_port = 443;
@@ -25,6 +32,7 @@ struct HaproxyOptions {
   int threads = 0;                               // 0: one for each CPU
   std::vector<std::string> trusted_ranges = {};  // see IngressSettings
   int max_worker_reloads = 0;  // Old workers that have outlived more reloads are stopped. 0: no limit
+  bool is_secondary = false;   // It gets its requests from the primary proxy, and loads no certificates.
 };
 
 struct RouteServer {
