@@ -30,11 +30,12 @@ add_link_options(-fuse-ld=lld-19 -Wl,--gc-sections,--as-needed)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED)
 include_directories(${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/gen)
 
+# AddressSanitizer already catches null pointers and out-of-bounds accesses. Calling its checks instead of inlining them halves the
+# amount of code to compile.
+set(address_sanitizer -fsanitize=address,undefined,float-cast-overflow -fno-sanitize=null,object-size,vptr,alignment -fno-sanitize-recover=all
+    "SHELL:-mllvm -asan-instrumentation-with-call-threshold=0")
 if(PANAL_SANITIZE STREQUAL address)
-  # AddressSanitizer already catches null pointers and out-of-bounds accesses. Calling its checks instead of inlining them halves
-  # the amount of code to compile.
-  add_compile_options(-fsanitize=address,undefined,float-cast-overflow -fno-sanitize=null,object-size,vptr,alignment -fno-sanitize-recover=all
-                      "SHELL:-mllvm -asan-instrumentation-with-call-threshold=0")
+  add_compile_options(${address_sanitizer})
   add_link_options(-fsanitize=address,undefined)
 elseif(PANAL_SANITIZE)
   add_compile_options(-fsanitize=${PANAL_SANITIZE})

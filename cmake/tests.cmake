@@ -1,6 +1,10 @@
 # Test and benchmark programs.
 
 set(tested_libraries panal_compose panal_filesync panal_unit_tested panal_sys panal_unpack)
+if(PANAL_SANITIZE_PARSERS)
+  include(cmake/sanitized_parsers.cmake)
+  list(PREPEND tested_libraries panal_parsers)
+endif()
 
 # One program holds all unit tests.
 file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*_test.cc)
@@ -24,20 +28,28 @@ panal_batches(sim "${sim_sources}")
 target_include_directories(sim PRIVATE ${CMAKE_SOURCE_DIR}/test)
 target_link_libraries(sim PRIVATE panal_unit_tested panal_sys)
 
-# Each line of test/fuzz/targets.txt becomes bin/fuzz-NAME. Use PANAL_FUZZ together with PANAL_SANITIZE.
+# No fuzzer contains the sources of these two programs, so they need no coverage counters. The sanitizer itself stays enabled, because
+# it must match the precompiled header.
 if(PANAL_FUZZ)
-  add_custom_target(fuzzers)
-  # No fuzzer contains the sources of these two programs, so they need no coverage counters. The sanitizer itself stays enabled,
-  # because it must match the precompiled header.
   foreach(program unit sim)
     target_compile_options(${program} PRIVATE -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
   endforeach()
+endif()
+
+# Each line of test/fuzz/targets.txt becomes bin/fuzz-NAME. Use PANAL_FUZZ together with PANAL_SANITIZE.
+if(PANAL_FUZZ OR PANAL_SANITIZE_PARSERS)
+  add_custom_target(fuzzers)
   file(STRINGS ${CMAKE_SOURCE_DIR}/test/fuzz/targets.txt fuzz_targets REGEX "^[a-z]")
   foreach(line ${fuzz_targets})
     string(REGEX MATCH "^([^ ]+) ([^ ]+)" line ${line})
     set(name fuzz-${CMAKE_MATCH_1})
     add_executable(${name} EXCLUDE_FROM_ALL test/fuzz/${CMAKE_MATCH_2})
-    target_precompile_headers(${name} REUSE_FROM pch)
+    if(PANAL_SANITIZE_PARSERS)
+      target_precompile_headers(${name} REUSE_FROM pch_parsers)
+      target_link_libraries(${name} PRIVATE parser_options)
+    else()
+      target_precompile_headers(${name} REUSE_FROM pch)
+    endif()
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     target_link_libraries(${name} PRIVATE ${tested_libraries})
     add_dependencies(fuzzers ${name})
