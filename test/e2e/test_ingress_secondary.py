@@ -31,6 +31,9 @@ class SecondaryProxyTest(_IngressCase):
     def secondary_pid(self):
         return proxy_pid(self.node, SECONDARY_PROXY)
 
+    def request_count(self):
+        return sum(Scrape(self.node).by("panal_ingress_requests_total", "route", service="shop").values())
+
     def set_routes(self, **routes):
         self.docker("service", "update", "-d", *(f"--label-add=panal.ingress.{name}={route}" for name, route in routes.items()), "shop").check()
 
@@ -57,12 +60,15 @@ class SecondaryProxyTest(_IngressCase):
                 self.assertEqual(reply.seen(name), direct.seen(name), name)
             self.assertEqual([self.client.get("site0.test", path, HTTP1).status for path in ("/", "/admin", "/ADMIN")], [200, 401, 400])
             self.assertEqual(self.client.get("other.test").status, 404)
+            many_headers = {f"X-{number}": "x" * 115 for number in range(92)}
+            self.assertEqual([self.client.get(host, tls=HTTP1, headers=many_headers).status for host in ("site0.test", "site1.test")], [200, 200])
             stream = GrpcStream(self.client, "grpc.test")
             with stream.sock:
                 self.assertEqual([stream.echo(b"one"), stream.echo(b"two")], [b"one", b"two"])
                 self.assertIn(b"grpc-status\x010", stream.finish())
 
         check_rules()
+        counted = self.request_count()
         self.assertLessEqual(worker_pids(self.node), workers, "the primary proxy has reloaded")
         pid = self.secondary_pid()
         self.assertIn("haproxy.cfg", self.node.run_in("grep", "-rl", "userlist", f"/proc/{pid}/root/ingress/").out)
@@ -72,6 +78,7 @@ class SecondaryProxyTest(_IngressCase):
         self.node.run_in("kill", "-KILL", str(pid)).check()
         until(lambda: worker_pids(self.node) - workers, "the primary proxy reloads")
         self.client.wait("site0.test", 401, "/admin", tls=HTTP1)
+        self.assertGreaterEqual(self.request_count(), counted)
         check_rules()
         self.assertEqual((self.secondary_pid(), ingress_warnings(self.node)), (0, ""))
 
@@ -114,4 +121,16 @@ class SecondaryProxyTest(_IngressCase):
             until(lambda: not self.secondary_pid(), "the secondary proxy is removed", PATIENCE)
             load.wait_for_more(10)
         self.assertEqual(load.failures, [])
-        self.assertGreaterEqual(Scrape(self.node).value("panal_ingress_requests_total", service="shop"), len(load.containers) - counted_from)
+        self.assertGreaterEqual(self.request_count(), len(load.containers) - counted_from)
+
+    def test_a_secondary_proxy_that_accepts_no_commands_serves_until_the_primary_one_has_taken_over(self):
+        workers = worker_pids(self.node)
+        self.set_routes(shop="shop.test allow=0.0.0.0/0")
+        self.client.wait("shop.test", tls=HTTP1)
+        with PostLoad([self.client], "shop.test", pause=0.02) as load:
+            self.node.run_in("rm", f"/proc/{self.secondary_pid()}/root/run/ingress/master.sock").check()
+            self.docker("service", "scale", "-d", "shop=3").check()
+            until(lambda: worker_pids(self.node) - workers, "the primary proxy reloads", PATIENCE)
+            until(lambda: not self.secondary_pid(), "the secondary proxy is removed", PATIENCE)
+            load.wait_for_more(10)
+        self.assertEqual(load.failures, [])

@@ -135,7 +135,7 @@ Task<Result<>> NodeIngress::reconcile() {
   if (routes_.routes().empty()) {
     targets_ = {};
     networks_.reconcile({}, {});
-    CO_TRYV(co_await secondary_.instance().container().remove());
+    CO_TRYV(co_await secondary_.remove());
     co_return co_await proxy_.container().remove();
   }
 
@@ -204,7 +204,7 @@ Task<Result<>> NodeIngress::start_proxy() {
   if (deps_.loop.now() < next_start_at_) co_await deps_.loop.sleep(next_start_at_ - deps_.loop.now());
   if (stopping_) co_return fail(Code::kCancelled, "the daemon is shutting down");
   next_start_at_ = deps_.loop.now() + kMinProxyStartInterval;
-  CO_TRYV(co_await secondary_.instance().container().remove());
+  CO_TRYV(co_await secondary_.remove());
   const auto started = co_await proxy_.container().start();
   if (!started && started.error().is(kProxyStartFailed)) next_start_at_ += kFailedStartRetryDelay;
   if (!started) co_return started;
@@ -299,15 +299,7 @@ Task<std::vector<RouteMetrics>> NodeIngress::metrics() {
   if (!status_.is_serving) co_return metrics;
   auto stats = co_await proxy_.route_stats();
   if (!stats) co_return metrics;
-  if (secondary_.instance().container().is_running()) {
-    const auto diverted = co_await secondary_.instance().route_stats();
-    if (!diverted) co_return metrics;
-    for (const auto& [route_id, stat] : *diverted) {
-      ProxyStat& total = (*stats)[route_id];
-      total.counts += stat.counts;
-      total.response_time_ms = std::max(total.response_time_ms, stat.response_time_ms);
-    }
-  }
+  co_await secondary_.add_stats_to(*stats);
 
   for (const HttpRoute& route : routes_.routes()) {
     const auto stat = stats->find(route.id);

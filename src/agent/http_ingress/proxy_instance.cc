@@ -86,7 +86,7 @@ Task<Result<>> ProxyInstance::reload(const ServersByBackend& by_route) {
   // The new worker counts from zero.
   if (!stats) co_return Result<>{};
   retired_counts_.clear();
-  add_counts(*stats);
+  for (const auto& [route_id, stat] : *stats) retired_counts_[route_id] = stat.counts;
   co_return Result<>{};
 }
 
@@ -104,10 +104,6 @@ Task<Result<RouteStats>> ProxyInstance::route_stats() {
       by_route[route.id].counts += retired->second;
   }
   co_return by_route;
-}
-
-void ProxyInstance::add_counts(const RouteStats& stats) {
-  for (const auto& [route_id, stat] : stats) retired_counts_[route_id] += stat.counts;
 }
 
 }  // namespace panal

@@ -40,8 +40,6 @@ class ProxyInstance {
 
   // The counts include those of earlier workers.
   Task<Result<RouteStats>> route_stats();
-  // Adds requests that another HAProxy has served to the counts.
-  void add_counts(const RouteStats& stats);
   Task<Result<ProxyProcesses>> processes() { return haproxy_.processes(); }
 
  private:

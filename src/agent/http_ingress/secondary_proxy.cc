@@ -28,30 +28,33 @@ Task<void> SecondaryProxy::prepare(ProxyConfig::Desired desired) {
   ProxyContainer& container = proxy_.container();
   if (!container.live()) {
     if (!primary_.config().needs_secondary()) co_return;
+    has_failed_ = false;
     if (const auto started = co_await container.start(); !started)
-      co_return co_await abandon(started.error());
+      co_return co_await on_error(started.error());
     proxy_.reset();
   }
-  if (!container.is_intact()) co_return co_await abandon({Code::kInternal, "it has exited or was restarted"});
-  if (co_await is_unused()) co_return co_await remove();
+  if (!container.is_intact())
+    co_return co_await on_error({Code::kInternal, "it has exited or was restarted"});
+  if (co_await is_unused()) co_return co_await remove_or_warn();
 
   if (proxy_.config().set_desired(std::move(desired))) changed_at_ = loop_.now();
   if (primary_.config().needs_secondary() && loop_.now() >= changed_at_ + kRouteSettleTime)
     primary_.config().request_reload();
   if (const auto refreshed = co_await proxy_.refresh_servers(); !refreshed)
-    co_await abandon(refreshed.error());
+    co_await on_error(refreshed.error());
 }
 
 Task<void> SecondaryProxy::update_servers(const ServersByBackend& by_route, uint64_t index) {
   if (!proxy_.container().is_running()) co_return;
-  if (const auto updated = co_await proxy_.update_servers(by_route, index); !updated)
-    co_await abandon(updated.error());
+  auto updated = co_await proxy_.refresh_servers();  // It may have failed in prepare().
+  if (updated) updated = co_await proxy_.update_servers(by_route, index);
+  if (!updated) co_await on_error(updated.error());
 }
 
 Task<void> SecondaryProxy::configure(const ServersByBackend& by_route) {
-  if (!proxy_.container().is_running()) co_return;
+  if (!proxy_.container().is_running() || !proxy_.servers().is_known()) co_return;
   const auto configured = co_await proxy_.configure(by_route, /*may_reload=*/true);
-  if (!configured) co_await abandon(configured.error());
+  if (!configured) co_await on_error(configured.error());
 }
 
 // An old worker of the primary proxy may still forward requests, or carry a WebSocket.
@@ -61,18 +64,51 @@ Task<bool> SecondaryProxy::is_unused() {
   co_return processes && processes->old_workers.empty();
 }
 
-Task<void> SecondaryProxy::remove() {
-  const auto stats = co_await proxy_.route_stats();
-  if (const auto removed = co_await proxy_.container().remove(); !removed)
+Task<void> SecondaryProxy::remove_or_warn() {
+  if (const auto removed = co_await remove(); !removed)
     log::warn("failed to remove the secondary ingress proxy", {{"error", removed.error().message}});
-  else if (stats)
-    primary_.add_counts(*stats);
 }
 
-Task<void> SecondaryProxy::abandon(Error error) {
-  log::warn("the secondary ingress proxy has failed", {{"error", error.message}});
+Task<Result<>> SecondaryProxy::remove() {
+  co_await read_stats();
+  CO_TRYV(co_await proxy_.container().remove());
+  std::map<std::string, RequestCounts> counts;
+  for (const HttpRoute& route : primary_.config().routes()) {
+    counts[route.id] = earlier_counts_[route.id];
+    counts[route.id] += last_stats_[route.id].counts;
+  }
+  earlier_counts_ = std::move(counts);
+  last_stats_.clear();
+  co_return Result<>{};
+}
+
+// A container that still runs keeps serving until the primary proxy has taken over. It then goes even if it
+// has connections, because servers that it fails to drain would delay the node's acknowledgements.
+Task<void> SecondaryProxy::on_error(Error error) {
+  if (!std::exchange(has_failed_, true))
+    log::warn("the secondary ingress proxy has failed", {{"error", error.message}});
   if (primary_.config().needs_secondary()) primary_.config().request_reload();
-  co_await remove();
+  const bool has_taken_over = !primary_.config().needs_reload() &&
+                              primary_.servers().tracker().old_worker_time_left(loop_.now()) == 0s;
+  if (has_taken_over || !proxy_.container().is_intact()) co_await remove_or_warn();
+}
+
+// ---- Statistics
+
+Task<void> SecondaryProxy::read_stats() {
+  if (!proxy_.container().is_running()) co_return;
+  auto stats = co_await proxy_.route_stats();
+  if (stats && proxy_.container().is_running()) last_stats_ = std::move(*stats);
+}
+
+Task<void> SecondaryProxy::add_stats_to(RouteStats& stats) {
+  co_await read_stats();
+  for (const auto& [route_id, counts] : earlier_counts_) stats[route_id].counts += counts;
+  for (const auto& [route_id, stat] : last_stats_) {
+    ProxyStat& total = stats[route_id];
+    total.counts += stat.counts;
+    total.response_time_ms = std::max(total.response_time_ms, stat.response_time_ms);
+  }
 }
 
 }  // namespace panal

@@ -23,16 +23,24 @@ class SecondaryProxy {
   // These two do nothing without a container. See ProxyInstance.
   Task<void> update_servers(const ServersByBackend& by_route, uint64_t index);
   Task<void> configure(const ServersByBackend& by_route);
+  Task<Result<>> remove();
+
+  // Adds what this proxy has served to `stats`, also after its container is gone. It may run at any time.
+  Task<void> add_stats_to(RouteStats& stats);
 
  private:
   Task<bool> is_unused();
-  Task<void> remove();
-  Task<void> abandon(Error error);
+  Task<void> remove_or_warn();
+  Task<void> on_error(Error error);
+  Task<void> read_stats();
 
   Loop& loop_;
   ProxyInstance& primary_;
   ProxyInstance proxy_;
   MonoTime changed_at_;  // When the routes or the certificates last changed.
+  bool has_failed_ = false;
+  RouteStats last_stats_;                                // Of the current container.
+  std::map<std::string, RequestCounts> earlier_counts_;  // Of the removed containers, by route ID.
 };
 
 }  // namespace panal

@@ -28,6 +28,8 @@ static std::string render_haproxy_globals(const HaproxyOptions& options) {
   if (options.threads > 0) out += fmt::format("  nbthread {}\n", options.threads);
   if (options.max_worker_reloads > 0)
     out += fmt::format("  mworker-max-reloads {}\n", options.max_worker_reloads);
+  // This leaves room for the headers that the primary proxy has added to a request of the maximum size.
+  if (options.is_secondary) out += "  tune.bufsize 20480\n  tune.http.maxhdr 128\n";
   return out + R"(  hard-stop-after 24h
   tune.maxrewrite 4096
   ssl-default-bind-options ssl-min-ver TLSv1.2
@@ -124,6 +126,7 @@ static constexpr const char* kSecondaryEntry = R"(  bind abns@secondary
 )";
 
 // Each request to the secondary proxy has a connection of its own, so none is idle when that proxy reloads.
+// gRPC uses HTTP/2, because HTTP/1.1 would drop the trailers of a response that has a Content-Length.
 // Unlike nbsrv(), srv_is_up() still works in an old worker.
 static std::string render_unrouted_backend(const HaproxyOptions& options) {
   if (options.is_secondary)
@@ -134,7 +137,9 @@ backend {0}
   http-request deny deny_status 404 unless {{ srv_is_up({0}/{1}) }}
   http-request set-header x-panal-scheme %[var(txn.scheme)]
   http-request set-header x-panal-client %[{2}]
+  use-server grpc if {{ req.hdr(content-type) -m beg application/grpc }}
   server {1} abns@secondary disabled
+  server grpc abns@secondary proto h2 weight 0
 )",
                      kUnroutedBackend, kSecondaryServer, client_address_sample(options));
 }
