@@ -1,7 +1,7 @@
 // Finds the images in a `docker save` archive or an OCI layout.
 #pragma once
 #include "image/config.h"
-#include "image/multi_platform.h"
+#include "image/multi_platform_record.h"
 
 namespace panal {
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "image/multi_platform.h"
+#include "image/multi_platform_record.h"
 
 namespace panal {
 

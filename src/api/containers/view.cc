@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "engine/containers/image_use.h"
-#include "engine/logs/json_file_driver.h"
+#include "engine/logs/json_file_writer.h"
 #include "model/container_json.h"
 
 namespace panal {

@@ -1,5 +1,5 @@
 // Processes the raw logs that conmon writes (engine/logs/raw_log_files.h): converts them to Docker's JSON
-// files (json_file_driver.h) or forwards them to a log server, and compresses rotated files. All of this
+// files (json_file_writer.h) or forwards them to a log server, and compresses rotated files. All of this
 // catches up after a time without a daemon.
 //
 // It runs on the event loop and keeps its per-container state in LiveContainer.
@@ -9,7 +9,7 @@
 
 #include "engine/containers/live_container.h"
 #include "engine/containers/settings.h"
-#include "engine/logs/json_file_driver.h"
+#include "engine/logs/json_file_writer.h"
 
 namespace panal {
 

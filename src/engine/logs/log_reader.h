@@ -1,6 +1,6 @@
 // Reads a container's log across its rotated files. It understands conmon's raw files (raw_log_files.h),
 // which have the CRI format "2026-11-20T16:57:59.123456789+00:00 stdout F text", and Docker's JSON files
-// (json_file_driver.h).
+// (json_file_writer.h).
 #pragma once
 #include <sys/types.h>
 

@@ -1,4 +1,4 @@
-#include "image/multi_platform.h"
+#include "image/multi_platform_record.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "engine/logs/json_file_driver.h"
+#include "engine/logs/json_file_writer.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
