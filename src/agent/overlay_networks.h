@@ -17,6 +17,7 @@ class OverlayNetworks {
   Task<Result<>> apply(NetworkTable table);
   // Removes the networks that are neither in `assigned` nor in use, including those of an earlier daemon.
   Task<void> remove_idle(const Assignments& assigned);
+  // Removes the overlays that this daemon has set up, even those in use, and the idle node-local networks.
   Task<void> remove_all();
 
   // Keeps a network for a standalone container that is not connected to it yet.

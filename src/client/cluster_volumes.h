@@ -43,7 +43,8 @@ struct ReplicaVerification {
   static ReplicaVerification decode(const Json& json);
 };
 
-// An empty node or snapshot name lets the daemon choose.
+// An empty node lets the daemon choose one, as does an empty snapshot name in create_snapshot() and
+// back_up().
 class ClusterVolumeApi {
  public:
   enum class Wait { kUntilDone, kNo };

@@ -168,7 +168,9 @@ Result<> Step::on(const SetupDone& input) {
 
 Result<> Step::on(const ProcessStarted&) {
   memory().activity = Activity::kNone;
-  // The policy "on-failure" depends on how a run has ended, so the start of the run must be on disk.
+  // After a power loss, "on-failure" restarts an interrupted run, but not a container whose record still
+  // shows a successful exit. The start must therefore be on disk, unless the policy caused it: that record
+  // already shows a failure.
   out_.sync = memory().start_cause != StartCause::kRestartPolicy && is_durable(stored_) &&
               stored_.host.restart_policy.name == "on-failure";
   then(Emit{"start"});

@@ -9,6 +9,7 @@
 
 namespace panal {
 
+// Like Docker, this reports the missing command if the request has neither an image nor a command.
 static Result<> check_image_specified(const ContainerConfig& config) {
   if (!config.image.empty()) return {};
   const bool has_command =

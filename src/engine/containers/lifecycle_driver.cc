@@ -82,7 +82,7 @@ Task<Result<>> LifecycleDriver::perform(Operation& operation, const lifecycle::A
     deps_.events.emit(live->record, event->action, event->attributes);
   if (std::holds_alternative<NotifyWaiters>(action)) deps_.events.notify_changed(*live);
   if (const auto* schedule = std::get_if<ScheduleRestart>(&action)) restarts_.schedule(live, schedule->delay);
-  if (std::holds_alternative<CancelRestart>(action)) restarts_.cancel(live->record.id);
+  if (std::holds_alternative<CancelRestart>(action)) restarts_.cancel_timer(live->record.id);
   if (std::holds_alternative<AnnounceStart>(action)) announce_start(live);
   if (std::holds_alternative<StartHealthChecks>(action))
     deps_.health_checks.start(live, std::bind_front(&LifecycleDriver::report_health, this));

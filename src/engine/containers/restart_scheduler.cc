@@ -8,14 +8,14 @@ static constexpr Duration kDependencyTimeout = 30s;
 
 void RestartScheduler::schedule(const LivePtr& live, Duration delay) {
   const std::string& id = live->record.id;
-  cancel(id);
+  cancel_timer(id);
   timers_[id] = loop_.call_after(delay, [this, id] {
     timers_.erase(id);
     if (LivePtr due = records_.get(id)) scope_.spawn(restart_when_ready(std::move(due)));
   });
 }
 
-void RestartScheduler::cancel(const std::string& id) {
+void RestartScheduler::cancel_timer(const std::string& id) {
   if (const auto timer = timers_.extract(id)) loop_.cancel(timer.mapped());
 }
 
@@ -30,7 +30,7 @@ void RestartScheduler::on_started(const Container& started) {
         live && std::ranges::any_of(start_dependencies(live->record), is_started))
       dependents.push_back(std::move(live));
   for (const auto& live : dependents) {
-    cancel(live->record.id);
+    cancel_timer(live->record.id);
     scope_.spawn(restart_when_ready(live));
   }
 }

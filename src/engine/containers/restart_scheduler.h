@@ -15,7 +15,8 @@ class RestartScheduler {
       : loop_(loop), records_(records), restart_(std::move(restart)) {}
 
   void schedule(const LivePtr& live, Duration delay);
-  void cancel(const std::string& id);
+  // A restart that is already due still calls Restart, which the state machine then ignores.
+  void cancel_timer(const std::string& id);
   // Skips the backoff of the containers that depend on `started`.
   void on_started(const Container& started);
   // Awaiting this yields a lock guard. No restart begins until the guard is destroyed.

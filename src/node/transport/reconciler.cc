@@ -277,7 +277,8 @@ Task<void> TransportReconciler::on_resync_response(std::string address, SyncResp
   if (deps_.directory.settings().has_tunnel()) co_await add_hint(response.manager_id, std::move(address));
 }
 
-// Saves the summary before anything acts on it, so that a restart cannot take the node out of the tunnel.
+// Saves the summary before acting on it, so that a restart cannot take the node out of the tunnel. If the
+// save fails, the node still applies the summary, and the next call retries the save.
 void TransportReconciler::on_directory_changed() {
   const DirectorySummary summary = deps_.directory.summary();
   if (summary != saved_) {

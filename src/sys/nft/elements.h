@@ -42,6 +42,7 @@ class Transaction {
   // Adds the keys from `first` up to, but not including, `end` to a set with the flag "interval".
   void add_range(Family family, const std::string& table, const std::string& set, std::string first,
                  std::string end);
+  // If the key does not exist, the whole transaction fails and changes nothing. It cannot remove a range.
   void remove(Family family, std::string table, std::string set, std::string key);
   void flush(Family family, std::string table, std::string set);
   bool empty() const { return items_.empty(); }
