@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/text.h"
-#include "container/logs/log_targets.h"
+#include "container/logs/forwarding_options.h"
 
 namespace panal {
 

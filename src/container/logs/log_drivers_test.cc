@@ -1,6 +1,6 @@
 #include "container/logs/log_drivers.h"
 
-#include "container/logs/log_targets.h"
+#include "container/logs/forwarding_options.h"
 
 #include <doctest/doctest.h>
 

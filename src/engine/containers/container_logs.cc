@@ -2,8 +2,8 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "container/logs/forwarding_options.h"
 #include "container/logs/log_drivers.h"
-#include "container/logs/log_targets.h"
 #include "engine/logs/log_forwarder.h"
 
 namespace panal {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "container/logs/log_targets.h"
+#include "container/logs/forwarding_options.h"
 
 namespace panal {
 

@@ -5,8 +5,8 @@
 #include <deque>
 #include <functional>
 
+#include "container/logs/forwarding_options.h"
 #include "container/logs/log_formats.h"
-#include "container/logs/log_targets.h"
 #include "engine/logs/line_joiner.h"
 #include "engine/logs/log_reader.h"
 #include "io/log_sink.h"

@@ -1,4 +1,4 @@
-#include "container/logs/log_targets.h"
+#include "container/logs/forwarding_options.h"
 
 #include "base/text.h"
 #include "container/logs/log_drivers.h"
