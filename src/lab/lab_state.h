@@ -86,7 +86,8 @@ class LabState {
   // Records the current step of `up` or `down` for the web UI. It does nothing if the lab does not exist.
   Result<> publish_step(const std::string& step) const;
   Result<> clear_step() const;
-  // Returns "nodes", "swarm", "images" or "end", or "" if neither `up` nor `down` is running.
+  // Returns "nodes", "swarm", "images", "end" while `down` removes the lab, or "" if neither `up` nor `down`
+  // is running.
   std::string current_step() const;
 
  private:

@@ -15,6 +15,7 @@ PANAL_RECORD_MEMBERS(Image);
 PANAL_RECORD_MEMBERS(Network);
 bool Mount::operator==(const Mount&) const = default;
 
+// Container records store these names. They are in the order of Phase.
 static constexpr std::array<std::string_view, 7> kPhases = {"created",  "running", "paused", "restarting",
                                                             "removing", "exited",  "dead"};
 // These names are stored in container records, in the order of DesiredState.

@@ -46,7 +46,8 @@ class ServerTracker {
 
   // Forgets the servers of the current worker, which has these backends.
   void reset_worker(const std::set<std::string>& backends);
-  // Records a change that HAProxy has made. A server that it disables counts as busy.
+  // Records a change that HAProxy has made. A server that it disables counts as busy, and recording that
+  // again restarts the delay before its deletion.
   void record(const ServerChange& change, MonoTime now);
   // Records that the backend's disabled servers have no requests in flight, except for `busy`.
   void record_busy_servers(const std::string& backend, const std::set<ProxyServer>& busy);

@@ -13,6 +13,7 @@ inline constexpr int kBuildKitErrorCode = 2;
 
 // The exception is a cancelled build, which has gRPC's code 1 (CANCELLED).
 inline RpcStatus cancelled_rpc_status() { return {1, "context canceled", ""}; }
+// Always has kBuildKitErrorCode, even for Code::kCancelled. It shortens a long message.
 RpcStatus to_rpc_error(const Error& error);
 // Returns the failure in BuildKit's wording, without the "Dockerfile:7: " prefix.
 std::string buildkit_message(const BuildFailure& failure);

@@ -22,8 +22,9 @@ struct UploadVariable {
   bool is_secret = false;                    // provides the content of a secret
 };
 
-// Returns the variables in order of appearance. The result is empty for invalid YAML, which load_upload()
-// reports.
+// For each document, returns the interpolated variables in order of appearance, then those that secrets and
+// configs name, and then the bare names in `environment`. The result is empty for invalid YAML, which
+// load_upload() reports.
 std::vector<UploadVariable> list_upload_variables(const UploadedFile& upload);
 
 // Fails with `kForbidden` if the text refers to a file, which only `panal stack deploy` can read.

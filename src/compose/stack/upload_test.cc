@@ -58,7 +58,7 @@ TEST_CASE("uploaded file: variables come only from the upload") {
         "(unset)");
 }
 
-TEST_CASE("uploaded file: variables are listed in order of appearance") {
+TEST_CASE("uploaded file: interpolated variables are listed first, in order of appearance") {
   const std::string text =
       "services:\n  web:\n    image: nginx:${TAG:-1}\n    environment: [TOKEN, 'U=${USER_NAME:?who}', "
       "'X=${DB:-${HOST}}']\nsecrets: {p: {environment: PASSWORD}}\n";

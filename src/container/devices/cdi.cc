@@ -170,7 +170,7 @@ OciEdits normalize_edits(Edits& e) {
 constexpr const char* kVersions[] = {"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0",
                                      "0.6.0", "0.7.0", "0.8.0", "1.0.0", "1.1.0"};
 
-// Returns the oldest CDI version that has all features that the file uses.
+// Returns the oldest CDI version that has all features that the file uses. It is at least 0.3.0.
 std::string_view required_version(const SpecFile& f, std::string_view device_class) {
   bool needs_v04 = false, needs_v05 = false, needs_v06 = !f.annotations.empty() || device_class.contains('.'),
        needs_v07 = false, needs_v11 = false;

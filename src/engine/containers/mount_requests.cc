@@ -155,6 +155,8 @@ static Result<> check_volume(const Mount& mount) {
   return {};
 }
 
+// Checks the form of a tmpfs mount. Unlike Docker, which allows only exec and noexec, it accepts any option
+// name.
 static Result<> check_tmpfs(const Mount& mount) {
   const std::string prefix = invalid_mount_prefix(mount);
   if (!mount.source.empty()) return fail(Code::kInvalid, prefix + "field Source must not be specified");

@@ -5,6 +5,8 @@
 
 namespace panal {
 
+// Finds only enabled handlers named qemu-ARCH. It does not check their flag F, without which a container
+// needs its own copy of the emulator.
 std::vector<ImagePlatform> emulated_platforms();
 // Returns a sentence that names the remedy if the machine probably cannot run `platform`, or else "".
 std::string emulation_advice(const ImagePlatform& platform);

@@ -120,8 +120,9 @@ Result<> JsonLog::save_checkpoint(const Checkpoint& checkpoint) {
   return {};
 }
 
-// Reads the five numbers and the boot ID that save_checkpoint() wrote. A checkpoint that is malformed or from
-// an earlier boot may not match the files, so the timestamps decide instead. `file` is the JSON file.
+// Reads the five numbers and the boot ID that save_checkpoint() wrote. If the checkpoint is missing,
+// malformed or from an earlier boot, resume_by_timestamp() decides instead, and may truncate the file. `file`
+// is the JSON file.
 Result<> JsonLog::load_checkpoint(int file) {
   const auto fields = split(std::string(trim(read_file(checkpoint_path_, 4096).value_or(""))), ' ');
   std::vector<size_t> numbers;

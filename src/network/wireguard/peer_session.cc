@@ -51,8 +51,8 @@ void PeerSession::wake(MonoTime now) {
 
 void PeerSession::on_local_address_change() {
   search_.restart();
-  link_failure_count_ = 0;
-  // The message makes the peer read this node's new endpoint from its device.
+  link_failure_count_ = 0;  // Failures at the old address must not delay the link's return.
+  // The renewed offer makes the peer read this node's new endpoint from its device.
   negotiation_.renew();
 }
 

@@ -195,6 +195,7 @@ static Result<middleware::StripPrefix> prefixes_to_strip(const HttpRoute& route)
   return strip;
 }
 
+// Appends the middlewares in the order in which they run. `route.matches` must already be set.
 static Result<> apply_middleware_fields(const RouteFields& fields, const RouteSource& source,
                                         HttpRoute& route) {
   if (fields.contains("allow")) {

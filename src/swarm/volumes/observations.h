@@ -58,10 +58,10 @@ class VolumeObservations {
  private:
   struct VolumeState {
     std::map<std::string, VolumeReport> reports;  // by node ID
-    std::pair<uint64_t, FailoverMode> lease_key;  // the epoch and the mode that the next three belong to
+    std::pair<uint64_t, FailoverMode> lease_key;  // the epoch and the mode that the next two belong to
     MonoTime lease_start;
     std::optional<MonoTime> last_renewal;
-    uint64_t ended_extension = 0;
+    uint64_t ended_extension = 0;  // needs no reset, because the numbers of extensions never repeat
     std::pair<uint64_t, VolumeOperationPhase> operation_key;  // the step that the next two belong to
     MonoTime last_progress;
     uint64_t most_copied_bytes = 0;

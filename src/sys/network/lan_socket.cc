@@ -30,6 +30,8 @@ bool is_container_bridge(const std::string& name) {
          firewall::is_managed_bridge(name);
 }
 
+// Each link has its interface's first address as the source. The result is empty if the addresses cannot be
+// listed.
 std::vector<LanLink> list_lan_links(uint16_t port) {
   std::map<std::pair<unsigned, bool>, LanLink> links;  // By interface and IP version.
   for (const auto& entry : list_interface_addresses().value_or(std::vector<InterfaceAddress>{})) {

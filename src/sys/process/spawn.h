@@ -18,7 +18,8 @@ struct SpawnOptions {
   std::vector<std::pair<int, int>> fds;  // {parent's, child's} descriptor; 0 to 2 default to /dev/null.
 };
 
-// Returns the child's PID. The caller must reap it with wait_status().
+// Returns the child's PID. The caller must reap it with wait_status(). `argv` must not be empty, each entry
+// of `env` must have the form NAME=VALUE, and the child's descriptor numbers must be below 100.
 Result<int> spawn(const SpawnOptions& options);
 // Reaps a child and returns its exit code, or 128 plus the signal number. It kills the child if `timeout`
 // expires.
