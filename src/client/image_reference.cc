@@ -21,6 +21,12 @@ ImageReference split_reference(const std::string& text) {
   return out;
 }
 
+Result<ImageReference> split_new_image_name(const std::string& text) {
+  ImageReference name = split_reference(text);
+  if (!name.digest.empty()) return fail(Code::kInvalid, "refusing to create a tag with a digest reference");
+  return name;
+}
+
 std::string qualify_repository(const std::string& repository) {
   const std::string first = repository.substr(0, repository.find('/'));
   // As in Docker, the first component is a registry only if it has a dot or a port, or is "localhost".

@@ -2,6 +2,8 @@
 #pragma once
 #include <string>
 
+#include "base/result.h"
+
 namespace panal::client {
 
 struct ImageReference {
@@ -10,6 +12,8 @@ struct ImageReference {
 };
 // Splits "alpine:3" into {"alpine", "3"}. The tag is empty if the reference has none.
 ImageReference split_reference(const std::string& text);
+// Like split_reference(), for the name that a command gives to an image. Such a name cannot have a digest.
+Result<ImageReference> split_new_image_name(const std::string& text);
 // Adds the implied "docker.io/" and "library/" prefixes.
 std::string qualify_repository(const std::string& repository);
 

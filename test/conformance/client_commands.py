@@ -94,6 +94,7 @@ SERVICE_REMOVALS = {
 IMAGES = ("alpine", "alpine:3", "docker.io/library/alpine", "registry.test:5000/team/app", "alpine@sha256:" + "a" * 64)
 PLAIN = ("stop web idle", "stop -t 0 web", "stop -s INT --time 3 web", "restart -t -1 web", "kill web", "kill -s HUP web", "rm -fv web idle", "pause web", "unpause web", "rename web other", "start idle web",
          "commit -a me -m text -c 'ENV A=1' -c 'CMD [\"x\"]' web registry.test:5000/app:1", "commit --pause=false web app", "commit web", "tag alpine app", "tag alpine registry.test:5000/app:1", "rmi -f --no-prune alpine",
+         "tag alpine app@sha256:" + "a" * 64, "commit web app:1@sha256:" + "a" * 64,
          "network disconnect -f front web", "network rm back front", "volume rm -f data Upper", "service rm plain full", "service scale -d plain=3 full=0", "service scale -d plain=x", "service rollback -d full",
          "service update -d --rollback full", "service update -d --rollback --replicas 2 full", "secret rm key Other", "config rm more", "node demote testhost", "node promote testhost", "node rm -f testhost",
          "container prune -f --filter until=24h --filter label!=a", "image prune -af", "network prune -f --filter label=a=b", "volume prune -af", "system prune -af --volumes", "system prune -f --filter label=a",

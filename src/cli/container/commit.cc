@@ -11,8 +11,8 @@ Result<int> commit_container(Session& session) {
   const Args& args = session.args;
   if (args.has("pause") && args.has("no-pause"))
     return fail(Code::kInvalid, "conflicting options: --no-pause and --pause cannot be used together");
-  const client::ImageReference reference =
-      client::split_reference(args.positional.size() > 1 ? args.positional[1] : "");
+  TRY(const client::ImageReference reference,
+      client::split_new_image_name(args.positional.size() > 1 ? args.positional[1] : ""));
   const client::CommitOptions options{.repository = reference.repository,
                                       .tag = reference.tag,
                                       .comment = args.get("message"),

@@ -110,7 +110,7 @@ Result<int> show_history(Session& session) {
 }
 
 Result<int> tag_image(Session& session) {
-  const client::ImageReference target = client::split_reference(session.args.positional[1]);
+  TRY(const client::ImageReference target, client::split_new_image_name(session.args.positional[1]));
   TRYV(session.client.images().tag(session.args.positional[0], target.repository, target.tag));
   return 0;
 }

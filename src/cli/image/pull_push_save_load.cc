@@ -77,8 +77,8 @@ Result<int> load_images(Session& session) {
 
 Result<int> import_image(Session& session) {
   const Args& args = session.args;
-  const client::ImageReference name =
-      client::split_reference(args.positional.size() > 1 ? args.positional[1] : "");
+  TRY(const client::ImageReference name,
+      client::split_new_image_name(args.positional.size() > 1 ? args.positional[1] : ""));
   client::ImportOptions options{.repository = name.repository,
                                 .tag = name.tag,
                                 .message = args.get("message"),

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/fd.h"
+#include "base/host_port.h"
 #include "cli/command/tables.h"
 #include "cli/format/values.h"
 #include "cli/options/key_values.h"
@@ -144,7 +145,7 @@ Result<int> print_join_command(Session& session, const std::string& role, bool t
   // If the manager list lacks this node, the command uses the node's address with the default swarm port.
   const auto manager = local.manager_addresses.find(local.node_id);
   const std::string address =
-      manager != local.manager_addresses.end() ? manager->second : local.address + ":2377";
+      manager != local.manager_addresses.end() ? manager->second : HostPort{local.address, 2377}.text();
   std::printf("To add a %s to this swarm, run the following command:\n\n    %s swarm join --token %s %s\n\n",
               role.c_str(), session.program.c_str(), token.c_str(), address.c_str());
   return 0;
