@@ -23,7 +23,8 @@ class TaskSecrets {
   // container, because `docker cp` mounts them.
   void on_container_changed(const Container& container) const;
   void remove(const std::string& task_id) const;
-  // Removes the files that a daemon crash left behind. `containers` is keyed by task ID.
+  // Removes the files that a daemon crash left behind. `containers` is keyed by task ID. Call it only at
+  // startup, because a task's files are written before its container exists.
   void remove_orphans(const std::map<std::string, std::string>& containers) const;
 
  private:

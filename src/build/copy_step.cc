@@ -78,6 +78,7 @@ static std::string escape_wildcards(const std::string& name) {
   return pattern;
 }
 
+// Checks only the spelling, so `path` must not be normalized yet.
 static bool names_directory(const std::string& path) {
   return path.empty() || path == "." || path == ".." || path.ends_with('/') || path.ends_with("/.") ||
          path.ends_with("/..");

@@ -246,6 +246,7 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
   }
 }
 
+// A node without a session is skipped, because track_disconnected() has already accounted for it.
 void Dispatcher::notify_node(const std::string& node_id) {
   const auto it = sessions_.find(node_id);
   if (it == sessions_.end()) return;

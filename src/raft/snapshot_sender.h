@@ -24,7 +24,8 @@ class SnapshotSender {
   };
   explicit SnapshotSender(Deps deps) : deps_(std::move(deps)) {}
 
-  // Records whether a peer can download a snapshot, which managers up to release 0.3.0 cannot.
+  // Records whether a peer can download a snapshot, which managers up to release 0.3.0 cannot. A peer that
+  // has sent no message yet receives the snapshot in one message.
   void set_supports_chunks(Id peer, bool supports_chunks);
   // Adds a snapshot to an install message of the core, and sends it. The core requests this with every
   // heartbeat until the follower has the snapshot.

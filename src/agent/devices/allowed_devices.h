@@ -9,7 +9,8 @@
 
 namespace panal {
 
-// Adds the directories that the result depends on to `watch`. An empty policy touches no file.
+// Adds the directories that the result depends on to `watch`. An empty policy touches no file. The list of
+// devices is cut off at about 64 KiB, in the order of their names.
 DeviceOffer scan_devices(const DevicePolicy& policy, const std::vector<std::string>& cdi_dirs,
                          HostFiles& files, DirectoryWatch& watch);
 

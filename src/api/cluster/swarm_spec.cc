@@ -13,6 +13,7 @@ template <class A>
 void fields(A& a, OrchestrationSection& section) {
   a("TaskHistoryRetentionLimit", section.settings.task_history);
 }
+// A period of zero selects the default, whereas an absent one keeps the current value.
 struct DispatcherSection {
   ClusterSettings& settings;
 };

@@ -240,6 +240,7 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
 
 }  // namespace
 
+// Cache mounts and copies of build contexts have no creation time, so they report the current time.
 Task<Json> build_cache_usages(ApiDeps& deps) {
   JsonArray out;
   for (const auto& usage : co_await deps.buildkit.cache().list_usage()) {

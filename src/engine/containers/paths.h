@@ -23,7 +23,8 @@ class ContainerPaths {
   std::string shm(const Container& c) const { return dir(c) + "/shm"; }
   // A second mount of the root file system, which the users of a user namespace can reach.
   std::string mapped_root(const std::string& id) const { return mapped_roots_dir_ + "/" + id; }
-  // What is bound into the container for `mount`: its source, or the host mount of its subpath.
+  // What is bound into the container for `mount`: its source, or the host mount of its subpath. That mount is
+  // named after the position of `mount` in `c.mounts`, so their order must not change.
   std::string mount_source(const Container& c, const MountPoint& mount) const;
 
  private:

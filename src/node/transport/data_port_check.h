@@ -12,7 +12,8 @@ class DataPortCheck {
   DataPortCheck(HostNetwork& network, const PeerDirectory& directory)
       : network_(network), directory_(directory) {}
 
-  // If the port cannot be bound, this node's paths stay untested in both directions.
+  // Does nothing if a port is open already. If the port cannot be bound, this node's paths stay untested in
+  // both directions.
   void open(uint16_t port);
   // Releases the port at once and forgets the senders.
   void close();

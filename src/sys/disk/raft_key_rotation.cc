@@ -126,7 +126,8 @@ bool RaftKeyRotation::start_reencrypting_snapshot() {
 // Old keys are removed only when no write is in progress, because that write may still use one.
 void RaftKeyRotation::remove_old_keys() {
   key_removal_pending_ = log_.is_writing();
-  // A snapshot that is being written may use an old key too. Saving it schedules another rotation.
+  // A snapshot that is being written may use an old key too. If it does, saving it schedules another
+  // rotation. Otherwise, the old keys stay in the vault until the next rotation or start.
   if (snapshots_.has_writers() || log_.is_writing() || start_pending_) return;
   // The vault keeps every key that a file names, so the compacted segments are deleted first.
   if (log_.finish_removals()) vault_->remove_unused_keys();

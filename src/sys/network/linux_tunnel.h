@@ -39,7 +39,9 @@ class LinuxTunnel final : public Tunnel {
   Task<Result<>> forget_network(uint16_t port);
 
   bool is_open() const { return options_.has_value(); }
-  // Restores whatever is missing. Returns true if it changed anything.
+  // Restores the device, its routes and the filter table, and returns true if one of them was missing. It
+  // also applies pending changes of the filter, but does not notice peers or elements that another program
+  // removed.
   Task<Result<bool>> repair();
   // Stops all background work. The device keeps working.
   void stop();

@@ -310,6 +310,7 @@ Task<Result<>> TlsStream::write(std::string_view data) {
   co_return Result<>{};
 }
 
+// Tries once to send close_notify, which is lost if the socket's buffer is full. The TCP socket stays open.
 void TlsStream::close_write() {
   if (fd_.is_closed() || !SSL_is_init_finished(ssl_)) return;
   ERR_clear_error();

@@ -14,7 +14,7 @@ struct BlobUpload {
   std::string file;
   int64_t file_bytes = 0;
   std::string gzip_of;     // the diff ID; if set, the file is compressed with gzip
-  std::string mount_from;  // a repository of the same registry that has the blob
+  std::string mount_from;  // a repository of the same registry that has the blob; needs its digest
 };
 
 class BlobUploader {
