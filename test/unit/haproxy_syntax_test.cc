@@ -2,6 +2,7 @@
 // socket. Set PANAL_HAPROXY to check with another version.
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "base/fd.h"
