@@ -87,8 +87,20 @@ class MacvlanTest(ParentCase):
         self.assertFails(self.docker("network", "create", "-d", "macvlan", "-o", "parent=eth0", "-o", "macvlan_mode=passthru", "all"), "cannot use mode passthru, macvlan network")
         self.box("first")
         self.box("second", "--ip", "10.82.0.7")
+        # The Docker CLI sends the subnets in random order, and the daemon allocates from the first one that it receives.
+        first = {"10.81.0.0/24": ("10.81.0.2", "10.81.0.1"), "10.82.0.0/24": ("10.82.0.1", "10.82.0.254")}
         self.assertEqual([(self.endpoint(name)["IPAddress"], self.endpoint(name)["Gateway"]) for name in ("first", "second")],
-                         [("10.81.0.2", "10.81.0.1"), ("10.82.0.7", "10.82.0.254")])
+                         [first[self.host.inspect("lan", "network")["IPAM"]["Config"][0]["Subnet"]], ("10.82.0.7", "10.82.0.254")])
+
+    def test_subnets_are_used_in_the_order_of_the_request(self):
+        for subnets, address in ((["10.81.0.0/24", "10.82.0.0/24"], "10.81.0.2"), (["10.82.0.0/24", "10.81.0.0/24"], "10.82.0.2")):
+            with self.subTest(subnets):
+                self.host.api("POST", "/networks/create", {"Name": "lan", "Driver": "macvlan", "Options": {"parent": "eth0"},
+                                                           "IPAM": {"Config": [{"Subnet": subnet} for subnet in subnets]}}).expect(201)
+                self.box("box")
+                self.assertEqual(self.endpoint("box")["IPAddress"], address)
+                self.docker("rm", "-f", "box").check()
+                self.docker("network", "rm", "lan").check()
 
     def test_passthru(self):
         """The parent is the container's alone, with the container's address of Ethernet until it goes."""
