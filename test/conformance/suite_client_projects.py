@@ -100,7 +100,13 @@ class Projects(ClientSuite):
                 stream.process.send_signal(signal.SIGTERM)
                 return [stream.finish().code, self.states()]
         self.compare(check, "interrupted", interrupted)
-        self.compare(check, "timeout", lambda side: [self.compose(side, "up --wait --wait-timeout 1 app").returncode, self.states()])
+
+        # Docker Compose reports the timeout only if it interrupts a health request. Otherwise it starts the dependent
+        # service although the dependency is not healthy, so that service is checked against the intended state.
+        def timed_out(side):
+            code = self.compose(side, "up --wait --wait-timeout 1 app").returncode
+            return [code, self.states() | ({"app": "created"} if side == "docker" else {})]
+        self.compare(check, "timeout", timed_out)
 
     def case_failed_dependency(self, check):
         self.define({"job": service("echo the reason; exit 3"), "app": service(depends_on={"job": {"condition": "service_completed_successfully"}})})
