@@ -23,12 +23,14 @@ static std::vector<RouteSource> read_sources(std::string_view text) {
   return sources;
 }
 
-// Label text reaches only the backends, where nothing but the renderer's own two templates has a quote.
+// Label text reaches only the backends of routes, where nothing but the renderer's own two templates has a
+// quote. They follow the backend for unrouted requests, which is the same for every input.
 static void check_backends(const std::string& config) {
   const std::set<std::string> keywords = {
       "",    "backend",      "userlist",      "user",        "stick-table",
       "acl", "http-request", "http-response", "compression", "server"};
-  for (const std::string& line : split(config.substr(config.find("\nbackend ")), '\n')) {
+  const size_t unrouted_end = config.find("\n\n", config.find("\nbackend "));
+  for (const std::string& line : split(config.substr(std::min(unrouted_end, config.size())), '\n')) {
     MUST(keywords.contains(split(trim(line), ' ').front()));
     MUST(std::ranges::all_of(
         line, [](char c) { return c >= ' ' && c <= '~' && c != '#' && c != '"' && c != '$'; }));
@@ -45,7 +47,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::vector<HttpRoute> routes = resolve_routes(sources, settings);
   std::set<std::string> ids;
   for (const HttpRoute& route : routes) MUST(ids.insert(route.id).second);
-  for (const auto& [name, text] : render_haproxy(routes, {}, {}, {.directory = "/config"})) {
+  const HaproxyOptions options{.directory = "/config", .is_secondary = size % 2 == 1};
+  for (const auto& [name, text] : render_haproxy(routes, {}, {}, options)) {
     if (name == kHaproxyConfigFile) {
       check_backends(text);
       continue;
