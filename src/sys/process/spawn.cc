@@ -90,22 +90,31 @@ Result<int> spawn(const SpawnOptions& options) {
   return pid;
 }
 
+// Returns false if the timeout expires first. The child is not reaped.
+static Task<bool> wait_for_exit(AsioLoop& loop, int pid, std::optional<Duration> timeout) {
+  const MonoTime start = loop.now();
+  const auto exited = co_await wait_pid(loop, pid, timeout);
+  if (exited || exited.error().code == Code::kTimeout) co_return exited.has_value();
+
+  // No descriptor is left for a pidfd, so poll.
+  for (;;) {
+    siginfo_t info{};
+    if (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0)
+      co_return true;
+    if (timeout && loop.now() - start >= *timeout) co_return false;
+    co_await loop.sleep(20ms);
+  }
+}
+
 Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> timeout) {
-  auto exited = co_await wait_pid(loop, pid, timeout);
-  if (!exited && exited.error().code == Code::kTimeout) {
+  const bool in_time = co_await wait_for_exit(loop, pid, timeout);
+  if (!in_time) {
     ::kill(pid, SIGKILL);
-    (void)co_await wait_pid(loop, pid);  // waitpid() below also waits.
-    int status = 0;
-    ::waitpid(pid, &status, 0);
-    co_return std::unexpected(exited.error());
+    co_await wait_for_exit(loop, pid, std::nullopt);
   }
   int status = 0;
-  while (!exited && ::waitpid(pid, &status, WNOHANG) == 0) {  // No descriptor is left for a pidfd, so poll.
-    co_await loop.sleep(20ms);
-    if (::waitpid(pid, &status, WNOHANG) == pid)
-      co_return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-  }
-  if (exited && ::waitpid(pid, &status, 0) != pid) co_return fail(sys_error(errno, "waitpid"));
+  if (::waitpid(pid, &status, 0) != pid) co_return fail(sys_error(errno, "waitpid"));
+  if (!in_time) co_return fail(Code::kTimeout, "process " + std::to_string(pid) + " is still running");
   co_return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
