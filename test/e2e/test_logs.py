@@ -414,6 +414,21 @@ class ForwardTest(OwnHostCase):
                 long += json.loads(unpack(b"".join(piece[12:] for piece in pieces) if len(pieces) > 1 else pieces[0]))["short_message"]
             self.assertEqual(long, " ".join(map(str, range(1, 9001))), "longer than a datagram")
 
+    def test_gelf_message_ids_differ_after_a_restart(self):
+        listener = net.make_socket(self.host, socket.SOCK_DGRAM, netns="host")
+        listener.settimeout(20)
+        listener.bind(("127.0.0.1", 12201))
+        self.addCleanup(listener.close)
+        self.docker("create", "--name", "box", "--log-driver", "gelf", "--log-opt", "gelf-address=udp://127.0.0.1:12201", "--log-opt", "gelf-compression-type=none",
+                    "alpine", "seq", "-s", " ", "1", "400").check()
+        message_ids = []
+        for _ in range(3):
+            self.docker("start", "--attach", "box").check()
+            first, second = listener.recv(65536), listener.recv(65536)
+            self.assertEqual((first[:2], first[10:12], second[:12]), (b"\x1e\x0f", b"\0\2", first[:10] + b"\1\2"))
+            message_ids.append(first[2:10])
+        self.assertEqual(len(set(message_ids)), 3)
+
     def test_gelf_over_tcp(self):
         """One that is not there at first; the entries wait."""
         listener = net.make_socket(self.host, netns="host")

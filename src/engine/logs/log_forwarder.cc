@@ -11,9 +11,10 @@ namespace {
 
 LogForwarder::Encoder gelf_encoder(const Container& c, const std::string& hostname) {
   const GelfOptions options = parse_gelf_options(c.host.log_config.config).value_or(GelfOptions{});
-  // The server reassembles UDP chunks by message ID, so each container and daemon process counts from a
-  // different start.
-  uint64_t id = std::hash<std::string>()(c.id + std::to_string(::getpid()));
+  // The server reassembles UDP chunks by message ID, so each run of a container and each daemon process
+  // counts from a different start.
+  const auto started = c.state.started_at.time_since_epoch().count();
+  uint64_t id = std::hash<std::string>()(c.id + std::to_string(started) + " " + std::to_string(::getpid()));
   return [options, fields = gelf_fields(c, hostname),
           id](const LogEntry& entry) mutable -> LogForwarder::Message {
     if (entry.text.empty()) return {};  // Graylog rejects empty messages
