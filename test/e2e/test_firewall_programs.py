@@ -148,6 +148,22 @@ class FirewallStartsLaterTest(OwnHostCase):
         self.host.start_firewalld()
         self.assert_only_panal_is_open()
 
+    def test_firewalld_closes_ports_that_a_failed_command_opened(self):
+        def open_ports():
+            return self.host.run_in("firewall-cmd", "--policy=panal-swarm", "--list-ports").out.split()
+
+        self.host.start_firewalld()
+        until(open_ports, "the swarm's ports are open", 60)
+        self.host.docker("swarm", "leave", "--force").check()
+        until(lambda: not open_ports(), "the swarm's ports are closed", 60)
+
+        wrapper = '#!/bin/sh\nfirewall-cmd.real "$@" || exit\ncase "$*" in *--add-port*) echo "lost the connection" >&2; exit 1 ;; esac\n'
+        self.host.run_in("sh", "-c", "cd /usr/bin && mv firewall-cmd firewall-cmd.real && cat > firewall-cmd && chmod +x firewall-cmd", input=wrapper).check()
+        self.host.docker("swarm", "init", "--advertise-addr", HOST_ADDRESS).check()
+        until(lambda: "2377/tcp" in open_ports() and "lost the connection" in str(warnings(self.host)), "the command has failed", 60)
+        self.host.docker("swarm", "leave", "--force").check()
+        until(lambda: not open_ports(), "the swarm's ports are closed again", 60)
+
     def test_legacy_policy(self):
         for chain in ("FORWARD", "INPUT"):
             self.host.run_in("iptables-legacy", "-P", chain, "DROP").check()

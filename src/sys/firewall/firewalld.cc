@@ -97,18 +97,15 @@ Result<bool> remove_config() {
   return removed;
 }
 
-// Adds the commands that turn `from` into `to`. firewall-cmd takes only one kind of change in a command.
-void add_commands(std::vector<std::vector<std::string>>& commands, const std::string& scope,
-                  const std::string& noun, const std::set<std::string>& from,
-                  const std::set<std::string>& to) {
-  const auto add = [&](const std::string& verb, const auto& items, const auto& except) {
-    std::vector<std::string> arguments{scope};
-    for (const auto& item : items)
-      if (!except.contains(item)) arguments.push_back("--" + verb + "-" + noun + "=" + item);
-    if (arguments.size() > 1) commands.push_back(std::move(arguments));
-  };
-  add("add", to, from);
-  add("remove", from, to);
+// Adds a command that passes `option` for each of `items` that is not in `except`. firewall-cmd takes only
+// one kind of change in a command.
+void add_command(std::vector<std::vector<std::string>>& commands, const std::string& scope,
+                 const std::string& option, const std::set<std::string>& items,
+                 const std::set<std::string>& except) {
+  std::vector<std::string> arguments{scope};
+  for (const auto& item : items)
+    if (!except.contains(item)) arguments.push_back(option + "=" + item);
+  if (arguments.size() > 1) commands.push_back(std::move(arguments));
 }
 
 }  // namespace
@@ -128,11 +125,19 @@ Task<Result<>> Firewalld::run(std::vector<std::string> arguments) {
 
 Task<Result<>> Firewalld::apply(Spec spec) {
   std::vector<std::vector<std::string>> commands;
-  add_commands(commands, "--policy=panal-swarm", "port", applied_.ports, spec.ports);
-  add_commands(commands, "--policy=panal-swarm", "protocol", applied_.protocols, spec.protocols);
-  add_commands(commands, "--zone=panal", "interface", applied_.interfaces, spec.interfaces);
+  const auto plan = [&](const std::string& scope, const std::string& noun,
+                        std::set<std::string> Spec::* field) {
+    const std::set<std::string>& wanted = spec.*field;
+    add_command(commands, scope, "--add-" + noun, wanted, applied_.*field);
+    add_command(commands, scope, "--remove-" + noun, attempted_.*field, wanted);
+    std::erase_if(applied_.*field, [&](const std::string& item) { return !wanted.contains(item); });
+    (attempted_.*field).insert(wanted.begin(), wanted.end());
+  };
+  plan("--policy=panal-swarm", "port", &Spec::ports);
+  plan("--policy=panal-swarm", "protocol", &Spec::protocols);
+  plan("--zone=panal", "interface", &Spec::interfaces);
   for (const auto& arguments : commands) CO_TRYV(co_await run(arguments));
-  applied_ = std::move(spec);
+  applied_ = attempted_ = spec;
   co_return Result<>{};
 }
 
@@ -143,7 +148,7 @@ Task<Result<bool>> Firewalld::reconcile(Spec spec) {
   CO_TRY(const Instance instance, co_await blocking(loop_, find_instance));
   // A reload or restart of firewalld discards its runtime settings, so all of them must be applied again.
   if (std::exchange(instance_, instance) != instance) {
-    applied_ = {};
+    applied_ = attempted_ = {};
     error_.reset();
   }
   if (instance.first == 0) co_return false;
@@ -152,7 +157,7 @@ Task<Result<bool>> Firewalld::reconcile(Spec spec) {
   Result<> done = co_await apply(spec);
   if (!done && done.error().code == Code::kNotFound) {
     log::info("adding the zone panal to firewalld and reloading it");
-    applied_ = {};
+    applied_ = attempted_ = {};
     const std::vector<std::string> reload{"--reload"};
     done = co_await blocking(loop_, write_config);
     if (done) done = co_await run(reload);

@@ -35,7 +35,9 @@ class Firewalld {
 
   AsioLoop& loop_;
   Instance instance_;
-  Spec applied_;  // to `instance_`
+  // A command that fails may have made some of its changes, so these two differ after a failure.
+  Spec applied_;    // what `instance_` certainly has
+  Spec attempted_;  // what it may have
   std::optional<Error> error_;
   MonoTime retry_at_;
   Duration backoff_{};
