@@ -1,6 +1,6 @@
 # Defines panal_parsers, a copy of the layers that parse untrusted input, with AddressSanitizer, UndefinedBehaviorSanitizer and the
 # fuzzers' coverage counters. A test program that links it before the other libraries uses this copy. Sanitizing all layers takes
-# about six times as long to compile, which CI cannot afford.
+# too long to compile for CI.
 
 add_library(parser_options INTERFACE)
 target_compile_options(parser_options INTERFACE ${address_sanitizer} -fsanitize=fuzzer-no-link -g1)
