@@ -53,6 +53,14 @@ class OwnBuildTest(BuildKitCase):
                 self.assertEqual((ours.code, ours.out, shape(ours.err)), (theirs.code, theirs.out, shape(theirs.err)), ours.err + "\n--- theirs\n" + theirs.err)
         self.assertEqual(self.panal("build", "-q", app).check().out, self.docker("build", "-q", app).check().out)
 
+    def test_lint_warnings_come_with_an_update_of_their_step(self) -> None:
+        """Otherwise the stock client omits them from the plain progress, if it has already printed that step."""
+        built = self.docker("build", "--progress=rawjson", self.folder({"Dockerfile": UNTIDY})).check()
+        messages = [json.loads(line) for line in built.err.splitlines() if line.startswith("{")]
+        [message] = [message for message in messages if message.get("warnings")]
+        completed = {vertex["digest"] for vertex in message.get("vertexes", []) if "completed" in vertex}
+        self.assertLessEqual({warning["vertex"] for warning in message["warnings"]}, completed)
+
     def test_what_a_build_gets_from_its_client(self) -> None:
         app = self.folder({"Dockerfile": """FROM alpine AS made
 ARG WORD

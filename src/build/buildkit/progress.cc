@@ -108,14 +108,17 @@ void BuildKitProgress::finish_vertex(const std::string& id, const std::string& e
   counts.cached += it->second.cached();
   if (!error.empty()) it->second.set_error(to_utf8(error));
   queue_vertex_update(id);
+  if (id == first_vertex_id()) finished_first_vertex_ = std::move(it->second);
   running_.erase(it);
 }
 
 void BuildKitProgress::warn(const std::vector<LintWarning>& warnings, const DockerfileText& source) {
+  // Docker's client prints warnings only together with an update of their vertex. It may have printed the
+  // completion of this vertex already, so that update is sent again.
+  if (finished_first_vertex_) *pending_.add_vertexes() = *finished_first_vertex_;
   for (const auto& w : warnings) {
     buildkit::VertexWarning& warning = *pending_.add_warnings();
-    // start_vertex() numbers the vertexes from 1, so this is the first one.
-    warning.set_vertex(ref_ + "-1");
+    warning.set_vertex(first_vertex_id());
     warning.set_level(1);
     warning.set_text(to_utf8(w.rule + ": " + w.text + " (line " + std::to_string(w.line) + ")"));
     warning.add_detail(w.description);

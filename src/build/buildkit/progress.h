@@ -53,12 +53,15 @@ class BuildKitProgress {
  private:
   static constexpr size_t kMaxPendingBytes = 1 << 20;
   buildkit::Time now() const { return to_proto_time(loop_.wall_now()); }
+  // start_vertex() numbers the vertexes from 1.
+  std::string first_vertex_id() const { return ref_ + "-1"; }
   buildkit::Vertex& queue_vertex_update(const std::string& id);
   std::string take_pending();
 
   Loop& loop_;
   std::string ref_;
   std::map<std::string, buildkit::Vertex> running_;
+  std::optional<buildkit::Vertex> finished_first_vertex_;
   std::map<std::string, buildkit::Time> status_start_times_;  // statuses in progress
   buildkit::Status pending_;
   // `pending_bytes_` is an estimate: each update counts as 64 bytes plus its log data.
