@@ -13,6 +13,8 @@
 // - txn.client is the client's address behind trusted proxies. It is set only if there are any, and always in
 //   the secondary proxy.
 // - txn.route is the name of the backend.
+// The primary proxy also sets sess.peer to the peer's address as text. It does so once for each connection,
+// because formatting an address is slow.
 // Rules cost time even if they do not apply, so each group of them is rendered only if a route needs it.
 
 namespace panal {
@@ -74,8 +76,8 @@ static constexpr std::string_view kDeleteForwardingHeaders =
 
 static std::string render_forwarding_headers() {
   return fmt::format(R"(  {}
-  http-request add-header x-forwarded-for %[src]
-  http-request add-header x-real-ip %[src]
+  http-request add-header x-forwarded-for %[var(sess.peer)]
+  http-request add-header x-real-ip %[var(sess.peer)]
   http-request add-header x-forwarded-proto %[var(txn.scheme)]
   http-request add-header x-forwarded-host %[req.fhdr(host)]
 )",
@@ -101,8 +103,8 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
   }
   return out +
          R"(  http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto,-1) -m str -i https }
-  http-request set-header x-forwarded-for '%[req.fhdr(x-forwarded-for)], %[src]' if { req.fhdr(x-forwarded-for) -m found }
-  http-request add-header x-forwarded-for %[src] unless { req.fhdr(x-forwarded-for) -m found }
+  http-request set-header x-forwarded-for '%[req.fhdr(x-forwarded-for)], %[var(sess.peer)]' if { req.fhdr(x-forwarded-for) -m found }
+  http-request add-header x-forwarded-for %[var(sess.peer)] unless { req.fhdr(x-forwarded-for) -m found }
   http-request add-header x-real-ip %[var(txn.client)] unless { req.fhdr(x-real-ip) -m found }
   http-request add-header x-forwarded-proto %[var(txn.scheme)] unless { req.fhdr(x-forwarded-proto) -m found }
   http-request add-header x-forwarded-host %[req.fhdr(host)] unless { req.fhdr(x-forwarded-host) -m found }
@@ -111,7 +113,9 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
 
 // Accepts the clients' connections, and sets txn.scheme and the forwarding headers.
 static std::string render_primary_entry(const HaproxyOptions& options, const std::string& directory) {
-  return render_binds(options, directory) + "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
+  return render_binds(options, directory) +
+         "  tcp-request session set-var-fmt(sess.peer) %[src]\n"
+         "  http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n" +
          (options.trusted_ranges.empty() ? render_forwarding_headers()
                                          : render_trusted_forwarding_headers(options.trusted_ranges));
 }
