@@ -15,14 +15,15 @@ CHILD = """
 import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, {here!r})
-import lab, signal
+import lab, signal, time
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 host = lab.Host(["alpine"])
 host.__enter__()
 host.docker("run", "-d", "-v", "/anonymous", "alpine", "sleep", "98765").check()
-print(host.folder, host.init_pid, flush=True)
 signal.signal(signal.SIGINT, signal.default_int_handler)  # ignored where the tests run in the background
-signal.pause()
+print(host.folder, host.init_pid, flush=True)
+while True:
+    time.sleep(0.1)
 """
 
 

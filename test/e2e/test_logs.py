@@ -172,8 +172,10 @@ class RotationTest(EngineCase):
 
     def test_a_follower_misses_nothing(self):
         self.docker("run", "-d", "--name", "box", "--log-opt", "max-size=10k", "--log-opt", "max-file=3", "alpine", "sh", "-c",
-                    "while [ ! -e /go ]; do sleep 0.02; done; " + self.COUNT.format(3000)).check()
+                    "echo ready >&2; while [ ! -e /go ]; do sleep 0.02; done; " + self.COUNT.format(3000)).check()
         streams = [self.host.stream("logs", "-f", "box") for _ in range(2)]
+        for stream in streams:
+            stream.read_until("ready", "err")
         self.docker("exec", "box", "touch", "/go").check()
         for stream in streams:
             self.assertEqual(stream.finish().lines, [f"line {i}" for i in range(1, 3001)])
