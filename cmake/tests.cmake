@@ -10,11 +10,10 @@ endif()
 file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*_test.cc)
 file(GLOB_RECURSE integration_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/test/unit/*_test.cc)
 add_executable(unit EXCLUDE_FROM_ALL test/unit_main.cc test/sim/disk.cc ${unit_sources} ${integration_sources})
-target_precompile_headers(unit REUSE_FROM pch)
-panal_batches(unit "${unit_sources}")
-# Both doctest and base/check.h define CHECK. Each file of a unity batch must start with doctest's.
-set_target_properties(unit PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE
-  "#include \"base/check.h\"\n#include <doctest/doctest.h>\n#undef CHECK\n#define CHECK(...) DOCTEST_CHECK(__VA_ARGS__)")
+set(unit_headers src/base/json.h src/base/task.h src/base/text.h src/io/loop.h src/model/cluster_state.h test/unit_prologue.h)
+target_precompile_headers(unit PRIVATE ${common_headers} ${unit_headers})
+set_source_files_properties(test/unit_main.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)  # It must configure doctest first.
+panal_batches(unit "${unit_sources};${integration_sources}")
 target_include_directories(unit PRIVATE ${CMAKE_SOURCE_DIR}/test)
 target_link_libraries(unit PRIVATE ${tested_libraries})
 

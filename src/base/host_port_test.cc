@@ -1,6 +1,5 @@
 #include "base/host_port.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -1,8 +1,7 @@
 #include "build/classic_progress.h"
 
-#include "io/loop_test.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "io/loop_test.h"
 
 namespace panal {
 

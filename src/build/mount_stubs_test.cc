@@ -3,7 +3,6 @@
 #include <filesystem>
 #include <fstream>
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

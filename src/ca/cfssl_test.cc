@@ -1,6 +1,5 @@
 #include "ca/cfssl.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

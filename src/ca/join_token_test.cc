@@ -1,8 +1,7 @@
 #include <random>
 
-#include "ca/join_token.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "ca/join_token.h"
 
 namespace panal {
 

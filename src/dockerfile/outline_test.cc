@@ -1,6 +1,5 @@
 #include "dockerfile/outline.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

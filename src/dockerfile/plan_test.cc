@@ -1,8 +1,7 @@
 #include "dockerfile/plan.h"
 
-#include "dockerfile/mounts.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "dockerfile/mounts.h"
 
 namespace panal {
 

@@ -5,9 +5,8 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "base/fd.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "base/fd.h"
 
 namespace panal {
 

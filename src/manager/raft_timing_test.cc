@@ -1,6 +1,5 @@
 #include "manager/raft_timing.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

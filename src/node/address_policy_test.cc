@@ -2,7 +2,6 @@
 
 #include "node/address_options.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -1,6 +1,5 @@
 #include "node/addresses.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

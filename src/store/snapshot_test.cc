@@ -2,7 +2,6 @@
 
 #include <random>
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

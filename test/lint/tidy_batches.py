@@ -15,8 +15,7 @@ import batches  # noqa: E402
 MAX_BATCH_LINES = 8000
 PLUGIN_SOURCE = "test/lint/tidy_scope.cc"
 PLUGIN_FLAGS = ("-std=c++17", "-isystem", "/usr/lib/llvm-19/include")
-# Both doctest and base/check.h define CHECK. Each unit test must start with doctest's, as in cmake/tests.cmake.
-DOCTEST_PROLOGUE = '#include "base/check.h"\n#include <doctest/doctest.h>\n#undef CHECK\n#define CHECK(...) DOCTEST_CHECK(__VA_ARGS__)\n'
+UNIT_PROLOGUE = "test/unit_prologue.h"
 FUZZER_PROLOGUE = "#undef LLVMFuzzerTestOneInput\n#define LLVMFuzzerTestOneInput fuzz_target_{number}\n"
 
 
@@ -34,6 +33,8 @@ class BuildDirectory:
 
     def flags(self, source: str) -> tuple[str, ...]:
         """Returns the common flags, unless the build compiles the source without a precompiled header, as it does for C files."""
+        if cpp_text.is_test(source):
+            return (*self.common_flags, "-include", os.path.join(ROOT, UNIT_PROLOGUE))
         own = self.flags_by_source.get(source)
         return self.common_flags if own is None or "-include-pch" in own else own
 
@@ -48,7 +49,7 @@ class BuildDirectory:
     def inputs(self, source: str) -> set[str]:
         """Returns the source and the project's headers that it includes, directly or indirectly."""
         found: set[str] = set()
-        pending = [source]
+        pending = [source, UNIT_PROLOGUE] if cpp_text.is_test(source) else [source]
         while pending:
             path = pending.pop()
             if path not in found:
@@ -69,9 +70,7 @@ class Batch:
     def unity_source(self) -> str:
         text = ""
         for number, source in enumerate(self.sources):
-            if cpp_text.is_test(source):
-                text += DOCTEST_PROLOGUE
-            elif source.startswith("test/fuzz/"):
+            if source.startswith("test/fuzz/"):
                 text += FUZZER_PROLOGUE.format(number=number)
             text += f'#include "{os.path.join(ROOT, source)}"  // NOLINT(bugprone-suspicious-include)\n'
         return text
@@ -91,11 +90,9 @@ def compiler_flags(command: str) -> tuple[str, ...]:
     return tuple(arguments[1:arguments.index("-o")])
 
 
-def batch_group(build: BuildDirectory, source: str, text: str) -> tuple[str, ...]:
+def batch_group(source: str, text: str) -> tuple[str, ...]:
     """Returns a key that is equal for sources that may share a batch."""
     if not source.endswith(".cc") or re.search(r"^#(undef|define) |LLVMFuzzerInitialize", text, re.M):
-        return (source,)
-    if cpp_text.is_test(source) and any("#undef CHECK" in read(path) for path in build.inputs(source)):
         return (source,)
     program = "unit" if cpp_text.is_test(source) else "/".join(source.split("/")[:2])
     return (program, *sorted(re.findall(r"^using namespace (.*);", text, re.M)))
@@ -107,7 +104,7 @@ def plan(build: BuildDirectory, sources: list[str]) -> list[Batch]:
     groups: dict[tuple[tuple[str, ...], tuple[str, ...]], list[batches.Batch]] = {}
     for source in sources:
         text = read(source)
-        group = groups.setdefault((build.flags(source), batch_group(build, source, text)), [])
+        group = groups.setdefault((build.flags(source), batch_group(source, text)), [])
         new = batches.batch_of_file(os.path.join(ROOT, source), text, headers)
         target = next((batch for batch in group if batch.lines + new.lines <= MAX_BATCH_LINES and not batch.clashes_with(new)), None)
         if target is None:

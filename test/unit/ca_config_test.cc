@@ -3,7 +3,6 @@
 #include "ca/root_rotation.h"
 #include "sys/tls/openssl_crypto.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -3,7 +3,6 @@
 #include "sys/tls/openssl_crypto.h"
 #include "sys/tls/tls_stream.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

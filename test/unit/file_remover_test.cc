@@ -3,7 +3,6 @@
 #include "io/loop_test.h"
 #include "sim/disk.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

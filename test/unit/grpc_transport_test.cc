@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "sys/tls/openssl_crypto.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -2,7 +2,6 @@
 // a stream can end.
 #include "sys/http/parser.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

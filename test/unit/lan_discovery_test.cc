@@ -8,7 +8,6 @@
 #include "sys/rpc/grpc_transport.h"
 #include "sys/tls/openssl_crypto.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

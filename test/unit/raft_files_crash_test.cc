@@ -8,9 +8,8 @@
 #include "sys/disk/file_vault.h"
 #include "sys/disk/raft_files.h"
 
-#include "io/loop_test.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "io/loop_test.h"
 
 namespace panal {
 namespace {

@@ -7,12 +7,11 @@
 
 #include <filesystem>
 
+#include <doctest/doctest.h>
 #include "base/fd.h"
 #include "io/loop_test.h"
 #include "raft/codec.h"
 #include "sys/disk/raft_records.h"
-#undef CHECK
-#include <doctest/doctest.h>
 
 namespace panal {
 namespace {

@@ -2,7 +2,6 @@
 #pragma once
 #include "raft/replica.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 #include <algorithm>

@@ -1,12 +1,11 @@
 // Tests the encryption of the Raft files, including files that earlier releases wrote.
+#include <doctest/doctest.h>
 #include "io/loop_test.h"
 #include "raft/codec.h"
 #include "sim/disk.h"
 #include "sys/disk/file_vault.h"
 #include "sys/disk/raft_files.h"
 #include "sys/disk/raft_records.h"
-#undef CHECK
-#include <doctest/doctest.h>
 
 namespace panal {
 namespace {

@@ -9,10 +9,10 @@
 namespace panal {
 namespace {
 
-struct Node {
+struct VaultFixture {
   std::shared_ptr<sim::SimFiles> files = std::make_shared<sim::SimFiles>(sim::Random(1));
   std::unique_ptr<Vault> vault;
-  Node() { start(); }
+  VaultFixture() { start(); }
   void start() {
     vault = open_vault(files, "/swarm");
     REQUIRE(vault->open());
@@ -29,7 +29,7 @@ struct Node {
 }  // namespace
 
 TEST_CASE("sealed data opens only at its own position and only if it is unmodified") {
-  Node node;
+  VaultFixture node;
   const SealPtr seal = node.vault->create_seal().value();
   const std::string sealed = seal->encrypt(7, "secret");
   CHECK(sealed.find("secret") == std::string::npos);
@@ -47,7 +47,7 @@ TEST_CASE("sealed data opens only at its own position and only if it is unmodifi
 }
 
 TEST_CASE("a seal is found by its name after a restart") {
-  Node node;
+  VaultFixture node;
   const SealPtr seal = node.vault->create_seal().value();
   const std::string sealed = seal->encrypt(0, "text");
   node.start();
@@ -57,7 +57,7 @@ TEST_CASE("a seal is found by its name after a restart") {
 }
 
 TEST_CASE("a locked vault opens with the last unlock key only") {
-  Node node;
+  VaultFixture node;
   const SealPtr seal = node.vault->create_seal().value();
   const std::string plain = node.keys();
   REQUIRE(node.vault->set_unlock_key("first", 5));
@@ -81,7 +81,7 @@ TEST_CASE("a locked vault opens with the last unlock key only") {
 }
 
 TEST_CASE("older unlock keys from a replayed log are ignored") {
-  Node node;
+  VaultFixture node;
   REQUIRE(node.vault->set_unlock_key("new", 9));
   node.start();
   REQUIRE(node.vault->unlock("new"));
@@ -93,7 +93,7 @@ TEST_CASE("older unlock keys from a replayed log are ignored") {
 }
 
 TEST_CASE("a key is retired when no file uses it") {
-  Node node;
+  VaultFixture node;
   const std::string first = node.write_sealed_file("certificate.pem"),
                     log = node.write_sealed_file("raft/log-1");
   REQUIRE(node.vault->set_unlock_key("key", 1));
@@ -112,7 +112,7 @@ TEST_CASE("a key is retired when no file uses it") {
 }
 
 TEST_CASE("a key change that cannot be written has no effect") {
-  Node node;
+  VaultFixture node;
   REQUIRE(node.vault->set_unlock_key("first", 1));
   node.files->free_bytes = 10;
   CHECK(!node.vault->set_unlock_key("second", 2));
@@ -124,13 +124,13 @@ TEST_CASE("a key change that cannot be written has no effect") {
 
 TEST_CASE("a corrupt key file is an error and is never replaced with a new key") {
   for (const char* text : {"", "{", "{}", R"({"Keys":[{"ID":"1","Key":"AA=="}]})", R"({"Keys":7})"}) {
-    Node node;
+    VaultFixture node;
     REQUIRE((*node.files->create("/swarm/keys.json"))->write(text));
     const auto vault = open_vault(node.files, "/swarm");
     CHECK(!vault->open());
     CHECK(!vault->create_seal());
   }
-  Node node;
+  VaultFixture node;
   REQUIRE((*node.files->create("/swarm/keys.json"))->write(R"({"Sealed":"AAAA","Seal":"AAAA"})"));
   node.start();
   CHECK(!node.vault->unlock("key"));

@@ -1,6 +1,5 @@
 #include "build/buildkit/frontend_options.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

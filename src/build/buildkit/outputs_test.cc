@@ -1,6 +1,5 @@
 #include "build/buildkit/outputs.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -1,6 +1,5 @@
 #include "build/cache/filter.h"
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -1,10 +1,9 @@
 #include "ca/acme/dns_challenge.h"
 
+#include <doctest/doctest.h>
 #include "network/dns_client.h"
 #include "network/dns_message.h"
 #include "swarm/testing/seeded_entropy_test.h"
-#undef CHECK
-#include <doctest/doctest.h>
 
 namespace panal {
 namespace {

@@ -1,7 +1,6 @@
 // Tests acme::Issuer together with the reconciler that creates its hosts.
-#include "ca/hosts/fake_node_test.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "ca/hosts/fake_node_test.h"
 
 namespace panal {
 namespace {

@@ -1,6 +1,5 @@
-#include "ca/hosts/fake_node_test.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "ca/hosts/fake_node_test.h"
 
 namespace panal {
 

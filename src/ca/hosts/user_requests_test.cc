@@ -1,8 +1,7 @@
 #include "ca/hosts/user_requests.h"
 
-#include "ca/acme/fake_ca_test.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "ca/acme/fake_ca_test.h"
 
 namespace panal {
 

@@ -2,9 +2,8 @@
 
 #include <cstdlib>
 
-#include "base/json.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "base/json.h"
 
 namespace panal {
 

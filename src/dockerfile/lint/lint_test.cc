@@ -1,8 +1,7 @@
 #include "dockerfile/lint/lint.h"
 
-#include "base/text.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "base/text.h"
 
 namespace panal {
 

@@ -2,7 +2,6 @@
 
 #include <zlib.h>
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -9,11 +9,10 @@
 
 #include <fmt/format.h>
 
+#include <doctest/doctest.h>
 #include "base/text.h"
 #include "engine/logs/json_lines.h"
 #include "io/loop_test.h"
-#undef CHECK
-#include <doctest/doctest.h>
 
 namespace panal {
 namespace {

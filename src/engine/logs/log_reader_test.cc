@@ -3,10 +3,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include <doctest/doctest.h>
 #include "base/fd.h"
 #include "io/loop_test.h"
-#undef CHECK
-#include <doctest/doctest.h>
 
 namespace panal {
 namespace {

@@ -6,10 +6,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include <doctest/doctest.h>
 #include "engine/logs/log_reader.h"
 #include "io/loop_test.h"
-#undef CHECK
-#include <doctest/doctest.h>
 
 namespace panal {
 namespace {

@@ -3,7 +3,6 @@
 #include <deque>
 #include <map>
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -3,9 +3,8 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "base/fd.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "base/fd.h"
 
 namespace panal {
 namespace {

@@ -6,7 +6,6 @@
 
 #include <cstdlib>
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

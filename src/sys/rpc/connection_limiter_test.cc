@@ -2,7 +2,6 @@
 
 #include <vector>
 
-#undef CHECK
 #include <doctest/doctest.h>
 
 namespace panal {

@@ -1,8 +1,7 @@
 #include "sys/tls/openssl_web_crypto.h"
 
-#include "base/text.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "base/text.h"
 
 namespace panal {
 namespace {

@@ -1,7 +1,6 @@
 #include "engine/images/registry/client_test.h"
-#include "image/registry_responses.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "image/registry_responses.h"
 
 namespace panal {
 

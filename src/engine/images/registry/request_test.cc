@@ -1,9 +1,8 @@
 #include "engine/images/registry/request.h"
 
+#include <doctest/doctest.h>
 #include "engine/images/registry/client_test.h"
 #include "engine/images/registry/redirects.h"
-#undef CHECK
-#include <doctest/doctest.h>
 
 namespace panal {
 

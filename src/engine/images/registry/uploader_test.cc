@@ -1,8 +1,7 @@
 #include "engine/images/registry/uploader.h"
 
-#include "engine/images/registry/client_test.h"
-#undef CHECK
 #include <doctest/doctest.h>
+#include "engine/images/registry/client_test.h"
 
 namespace panal {
 
