@@ -43,7 +43,7 @@ def with_defaults(body):
 
 class Commands(ClientSuite):
     name = "client"
-    short_seeds = 15
+    short_seeds = 8
 
     def set_up(self, stack):
         super().set_up(stack)

@@ -102,7 +102,7 @@ class FileSuite(Suite):
 
 class ComposeFiles(FileSuite):
     name = "compose-files"
-    short_seeds = 25
+    short_seeds = 12
 
     @staticmethod
     def arguments(project: Project) -> list[str]:
@@ -192,7 +192,7 @@ class ComposeFiles(FileSuite):
 
 class StackFiles(FileSuite):
     name = "stack-files"
-    short_seeds = 40
+    short_seeds = 20
     is_stack = True
 
     def commands(self, project: Project) -> tuple[list[str], list[str]]:

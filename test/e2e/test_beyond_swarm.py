@@ -29,6 +29,8 @@ def name_of(pid):
 
 
 class AskingTest(SwarmCase):
+    long = True
+
     def asking(self, name, *labels, **options):
         return self.create(name, *(word for label in labels for word in ("--label", label)), *options.pop("options", ()), **options)
 

@@ -50,6 +50,7 @@ class ComposeCase(EngineCase):
 
 class BuildTest(ComposeCase):
     """Services whose images Compose builds."""
+    long = True
     FILE = """
 version: "3.9"
 services:
@@ -255,6 +256,8 @@ volumes:
 
 
 class FailureTest(ComposeCase):
+    long = True
+
     def test_unknown_image(self):
         self.write("docker-compose.yml", "services:\n  a:\n    image: nowhere.invalid/nothing:1\n")
         result = self.run_compose("up", "-d")

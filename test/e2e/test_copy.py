@@ -429,6 +429,7 @@ class TrickTest(CopyCase):
 
 class LifeTest(OwnHostCase):
     """What else happens to the container while its files are copied."""
+    long = True
 
     def helpers(self):
         return self.host.run_in("sh", "-c", "cat /proc/[0-9]*/comm 2>/dev/null").out.split().count("panal-unpack")

@@ -15,6 +15,7 @@ HOST_COUNT = 100
 
 class SecondaryProxyTest(_IngressCase):
     managers, workers = 1, 0
+    long = True
 
     def setUp(self):
         super().setUp()
