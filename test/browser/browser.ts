@@ -26,7 +26,7 @@ export interface Served {
 
 export interface PageOptions extends BrowserContextOptions {
   serve: () => Promise<Served>;
-  /** Console errors that the test expects. */
+  /** Console errors that the test expects. Each error ends with "at" and its URL. */
   allowedErrors?: RegExp;
 }
 
@@ -49,7 +49,8 @@ async function open({ serve, allowedErrors, ...options }: PageOptions): Promise<
     void dialog.dismiss();
   });
   page.on('console', (message) => {
-    if (message.type() === 'error' && !allowedErrors?.test(message.text())) errors.push(message.text());
+    const text = `${message.text()} at ${message.location().url}`;
+    if (message.type() === 'error' && !allowedErrors?.test(text)) errors.push(text);
   });
   const close = async () => {
     await context.close();

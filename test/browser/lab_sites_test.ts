@@ -14,7 +14,10 @@ const serve = async () => {
   return opened;
 };
 
-pageTest('a node of a real lab moves to another site while its service responds', { serve }, async (page) => {
+// While the test disconnects the only manager, a worker responds to the page's requests for the cluster.
+const allowedErrors = /status of 503 .*\/lab\/engine\//;
+
+pageTest('a node of a real lab moves to another site while its service responds', { serve, allowedErrors }, async (page) => {
   page.setDefaultTimeout(timeoutMs);
   await enterCode(page, opened?.code ?? '');
   await page.getByRole('link', { name: 'Lab' }).click();

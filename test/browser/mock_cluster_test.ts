@@ -10,7 +10,7 @@ const headline = (page: Page) => page.locator('.health-summary h1');
 const cards = (page: Page, service: string) => page.locator('.nodes .card', { has: page.locator('.name', { hasText: new RegExp(`^${service}\\.`) }) });
 const node = (page: Page, name: string) => page.locator('.node', { has: page.locator('b', { hasText: name }) });
 
-pageTest('only the correct access code signs in', { serve: () => serve(homeCluster(true, true), 'ui/built', 0), allowedErrors: /403/ }, async (page) => {
+pageTest('only the correct access code signs in', { serve: () => serve(homeCluster(true, true), 'ui/built', 0), allowedErrors: /status of 403/ }, async (page) => {
   await page.getByRole('textbox').fill('WRONGONE');
   await page.keyboard.press('Enter');
   await page.getByRole('alert').waitFor();

@@ -34,7 +34,7 @@ pageTest('an image is imported into the lab in Spanish', { serve: start, locale:
   await page.getByRole('alert').getByText('missing: not found').waitFor();
 });
 
-pageTest('an upload replaces a file only after confirmation', { serve: start, allowedErrors: /409/ }, async (page) => {
+pageTest('an upload replaces a file only after confirmation', { serve: start, allowedErrors: /status of 409/ }, async (page) => {
   await signIn(page);
   await startLab(page, 'Lab', '1 manager, 2 workers');
   await button(page, 'send-files').waitFor();

@@ -48,7 +48,7 @@ clusterTest('a config is created from a file, and a network with options', { has
   await row(page, 'Networks', 'cofre').getByText('10.7.0.0/24').waitFor();
 });
 
-clusterTest('a volume is created on the connected node, and errors are shown', { hash: '#/stock', allowedErrors: /404/ }, async (page) => {
+clusterTest('a volume is created on the connected node, and errors are shown', { hash: '#/stock', allowedErrors: /status of 404/ }, async (page) => {
   await page.getByRole('button', { name: 'New volume' }).click();
   const form = page.getByRole('form', { name: 'New volume' });
   await form.getByText('The volume will be created on laptop-ana').waitFor();
