@@ -415,6 +415,10 @@ class TrickTest(CopyCase):
         self.path("f", "")
         self.docker("cp", self.path("f"), "box:/f").check()
 
+
+class DeepTreeTest(CopyCase):
+    long = True  # The container's shell needs much CPU time to create the tree.
+
     def test_deep_folders(self):
         # AppArmor would write each path out in full, for each step of each getcwd(): minutes
         self.box("--security-opt", "apparmor=unconfined", script="mkdir /t; cd /t; i=0; while [ $i -lt 1500 ]; do mkdir d && cd d || exit; i=$((i+1)); done; echo ready; sleep 1000")
