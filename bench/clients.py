@@ -1,4 +1,4 @@
-"""The stock client beside `panal`, both against Panal's engine: the column Docker has the stock client's time."""
+"""Measures how long a command line client takes for short commands."""
 
 import os
 import subprocess
@@ -22,16 +22,24 @@ class Client:
             raise Failed(f"{words[0]}: {done.stdout.decode(errors='replace')}"[:160])
 
 
-def clients(engines: list[Engine], rounds: int) -> list[Row]:
-    engine = engines[-1]
-    both = [Client("Docker", lab.DOCKER, engine), Client("Panal", os.path.join(lab.BIN, "panal"), engine)]
-
+def compare(both: list[Client], rounds: int) -> list[Row]:
     def row(what: str, goal: Goal, *words: str) -> Row:
         for client in both:
             client.must(*words)  # warm
-        theirs, ours = interleave(both, rounds, lambda client: timed(client.must, *words))
-        return Row(what, "ms", theirs, ours, goal)
+        first, second = interleave(both, rounds, lambda client: timed(client.must, *words))
+        return Row(what, "ms", first, second, goal)
 
     faster = Goal("faster than the stock client", of_docker=1)
     return [row("client: --version", Goal("under 5 ms", 0.005), "--version"), row("client: ps", faster, "ps"),
             row("client: run --rm alpine true", faster, "run", "--rm", "alpine", "true")]
+
+
+def clients(engines: list[Engine], rounds: int) -> list[Row]:
+    """Compares the stock client, in the column of Docker, with `panal`. Both use Panal's daemon."""
+    engine = engines[-1]
+    return compare([Client("Docker", lab.DOCKER, engine), Client("Panal", os.path.join(lab.BIN, "panal"), engine)], rounds)
+
+
+def own_clients(engines: list[Engine], rounds: int) -> list[Row]:
+    """Compares the `panal` clients of two builds, each with the daemon of its own build."""
+    return compare([Client(engine.name, os.path.join(os.path.dirname(engine.engine), "panal"), engine) for engine in engines], rounds)

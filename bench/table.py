@@ -69,8 +69,11 @@ class Row:
 HEAD = ["what", "Docker", "Panal", "Panal / Docker", "goal"]
 
 
-def as_text(rows):
-    lines = [HEAD] + [row.cells() for row in rows]
+def lines_of(rows):
+    return [HEAD] + [row.cells() for row in rows]
+
+
+def as_text(lines):
     widths = [max(len(line[column]) for line in lines) for column in range(len(HEAD))]
     out = []
     for line in lines:
@@ -80,15 +83,15 @@ def as_text(rows):
     return "\n".join(out)
 
 
-def as_markdown(rows, head_lines):
-    out = [*head_lines, "", "| " + " | ".join(HEAD) + " |", "|---|---:|---:|---:|---|"]
-    out += ["| " + " | ".join(row.cells()) + " |" for row in rows]
+def as_markdown(lines, head_lines):
+    out = [*head_lines, "", "| " + " | ".join(lines[0]) + " |", "|---|---:|---:|---:|---|"]
+    out += ["| " + " | ".join(line) + " |" for line in lines[1:]]
     return "\n".join(out) + "\n"
 
 
-def notes(rows):
+def notes(rows, names):
     """One line for each cell that has something to explain."""
-    return [f"{row.what}, {name}: {cell.note}" for row in rows for name, cell in (("Docker", row.docker), ("Panal", row.panal)) if cell.note]
+    return [f"{row.what}, {name}: {cell.note}" for row in rows for name, cell in zip(names, (row.docker, row.panal)) if cell.note]
 
 
 def as_json(rows, machine):
