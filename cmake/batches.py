@@ -3,7 +3,7 @@
 
 Prints `BATCH FILE` for each file that shares a batch. Files keep their order, so that neighbors share the cost of their headers and
 templates. Two files never share a batch if a private name of one, such as a static function, could clash with a name in the other or
-in the other's headers. A file with `using namespace` or `#undef` is compiled alone.
+in the other's headers. Two files may repeat the same alias. A file with `using namespace` or `#undef` is compiled alone.
 """
 import os
 import re
@@ -11,7 +11,10 @@ import sys
 from dataclasses import dataclass, field
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-TYPE = re.compile(r"^(?:struct|class|enum class|enum|using) (\w+)(?= *(?:[:={]|final))", re.M)
+TYPE = re.compile(r"^(?:struct|class|enum class|enum|using) (\w+)(?= *(?:[={]|:[^:]|final))", re.M)
+ALIAS = re.compile(r"^(?:using|namespace) (\w+) = ([^;]*);", re.M)
+USING_DECLARATION = re.compile(r"^using [\w:]+::(\w+);", re.M)
+SCOPED_CONSTANT = re.compile(r"^ +(?:static )?const(?:expr)? .*", re.M)  # In a function or a class.
 FORWARD_DECLARATION = re.compile(r"^(?:struct|class) (\w+);", re.M)
 UNNAMED_NAMESPACE = re.compile(r"^namespace \{\n(.*?)^\}  // namespace$", re.M | re.S)
 # The name in a declaration that starts in the first column, such as `static Result<> name(` or `int name = `.
@@ -52,22 +55,28 @@ class Batch:
     lines: int = 0
     private_names: set[str] = field(default_factory=set)
     visible_names: set[str] = field(default_factory=set)  # Everything that the files and their headers declare.
+    aliases: set[tuple[str, str]] = field(default_factory=set)  # Each name with its definition.
 
     def clashes_with(self, other: "Batch") -> bool:
-        return bool(self.private_names & other.visible_names or self.visible_names & other.private_names)
+        names = self.private_names & other.visible_names | self.visible_names & other.private_names
+        return bool(names - {name for name, _ in self.aliases & other.aliases})
 
     def merge(self, other: "Batch") -> None:
         self.files += other.files
         self.lines += other.lines
         self.private_names |= other.private_names
         self.visible_names |= other.visible_names
+        self.aliases |= other.aliases
 
 
 def batch_of_file(path: str, text: str, headers: Headers) -> Batch:
-    private = {*CONSTANT.findall(text), *TYPE.findall(text), *re.findall(r"^#define (\w+)", text, re.M)}
+    private = {*CONSTANT.findall(SCOPED_CONSTANT.sub("", text)), *TYPE.findall(text), *re.findall(r"^#define (\w+)", text, re.M)}
     for part in [*UNNAMED_NAMESPACE.findall(text), *re.findall(r"^static .*", text, re.M)]:
         private |= set(DECLARATION.findall(part))
-    return Batch([path], text.count("\n"), private, private | set(DECLARATION.findall(text)) | headers.included_names(path, text))
+    aliases = set(ALIAS.findall(text))
+    private |= {name for name, _ in aliases}
+    visible = {*private, *DECLARATION.findall(text), *USING_DECLARATION.findall(text), *headers.included_names(path, text)}
+    return Batch([path], text.count("\n"), private, visible, aliases)
 
 
 def main() -> None:

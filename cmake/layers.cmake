@@ -34,13 +34,14 @@ endforeach()
 list(REMOVE_DUPLICATES unit_tested_sources)
 list(TRANSFORM unit_tested_sources PREPEND ${CMAKE_SOURCE_DIR}/)
 
-# Groups the sources of a target into unity batches if PANAL_BATCHES is set.
+# Groups the sources of a target into unity batches if PANAL_BATCHES is set. Each batch instantiates the same templates again, so large
+# batches save time. All build types use the same batches, so that CI finds a clash of names in any of them.
 function(panal_batches target sources)
   if(NOT PANAL_BATCHES)
     return()
   endif()
   list(FILTER sources EXCLUDE REGEX "/unpack/sandbox\\.cc$")  # Fuzz targets replace this object file.
-  execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/batches.py 3000 ${sources} OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/cmake/batches.py 9000 ${sources} OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
   string(REGEX MATCHALL "[^\n]+" batches "${batches}")
   foreach(line ${batches})
     string(REGEX MATCH "^([0-9]+) (.*)" line ${line})

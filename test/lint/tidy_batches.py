@@ -12,7 +12,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__
 sys.path.insert(0, os.path.join(ROOT, "cmake"))
 import batches  # noqa: E402
 
-MAX_BATCH_LINES = 8000
+MAX_BATCH_LINES = 12000
 PLUGIN_SOURCE = "test/lint/tidy_scope.cc"
 PLUGIN_FLAGS = ("-std=c++17", "-isystem", "/usr/lib/llvm-19/include")
 UNIT_PROLOGUE = "test/unit_prologue.h"
@@ -94,7 +94,7 @@ def batch_group(source: str, text: str) -> tuple[str, ...]:
     """Returns a key that is equal for sources that may share a batch."""
     if not source.endswith(".cc") or re.search(r"^#(undef|define) |LLVMFuzzerInitialize", text, re.M):
         return (source,)
-    program = "unit" if cpp_text.is_test(source) else "/".join(source.split("/")[:2])
+    program = "unit" if cpp_text.is_test(source) else "src" if source.startswith("src/") else "/".join(source.split("/")[:2])
     return (program, *sorted(re.findall(r"^using namespace (.*);", text, re.M)))
 
 
