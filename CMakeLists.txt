@@ -53,7 +53,7 @@ panal_layer(unpack USES panal_dockerfile panal_filetree ${UNPACK_LIBRARIES} PkgC
 add_executable(panald src/daemon/main.cc)
 target_link_libraries(panald PRIVATE panal_daemon)
 add_executable(panal src/cli/main.cc)
-target_link_libraries(panal PRIVATE panal_cli panal_lab)
+target_link_libraries(panal PRIVATE ${CLIENT_LIBRARIES} panal_cli panal_lab)  # The first definition of a symbol wins.
 add_executable(panal-unpack src/unpack/main.cc)
 target_link_libraries(panal-unpack PRIVATE panal_unpack)
 foreach(program panald panal panal-unpack)

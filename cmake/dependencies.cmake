@@ -19,6 +19,12 @@ find_library(ARCHIVE_STATIC libarchive.a REQUIRED)
 find_library(CRYPTO_STATIC libcrypto.a REQUIRED)  # Only for SHA-256.
 set(UNPACK_LIBRARIES ${ARCHIVE_STATIC} lzma bz2 zstd z ${CRYPTO_STATIC})
 
+# Each shared library adds 0.2 ms to every command of the client, so the client links these statically. The daemon does not.
+find_library(NGHTTP2_STATIC NAMES libnghttp2.a nghttp2 REQUIRED)
+find_library(YAML_STATIC NAMES libyaml.a yaml REQUIRED)
+find_library(ZLIB_STATIC NAMES libz.a z REQUIRED)
+set(CLIENT_LIBRARIES ${NGHTTP2_STATIC} ${YAML_STATIC} ${ZLIB_STATIC})
+
 # The names of the shared protobuf, RE2 and {fmt} libraries differ between distributions, so a build on Debian 12 links them
 # statically, and its package also runs on later releases.
 pkg_check_modules(PROTOBUF REQUIRED protobuf-lite)
