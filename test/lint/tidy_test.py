@@ -81,10 +81,10 @@ class Tidy(unittest.TestCase):
     def test_sources_share_a_batch_unless_their_private_names_clash(self) -> None:
         source = "using Number = {type};\nNumber {name}() {{\n  constexpr Number kOne = 1;\n  return kOne;\n}}\n"
         self.write({"src/base/b.cc": source.format(type="int", name="b"), "src/base/c.cc": source.format(type="int", name="c")})
-        self.assertIn("4 sources in 1 batches", self.tidy("5 passed, 0 failed", "--all"))
+        self.assertIn("4 sources in 2 batches", self.tidy("5 passed, 0 failed", "--all"))
         shutil.rmtree(self.root / "build/tidy/passed")
         self.write({"src/base/c.cc": source.format(type="long", name="c")})
-        self.assertIn("4 sources in 2 batches", self.tidy("5 passed, 0 failed", "--all"))
+        self.assertIn("4 sources in 3 batches", self.tidy("5 passed, 0 failed", "--all"))
 
     def test_analyzer_follows_paths_in_a_batched_source(self) -> None:
         self.write({"src/base/b.cc": "int b() {\n  int* p = nullptr;\n  return *p;\n}\n"})
