@@ -62,6 +62,7 @@ Task<Result<CaConfig>> CaServer::validate_config(CaConfig requested, ClusterSett
   co_return config;
 }
 
+// Fails if a node does not report its trusted CAs, because a root rotation waits for that from every node.
 // This also rejects an upgraded node while the leader runs an older release, because that leader does not
 // store the reported trust bundle.
 static Result<> check_nodes_report_trust(const Store& store) {

@@ -1,5 +1,6 @@
 // Parses registry credentials and challenges, and builds token requests, without I/O. It follows the token
-// authentication specification of distribution, and RFC 9110, section 11.
+// authentication specification of distribution, and RFC 9110, section 11. RegistryRequest
+// (engine/images/registry/request.h) handles the challenges and fetches the tokens.
 #pragma once
 #include <map>
 #include <string>

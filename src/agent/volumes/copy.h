@@ -15,7 +15,8 @@ struct DataVersion {
   SnapshotId snapshot = {};
   WallTime time = {};
   uint64_t size_bytes = 0;
-  // False for a pre-copy, and for an old named snapshot that a new replica receives on its way to the latest.
+  // Whether a copy with this version may become the primary. It is false for the live data that a move sends
+  // in advance (the pre-copy), and for an old named snapshot that a new replica receives before the latest.
   bool is_promotable = false;
   uint64_t sender_epoch = 0;
 };

@@ -105,6 +105,8 @@ std::optional<DataVersion> next_version_to_send(const VolumeCopy& copy, const Re
   const DataVersion& latest = copy.record.version;
   for (const KeptSnapshot& snapshot : copy.record.named) {
     const bool is_ahead = replica.version.snapshot < snapshot.id && snapshot.id < latest.snapshot;
+    // An intermediate snapshot does not change whether the replica may become the primary. Named snapshots
+    // record no size, so the latest size serves as an estimate.
     if (replica.supports_snapshots && is_ahead && !std::ranges::count(replica.named, snapshot) &&
         copy.trees.contains(tree_name(snapshot)))
       return DataVersion{snapshot.id, snapshot.time, latest.size_bytes, replica.version.is_promotable};

@@ -40,8 +40,9 @@ struct ReplicaContents {
   std::vector<KeptSnapshot> named;
   bool supports_snapshots = false;
 };
-// Returns the version that the replica should receive next, or nullopt if it is current. Named snapshots
-// come first and in order, so that the replica can keep them without ever going back in time.
+// Returns the version that the replica should receive next. Returns nullopt if the replica is current, or
+// if this node has no tree for the latest snapshot. Named snapshots come first and in order, so that the
+// replica can keep them without ever going back in time.
 std::optional<DataVersion> next_version_to_send(const VolumeCopy& copy, const ReplicaContents& replica);
 // Fails if the replica denies having the snapshot that it has just acknowledged, which is `delivered`.
 Result<> check_delivery(const SnapshotId& delivered, const ReplicaContents& replica);

@@ -36,7 +36,7 @@ void fields(A& a, SwarmInitRequest& request) {
   a("AutoLockManagers", request.autolock);
 }
 
-static Result<std::string> check_listen_address(const std::string& input) {
+static Result<std::string> require_listen_address(const std::string& input) {
   if (input.empty()) return fail(Code::kInvalid, "invalid ListenAddr \"\": invalid empty address");
   return input;
 }
@@ -50,7 +50,7 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
   InitOptions options;
   options.data_path = body.data_path;
   if (body.data_path_port != 0) options.data_port = static_cast<uint16_t>(body.data_path_port);
-  CO_TRY(options.listen, check_listen_address(body.listen));
+  CO_TRY(options.listen, require_listen_address(body.listen));
   // Other nodes cannot reach the addresses on Panal's own bridges, so the node must know which they are.
   options.bridges = managed_bridges(api.deps().networks);
   options.advertise = body.advertise;
@@ -90,7 +90,7 @@ static Task<Result<>> handle_join(Api& api, Call& call) {
   CO_TRY(const auto body, from_json<SwarmJoinRequest>(json));
   JoinOptions options;
   options.data_path = body.data_path;
-  CO_TRY(options.listen, check_listen_address(body.listen));
+  CO_TRY(options.listen, require_listen_address(body.listen));
   // Other nodes cannot reach the addresses on Panal's own bridges, so the node must know which they are.
   options.bridges = managed_bridges(api.deps().networks);
   options.advertise = body.advertise;

@@ -27,10 +27,10 @@ static std::set<std::string> service_names(const Args& global, const std::string
 
 std::set<std::string> completions(const std::vector<std::string>& arguments, const std::string& last) {
   std::set<std::string> out;
-  std::string notes;
+  std::string ignored_notices;
   const bool wants_flags = last.starts_with('-');
   // Parsing stops at the first positional argument, which is the subcommand.
-  const auto global = cli::parse_args(arguments, std::array{global_flags()}, true, notes);
+  const auto global = cli::parse_args(arguments, std::array{global_flags()}, true, ignored_notices);
   if (!global) return out;
   if (global->positional.empty()) {
     if (wants_flags) return cli::flag_names(std::array{global_flags()});
@@ -42,7 +42,7 @@ std::set<std::string> completions(const std::vector<std::string>& arguments, con
   const std::vector<cli::Flags> flags = flags_of(*subcommand);
   if (wants_flags) return cli::flag_names(flags);
   const std::vector<std::string> rest(global->positional.begin() + 1, global->positional.end());
-  const auto parsed = cli::parse_args(rest, flags, subcommand->stops_at_first_arg, notes);
+  const auto parsed = cli::parse_args(rest, flags, subcommand->stops_at_first_arg, ignored_notices);
   const bool wants_service =
       parsed &&
       cli::find_placeholder(to_cli_command(*subcommand), parsed->positional.size()).starts_with("SERVICE");

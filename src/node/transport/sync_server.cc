@@ -44,7 +44,7 @@ TransportSyncServer::TransportSyncServer(Deps deps) : deps_(std::move(deps)) {
   deps_.transport.serve(kTransportSyncMethod, {"worker", "manager"},
                         std::bind_front(&TransportSyncServer::on_sync, this));
   deps_.transport.serve(kAbandonJoinMethod, {"worker", "manager"},
-                        [this](Peer peer, std::string) { return on_abandon(std::move(peer)); });
+                        [this](Peer peer, std::string) { return on_abandon_join(std::move(peer)); });
 }
 
 Task<Result<std::string>> TransportSyncServer::on_sync(Peer peer, std::string bytes) {
@@ -137,10 +137,12 @@ SyncResponse TransportSyncServer::make_response(const Manager& manager, const st
   return response;
 }
 
-// The leader records a node's address with its first session.
-Task<Result<std::string>> TransportSyncServer::on_abandon(Peer peer) {
+// Removes the calling node from the swarm. A joining node requests this when it cannot connect to the tunnel,
+// so that the failed join leaves no node object behind.
+Task<Result<std::string>> TransportSyncServer::on_abandon_join(Peer peer) {
   CO_TRY(const ManagerPtr manager, deps_.require_manager());
   const Node* node = manager->store().node(peer.node_id);
+  // The leader records a node's address with its first session, so a node with an address has already joined.
   if (!node || !node->address.empty() || node->raft_id != 0)
     co_return fail(Code::kConflict, "node " + peer.node_id + " is not joining the swarm");
 

@@ -1,6 +1,7 @@
 // The managers' side of the key exchange. It records what a node reports about its transport, and responds
 // with the keys of the managers. Both work outside the tunnel and without a quorum, because managers that
-// have outdated keys of each other could never elect a leader otherwise.
+// have outdated keys of each other could never elect a leader otherwise. It also removes a node whose join
+// has failed.
 #pragma once
 #include "manager/manager.h"
 #include "node/transport/peer_directory.h"
@@ -25,7 +26,7 @@ class TransportSyncServer {
 
  private:
   Task<Result<std::string>> on_sync(Peer peer, std::string bytes);
-  Task<Result<std::string>> on_abandon(Peer peer);
+  Task<Result<std::string>> on_abandon_join(Peer peer);
   Task<Result<>> record(ManagerPtr manager, std::string node_id, NodeTransport report);
   Result<> admit_to_tunnel(const Store& store, const std::string& node_id, const NodeTransport& report);
   SyncResponse make_response(const Manager& manager, const std::string& node_id) const;

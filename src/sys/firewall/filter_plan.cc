@@ -28,29 +28,31 @@ bool drops_all(const FilterRule& rule) {
   return rule.is_unconditional() && (rule.target == "DROP" || rule.target == "REJECT");
 }
 
-// Whether no packet gets past the rule. `visited` keeps the search linear.
-bool is_catch_all(const FilterTable& table, const FilterRule& rule, std::set<std::string>& visited) {
+// Whether the rule is an unconditional DROP or REJECT, or an unconditional jump to a chain that reaches one
+// before any RETURN. Jumps to DOCKER-USER and to Panal's chains do not count, because Panal positions them
+// itself. `visited` holds the chains that have already been searched.
+bool is_default_deny(const FilterTable& table, const FilterRule& rule, std::set<std::string>& visited) {
   if (!rule.is_unconditional() || rule.target == kUserChain || is_own_chain(rule.target)) return false;
   if (drops_all(rule)) return true;
   if (!visited.insert(rule.target).second) return false;
   for (const auto& inner : rules_of(table, rule.target)) {
     if (inner.target == "RETURN") return false;
-    if (is_catch_all(table, inner, visited)) return true;
+    if (is_default_deny(table, inner, visited)) return true;
   }
   return false;
 }
 
-// Returns the index of the first rule that no packet gets past, or the number of rules if there is none.
-size_t first_catch_all(const FilterTable& table, const Rules& rules) {
+// Returns the index of the firewall's default deny rule, or the number of rules if there is none.
+size_t find_default_deny(const FilterTable& table, const Rules& rules) {
   std::set<std::string> visited;
   size_t index = 0;
-  while (index < rules.size() && !is_catch_all(table, rules[index], visited)) ++index;
+  while (index < rules.size() && !is_default_deny(table, rules[index], visited)) ++index;
   return index;
 }
 
 // Where a firewall's default handling begins, including the rules that log what it is about to drop.
 size_t start_of_default(const FilterTable& table, const Rules& rules) {
-  size_t index = first_catch_all(table, rules);
+  size_t index = find_default_deny(table, rules);
   for (size_t i = 0; i < index; ++i)
     // ufw's "after" chains follow the administrator's rules.
     if (is_ufw_chain(rules[i].target) && rules[i].target.contains("-after-")) return i;
@@ -60,7 +62,7 @@ size_t start_of_default(const FilterTable& table, const Rules& rules) {
 
 // ufw's stock rules accept forwarded pings, which the host did not forward before, so the drop precedes them.
 size_t drop_slot(const FilterTable& table, const Rules& rules) {
-  const size_t index = first_catch_all(table, rules);
+  const size_t index = find_default_deny(table, rules);
   for (size_t i = 0; i < index; ++i)
     if (is_ufw_chain(rules[i].target)) return i;
   return index;
