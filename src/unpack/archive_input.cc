@@ -28,7 +28,8 @@ int ArchiveInput::open(archive* reader) {
 
 int ArchiveInput::compression_count() const { return count_compressions(reader_) + (gzip_ ? 1 : 0); }
 
-// Returns fewer than `min_bytes` only at the end of the input.
+// Reads the next chunk from the descriptor and shows it to the observer. The chunk has fewer than `min_bytes`
+// only at the end of the input.
 Result<std::string_view> ArchiveInput::read_descriptor(size_t min_bytes) {
   size_t size = 0;
   while (size < min_bytes) {
@@ -50,6 +51,7 @@ Result<std::string_view> ArchiveInput::read_stored() {
   return read_descriptor();
 }
 
+// Returns the next bytes for the libarchive reader, or nothing at the end of the input.
 Result<std::string_view> ArchiveInput::read() {
   // The first call reads enough to detect gzip. read_stored() then returns those bytes again.
   if (bytes_read_ == 0) {

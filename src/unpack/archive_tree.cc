@@ -53,7 +53,8 @@ void TreeArchiver::add_attributes(int fd, archive_entry* entry) {
     archive_entry_xattr_add_entry(entry, name.c_str(), value.data(), value.size());
 }
 
-// The mount points that the runtime creates are not changes by the container.
+// Returns true for an empty file that the runtime has created as a mount point. It is not a change by the
+// container, so a layer omits it.
 bool is_runtime_mount_point(const std::string& path, const struct stat& info) {
   return S_ISREG(info.st_mode) && info.st_size == 0 &&
          (path == ".dockerenv" || path == "dev/console" || path == "etc/hostname" || path == "etc/hosts" ||
@@ -165,6 +166,7 @@ Result<> get_path(const TreeJob& job, const std::string& requested_path) {
   return archiver.close();
 }
 
+// Writes everything below the sandbox's root as a tar, without an entry for the root itself.
 static Result<> archive_root(TreeArchiver archiver) {
   TRYV(archiver.open());
   const Fd root(::open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC));

@@ -92,8 +92,9 @@ Result<> Differ::emit_change(ChangeKind kind, const std::string& path) {
 
 Result<> Differ::flush() { return write_all(1, std::exchange(out_, {})); }
 
-// The parents of `path` are real directories in each of `layer_indexes`, and layers are immutable, so the
-// lookup follows no symlink.
+// Returns what overlayfs would show at `path` if there were only the lower layers `layer_indexes`. The
+// parents of `path` are real directories in each of them, and layers are immutable, so the lookup follows no
+// symlink.
 Differ::LowerEntry Differ::find_lower_entry(const std::vector<size_t>& layer_indexes,
                                             const std::string& path) const {
   LowerEntry found;
@@ -118,6 +119,7 @@ Differ::LowerEntry Differ::find_lower_entry(const std::vector<size_t>& layer_ind
   return found;
 }
 
+// Returns the names that the directory `path` has in any of the layers, including those of whiteouts.
 Result<std::set<std::string>> Differ::list_lower_names(const std::vector<size_t>& layer_indexes,
                                                        const std::string& path) const {
   std::set<std::string> out;
@@ -131,6 +133,7 @@ Result<std::set<std::string>> Differ::list_lower_names(const std::vector<size_t>
   return out;
 }
 
+// Returns whether the file capabilities of the upper file `fd` differ from those of the lower file.
 bool Differ::has_different_capability(int fd, const LowerEntry& lower_entry, const std::string& path) const {
   const Fd before(
       ::openat(layers_[lower_entry.layer].get(), path.c_str() + 1, O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
@@ -138,6 +141,8 @@ bool Differ::has_different_capability(int fd, const LowerEntry& lower_entry, con
          (before ? read_attribute(before.get(), "security.capability") : "");
 }
 
+// Reports the entry `name` of the upper directory `upper` if it was added, modified or deleted, and descends
+// into it if it is a directory. `lower_entry` is what the lower layers have at the same `path`.
 Result<> Differ::compare_entry(int upper, const std::string& name, const std::string& path,
                                const LowerEntry& lower_entry, int depth) {
   struct stat info;
@@ -165,6 +170,7 @@ Result<> Differ::compare_entry(int upper, const std::string& name, const std::st
   return {};
 }
 
+// Reports the changes inside the directory `path`, in the order of their names. `upper` is its descriptor.
 Result<> Differ::compare_directory(int upper, const std::string& path, const LowerEntry& lower_entry,
                                    bool opaque, int depth) {
   if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply");

@@ -14,7 +14,8 @@ namespace panal {
 // singly compressed archive may have any ratio, because files of zeros are legitimate, but it must not fill
 // the disk. Nested compression has no legitimate use, so its ratio is limited.
 Result<> check_expansion(int compression_count, int fd, int64_t plain_bytes, int64_t compressed_bytes);
-// Preserves the holes of sparse files. `bytes` accumulates the size written for the whole archive.
+// Writes the data of the reader's current entry to `fd`, and preserves the holes of a sparse file. `bytes`
+// accumulates the size written for the whole archive. `path` is only for error messages.
 Result<> write_content(archive* reader, archive_entry* entry, int fd, const std::string& path,
                        int64_t& bytes);
 

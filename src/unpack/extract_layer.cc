@@ -162,7 +162,8 @@ Result<> LayerExtractor::remove_existing(const std::string& path, bool is_dir) {
   return {};
 }
 
-// ".wh..wh..opq" makes its directory opaque, and ".wh.NAME" becomes the character device 0:0 named NAME.
+// Converts an OCI whiteout to the format of overlayfs. ".wh..wh..opq" makes its directory opaque, and
+// ".wh.NAME" becomes the character device 0:0 named NAME.
 Result<> LayerExtractor::extract_whiteout(const std::string& dir, const std::string& name) {
   const std::string dir_path = dir.empty() ? "." : dir;
   if (name == ".wh..wh..opq") {
@@ -210,7 +211,8 @@ Error chown_error(int error, archive_entry* entry, const std::string& path) {
   return result;
 }
 
-// Most entries are regular files, so this path minimizes system calls.
+// Creates a regular file with its content and metadata. Most entries are regular files, so this function
+// minimizes system calls: it looks for an existing entry only after the creation has failed.
 Result<> LayerExtractor::extract_file(archive* reader, archive_entry* entry, const std::string& path) {
   const auto create = [&path] {
     return Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
@@ -270,7 +272,8 @@ Result<> LayerExtractor::extract_hard_link(const std::string& target, const std:
   return {};
 }
 
-// As in Docker, a name is cleaned as text, and ".." at the root stays at the root.
+// Creates the file, link or whiteout for one tar entry, and replaces what is at its path. As in Docker, a
+// name is cleaned as text, and ".." at the root stays at the root.
 Result<> LayerExtractor::extract_entry(archive* reader, archive_entry* entry) {
   const char* name = archive_entry_pathname(entry);
   if (!name) return fail(Code::kInvalid, "layer: an entry has no name");
@@ -312,13 +315,15 @@ Result<> LayerExtractor::extract_entry(archive* reader, archive_entry* entry) {
   return {};
 }
 
-// Directory times are set last, because creating entries changes them.
+// Sets the times of the directories. This comes last, because creating entries changes them.
 Result<> LayerExtractor::finish() {
   for (auto it = dirs_.rbegin(); it != dirs_.rend(); ++it)
     ::utimensat(AT_FDCWD, it->path.c_str(), it->times, AT_SYMLINK_NOFOLLOW);
   return {};
 }
 
+// Extracts all entries of the blob into the current directory. It reads the blob to its end, so that the
+// digests in `source` are complete afterwards.
 Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
   source.root = Fd(::open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
   archive_read_support_format_raw(source.decompress.get());
@@ -357,7 +362,8 @@ Result<> extract_blob(BlobReader& source, LayerExtractor& extractor) {
   return extractor.finish();
 }
 
-// "digest" is the diff ID, which equals the blob's digest `compressed` if the layer is not compressed.
+// Prints the final JSON line for the daemon. "digest" is the diff ID, which equals the blob's digest
+// `compressed` if the layer is not compressed.
 Result<> print_layer_result(BlobReader& source, const std::string& compressed, int64_t bytes) {
   JsonObject line;
   line["digest"] = source.is_plain ? compressed : source.plain.finish();

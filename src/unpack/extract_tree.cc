@@ -81,6 +81,7 @@ Times times_of(archive_entry* entry) {
   return {t, t};
 }
 
+// Returns an O_PATH descriptor of the directory `path`, which is relative to the target directory.
 Result<Fd> TreeExtractor::open_directory(const std::string& path) {
   // A symlink from the archive must not lead out of the target directory. Nothing is outside of the root.
   const bool confined = created_symlink_ && target_path_ != "/";
@@ -111,6 +112,8 @@ Result<Fd> TreeExtractor::ensure_directory(const std::string& path) {
   }
 }
 
+// Returns where the entry `path` must be created, and creates its missing parents. The descriptor in the
+// result is valid until the next call.
 Result<TreeExtractor::Location> TreeExtractor::locate(const std::string& path) {
   const size_t slash = path.rfind('/');
   const std::string dir = slash == std::string::npos ? "" : path.substr(0, slash);
@@ -134,6 +137,7 @@ Result<> TreeExtractor::remove(int dir, const std::string& name, const std::stri
   return {};
 }
 
+// Makes room for a new entry. An existing directory is kept if the new entry is a directory too (`is_dir`).
 Result<> TreeExtractor::remove_existing(const Location& location, bool is_dir) {
   struct stat existing;
   if (::fstatat(location.dir, location.name.c_str(), &existing, AT_SYMLINK_NOFOLLOW) != 0) return {};
@@ -177,6 +181,7 @@ Result<> TreeExtractor::apply_metadata(int fd, archive_entry* entry, const std::
   return {};
 }
 
+// Creates any entry other than a hard link, with its content and metadata. finish() sets a directory's times.
 Result<> TreeExtractor::create_entry(archive* reader, archive_entry* entry, const Location& location) {
   const char* name = location.name.c_str();
   const Times times = times_of(entry);
@@ -231,12 +236,13 @@ Result<> TreeExtractor::extract_entry(archive* reader, archive_entry* entry) {
   return create_entry(reader, entry, location);
 }
 
-// Directory times are set last, because creating entries changes them.
+// Sets the times of the directories. This comes last, because creating entries changes them.
 void TreeExtractor::finish() {
   for (const auto& [path, times] : dirs_)
     if (const auto dir = open_directory(path)) ::utimensat(dir->get(), ".", times.data(), 0);
 }
 
+// Opens the directory to extract into. Fails with Docker's message if it is not a directory or is read-only.
 Result<Fd> open_target(const TreeJob& job, const std::string& path) {
   Fd target_dir(::open(path.c_str(), O_PATH | O_CLOEXEC));
   struct stat info;

@@ -76,6 +76,7 @@ Result<bool> GzipDecoder::refill() {
   return true;
 }
 
+// Consumes the header of the next gzip member, or detects the end of the stream, and advances `phase_`.
 // isal_inflate() can skip a header itself, but only if the header is not split between two reads.
 Result<> GzipDecoder::read_header() {
   inflate_state& stream = state_->stream;

@@ -23,7 +23,8 @@ constexpr const char* kImageMount = "/image";
 constexpr const char* kVolumeMount = "/volume";
 constexpr size_t kMaxAttributeNames = 64 << 10;  // the kernel's limit
 
-// The text is strerror's, with its capital letter, because earlier releases reported the output of cp.
+// Like sys_error(), but the code is always kInternal. The text keeps strerror's capital letter, because
+// earlier releases reported the output of cp.
 Error copy_error(int error, const std::string& call, const std::string& path) {
   return {Code::kInternal, call + " " + path + ": " + std::strerror(error)};
 }
@@ -46,7 +47,8 @@ Result<> copy_attributes(int from, int to, const std::string& path) {
   return {};
 }
 
-// chown() clears capabilities and the set-user-ID bit, so it comes first.
+// Copies the owner, attributes, mode and times. chown() clears capabilities and the set-user-ID bit, so it
+// comes first.
 Result<> copy_metadata(int from, int to, const struct stat& info, const std::string& path) {
   if (::fchown(to, info.st_uid, info.st_gid) != 0) return fail(copy_error(errno, "chown", path));
   TRYV(copy_attributes(from, to, path));
@@ -73,6 +75,7 @@ class VolumeCopier {
   std::map<std::pair<dev_t, ino_t>, std::string> first_links_;
 };
 
+// Copies the data of a regular file, and preserves its holes.
 Result<> VolumeCopier::copy_content(int from, int to, off_t size, const std::string& path) {
   off_t offset = 0;
   while (offset < size) {
@@ -93,6 +96,7 @@ Result<> VolumeCopier::copy_content(int from, int to, off_t size, const std::str
   return {};
 }
 
+// Recreates a symlink, a device, a FIFO or a socket. `from` and `to` are the parent directories.
 Result<> VolumeCopier::copy_special(int from, int to, const std::string& name, const struct stat& info,
                                     const std::string& path) {
   if (S_ISLNK(info.st_mode)) {

@@ -30,8 +30,8 @@
 namespace panal {
 namespace {
 
-// A failure to enter the sandbox is an internal error, even if it is ENOENT, because the request did not
-// cause it.
+// Adds context to a failure to enter the sandbox, and makes it an internal error, even if it is ENOENT,
+// because the request did not cause it.
 std::unexpected<Error> sandbox_error(std::string_view context, Error error) {
   error.code = Code::kInternal;
   return fail(wrap(context, std::move(error)));
@@ -39,6 +39,7 @@ std::unexpected<Error> sandbox_error(std::string_view context, Error error) {
 
 enum class Recursive { kNo, kYes };  // whether submounts are included
 
+// Makes the mount `tree` private, nodev, nosuid and noexec, and optionally read-only.
 Result<> restrict_mount(int tree, bool read_only, Recursive recursive) {
   mount_attr attributes{.attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC |
                                     (read_only ? MOUNT_ATTR_RDONLY : 0ull),
@@ -59,6 +60,7 @@ Result<Fd> bind_mount_tree(int from, int target, bool read_only) {
   return tree;
 }
 
+// Opens `target` below `root` as a mount point. If it is missing, creates a directory or an empty file.
 Result<Fd> ensure_mount_point(int root, const std::string& target, bool is_dir) {
   if (is_dir) return make_dirs_in_root(root, target);
   if (auto existing = open_in_root(root, target, O_PATH);
@@ -92,6 +94,8 @@ Result<> mount_binds(int root, std::vector<TreeBind> binds) {
 
 enum class NetworkAccess { kNone, kHost };
 
+// Enters a new mount namespace whose root is `tree.root` with its binds, and detaches the host's file
+// systems. With NetworkAccess::kNone, it also enters an empty network namespace.
 Result<> change_root(const TreeJob& tree, NetworkAccess network) {
   if (::unshare(CLONE_NEWNS | (network == NetworkAccess::kNone ? CLONE_NEWNET : 0)) != 0)
     return fail(sys_error(errno, "unshare"));
@@ -153,7 +157,7 @@ Result<> keep_capabilities(uint64_t keep) {
   return {};
 }
 
-// Each limit only lowers what the process inherited.
+// Sets the soft and hard limits to `value`, or to the inherited hard limit if that is lower.
 Result<> lower_limit(int resource, rlim_t value) {
   rlimit limit{};
   if (::getrlimit(resource, &limit) != 0) return fail(sys_error(errno, "getrlimit"));
@@ -172,7 +176,8 @@ Result<> set_limits() {
   return lower_limit(RLIMIT_CORE, 0);
 }
 
-// libseccomp returns a negative number for a call that this architecture does not have.
+// Adds a rule that fails the system call with `error`, either always or only if `condition` holds. A call
+// that this architecture lacks, for which libseccomp returns a negative number, is not an error.
 Result<> deny_syscall(scmp_filter_ctx filter, const char* name, int error = EPERM,
                       std::optional<scmp_arg_cmp> condition = std::nullopt) {
   const int call = seccomp_syscall_resolve_name(name);

@@ -61,6 +61,7 @@ Result<> TreeDigest::add_content(int fd, int64_t size, const std::string& path) 
   return {};
 }
 
+// Hashes one item of the plan: its `path` in the plan, its metadata and its content.
 Result<> TreeDigest::add(const std::string& path, const CopyItem& item) {
   if (item.origin == From::kHeredoc) {
     add_fields({"text", path, job_.heredocs[item.source].content});
@@ -89,6 +90,7 @@ Result<> TreeDigest::add(const std::string& path, const CopyItem& item) {
   return S_ISREG(info.st_mode) ? add_content(file.get(), info.st_size, item.path) : Result<>{};
 }
 
+// Hashes an archive that ADD extracts as one opaque file, without reading its entries.
 Result<> TreeDigest::add_archive(const std::string& name, size_t tree, const std::string& path) {
   const Fd file = open_no_follow(trees_[tree].get(), path, O_RDONLY);
   struct stat info;

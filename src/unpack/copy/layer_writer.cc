@@ -34,6 +34,7 @@ class CopyLayerWriter {
   Result<> write_archive_entry(LocalArchiveReader& reader, archive_entry* from,
                                const std::vector<const std::string*>& paths);
   void set_mode(struct stat& info) const;
+  // Sets the modification time, clamped to the job's epoch.
   void set_time(struct stat& info, int64_t seconds) const {
     info.st_mtim.tv_sec = job_.epoch ? std::min(seconds, *job_.epoch) : seconds;
   }
@@ -50,6 +51,7 @@ class CopyLayerWriter {
   std::map<std::tuple<size_t, dev_t, ino_t>, std::string> first_links_;
 };
 
+// Applies --chmod, if the job has it.
 void CopyLayerWriter::set_mode(struct stat& info) const {
   if (chmod_ && !S_ISLNK(info.st_mode)) info.st_mode = chmod_->apply(info.st_mode);
 }
@@ -84,7 +86,8 @@ Result<> CopyLayerWriter::write_heredoc(const std::string& path, const CopyItem&
   return tar_.write_data(*content);
 }
 
-// Skips an entry that has disappeared or changed its type since planning.
+// Writes an item that comes from a source tree or from the base. Skips it if it has disappeared or changed
+// its type since planning.
 Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& item) {
   const bool from_base = item.origin == From::kBase || item.origin == From::kBaseHardLink;
   const int root = from_base ? base_ : trees_[item.source].get();
@@ -153,6 +156,7 @@ Result<> CopyLayerWriter::write_archive_entry(LocalArchiveReader& reader, archiv
   return {};
 }
 
+// Reads the plan's archive with this index again, and writes those of its entries that the plan contains.
 Result<> CopyLayerWriter::write_archive(size_t archive) {
   std::map<int64_t, std::vector<const std::string*>> paths_by_entry;
   for (const auto& [path, item] : plan_.items())

@@ -38,12 +38,12 @@ Result<> LocalArchiveReader::open(int fd, const std::string& name) {
   return {};
 }
 
-// The layer stores sparse files in full, so the limits apply to the declared size.
 Result<archive_entry*> LocalArchiveReader::next() {
   archive_entry* entry = nullptr;
   const int code = headers_.next(reader_.get(), &entry);
   if (code == ARCHIVE_EOF) return nullptr;
   if (code != ARCHIVE_OK && code != ARCHIVE_WARN) return last_error();
+  // The layer stores sparse files in full, so the limits apply to the declared size.
   const int64_t size = archive_entry_size(entry);
   if (++entry_count_ > kMaxEntries) return fail(Code::kInvalid, name_ + ": too many entries");
   if (size < 0 || size > kMaxLayerBytes - declared_bytes_)

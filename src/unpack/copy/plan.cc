@@ -56,6 +56,7 @@ bool CopyPlan::is_base_visible_in(const std::string& dir) const {
   return is_base_visible_in(parent_dir(dir));
 }
 
+// Returns what is at `path` in the root file system that results from the base and the items so far.
 Result<CopyPlan::Existing> CopyPlan::find_existing(const std::string& path) const {
   if (path.empty()) return Existing{S_IFDIR, base_ >= 0};
   if (const auto it = items_.find(path); it != items_.end())
@@ -92,6 +93,7 @@ Result<> CopyPlan::add_parent_dirs(const std::string& path) {
       dir, {.origin = existing.kind ? Origin::kBase : Origin::kCreated, .base_visible = existing.kind != 0});
 }
 
+// Records the item, and replaces any earlier one at `path`. The caller must have added its parents.
 Result<> CopyPlan::add_item(const std::string& path, CopyItem item) {
   // In a layer, such a name would be a whiteout that deletes another file.
   if (item.origin != Origin::kBase && path.compare(path.rfind('/') + 1, 4, ".wh.") == 0)
@@ -106,6 +108,7 @@ Result<> CopyPlan::add_item(const std::string& path, CopyItem item) {
   return {};
 }
 
+// Ensures that the destination is a directory, and plans its creation if it is missing.
 Result<> CopyPlan::add_destination() {
   TRY(const Existing existing, find_existing(destination_));
   if (existing.kind == S_IFDIR) return {};
@@ -114,6 +117,8 @@ Result<> CopyPlan::add_destination() {
   return add_item(destination_, {.origin = Origin::kCreated, .has_mode = true});
 }
 
+// Plans the copy of one file, directory or here-document to `path`. Fails if it would replace a directory
+// with a file, or the reverse.
 Result<> CopyPlan::add_node(const ResolvedSource& source, const CopyNode& node, const std::string& path) {
   TRY(const Existing existing, find_existing(path));
   if (node.kind == S_IFDIR && existing.kind && existing.kind != S_IFDIR) return not_a_directory_error(path);
@@ -182,6 +187,7 @@ Result<std::string> CopyPlan::entry_path(const std::string& name) const {
   return relative->empty() ? destination_ : join_relative(dir, full_path.substr(full_path.rfind('/') + 1));
 }
 
+// Plans an archive's hard link as a second item for the same file. `target` is a name in the archive.
 Result<> CopyPlan::add_hard_link(const std::string& path, const std::string& target) {
   TRY(const std::string first, entry_path(target));
   TRY(const Existing existing, find_existing(first));
@@ -201,6 +207,7 @@ Result<> CopyPlan::add_hard_link(const std::string& path, const std::string& tar
   return add_item(path, std::move(linked));
 }
 
+// Plans one entry of the archive that was added last. `number` is its position in that archive.
 Result<> CopyPlan::add_entry(archive_entry* entry, int64_t number) {
   const char* name = archive_entry_pathname(entry);
   if (!name) return fail(Code::kInvalid, "archive/tar: invalid tar header");

@@ -37,7 +37,7 @@ std::string unescaped(const std::string& pattern) {
   return out;
 }
 
-// Such a path needs no copy of its own, because it is copied with its directory.
+// Returns true if one of `dirs` is an ancestor of `path`.
 bool is_inside_any(const std::string& path, const std::set<std::string>& dirs) {
   for (size_t slash = path.find('/'); slash != std::string::npos; slash = path.find('/', slash + 1))
     if (dirs.contains(path.substr(0, slash))) return true;
@@ -158,7 +158,9 @@ Result<std::vector<std::string>> SourceResolver::match_wildcards(size_t tree, co
   return std::vector<std::string>(out.begin(), out.end());
 }
 
-// Collects the content of a directory. An ignored subdirectory is kept if any entry in it is included.
+// Appends the content of the open directory `dir`, whose node is `parent`, recursively. `relative` is its
+// path below the source, which is what --exclude matches. An ignored subdirectory is kept if any entry in it
+// is included.
 Result<> SourceResolver::walk(const WalkState& state, int dir, const CopyNode& parent,
                               const std::string& relative, int depth) {
   if (depth > kMaxDepth) return fail(Code::kInvalid, "directories are nested too deeply to be copied");
@@ -192,6 +194,7 @@ Result<> SourceResolver::walk(const WalkState& state, int dir, const CopyNode& p
   return {};
 }
 
+// Opens the directory `parent` in the tree, and starts walk() there.
 Result<> SourceResolver::walk_from(size_t tree, const CopyNode& parent, const std::string& relative,
                                    std::vector<CopyNode>& nodes) {
   const Fd dir = open_no_follow(trees_[tree].get(), parent.path, O_RDONLY | O_DIRECTORY);
@@ -199,7 +202,8 @@ Result<> SourceResolver::walk_from(size_t tree, const CopyNode& parent, const st
   return walk({ignore_[tree], nodes}, dir.get(), parent, relative, 0);
 }
 
-// Returns false if the path is missing or ignored.
+// Appends one path without wildcards to `resolved_`, as a file, a directory with its content or an archive to
+// extract. Returns false if the path is missing or ignored.
 Result<bool> SourceResolver::resolve_path(const CopyJobSource& source, const std::string& path) {
   const auto tree = static_cast<size_t>(source.tree);
   TRY(const auto found, follow(tree, path));
@@ -224,6 +228,7 @@ Result<bool> SourceResolver::resolve_path(const CopyJobSource& source, const std
   return true;
 }
 
+// Appends everything that one source argument of the instruction selects to `resolved_`.
 Result<> SourceResolver::resolve_source(const CopyJobSource& source) {
   if (source.tree < 0 || source.tree >= std::ssize(trees_))
     return fail(Code::kInternal, "a copy source refers to an unknown directory tree");
@@ -283,6 +288,7 @@ Result<> SourceResolver::collect_with_parents(size_t tree, const std::string& ro
   expanded_.clear();
   TRYV(expand(tree, root, split(pattern, '/'), 0, true, found));
   for (const auto& path : found) {
+    // A match inside a copied directory is already copied with that directory.
     if (is_inside_any(path, copied_dirs)) continue;
     const std::string relative = root.empty() ? path : path.substr(root.size() + 1);
     CopyNode node{path, relative};
@@ -309,6 +315,7 @@ Result<> SourceResolver::collect_with_parents(size_t tree, const std::string& ro
   return {};
 }
 
+// Parses the .dockerignore patterns of each tree, and the patterns of --exclude.
 Result<> SourceResolver::read_patterns() {
   for (const auto& tree : job_.trees) {
     TRY(auto patterns, PathPatterns::parse(join(tree.ignore, "\n")));

@@ -7,7 +7,8 @@ namespace panal {
 
 static constexpr const char* kSystemCas = "/etc/ssl/certs/ca-certificates.crt";
 
-// OpenSSL would skip a certificate that follows a byte order mark.
+// Reads a PEM file so that it can be concatenated with others. It removes a byte order mark, because OpenSSL
+// would skip a certificate that follows one.
 static Result<std::string> read_pem(const std::string& path) {
   TRY(const std::string bytes, read_file(path));
   return decode_text_file(bytes).value_or(bytes) + "\n";
@@ -24,7 +25,8 @@ static Result<> add_cas(const std::string& dir, std::string& cas) {
   return {};
 }
 
-// The messages are Docker's.
+// Loads the first pair of NAME.cert and NAME.key in a certs.d directory. Fails with Docker's message if any
+// such file lacks its counterpart.
 static Result<> add_client_certificate(const std::string& dir, Certificates& certificates) {
   if (dir.empty()) return {};
   for (const auto& name : list_dir(dir)) {

@@ -104,7 +104,8 @@ struct HttpExchange {
   bool check_stall(int64_t received, int64_t sent);
 };
 
-// The existing content of save_file is kept only if the response continues exactly at its end.
+// Prepares save_file for the response body, and returns false if the transfer must be aborted. The file's
+// existing content is kept only if the response continues exactly at its end.
 bool HttpExchange::begin_body() {
   body_started = true;
   if (!save || (status() != 200 && status() != 206)) return true;
@@ -124,6 +125,8 @@ bool HttpExchange::begin_body() {
   return true;
 }
 
+// Stores the next part of the response body in save_file, or in memory if there is no such file or the status
+// is neither 200 nor 206. Returns false if the transfer must be aborted.
 bool HttpExchange::on_body_data(std::string_view data) {
   if (!body_started && !begin_body()) return false;
   const bool is_success = status() == 200 || status() == 206, to_file = save && is_success;
@@ -149,6 +152,8 @@ size_t on_body(char* data, size_t, size_t count, void* user) {
   return static_cast<HttpExchange*>(user)->on_body_data({data, count}) ? count : CURL_WRITEFUNC_ERROR;
 }
 
+// libcurl calls this for each line of the response head. It stores the header under its lower-case name, and
+// joins repeated headers with commas. A result of 0 aborts the transfer.
 size_t on_header(char* data, size_t, size_t count, void* user) {
   auto* exchange = static_cast<HttpExchange*>(user);
   const std::string_view line = trim({data, count});
@@ -169,6 +174,7 @@ size_t on_header(char* data, size_t, size_t count, void* user) {
   return count;
 }
 
+// libcurl calls this for the next bytes of the file that is uploaded.
 size_t on_send(char* buffer, size_t, size_t capacity, void* user) {
   auto* exchange = static_cast<HttpExchange*>(user);
   if (exchange->compressor) {
@@ -264,7 +270,8 @@ std::string certificate_problem(const std::string& detail, long verify_result, c
   return "certificate signed by unknown authority";
 }
 
-// The messages are Go's, which Docker's users know. `peer` is the proxy, if there is one.
+// Records a failed transfer with its kind and with the message of Go's HTTP client, which Docker's users
+// know. `peer` is the proxy if there is one, and otherwise the server.
 void record_curl_error(HttpExchange& exchange, CURLcode code, const char* detail, const HostPort& peer) {
   const std::string text = *detail ? detail : exchange.curl.easy_strerror(code);
   const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";

@@ -21,7 +21,8 @@ inline constexpr std::string_view kChecksumsName = ".panal-backup.sha256";
 // Names start with "./", as in an archive from `tar -C DIR .`.
 inline std::string tar_member_name(const std::string& path) { return "./" + path; }
 
-// Like sha256sum, it starts the line with a backslash if it has escaped the name.
+// Returns a file's line in the list of checksums. Like sha256sum, it starts the line with a backslash if it
+// has escaped the name.
 inline std::string checksum_line(const Sha256Value& hash, const std::string& path) {
   std::string name;
   for (const char c : tar_member_name(path))

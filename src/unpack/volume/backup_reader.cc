@@ -65,6 +65,7 @@ Result<> BackupReader::for_each_block(archive* reader, const BlockVisitor& visit
   }
 }
 
+// Chains the two readers: `decompressor_` reads `input`, and `tar_` parses its output.
 Result<> BackupReader::open(ArchiveInput& input) {
   archive_read_support_format_raw(decompressor_.get());
   archive_read_support_format_empty(decompressor_.get());
@@ -129,6 +130,7 @@ Result<> BackupReader::read_member(archive_entry* member) {
   return entry.is_regular() ? read_file(entry, -1) : Result<>{};
 }
 
+// Writes the current member's data to `fd`, and remembers its checksum for verify_checksums().
 Result<> BackupReader::read_file(const FileEntry& entry, int fd) {
   SparseFileHash hash;
   TRYV(for_each_block(tar_.get(), [&](int64_t offset, std::string_view bytes) -> Result<> {

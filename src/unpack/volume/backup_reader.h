@@ -7,7 +7,8 @@
 
 namespace panal {
 
-// Without a builder, it only verifies the archive. The caller finishes the builder.
+// Adds the archive's members to `builder`, which the caller then finishes. If `builder` is null, it only
+// verifies the archive.
 Result<BackupResult> read_backup(ArchiveInput& input, TreeBuilder* builder);
 
 }  // namespace panal

@@ -12,6 +12,7 @@ namespace {
 constexpr int kBackupCompressionLevel = 3;
 constexpr int64_t kBackupReadBytes = 256 << 10;
 
+// Returns the ranges of the file that are not holes.
 Result<std::vector<FileRange>> list_data(SparseFile& file, int64_t size) {
   std::vector<FileRange> runs;
   for (int64_t position = 0; position < size;) {

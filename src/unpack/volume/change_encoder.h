@@ -41,6 +41,7 @@ class ChangeEncoder {
     bool has_changed = false;
   };
 
+  // Compares the target's next entry with the base. The next four functions handle one kind of entry each.
   Result<> add_entry(const FileEntry& entry, const std::string& link_to);
   Result<> add_directory(const FileEntry& entry, const OldEntry& old);
   Result<> add_hard_link(const FileEntry& entry, const OldEntry& old, const std::string& link_to);
@@ -55,13 +56,16 @@ class ChangeEncoder {
 
   // Returns the inode of the base that should become `entry`, unless another file has taken it.
   std::optional<size_t> find_source(const FileEntry& entry, const OldEntry& old) const;
+  // Records that the base's inode `source` becomes `entry`, so that no other file can be derived from it.
   void take_source(const FileEntry& entry, size_t source);
 
   // Advances `next_old_` past its entry and, if that is a directory, past everything inside it.
   Result<> skip_old_subtree();
+  // Emits the removal of `next_old_`, which the target lacks, and advances past its subtree.
   Result<> remove_next_old();
   // Finishes the open directories that do not contain `path`.
   Result<> leave_directories(const std::string& path);
+  // Emits a message that changes `path`, reports the difference, and marks the parent directory as changed.
   Result<> emit_change(const std::string& path, const Message& message);
   Result<> emit_pending_file();
 

@@ -146,7 +146,8 @@ Result<> ConfinedTree::move_in(int dir, const std::string& name, const std::stri
   return {};
 }
 
-// Also removes the attributes that the entry lacks, such as an ACL that it has inherited.
+// Sets the extended attributes of `file` to those of `entry`. It removes the ones that the entry lacks, such
+// as an ACL that the file has inherited.
 static Result<> replace_xattrs(const std::string& file, const FileEntry& entry) {
   TRY(const auto existing, list_xattrs(file));
   for (const std::string& name : existing)

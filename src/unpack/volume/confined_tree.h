@@ -51,6 +51,7 @@ class ConfinedTree {
     uint32_t type() const;
   };
   ConfinedTree(Fd root, OwnerMap owners) : root_(std::move(root)), owners_(std::move(owners)) {}
+  // Opens the parent directory of `path`, or reuses it from the previous call. The last name need not exist.
   Result<Location> locate(const std::string& path);
   Result<Location> locate_regular(const std::string& path);
   // Removes what is at `path`, and returns its location.

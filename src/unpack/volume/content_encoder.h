@@ -24,9 +24,12 @@ class ContentEncoder {
   explicit ContentEncoder(Options options);
 
   Result<> send_whole(const FileEntry& entry, SparseFile& file);
+  // Sends the ranges in which the file does not share its extents with `base_file`, its clone in an older
+  // snapshot, and the range by which it has grown.
   Result<> send_changed_extents(const FileEntry& entry, SparseFile& file, const FileEntry& base,
                                 const SparseFile& base_file);
-  // `base` must have just returned the old entry of the file.
+  // Reads the whole file, and sends the chunks whose digests differ from those that `base` lists. `base` must
+  // have just returned the old entry of the file.
   Result<> send_changed_chunks(const FileEntry& entry, SparseFile& file, TreeVersion::Cursor& base);
 
   // Returns the number of bytes that it has put into Data messages.

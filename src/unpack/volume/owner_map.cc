@@ -20,6 +20,8 @@ std::optional<uint32_t> to_container_id(const IdRanges& ranges, uint32_t host_id
   return std::nullopt;
 }
 
+// Maps an ID in the host's range to the container's range, and one in the container's range to the host's.
+// Any other ID stays. swap_to_host() differs only in which mapping wins if the ranges overlap.
 uint32_t swap_to_container(const IdRanges& ranges, uint32_t id) {
   return to_container_id(ranges, id).value_or(to_host_id(ranges, id).value_or(id));
 }
@@ -38,8 +40,9 @@ void translate_acl(const IdMap& ids, IdTranslation translate, std::string& value
   value = encode_acl(std::move(entries));
 }
 
-// File capabilities apply in the user namespace of one root user. Revision 3 names that user, and revision 2
-// implies the ID 0, which a container sees as its own root. `zero_becomes` is the translation of that ID.
+// Translates the root ID in a security.capability value. File capabilities apply in the user namespace of one
+// root user. Revision 3 names that user, and revision 2 implies the ID 0, which a container sees as its own
+// root. `zero_becomes` is the translation of that ID.
 void translate_capabilities(const IdMap& ids, IdTranslation translate, uint32_t zero_becomes,
                             std::string& value) {
   if (value.size() != XATTR_CAPS_SZ_2 && value.size() != XATTR_CAPS_SZ_3) return;

@@ -39,7 +39,8 @@ void set_text(std::array<char, kSize>& field, std::string_view text) {
   text.copy(field.data(), kSize);
 }
 
-// A number that does not fit becomes zero.
+// Writes a zero-padded octal number, and leaves room for a final NUL. A number that does not fit becomes
+// zero.
 template <size_t kSize>
 void set_octal(std::array<char, kSize>& field, uint64_t value) {
   constexpr size_t kDigits = kSize - 1;
@@ -68,7 +69,7 @@ std::string ustar_block(char type, const std::string& name, const std::string& l
   return {reinterpret_cast<const char*>(&header), sizeof header};
 }
 
-// A record starts with its own length, which includes the digits of that length.
+// Returns the record "LENGTH KEY=VALUE\n". The length covers the whole record, including its own digits.
 std::string pax_record(std::string_view key, std::string_view value) {
   const std::string rest = fmt::format(" {}={}\n", key, value);
   size_t length = rest.size();
@@ -84,6 +85,7 @@ std::string pax_time(FileTime time) {
   return fmt::format("-{}.{:09}", -(time.seconds + 1), kNanosecondsPerSecond - time.nanoseconds);
 }
 
+// Converts the value of an ACL's extended attribute to lines such as "user:1000:rw-".
 std::string acl_text(std::string_view value) {
   std::string text;
   for (const AclEntry& entry : decode_acl(value)) {
@@ -108,8 +110,8 @@ std::string xattr_record(const std::string& name, const std::string& value) {
   return pax_record(key, value);
 }
 
-// In version 1.0 of GNU's sparse format, the data starts with the number of runs and their positions. An
-// empty run marks the end of a final hole.
+// Returns the padded map that precedes the data of a sparse file. In version 1.0 of GNU's sparse format, the
+// data starts with the number of runs and their positions. An empty run marks the end of a final hole.
 std::string sparse_map(const PaxMember& member) {
   const bool ends_in_hole = member.data.empty() || member.data.back().end < member.entry.size;
   std::string map = fmt::format("{}\n", member.data.size() + (ends_in_hole ? 1 : 0));

@@ -19,7 +19,7 @@ struct AclEntry {
 
 // Returns no entries if the value is malformed.
 std::vector<AclEntry> decode_acl(std::string_view value);
-// Sorts the entries as the kernel expects.
+// Returns the attribute's value, with the entries sorted as the kernel expects.
 std::string encode_acl(std::vector<AclEntry> entries);
 
 }  // namespace panal

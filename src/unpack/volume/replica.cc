@@ -71,6 +71,8 @@ Result<> Replica::remove_state_file(std::string_view name) {
   return sync_state_directory(path_of(""));
 }
 
+// Plays the committed journal, records the new version, and removes the journal and the staged files. It does
+// nothing if there is no committed journal.
 Result<> Replica::apply_journal() {
   const auto journal = open_state_path(path_of(kJournalFile), O_RDONLY);
   if (!journal) return journal.error().code == Code::kNotFound ? Result<>{} : fail(journal.error());
@@ -109,6 +111,7 @@ Result<> Replica::detach() {
   return remove_tree(replica_state_path(options_.state_dir));
 }
 
+// Completes an interrupted update, or discards it if it cannot be applied, and creates the staging directory.
 Result<> Replica::prepare_to_receive() {
   if (const auto recovered = recover(); !recovered) {
     // A full disk does not damage the journal, so it is kept for a later attempt.
@@ -134,7 +137,8 @@ Result<std::string> Replica::receive(Channel& channel) {
   return label;
 }
 
-// The transfer has failed already, and the next one repeats these steps if they fail too.
+// Removes the state that a failed transfer should not leave. Failures are ignored, because the transfer has
+// failed already, and the next one repeats these steps.
 void Replica::clean_up_after(const Error& error) {
   (void)remove_tree(path_of(kPartialJournalFile));
   // Resuming is not worth keeping a disk full.
@@ -143,6 +147,8 @@ void Replica::clean_up_after(const Error& error) {
   if (error.is(kReplicaDamaged)) (void)remove_state_file(kVersionFile);
 }
 
+// Tells the sender what this replica has, stages the changes that it sends, and commits them by renaming the
+// journal. The replica's files stay untouched.
 Result<> Replica::stage_and_commit(Channel& channel) {
   TRY(const Commit version, read_version());
   TRY(const Fd staging_dir, open_state_path(path_of(kStagingDir), O_RDONLY | O_DIRECTORY));
@@ -180,6 +186,7 @@ Result<> Replica::stage_changes(Channel& channel, StagingArea& staging) {
   }
 }
 
+// Sends a manifest of the replica's current files with the digests of their chunks.
 Result<> Replica::send_listing(Channel& channel) {
   TRY(TreeVersion files,
       TreeVersion::open({.live_dir = options_.data_dir}, options_.owners, options_.state_dir));

@@ -22,7 +22,8 @@ class Replica {
   // Waits for the lock, which a process of an earlier daemon may still hold.
   static Result<Replica> open(Options options);
 
-  // Applies a committed journal, if there is one, and returns the label of the files.
+  // Applies a committed journal, if there is one, and returns the label of the files. The label is opaque
+  // data that the sender has attached to the version. It is empty if the files are not a received version.
   Result<std::string> recover();
   // Recovers, and then removes all state, so that the files may change.
   Result<> detach();

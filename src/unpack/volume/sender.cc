@@ -45,7 +45,8 @@ class Sender {
 
  private:
   Result<> receive_hello();
-  // Returns nullopt if this node does not have the receiver's version.
+  // Opens this node's copy of the receiver's version. Returns nullopt if there is none, if it cannot be read,
+  // or if the mode is kVerify. The caller then finds the differences by hashes.
   std::optional<TreeVersion> open_base() const;
   Result<TreeVersion> request_listing();
   // Both return the ID of the version that they have sent.
@@ -83,6 +84,7 @@ Result<SendResult> Sender::run() {
   return result_;
 }
 
+// Reads the receiver's version, and the chunks that it still has from an interrupted transfer.
 Result<> Sender::receive_hello() {
   TRY(const Message first, channel_.receive());
   const auto* hello = std::get_if<Hello>(&first);
@@ -99,7 +101,6 @@ Result<> Sender::receive_hello() {
   }
 }
 
-// A base that cannot be read is as good as none, because hashes still find the differences.
 std::optional<TreeVersion> Sender::open_base() const {
   if (receiver_version_.empty() || options_.mode == SendOptions::Mode::kVerify) return std::nullopt;
   // The base of a live directory is the manifest of an earlier pass. The receiver's ID becomes part of its
@@ -118,6 +119,7 @@ std::optional<TreeVersion> Sender::open_base() const {
   return std::nullopt;
 }
 
+// Fetches the receiver's manifest with its digests into a temporary file, and opens it as the base.
 Result<TreeVersion> Sender::request_listing() {
   result_.compared_hashes = true;
   TRYV(channel_.send(ListRequest{}));
@@ -150,6 +152,8 @@ Result<std::string> Sender::send_snapshot(TreeVersion& base, TreeVersion& target
   return target.id();
 }
 
+// Runs one pass (a transfer of a directory that is not a snapshot). It stores a manifest of what it has sent,
+// which the next pass can use as its base.
 Result<std::string> Sender::send_live_directory(TreeVersion& base, TreeVersion& target, time_t scan_start) {
   // The base stays, because the receiver keeps its version if this pass fails.
   for (const std::string& name : list_dir(state_dir_))

@@ -79,6 +79,8 @@ Result<> StagingArea::add(const Message& message) {
   return write_journal(message);
 }
 
+// Prepares for the data that follows a PutFile. A new file gets its staged file now. The source of a renamed
+// file gets a hard link, because the journal may remove its old path before the rename.
 Result<> StagingArea::begin_file(const PutFile& file) {
   if (!file.entry.is_regular()) {
     apply_bytes_ += kFileOverheadBytes;
@@ -148,6 +150,7 @@ Result<> StagingArea::add_hole(FileRange range) {
   return write_journal(Hole{range.begin, range.length()});
 }
 
+// Writes the pending range `patch_` to the journal as one Staged message.
 Result<> StagingArea::flush_patch() {
   const FileRange patch = std::exchange(patch_, {});
   if (patch.length() == 0) return {};

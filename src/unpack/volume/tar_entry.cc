@@ -25,7 +25,8 @@ constexpr std::array<AclTag, 6> kAclTags{{{ACL_USER_OBJ, ARCHIVE_ENTRY_ACL_USER_
                                           {ACL_MASK, ARCHIVE_ENTRY_ACL_MASK},
                                           {ACL_OTHER, ARCHIVE_ENTRY_ACL_OTHER}}};
 
-// The names of a container's users are unknown on the host, so only numbers and "root" have a meaning.
+// Returns the numeric ID of the user or group that an ACL entry names. The names of a container's users are
+// unknown on the host, so only numbers and "root" have a meaning.
 Result<uint32_t> acl_qualifier(int id, const char* name) {
   const std::string text = name ? name : "";
   if (const auto number = parse_int(text); number && *number >= 0 && *number < UINT32_MAX)
@@ -36,7 +37,7 @@ Result<uint32_t> acl_qualifier(int id, const char* name) {
               "its ACL names " + text + " without a numeric ID; create the archive without --acls");
 }
 
-// Returns the value of the attribute, which is empty if there is no such ACL.
+// Returns the member's access or default ACL as the value of its extended attribute, or "" if it has none.
 Result<std::string> read_acl(archive_entry* member, int wanted_type) {
   if (archive_entry_acl_reset(member, wanted_type) == 0) return "";
   std::vector<AclEntry> entries;

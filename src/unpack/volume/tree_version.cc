@@ -54,6 +54,7 @@ Result<TreeVersion> TreeVersion::open_digests(Kind kind, Fd manifest) {
   return version;
 }
 
+// Reads the whole manifest to find its ID, its root, its total size and the first entry of each inode.
 Result<> TreeVersion::build_index() {
   TRY(ManifestReader reader, ManifestReader::open(manifest_.get()));
   id_ = reader.id();

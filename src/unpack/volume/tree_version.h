@@ -23,9 +23,10 @@ class TreeVersion {
     kSentPass,  // What an earlier pass has sent of a live directory. It has digests instead of data.
     kListing,   // The receiver's files. It has digests, and the inodes are those of another node.
   };
-  // Scans a live directory into a temporary file in `scratch_dir`.
+  // Opens a snapshot or a live directory. The latter is scanned into a temporary manifest in `scratch_dir`.
   static Result<TreeVersion> open(const VolumeTree& tree, const OwnerMap& owners,
                                   const std::string& scratch_dir);
+  // Opens a version of the kind kSentPass or kListing, for which open_data() must not be called.
   static Result<TreeVersion> open_digests(Kind kind, Fd manifest);
 
   class Cursor {

@@ -25,7 +25,8 @@ using replication::Replica;
 
 constexpr auto kProgressInterval = std::chrono::milliseconds(200);
 
-// If the daemon has exited, SIGPIPE ends the process, so the result does not matter.
+// Sends one JSON line to the daemon. If the daemon has exited, SIGPIPE ends the process, so the result does
+// not matter.
 void send_report(const VolumeJobReport& report) {
   (void)write_all(kVolumeReportFd, encode_json(report) + "\n");
 }
@@ -72,6 +73,7 @@ Result<VolumeJobReport> send_command(const VolumeJob& job) {
   return VolumeJobReport{.sent = std::move(sent)};
 }
 
+// Enters the sandbox of the volume's directory, and opens the replica in it.
 Result<Replica> open_replica(const VolumeJob& job) {
   // Files move between the two directories, so they need a common mount.
   const std::string volume_dir = parent_dir(job.target);
