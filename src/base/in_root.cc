@@ -44,7 +44,8 @@ Result<Fd> open_file_in_root(int root, const std::string& path) {
   return fd;
 }
 
-// Returns the target of the symlink `parent`/`name`, or nullopt if it is not a symlink.
+// Returns the path below `root` that the symlink `parent`/`name` points to, or nullopt if it is not a
+// symlink.
 static std::optional<std::string> link_target(int root, const std::string& parent, const std::string& name) {
   const auto dir = open_in_root(root, parent, O_PATH | O_DIRECTORY);
   char text[PATH_MAX];

@@ -11,6 +11,7 @@ namespace panal {
 // Calls openat2 with the given RESOLVE_* flags, and sets errno on failure. Retries on EAGAIN, which the
 // kernel returns if a concurrent rename races with the lookup of "..".
 Fd open_resolved(int dir, const std::string& path, uint64_t flags, uint64_t resolve);
+// Returns an O_PATH descriptor of a directory on the host, for use as `root` in the functions below.
 Result<Fd> open_root(const std::string& path);
 // Opens `path` below the directory `root`. Neither a symlink nor ".." can escape it.
 Result<Fd> open_in_root(int root, const std::string& path, uint64_t flags);

@@ -36,7 +36,8 @@ Json parse_written_json(std::string_view text) {
   return boost::json::parse(boost::json::string_view(text.data(), text.size()), {}, options);
 }
 
-// Boost.JSON writes 0.5 as 5E-1. Clients that print a response verbatim expect Go's plain decimal form.
+// Rewrites a number without its exponent. Boost.JSON writes 0.5 as 5E-1. Clients that print a response
+// verbatim expect Go's plain decimal form.
 static std::string decimal_form(std::string_view number) {
   double value = 0;
   std::from_chars(number.data(), number.data() + number.size(), value);

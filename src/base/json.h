@@ -42,6 +42,7 @@ inline std::string str(const Json& value) {
 Result<Json> parse_json(std::string_view text, boost::json::storage_ptr storage = {});
 // Parses the output of JsonWriter, which is always valid.
 Json parse_written_json(std::string_view text);
+// Returns compact JSON text. As in Go, a number of ordinary magnitude is written without an exponent.
 std::string dump(const Json& value);
 // Returns the named field, or null. Like Go's decoder, it falls back to the last case-insensitive match.
 const Json* find_field(const JsonObject& object, std::string_view name);

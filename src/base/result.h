@@ -70,7 +70,8 @@ inline Error with_reason(const ErrorReason& reason, Error error) {
   return error;
 }
 
-// Builds the error "CALL OBJECT: strerror". The errno values that callers distinguish get their own codes.
+// Builds the error "CALL OBJECT: strerror". ENOENT becomes kNotFound, EEXIST and EBUSY become kConflict,
+// ETIMEDOUT becomes kTimeout, and any other value becomes kInternal.
 Error sys_error(int err, std::string_view call, std::string_view object = {});
 
 int http_status(Code code);

@@ -25,7 +25,8 @@ inline bool has_elapsed(WallTime now, WallTime start, Duration duration) {
 std::string rfc3339(WallTime time);
 // Like rfc3339(), but always with nine fractional digits, as in `docker logs --timestamps`.
 std::string rfc3339_nano(WallTime time);
-// Parses an RFC 3339 time with any number of fractional digits. The zone is required.
+// Parses an RFC 3339 time with any number of fractional digits. The zone is required. A year before 1678, as
+// in Go's zero time, yields the epoch, and a year after 2261 yields a fixed time in 2116.
 std::optional<WallTime> parse_rfc3339(std::string_view text);
 // Parses the value of Docker's "since" and "until" options, which is one of:
 // - SECONDS[.FRACTION] since the epoch;

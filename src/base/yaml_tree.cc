@@ -93,7 +93,8 @@ void resolve_plain_scalar(YamlNode& node) {
 // Returns the tag unless it is one of YAML's standard tags.
 std::string custom_tag(const std::string& tag) { return tag.starts_with("tag:yaml.org,2002:") ? "" : tag; }
 
-// A standard tag other than !!str resolves a scalar even if it is quoted, and !!str never does.
+// Sets the text and the kind of a scalar node. An unquoted scalar may resolve to a null, a boolean or a
+// number. A standard tag other than !!str resolves even a quoted scalar, and !!str never does.
 void set_scalar(const YamlEvent& event, YamlNode& node) {
   node.kind = Kind::kString;
   node.text = event.text;
@@ -211,6 +212,7 @@ class YamlTreeBuilder {
     return found->second.node;
   }
 
+  // Counts one copy of the anchored node against the limits on alias expansion, and fails if it exceeds them.
   Result<> charge_expansion(const Anchor& anchor, YamlPosition position) {
     alias_values_ += anchor.values;
     alias_bytes_ += anchor.bytes;
@@ -229,7 +231,8 @@ class YamlTreeBuilder {
     }
   }
 
-  // Explicit keys override merged ones wherever "<<" appears, and earlier merge sources override later ones.
+  // Reads the entries of a mapping, and adds those of its merge keys. Explicit keys override merged ones
+  // wherever "<<" appears, and earlier merge sources override later ones.
   Result<> read_mapping(YamlNode& out, int depth) {
     out.kind = Kind::kMap;
     std::unordered_map<std::string, int> key_lines;

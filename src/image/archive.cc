@@ -108,7 +108,8 @@ static Result<ArchiveImage> from_manifest(const ArchiveIndex& archive, const std
   return image;
 }
 
-// Docker saves the whole index of an image, but only the content of the platforms that it has pulled.
+// Returns whether the archive has the manifest with its config and all of its layers. Docker saves the whole
+// index of an image, but only the content of the platforms that it has pulled.
 static bool has_content(const ArchiveIndex& archive, const std::string& manifest_digest) {
   if (!archive.has_blob(manifest_digest)) return false;
   const auto manifest = read_document(archive, manifest_digest);
@@ -128,6 +129,7 @@ static Result<ArchiveAttestation> read_attestation(const ArchiveIndex& archive,
   return out;
 }
 
+// Reads one platform's image of an index, with those of `attestations` that describe it and are present.
 static Result<ArchiveImage> read_variant(const ArchiveIndex& archive, const std::string& digest,
                                          const std::vector<AttestationEntry>& attestations) {
   TRY(const std::string manifest, read_document(archive, digest));
@@ -192,7 +194,8 @@ static Result<std::vector<ArchiveImage>> from_document(const ArchiveIndex& archi
   return from_document(archive, best->digest, platforms, depth + 1);
 }
 
-// Returns "" for an entry without a name. A value without ":" or "/" is only a tag, such as "latest".
+// Returns the image reference in an entry's annotations, or "" if there is none. A value without ":" or "/"
+// does not count, because it is only a tag, such as "latest".
 static std::string image_name(const LayoutEntry& entry) {
   for (const char* key : {"io.containerd.image.name", "org.opencontainers.image.ref.name"})
     if (const auto it = entry.annotations.find(key);

@@ -37,7 +37,8 @@ void fields(A& a, ConfigFile& file) {
   a.opt("history", file.history);
 }
 
-// Old builders wrote a string where the specification has a list of strings.
+// Converts a Cmd, Entrypoint or Shell that is a string into a list of one element. Old builders wrote a
+// string where the specification has a list.
 static void wrap_command_strings(Json& file) {
   const Json* config = file.is_object() ? find_field(file.get_object(), "config") : nullptr;
   if (!config || !config->is_object()) return;
@@ -132,7 +133,8 @@ std::string make_manifest(const std::string& config_digest, size_t config_size,
   return encode_json(manifest);
 }
 
-// Keeps the family of the old media type. OCI appends "+gzip", and Docker appends ".gzip".
+// Returns the media type of a layer with `compression`, in the family of the old media type. OCI appends
+// "+gzip", and Docker appends ".gzip".
 static std::string layer_media_type(const std::string& old_media_type, const std::string& compression) {
   if (!old_media_type.starts_with("application/vnd.docker."))
     return "application/vnd.oci.image.layer.v1.tar" + compression;

@@ -11,6 +11,7 @@ bool is_git_repository(const std::string& text) {
          address.starts_with("github.com/") || (is_http && address.ends_with(".git"));
 }
 
+// Sets `field`, and fails if the fragment or another query parameter has given it a different value.
 static Result<> set_once(const char* name, std::string& field, const std::string& value) {
   if (!field.empty() && field != value)
     return fail(Code::kInvalid, std::string(name) + " conflicts: \"" + field.substr(0, 128) + "\" vs \"" +

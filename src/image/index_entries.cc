@@ -10,7 +10,8 @@ static std::string text_member(const Json& object, std::string_view key) {
   return value && value->is_string() ? str(*value) : "";
 }
 
-// BuildKit links an attestation to its image with this annotation. Returns "" for other entries.
+// Returns the digest of the manifest that an attestation describes, from BuildKit's annotation. Returns ""
+// for other entries.
 static std::string attestation_subject(const Json& entry) {
   const Json* annotations = entry.is_object() ? entry.get_object().if_contains("annotations") : nullptr;
   return annotations ? text_member(*annotations, "vnd.docker.reference.digest") : "";

@@ -103,7 +103,8 @@ Result<ImagePlatform> parse_platform(std::string_view text) {
   return invalid();
 }
 
-// A 64-bit machine also runs 32-bit images, but they rank below every native image.
+// Scores an image of another architecture than `wanted`. A 64-bit machine also runs 32-bit images, but they
+// rank below every native image. Any other architecture scores 0.
 static int platform_match_score_32bit(const ImagePlatform& actual, const ImagePlatform& wanted) {
   if (wanted.architecture == "amd64" && actual.architecture == "386") return 1;
   if (wanted.architecture != "arm64" || actual.architecture != "arm" || actual.variant.size() < 2) return 0;

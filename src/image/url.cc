@@ -29,7 +29,8 @@ UrlParts split_url(std::string_view url) {
   return parts;
 }
 
-// Servers put spaces and UTF-8 in a Location header, and other clients accept that.
+// Percent-encodes spaces, control characters and non-ASCII bytes. Servers put spaces and UTF-8 in a Location
+// header, and other clients accept that.
 std::string escape_location(std::string_view location) {
   std::string escaped;
   for (const char c : location) {

@@ -17,7 +17,8 @@ std::optional<HostPort> endpoint_of(std::string_view url);
 std::string redacted_url(std::string_view url);
 // Returns the scheme://host:port of a URL.
 std::string origin_of(std::string_view url);
-// Resolves `location` against `url` (RFC 3986).
+// Makes an absolute URL of `location`, which may be relative to `url`. Unlike redirect_target(), it neither
+// escapes nor validates the result.
 std::string resolve_location(const std::string& url, const std::string& location);
 std::string add_query(std::string url, const std::string& name, const std::string& value);
 

@@ -66,6 +66,7 @@ class LayerStore {
   virtual Task<Result<>> write_archive(std::vector<ArchiveFile> files, Sink sink) = 0;
   // Moves a file into the content store. If the blob already exists, the file is deleted instead.
   virtual Result<> adopt_blob(const std::string& file, const std::string& digest) = 0;
+  // Stores `data` in the content store, unless the blob exists. The caller vouches for `digest`.
   virtual Result<> write_blob(const std::string& digest, std::string_view data) = 0;
   // Flushes all blobs and layers to disk.
   virtual Task<Result<>> sync() = 0;
@@ -81,6 +82,7 @@ class LayerStore {
   virtual std::vector<int64_t> stored_layers() const = 0;
   // Returns the digests of the blobs in the content store.
   virtual std::vector<std::string> stored_blobs() const = 0;
+  // Creates an ingest directory, which holds incoming files until they are adopted, and returns its path.
   virtual std::string new_ingest_dir() = 0;
   virtual Task<void> remove_ingest_dir(std::string dir) = 0;
   // kVolatile skips all syncs of a writable layer. Use it if the layer is discarded after a host crash.
@@ -98,6 +100,7 @@ class LayerStore {
   // that is `path` itself.
   virtual std::string mapped_path(const std::string& path) const = 0;
   virtual Task<Result<>> unmount_rootfs(std::string dir) = 0;
+  // Unmounts the root filesystem if necessary, and deletes `dir` with the writable layer.
   virtual Task<Result<>> remove_rootfs(std::string dir) = 0;
   // Mounts a tmpfs for /dev/shm, which several containers may share.
   virtual Result<> mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) = 0;

@@ -170,6 +170,7 @@ class Runtime {
   virtual Task<int> wait_for_exit_code(std::string id, std::string bundle) = 0;
   // Deletes the exit record of a container, before a restart or after removal.
   virtual void clear_exit(const std::string& id) = 0;
+  // Returns the exit code in the container's exit record, or nullopt if there is none. It does not wait.
   virtual std::optional<int> recorded_exit(const std::string& id) = 0;
   virtual bool was_oom_killed(const std::string& bundle) = 0;
   // Returns the start time of a process in clock ticks since boot, or 0 if it does not exist. It detects

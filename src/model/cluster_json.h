@@ -130,7 +130,8 @@ void fields(A& a, ReservationsSection& p) {
   a.opt("Pids", p.limits.pids);
   a.opt("GenericResources", p.limits.generic);
 }
-// Preserves the difference between an empty section and an absent one, because clients compare specs.
+// Reads or writes `limits` as the section `Part`, which is LimitsSection or ReservationsSection. It preserves
+// the difference between an empty section and an absent one, because clients compare specs.
 template <class Part, class A>
 void limits_field(A& a, std::string_view key, ResourceLimits& limits) {
   std::optional<Part> section;
@@ -267,7 +268,8 @@ struct ModeSection {
       replicated = ReplicatedSection{s.replicas};
   }
   ModeSection() = default;
-  // A spec without a mode has one replica. A job's total number of completions defaults to its concurrency.
+  // Copies the decoded mode and its counts into the spec. A spec without a mode has one replica. A job's
+  // total number of completions defaults to its concurrency.
   void write_to(ServiceSpec& s) const {
     s.mode = replicated       ? ServiceMode::kReplicated
              : global         ? ServiceMode::kGlobal

@@ -60,6 +60,7 @@ void fields(A& a, ContainerState& s) {
   a("HealthFailures", s.health_failures);
   a.opt("HealthLog", s.health_log);
 }
+// Reads or writes the desired state, whose key is "Wish", and infers it for a record that lacks the key.
 // "StoppedByUser" is still written, because older releases do not know the desired state.
 template <class A>
 void desired_state_fields(A& a, Container& c) {

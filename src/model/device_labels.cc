@@ -71,7 +71,8 @@ Result<Device> parse_mapping(const std::string& text) {
 // The options of one request for GPUs, each with its list of values.
 using GpuOptions = std::map<std::string, std::vector<std::string>>;
 
-// A value without a key continues the list of devices or capabilities before it, and is otherwise the count.
+// Splits a request such as "device=0,1 driver=nvidia" into its options. A value without a key continues the
+// list of devices or capabilities before it, and is otherwise the count.
 Result<GpuOptions> parse_gpu_options(std::string text) {
   std::erase(text, '"');
   const std::vector<std::string> tokens = split_entries(text);
@@ -106,7 +107,8 @@ Result<int> parse_gpu_count(const std::string& text) {
   return static_cast<int>(*count);
 }
 
-// The capabilities "nvidia" and "amd" select a driver, as they do for containers.
+// Returns the driver that a request selects, or "" for any. The capabilities "nvidia" and "amd" select one
+// too, as they do for containers. Fails for a capability that GPUs do not have.
 Result<std::string> gpu_driver(GpuOptions& options) {
   std::string driver = options.contains("driver") ? options["driver"].front() : "";
   for (const std::string& capability : options["capabilities"]) {

@@ -33,7 +33,8 @@ class PacketReader {
     return static_cast<uint16_t>(value);
   }
 
-  // A label whose two top bits are set points to the rest of the name. Limiting the jumps ends any loop.
+  // Reads a domain name, and returns it in lower case with dots. A label whose two top bits are set points to
+  // the rest of the name. Limiting the jumps ends any loop.
   std::string name() {
     constexpr int kPointerBits = 0xc0, kMaxJumps = 32;
     std::string out;
@@ -67,7 +68,7 @@ std::string address_text(int family, std::string_view data) {
   return text.data();
 }
 
-// Each string of a TXT record starts with its length.
+// Concatenates the strings of a TXT record, each of which starts with its length.
 std::string joined_strings(std::string_view data) {
   std::string out;
   for (PacketReader reader(data, 0); !reader.is_damaged() && reader.offset() < data.size();)

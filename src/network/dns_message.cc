@@ -131,8 +131,9 @@ size_t skip_name(std::string_view packet, size_t offset) {
   return std::string_view::npos;
 }
 
-// A question has 4 bytes after its name. A record has 10: its type, class, TTL and data length. The class of
-// an OPT record is the size of the largest UDP response that the client accepts.
+// Finds the answers that end within `max_size` bytes, and the EDNS size. Returns nullopt if the header or a
+// question is malformed. A question has 4 bytes after its name. A record has 10: its type, class, TTL and
+// data length. The class of an OPT record is the size of the largest UDP response that the client accepts.
 std::optional<RecordScan> scan_records(std::string_view packet, size_t max_size) {
   if (packet.size() < kDnsHeaderBytes) return std::nullopt;
   RecordScan out;

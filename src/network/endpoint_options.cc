@@ -12,7 +12,8 @@ static bool is_sysctl_word(std::string_view text) {
   });
 }
 
-// Parses "net.X.Y.IFNAME.Z=V".
+// Parses "net.X.Y.IFNAME.Z=V" into the path "net/X/Y/IFNAME/Z" and the value V. IFNAME is a literal
+// placeholder for the interface's name.
 static Result<std::pair<std::string, std::string>> parse_sysctl(const std::string& text) {
   const size_t equals = text.find('=');
   const auto parts = split(text.substr(0, equals), '.');

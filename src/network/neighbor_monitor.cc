@@ -46,13 +46,13 @@ void NeighborMonitor::on_path_changed(const std::string& name) {
   if (it->second.due_at) schedule(name, it->second, kNextRound);
 }
 
-// The first response ends a silence at once, because a node that has just joined misses the first probes.
 void NeighborMonitor::on_response(const std::string& name, Duration rtt, MonoTime now) {
   const auto it = nodes_.find(name);
   if (it == nodes_.end()) return;
   Node& node = it->second;
   node.status.rtt = rtt;
   node.has_new_response = true;
+  // The first response ends a silence at once, because a node that has just joined misses the first probes.
   if (!std::exchange(node.status.has_responded, true)) {
     unconfirmed_.erase(name);
     silent_.erase(name);
@@ -78,6 +78,7 @@ void NeighborMonitor::record_response(const std::string& name, Node& node, MonoT
     node.status.changed_at = now;
 }
 
+// Counts a round without a response, and marks the node as silent after kMissedRounds of them.
 void NeighborMonitor::record_miss(const std::string& name, Node& node, MonoTime now) {
   node.status.is_responding = false;
   // On a slow link, a response may still be on its way, so the rounds of its latency do not count.
@@ -99,7 +100,8 @@ bool NeighborMonitor::needs_every_round(const std::string& name, const Node& nod
   return node.missed_rounds > 0 && node.missed_rounds < kMissedRounds + latency_rounds(node.status);
 }
 
-// Idle probes are due at multiples of their interval, so that one wakeup serves all nodes.
+// Returns when to probe the node if it receives no traffic, or nullopt for never. Idle probes are due at
+// multiples of their interval, so that one wakeup serves all nodes.
 std::optional<MonoTime> NeighborMonitor::next_idle_probe(const std::string& name, const Node& node,
                                                          MonoTime now) const {
   std::optional<Duration> interval = node.policy.idle_interval;

@@ -46,7 +46,9 @@ class NeighborMonitor {
   void set_nodes(const std::map<std::string, Policy>& nodes);
   // Probes the node in the next round and forgets its earlier failures, because its path has changed.
   void on_path_changed(const std::string& name);
+  // Records that the node has answered a probe. The next round counts it.
   void on_response(const std::string& name, Duration rtt, MonoTime now);
+  // Records that the node's own probe has arrived here. It only sets Status::heard_at, and ends no silence.
   void on_probe_from(const std::string& name, MonoTime now);
 
   // Advances by one round and returns the nodes to probe. `active` are the nodes that receive traffic from

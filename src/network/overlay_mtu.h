@@ -30,7 +30,8 @@ OverlayMtu overlay_mtu(const OverlayOptions& options, OverlayFamilies families, 
 // `option` is the MTU option of the ingress network, or 0.
 OverlayMtu mesh_mtu(int option, const VxlanSource& source, int path_mtu);
 
-// IPv6 needs 1280 bytes (RFC 8200). On a narrower path, the outer packet is fragmented. 0 stays 0.
+// Raises a route's MTU to the 1280 bytes that IPv6 needs (RFC 8200). On a narrower path, the outer packet is
+// fragmented. The value 0, which means no limit, stays 0.
 int ipv6_route_mtu(int mtu);
 
 }  // namespace panal

@@ -12,6 +12,7 @@ static constexpr size_t kMaxInterfaceNameLength = 15;
 
 bool uses_parent_interface(const std::string& driver) { return driver == "macvlan" || driver == "ipvlan"; }
 
+// Stores `text` in `out` if it is one of `choices`. `out` must hold the default, which the error names.
 template <size_t N>
 static Result<> read_choice(const std::string& driver, std::string_view option, const std::string& text,
                             const std::array<const char*, N>& choices, std::string& out) {

@@ -15,10 +15,10 @@ static constexpr Duration kConfirmationDelay = 30s;
 
 // ---- MtuSearch
 
-// A late response also corrects the conclusion that its size was too large.
 void MtuSearch::on_response(int size) {
   if (is_done() || size <= confirmed_) return;
   confirmed_ = size;
+  // A late response also corrects the conclusion that its size was too large.
   ceiling_ = std::max(ceiling_, size);
   if (size >= candidate_) choose_candidate();
 }
@@ -137,6 +137,7 @@ int PathMtuMonitor::announcement(const std::string& node) const {
   return it->second.measured == 0 ? device_mtu_ : it->second.measured;
 }
 
+// Recomputes the node's entry in `limits_` from the measured and the announced MTU.
 void PathMtuMonitor::update_limit(const std::string& node, const Path& path) {
   int limit = device_mtu_;
   for (const int mtu : {path.measured, path.announced})

@@ -69,6 +69,8 @@ class PathMtuMonitor {
   void on_response(const std::string& node, int size);
   // Records the node's own view of the path. It may accept less than what arrives.
   void on_announcement(const std::string& node, int mtu);
+  // Advances all running searches by one round, and returns the padded probes to send. A size that was just
+  // lost is listed several times.
   std::vector<Probe> next_round(const Responsiveness& responsiveness);
 
   // The nodes with a running search. The caller also sends them a small probe in every round.

@@ -7,9 +7,10 @@
 
 namespace panal {
 
-// WireGuard can remove a prefix from a peer only by replacing all of its prefixes, which briefly sends the
-// peer's other traffic elsewhere. Prefixes are instead moved to this peer, which is then removed. Its key is
-// text, so no node has the private key.
+// Returns the public key of a temporary peer that serves to remove prefixes. WireGuard can remove a prefix
+// from a peer only by replacing all of its prefixes, which briefly sends the peer's other traffic elsewhere.
+// Prefixes are instead moved to this peer, which is then removed. Its key is text, so no node has the private
+// key.
 static std::string placeholder_key() { return base64_encode("placeholder for unused prefixes."); }
 
 static constexpr Duration kMaxKeepalive = 65535s;
@@ -39,7 +40,8 @@ static std::string format_prefix(const std::pair<Ip4, int>& prefix) {
   return format_cidr({prefix.first, prefix.second});
 }
 
-// A device does not store a peer's tunnel address, but each peer is allowed its own link address.
+// Derives a peer's tunnel address from the link address among its allowed prefixes, or returns "". A device
+// does not store the tunnel address, but each peer is allowed its own link address.
 static std::string address_from_link(const std::vector<std::string>& allowed) {
   for (const std::string& prefix : allowed)
     if (const auto index = link_index(prefix.substr(0, prefix.find('/')))) return tunnel_address(*index);

@@ -31,7 +31,7 @@ class TunnelPeerTable {
   static TunnelPeerTable adopt(const std::vector<TunnelPeerStatus>& device);
 
   TunnelPeerEdits remove(const std::vector<std::string>& public_keys);
-  // The peers must be valid.
+  // Adds or changes the peers, which must be valid, and returns the edits that do the same to the device.
   TunnelPeerEdits update(const std::vector<TunnelPeer>& changed);
   // Remembers where the peers have roamed to, for the next device.
   void note_endpoints(const std::vector<TunnelPeerStatus>& device);

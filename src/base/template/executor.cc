@@ -87,6 +87,7 @@ class TemplateExecutor {
   std::string take_output() { return std::move(out_); }
 
  private:
+  // Counts `bytes` against kMaxWorkBytes, and fails once the execution has exceeded it.
   Result<> charge_work(size_t bytes) {
     work_bytes_ += bytes;
     if (work_bytes_ > kMaxWorkBytes)
@@ -118,7 +119,7 @@ class TemplateExecutor {
     return flow;
   }
 
-  // If a name is defined more than once, the last definition wins.
+  // Executes {{template "NAME" ARGUMENT}}. If a name is defined more than once, the last definition wins.
   Result<Flow> execute_template_call(const Node& call, const Json& dot) {
     const auto is_definition = [&](const Node& node) {
       return node.kind == Node::kDefine && node.text == call.text;
@@ -144,6 +145,7 @@ class TemplateExecutor {
     return flow;
   }
 
+  // Executes {{if}}, {{with}} or {{range}}. `value` is the result of the node's pipeline.
   Result<Flow> execute_block(const Node& node, const Json& value, const Json& dot) {
     if (node.kind == Node::kRange) return execute_range(node, underlying(value), dot);
     if (!is_true(value)) return execute_list(node.else_body, dot);
@@ -235,6 +237,8 @@ class TemplateExecutor {
     return function(arguments);
   }
 
+  // Calls the function that the command's first operand names. `and` and `or` evaluate only as many operands
+  // as they need.
   Result<Json> evaluate_call(const TemplateCommand& command, const Json& dot, const Json* piped) {
     const std::string& name = command.operands[0].name;
     const bool is_short_circuit = name == "and" || name == "or";
@@ -316,6 +320,7 @@ class TemplateExecutor {
     return fail(Code::kInvalid, "can't evaluate field " + name +
                                     (options_.type_name.empty() ? "" : " in type " + options_.type_name));
   }
+  // Records the expression that an error message will name.
   void set_context(const Operand& operand, std::string text) {
     column_ = operand.column;
     context_ = std::move(text);

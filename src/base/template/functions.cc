@@ -44,7 +44,7 @@ Result<Json> length(const Arguments& args) {
   return invalid("error calling len: len of type " + std::string(to_string(args[0].kind())));
 }
 
-// A missing key yields an empty string, as in Docker's map[string]string values.
+// Implements index. A missing key yields an empty string, as in Docker's map[string]string values.
 Result<Json> index(const Arguments& args) {
   if (args.empty()) return invalid("wrong number of args for index: want at least 1 got 0");
   const Json* current = &args[0];
@@ -265,7 +265,8 @@ Result<Json> print_formatted(const Arguments& args) {
   return Json(std::string_view(out));
 }
 
-// print separates two values with a space if neither is a string. println separates all values.
+// Returns the built-in print or println. print separates two values with a space if neither is a string.
+// println separates all values.
 TemplateFunction make_printer(bool is_println) {
   return [is_println](const Arguments& args) -> Result<Json> {
     std::string out;

@@ -58,6 +58,7 @@ class PipelineParser {
     position_ += operator_offset + 1;
   }
 
+  // Returns true for an operand that cannot receive a piped value, and so cannot start a later stage.
   static bool is_non_executable(const Operand& operand) {
     return operand.kind == Operand::kLiteral || (operand.kind == Operand::kDot && operand.fields.empty());
   }

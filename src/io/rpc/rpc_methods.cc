@@ -14,6 +14,7 @@ void RpcMethods::serve_stream(std::string method, std::vector<std::string> roles
   methods_[std::move(method)] = std::move(entry);
 }
 
+// Serves a unary method on a stream: it reads the one request, and writes the handler's response.
 static Task<Result<>> run_unary(Transport::UnaryHandler handler, Peer peer, RpcStream& stream) {
   CO_TRY(auto request, co_await stream.read());
   if (!request) co_return fail(Code::kInvalid, "invalid request: the message is missing");

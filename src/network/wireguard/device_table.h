@@ -34,6 +34,7 @@ class DeviceTable {
 
   // Compares the table with the device. The next update then contains exactly the differences.
   void compare(const std::vector<TunnelPeerStatus>& device);
+  // Returns the peers that have changed or were removed since the last call, and forgets those changes.
   DeviceUpdate take_update();
 
  private:

@@ -15,7 +15,9 @@ std::vector<IpSubnet> usable_addresses(const std::vector<std::string>& addresses
 
 class EndpointSearch {
  public:
-  // These ignore a value that is already known.
+  // These add candidates, and ignore a value that is already known. A hint is a guess from outside the
+  // protocol, such as LAN discovery. The advertised endpoint comes from the topology, the peer's addresses
+  // from its offer, and an observed endpoint from a manager that has forwarded the peer's message.
   void add_hint(const Endpoint& endpoint);
   void set_advertised(std::optional<Endpoint> endpoint);
   void set_peer_addresses(const std::vector<IpAddress>& addresses);

@@ -18,7 +18,8 @@ struct InheritedPaths {
   std::vector<InheritedPath> paths;
 };
 
-// Ignores the device's peers that are not members.
+// Derives each member's carrier (the node to which its packets are sent) and the default relay from the
+// allowed addresses of the device's peers. Ignores the peers that are not members.
 InheritedPaths find_inherited_paths(const Membership& membership,
                                     const std::vector<TunnelPeerStatus>& device);
 

@@ -50,9 +50,8 @@ bool Membership::is_other_manager(NodeIndex index) const {
   return std::ranges::binary_search(other_managers_, index);
 }
 
-// Returns how much effort the path to `peer` gets while it has no traffic. Elections depend on the paths
-// between managers. In a large swarm, a manager leaves the probing to its workers, and two workers keep a
-// path only while they use it.
+// Elections depend on the paths between managers. In a large swarm, a manager leaves the probing to its
+// workers, and two workers keep a path only while they use it.
 Upkeep Membership::upkeep(const Member& peer) const {
   if (peer.is_manager) return self_.is_manager ? Upkeep::kFrequent : Upkeep::kRegular;
   if (is_small()) return Upkeep::kRegular;

@@ -25,12 +25,14 @@ class Membership {
   // Returns the relay that the leader has chosen, or kNoNode unless that relay is another manager.
   NodeIndex chosen_relay() const { return chosen_relay_; }
   bool is_small() const { return peers_.size() < kSmallSwarmSize; }
+  // Returns how much effort the path to `peer` gets while it has no traffic.
   Upkeep upkeep(const Member& peer) const;
 
   // Returns the encrypted networks that this node shares with `peer` and that `relay` is not attached to.
   std::vector<uint32_t> blocked_vnis(NodeIndex peer, NodeIndex relay) const;
   // Orders `managers` by their suitability as a relay to `peer`: first by the encrypted networks that they
-  // may carry, then by the leader's choice, then by index.
+  // may carry, then by the leader's choice, then by index. The result omits `peer` itself and has at most
+  // kMaxOfferedRelays entries.
   std::vector<NodeIndex> rank_relays(NodeIndex peer, std::vector<NodeIndex> managers) const;
 
  private:

@@ -25,6 +25,7 @@ class Negotiation {
   void set_offer(Offer offer);
   // Asks the peer to acknowledge the current offer again, which shows whether its daemon still responds.
   void renew();
+  // Takes the peer's offer and acknowledgment from the message, and schedules a response if one is needed.
   // Returns false for a duplicate or an outdated message.
   bool receive(const PathMessage& message);
 

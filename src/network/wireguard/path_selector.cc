@@ -101,6 +101,7 @@ void PathSelector::set_topology(const Topology& topology, MonoTime now) {
   actions_.has_status_changed = true;
 }
 
+// Applies a change of a member's keys or advertised address to its session.
 void PathSelector::update_member(const Member& before, const Member& member, MonoTime now) {
   Peer& peer = peers_.at(member.index);
   // The member has switched to a key that this node has not seen in use, so the WireGuard session is lost.
@@ -199,12 +200,14 @@ void PathSelector::schedule(NodeIndex index, MonoTime due) {
   peer.due = due;
 }
 
+// Makes the peer's session probe at `start`, even if it was suspended.
 void PathSelector::wake(NodeIndex index, MonoTime start) {
   peers_.at(index).session.wake(start);
   schedule(index, start);
 }
 
-// A manager of a large swarm contacts its workers one after the other, in the order of their indexes.
+// Like wake(), but a manager of a large swarm contacts its workers one after the other, in the order of their
+// indexes.
 void PathSelector::wake_paced(NodeIndex index, MonoTime now) {
   const bool is_paced = membership_.upkeep(*membership_.find(index)) == Upkeep::kOnRequest;
   wake(index, is_paced ? now + kWakeSpacing * index : now);
@@ -349,6 +352,8 @@ Actions PathSelector::step(MonoTime now) {
   return std::exchange(actions_, {});
 }
 
+// Steps one session, turns its output into device changes, probes and messages, and reports a change of the
+// path's state.
 void PathSelector::step_peer(NodeIndex index, MonoTime now) {
   const Member& member = *membership_.find(index);
   Peer& peer = peers_.at(index);
@@ -388,7 +393,8 @@ void PathSelector::step_peer(NodeIndex index, MonoTime now) {
     actions_.transitions.push_back(path_to(member));
 }
 
-// While the path is in doubt, a message takes every route, because any one of them may be the only one.
+// Queues a message for the peer. If both nodes have the link, it takes only that. While the path is in doubt,
+// it takes every route, because any one of them may be the only one.
 void PathSelector::send(const PathMessage& message, const PeerSession& session) {
   const std::string payload = encode_message(message);
   actions_.messages.push_back({{message.to, Channel::kLink}, payload});

@@ -41,17 +41,22 @@ class PathSelector {
   PathSelector(const Topology& topology, const std::vector<TunnelPeerStatus>& device,
                const std::map<std::string, std::string>& saved_endpoints, uint64_t random_seed, MonoTime now);
 
-  // The topology must have the same `self`.
+  // Adds, updates and removes sessions to match the topology, which must have the same `self`.
   void set_topology(const Topology& topology, MonoTime now);
+  // Sets this host's addresses in CIDR form. All sessions then probe again and renew their offers.
   void set_local_addresses(const std::vector<std::string>& addresses, MonoTime now);
+  // Adds an outer address at which the peer may be found. It is ignored if the peer has no session.
   void add_address_hint(NodeIndex peer, const std::string& address, MonoTime now);
+  // Records that this node sends traffic to the peer, and creates its session if there is none.
   void note_traffic(NodeIndex peer, MonoTime now);
   void on_probe_response(Destination destination, MonoTime sent_at, Duration rtt);
-  // `source` is the address from which the datagram came.
+  // Handles a PathMessage for this node, or on a manager forwards one for another node. `source` is the
+  // address from which the datagram came.
   void on_datagram(Destination source, std::string_view payload, MonoTime now);
   // Takes the device's peers, which the caller reads at next_device_read() and after a failed update.
   void on_device_read(const std::vector<TunnelPeerStatus>& device, MonoTime now);
 
+  // Runs the sessions that are due, and returns all actions that have accumulated since the last call.
   Actions step(MonoTime now);
   MonoTime next_step() const;
   MonoTime next_device_read() const;

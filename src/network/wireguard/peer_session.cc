@@ -168,6 +168,7 @@ void PeerSession::probe(const Context& context, Output& output) {
   output.probe_link = true;
 }
 
+// Rebuilds this node's offer from the state of the link. Negotiation sends it only if it has changed.
 void PeerSession::update_offer(const Context& context) {
   // The hold keeps an unstable link out of the offer. It ends early if no relay carries the traffic
   // meanwhile.
@@ -227,6 +228,7 @@ MonoTime PeerSession::next_renewal() const {
          (path_.is_down() ? kUnreachableRenewalInterval : kRelayedRenewalInterval);
 }
 
+// Returns when fall_back() tries the next carrier. The peer first gets kAckTimeout to acknowledge the offer.
 MonoTime PeerSession::next_fallback() const {
   const MonoTime since = negotiation_.unacknowledged_since();
   if (fallback_options_.empty() || since == kNever) return kNever;

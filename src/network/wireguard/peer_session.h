@@ -50,13 +50,14 @@ class PeerSession {
   void on_local_address_change();
   // Gives up on the link after half a second, unless it responds.
   void suspect_link() { link_.suspect(); }
-  // The WireGuard session is lost when either node's key changes.
+  // Restarts the endpoint search, because the WireGuard session is lost when either node's key changes.
   void on_key_change();
   void on_probe_response(Channel channel, MonoTime sent_at, Duration rtt);
   // `channel` is kLink if the peer itself sent the message over the link.
   void on_message(const PathMessage& message, Channel channel, MonoTime now);
   void set_carrier(NodeIndex carrier, MonoTime now);
-  // Call it after any of the functions above, when the context changes, and at Output::next_step.
+  // Handles timeouts, updates the offer and the carrier, and returns what to send now. Call it after any of
+  // the functions above, when the context changes, and at Output::next_step.
   Output step(const Context& context);
 
   NodeIndex carrier() const { return carrier_; }
