@@ -14,9 +14,9 @@ std::string apparmor_profile_for(const HostConfig& host, const HostFeatures& mac
   return machine.apparmor_default ? kDefaultAppArmorProfile : "";
 }
 
-// AppArmor cannot express "everything below `dir` except `allowed`", so this emits one rule for each position
-// at which a path can differ from `allowed`. Paths that begin with one of `allowed_first_chars` are exempt,
-// too.
+// Returns rules that deny `permissions` for every path below `dir` that begins neither with `allowed` nor
+// with one of `allowed_first_chars`. AppArmor cannot express such an exception, so there is one rule for each
+// position at which a path can differ from `allowed`.
 static std::string deny_all_except(std::string_view dir, std::string_view allowed,
                                    std::string_view allowed_first_chars, std::string_view permissions) {
   std::string out;

@@ -8,8 +8,9 @@ namespace panal {
 // The default profile has Docker's name, because users pass that name to --security-opt.
 inline constexpr const char* kDefaultAppArmorProfile = "docker-default";
 
-// Returns an empty string if no profile applies, because the kernel has no AppArmor or the daemon cannot load
-// its profile.
+// Returns "unconfined" for a privileged container, or else the profile from --security-opt, or else the
+// default one if the daemon can load it. Returns an empty string otherwise, and always if the kernel has no
+// AppArmor.
 std::string apparmor_profile_for(const HostConfig& host, const HostFeatures& machine);
 
 // Returns the default profile in the syntax of apparmor_parser. It allows signals from `daemon_profile`,

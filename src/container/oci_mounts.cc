@@ -23,6 +23,8 @@ static Json bind(const std::string& destination, const std::string& source,
       {"destination", destination}, {"type", "bind"}, {"source", source}, {"options", string_array(options)}};
 }
 
+// Returns the entry of a tmpfs mount. `m.mode` holds the user's comma-separated options, which can lift the
+// defaults nosuid, nodev and noexec.
 static Json tmpfs_json(const MountPoint& m) {
   std::vector<std::string> options = {"nosuid", "nodev", "noexec"};
   for (const auto& o : split(m.mode, ','))
@@ -43,6 +45,7 @@ static Json tmpfs_json(const MountPoint& m) {
                     {"options", string_array(options)}};
 }
 
+// Returns the entry of one of the container's mounts. Every type except tmpfs is a bind mount of a host path.
 static Json mount_point_json(const MountPoint& m, const OciInputs& inputs) {
   if (m.type == "tmpfs") return tmpfs_json(m);
   const auto source_override = inputs.source_overrides.find(m.destination);

@@ -1,4 +1,5 @@
-// The mounts of a container in the OCI configuration. Include this header only in .cc files.
+// The mounts of a container in the OCI configuration. Include this header only in .cc files. oci_mounts.cc
+// has the implementation.
 #pragma once
 #include "base/json.h"
 #include "container/oci_spec.h"

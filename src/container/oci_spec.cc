@@ -77,7 +77,7 @@ void set_env(std::vector<std::string>& env, const std::string& entry, bool repla
   env.push_back(entry);
 }
 
-// "NAME=value" sets a variable, and "NAME" alone unsets it.
+// Applies `entries` to `env` in order. "NAME=value" sets a variable, and "NAME" alone unsets it.
 static void apply_env(std::vector<std::string>& env, const std::vector<std::string>& entries) {
   for (const auto& e : entries)
     if (e.contains('='))
@@ -156,6 +156,8 @@ static JsonArray device_rules_json(bool privileged, const std::vector<DeviceNode
   return devices;
 }
 
+// Returns the "linux.namespaces" list. An entry with a path joins that namespace, an entry without one
+// creates a namespace, and a type that is not listed is shared with the host.
 static JsonArray namespaces_json(const Container& c, const OciInputs& inputs) {
   JsonArray out;
   out.push_back(JsonObject{{"type", "mount"}});
@@ -193,8 +195,9 @@ static void set_rlimits(JsonObject& process, const Container& c) {
   if (!rlimits.empty()) process["rlimits"] = rlimits;
 }
 
-// Mount events propagate between the host and a bind mount only if the container's root mount propagates
-// them, too.
+// Returns the propagation that the container's root mount needs, or an empty string for the runtime's
+// default. Mount events propagate between the host and a bind mount only if the container's root mount
+// propagates them, too.
 static std::string rootfs_propagation(const Container& c) {
   std::string out;
   for (const auto& m : c.mounts) {

@@ -21,7 +21,8 @@ struct ResolvedUser {
 };
 
 // Resolves "", "name", "uid", "name:group" or "uid:gid" against the contents of the image's /etc/passwd and
-// /etc/group. The error messages are Docker's.
+// /etc/group. The error messages are Docker's. `extra_groups` are the values of --group-add. user.cc has the
+// implementation.
 Result<ResolvedUser> resolve_user(const std::string& user, const std::vector<std::string>& extra_groups,
                                   const std::string& passwd, const std::string& group);
 

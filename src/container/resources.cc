@@ -20,6 +20,8 @@ std::optional<std::set<int>> parse_cpu_list(const std::string& text) {
   return out;
 }
 
+// Fails if the list `requested` is malformed or is not a subset of `available`. `kind` and `noun` only
+// complete the error messages.
 static Result<> check_cpuset(const std::string& requested, const std::string& available, const char* kind,
                              const char* noun) {
   if (requested.empty()) return {};
@@ -88,7 +90,8 @@ Result<> check_resources(const HostConfig& host, const HostFeatures& machine) {
   return check_cpuset(host.cpuset_mems, machine.cpuset_mems, "mems", "memory nodes");
 }
 
-// The texts of these warnings are Docker's, because users search for them.
+// Returns the warning for a limit that the kernel does not support. The text is Docker's, because users
+// search for it.
 static std::string unsupported(std::string_view feature, std::string_view outcome) {
   return "Your kernel does not support " + std::string(feature) + " or the cgroup is not mounted. " +
          std::string(outcome) + ".";
@@ -111,6 +114,7 @@ static void discard_unsupported_memory_limits(HostConfig& host, const HostFeatur
     host.memory_reservation = 0;
   }
 
+  // Only cgroup v1 can disable the OOM killer and set the swappiness.
   const bool has_v1_settings = machine.memory && !cgroup_v2;
   if (host.oom_kill_disable.value_or(false) && !has_v1_settings) {
     warnings.push_back("Your kernel does not support OomKillDisable. OomKillDisable discarded.");
@@ -226,6 +230,8 @@ std::vector<DeviceLimit> removed_device_limits(const BlkioLimits& before, const 
   return out;
 }
 
+// Sets `out[key]` to the list of per-device weights or rates, in which the major and minor numbers replace
+// each path. A device that is not in `numbers` is skipped, and an empty list is omitted.
 template <class Limits>
 static void add_device_limits(JsonObject& out, const char* key, const Limits& limits,
                               const DeviceNumbers& numbers) {

@@ -1,5 +1,5 @@
 // Translates a container's limits to the "resources" object of the OCI configuration (runtime-spec
-// config-linux.md). Include this header only in .cc files.
+// config-linux.md). Include this header only in .cc files. resources.cc has the implementation.
 #pragma once
 #include "base/json.h"
 #include "container/devices/devices.h"

@@ -100,7 +100,8 @@ std::optional<std::pair<int64_t, int64_t>> parse_kernel_version(const std::strin
   return std::pair{*major, *minor};
 }
 
-// System call names are not validated here, because only the runtime's libseccomp knows which ones exist.
+// Validates the actions, flags, conditions and argument comparisons of a profile, and its size. System call
+// names are not validated here, because only the runtime's libseccomp knows which ones exist.
 Result<> check_profile(const Profile& p) {
   static constexpr std::array<std::string_view, 7> kOperators = {
       "SCMP_CMP_NE", "SCMP_CMP_LT", "SCMP_CMP_LE",       "SCMP_CMP_EQ",
@@ -158,6 +159,7 @@ bool rule_applies(const Rule& r, const std::vector<std::string>& caps, const Sec
   return includes.min_kernel.empty() || kernel_at_least(includes.min_kernel, m);
 }
 
+// Returns libseccomp's name for an architecture such as "amd64", or an empty string if it is unknown.
 std::string_view native_architecture(const std::string& docker_name) {
   static constexpr std::array<std::pair<std::string_view, std::string_view>, 7> kNames = {
       {{"amd64", "SCMP_ARCH_X86_64"},

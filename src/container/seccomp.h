@@ -25,7 +25,9 @@ class SeccompProfiles {
   SeccompProfiles() : SeccompProfiles("unconfined", std::string(), {}) {}
   // Validates the profile that was read from a file.
   Result<> check() const;
-  // Returns the "linux.seccomp" value for a container, or an empty string for no filter.
+  // Returns the "linux.seccomp" value for a container, or an empty string for no filter. A profile in
+  // `options` always applies. Without one, a privileged container has no filter, and any other has the
+  // daemon's.
   Result<std::string> config(const SecurityOptions& options, bool privileged,
                              const std::vector<std::string>& capabilities);
 

@@ -153,8 +153,9 @@ JsonObject if_argument(JsonObject rule, int index, const char* op, uint64_t valu
   return rule;
 }
 
-// AF_VSOCK is not isolated by network namespaces. AF_ALG exposes the kernel's cryptography drivers, which
-// have had privilege escalation bugs.
+// Allows socket() for the known address families, except AF_ALG and AF_VSOCK. AF_VSOCK is not isolated by
+// network namespaces. AF_ALG exposes the kernel's cryptography drivers, which have had privilege escalation
+// bugs.
 void add_socket_rules(JsonArray& rules) {
   constexpr uint64_t kAlg = 38, kNfc = 39, kVsock = 40;
   rules.push_back(if_argument(allow("socket"), 0, "SCMP_CMP_LT", kAlg));
@@ -178,7 +179,7 @@ void add_personality_rules(JsonArray& rules) {
       if_argument(deny("personality"), 0, "SCMP_CMP_MASKED_EQ", kTopBit | kNoRandomize, kNoRandomize));
 }
 
-// Creating a namespace requires CAP_SYS_ADMIN.
+// Allows clone() with a flag that creates a namespace, and clone3() at all, only with CAP_SYS_ADMIN.
 void add_clone_rules(JsonArray& rules) {
   constexpr uint64_t kNamespaceFlags[] = {CLONE_NEWNS,   CLONE_NEWCGROUP, CLONE_NEWUTS, CLONE_NEWIPC,
                                           CLONE_NEWUSER, CLONE_NEWPID,    CLONE_NEWNET};

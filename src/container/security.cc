@@ -20,7 +20,8 @@ static std::optional<bool> parse_bool(const std::string& text) {
   return std::nullopt;
 }
 
-// If an option is repeated, the last value applies.
+// Returns the value of the last option called `name`, or nullopt if there is none. An option without a valid
+// value counts as true.
 static std::optional<bool> last_bool_option(const std::vector<std::string>& options, std::string_view name) {
   std::optional<bool> out;
   for (const auto& option : options)

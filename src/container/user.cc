@@ -11,6 +11,7 @@ using Row = std::vector<std::string>;
 constexpr size_t kName = 0, kId = 2, kPrimaryGroup = 3, kMembers = 3, kHome = 5;
 constexpr const char* kOutOfRange = "uids and gids must be in range 0-2147483647";
 
+// Splits the content of /etc/passwd or /etc/group into rows, and skips comments and rows that are too short.
 std::vector<Row> parse_rows(const std::string& text, size_t min_columns) {
   std::vector<Row> out;
   for (const auto& line : split(text, '\n')) {
@@ -37,8 +38,9 @@ Result<uint32_t> parse_id_column(const Row& row, size_t column, const std::strin
                                   row[kName].substr(0, 64) + " in " + file + ": " + kOutOfRange);
 }
 
-// A number is always an ID. Otherwise an image could make `--user 1000` root with an entry named "1000".
-// `name` receives the name of the matching entry, and stays unchanged for an ID without one.
+// Looks up a user by name or ID in the rows of /etc/passwd. An ID without an entry is valid and gets GID 0. A
+// number is always an ID. Otherwise an image could make `--user 1000` root with an entry named "1000". `name`
+// receives the name of the matching entry, and stays unchanged for an ID without one.
 Result<ResolvedUser> find_user(const std::vector<Row>& users, const std::string& user, std::string& name) {
   ResolvedUser out;
   const bool by_id = is_number(user);

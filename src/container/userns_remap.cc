@@ -34,6 +34,7 @@ std::optional<AccountEntry> find_by_name(const std::string& text, const std::str
   return find_entry(text, [&name](const AccountEntry& account) { return account.name == name; });
 }
 
+// Returns the name of the group that `wanted` specifies by name or GID. `group` is the content of /etc/group.
 Result<std::string> resolve_group_name(const std::string& group, const std::string& wanted) {
   if (const auto gid = parse_int(wanted)) {
     if (const auto found = find_by_id(group, *gid)) return found->name;

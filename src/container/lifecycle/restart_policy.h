@@ -19,8 +19,9 @@ bool should_restart(const Container& c, Trigger trigger);
 // restart. A run that the host or the daemon interrupted is not counted.
 void apply_restart_policy(Container& c, Trigger trigger);
 
-// As in Docker, the delay before a restart doubles with each short run, and a stable run resets it to 0.
+// Returns the delay before the next restart. As in Docker, it starts at 100 ms and doubles up to one minute.
 Duration next_restart_backoff(Duration previous);
+// Returns whether the latest run lasted more than ten seconds. Such a run resets the restart delay.
 bool was_stable_run(const Container& c);
 
 // Returns whether the container must survive a power loss. Containers with --rm, build containers and swarm

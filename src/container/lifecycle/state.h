@@ -1,5 +1,6 @@
 // The lifecycle state of a container, and the checks that commands make on it. The state is derived from the
-// stored record and from what the running daemon remembers.
+// stored record and from what the running daemon remembers. A "run" is one execution of a container's
+// process, from a start to its exit.
 #pragma once
 #include <string_view>
 
@@ -68,7 +69,8 @@ Duration startup_grace_left(const Container& c, WallTime now);
 
 Error not_running_error(const Container& c);
 Error restarting_error(const Container& c);
-// A swarm task runs only once. After an exit or a failed start, the swarm replaces it.
+// Fails for the container of a swarm task that has exited or failed to start. A task runs only once, and the
+// swarm then replaces it.
 Result<> check_not_finished_task(const Container& c);
 Result<> check_can_exec(const Container& c);
 Result<> check_not_paused_for_attach(const Container& c);

@@ -81,12 +81,15 @@ class Step {
   Transition out_;
 };
 
-// A restart policy reads the desired state after a reboot, so the command waits for a sync.
+// Records what the command has requested. If a restart policy reads that after a reboot, the command also
+// waits for a sync.
 void Step::set_desired_state(DesiredState desired) {
   edit().desired_state = desired;
   out_.sync = restarts_after_reboot(stored_);
 }
 
+// Adds a wait for the current run's exit, which fails after kKillTimeout. `command` is "stop" or "kill", for
+// the error message.
 void Step::await_exit_after_sigkill(const std::string& command) {
   const Error error{Code::kTimeout, "cannot " + command + " container: " + stored_.id +
                                         ": tried to kill container, but did not receive an exit event"};
@@ -99,7 +102,8 @@ void Step::schedule_restart() {
   then(ScheduleRestart{backoff});
 }
 
-// The write is not required, because a removal must be able to free space on a full disk.
+// Marks the container as being removed and adds the deletion. `volumes` includes its anonymous volumes. The
+// write is not required, because a removal must be able to free space on a full disk.
 void Step::begin_removal(bool volumes, Leftovers leftovers) {
   set_desired_state(DesiredState::kRemoved);
   edit().state.phase = Phase::kRemoving;
@@ -109,7 +113,8 @@ void Step::begin_removal(bool volumes, Leftovers leftovers) {
   then(Delete{leftovers});
 }
 
-// No action that suspends may come between these two, or "die" could be emitted before "kill".
+// Adds the signal and its "kill" event. No action that suspends may come between the two, or "die" could be
+// emitted before "kill".
 void Step::send_signal(SendSignal action) {
   then(action);
   then(Emit{"kill", {{"signal", std::to_string(action.signal)}}});
@@ -147,7 +152,8 @@ Result<> Step::on(const StartRequested& input) {
   return {};
 }
 
-// From this write on, the next daemon adopts the run, even if this one dies before the process starts.
+// Records the new run and then starts its process. From this write on, the next daemon adopts the run, even
+// if this one dies before the process starts.
 Result<> Step::on(const SetupDone& input) {
   Container& c = edit(Write::kRequired);
   c.desired_state = DesiredState::kRunning;
@@ -245,6 +251,7 @@ Result<> Step::on(const StopRequested& input) {
   return {};
 }
 
+// Kills a container that has not exited within its stop timeout.
 Result<> Step::on(const StopTimedOut&) {
   if (is_up(phase())) send_signal({kSigkill});      // otherwise only the teardown is outstanding
   if (phase() == Phase::kPaused) then(Unfreeze{});  // it was paused during the stop

@@ -122,7 +122,8 @@ static Result<LogAddress> fluentd_address(const std::string& text) {
   return out;
 }
 
-// As in Go, a duration other than 0 needs a unit.
+// Parses a duration from 0 to 24 hours, or returns `fallback` if the option is not set. As in Go, a duration
+// other than 0 needs a unit.
 static Result<Duration> duration_option(const Options& options, const char* key, Duration fallback) {
   const std::string text = string_option(options, key);
   if (text.empty()) return fallback;

@@ -17,8 +17,9 @@ constexpr std::array<const char*, 5> kCommonOptions = {"env", "env-regex", "labe
 constexpr size_t kMaxPatternLength = 256;
 constexpr int kMaxRawFiles = 1000;  // the daemon deletes them after conversion
 
-// regcomp(3) copies the operand of `+`, `?` and {n,m} at every nesting level, so "a++++..." would exhaust
-// memory. This limits the total expansion and rejects consecutive quantifiers, which Go rejects, too.
+// Returns whether a regular expression is safe to compile. regcomp(3) copies the operand of `+`, `?` and
+// {n,m} at every nesting level, so "a++++..." would exhaust memory. This limits the total expansion and
+// rejects consecutive quantifiers, which Go rejects, too.
 bool is_bounded(const std::string& text) {
   size_t copies = 1;
   bool after_quantifier = false;
@@ -64,7 +65,7 @@ class Pattern {
   bool valid_;
 };
 
-// Log sizes use powers of 1000, unlike memory sizes.
+// Parses a size such as "10m" or "1.5 GB" into bytes. Log sizes use powers of 1000, unlike memory sizes.
 Result<int64_t> parse_size(const std::string& text) {
   const std::string body = lower(trim(text));
   size_t digits = 0;
@@ -134,9 +135,10 @@ Result<LogLimits> parse_limits(const std::string& driver, const std::map<std::st
   return limits;
 }
 
-// Limits what conmon writes while no daemon converts it. A raw file holds as much as the user keeps, and at
-// least what a busy container writes during a daemon upgrade. conmon starts a new file when one is full, and
-// two files always survive that.
+// Returns the limits of conmon's raw log for a json-file container whose JSON files have the limits `json`.
+// They bound what conmon writes while no daemon converts it. A raw file holds as much as the user keeps, and
+// at least what a busy container writes during a daemon upgrade. conmon starts a new file when one is full,
+// and two files always survive that.
 LogLimits raw_log_limits(const LogLimits& json) {
   constexpr int64_t kMinRawBytes = 64'000'000;
   // The fields are the size per file (0 for unlimited), the number of files and the compression.

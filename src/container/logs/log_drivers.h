@@ -29,6 +29,7 @@ struct LogPlan {
   std::string forward_driver;     // empty unless entries go to a log server
 };
 
+// Validates the driver and its options, and returns how the container's output is stored and forwarded.
 Result<LogPlan> make_log_plan(const LogConfig& config);
 
 // Parses the value of syslog-address into a scheme and a target.

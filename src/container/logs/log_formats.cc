@@ -18,8 +18,8 @@ static std::string log_tag_of(const Container& c) {
   return expand_log_tag(text.empty() ? "{{.ID}}" : text, c).value_or(c.id.substr(0, 12));
 }
 
-// A journal field name consists of uppercase letters, digits and underscores, and does not begin with an
-// underscore.
+// Converts `text` to a journal field name, which has at most 64 uppercase letters, digits and underscores,
+// and does not begin with an underscore. The result may be empty.
 static std::string journal_field_name(const std::string& text) {
   std::string out;
   for (char ch : text) {
