@@ -29,6 +29,7 @@ class Events {
                std::map<std::string, std::string> attributes);
   // Keeps the event's time if it is set.
   void publish(EngineEvent event);
+  // Notified after each published event.
   Event& changed() { return changed_; }
   int listeners() const { return listeners_; }
 

@@ -30,13 +30,15 @@ Task<Result<>> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
   co_return Result<>{};
 }
 
-// This saves the first container the wait. After a failure, each start reports the error again.
+// Loads the profile in advance, so that the first start does not wait for it. A failure is only logged here,
+// because each start reports it again.
 Task<void> ContainerAdopter::load_default_apparmor_profile() {
   if (!deps_.settings.machine.apparmor_default) co_return;
   if (auto loaded = co_await deps_.settings.load_apparmor_profile(kDefaultAppArmorProfile); !loaded)
     log::error(loaded.error().message, {});
 }
 
+// Determines what became of one container while no daemon ran, and passes that to the state machine.
 Task<void> ContainerAdopter::adopt(LivePtr live) {
   auto lock = co_await live->mutex.lock(deps_.loop);
   const Container& c = live->record;
@@ -55,6 +57,8 @@ Task<void> ContainerAdopter::adopt(LivePtr live) {
               {{"container", c.id}, {"error", handled.error().message}});
 }
 
+// Handles a container whose record says that it is running or paused. Returns FoundRunning if its process is
+// still alive, and Exited otherwise.
 Task<lifecycle::Input> ContainerAdopter::inspect_recorded_run(LivePtr live) {
   Runtime& runtime = deps_.runtime;
   const Container& c = live->record;
@@ -74,6 +78,8 @@ Task<lifecycle::Input> ContainerAdopter::inspect_recorded_run(LivePtr live) {
                               .lost_in_reboot = rebooted && !has_exited};
 }
 
+// Resumes the networking, exit watch, volume accounting and log processing of a container that is still
+// alive.
 Task<lifecycle::Input> ContainerAdopter::reattach(LivePtr live) {
   Runtime& runtime = deps_.runtime;
   const Container& c = live->record;
@@ -92,7 +98,8 @@ Task<lifecycle::Input> ContainerAdopter::reattach(LivePtr live) {
                                     (c.state.phase == Phase::kPaused || !runtime.is_fenced(cgroup))};
 }
 
-// A start is not recorded until its setup is complete, so every stopped container is torn down.
+// Releases whatever an interrupted start or teardown has left of a container without a recorded run. A start
+// is not recorded until its setup is complete, so every stopped container is torn down.
 Task<lifecycle::Input> ContainerAdopter::clean_up_stopped(LivePtr live) {
   const Container& c = live->record;
   deps_.logs.finish(live);

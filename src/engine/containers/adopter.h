@@ -25,8 +25,8 @@ class ContainerAdopter {
   };
   explicit ContainerAdopter(Deps deps) : deps_(deps) {}
 
-  // Also begins to watch for exits, and fails only if that does. With `stop_within_seconds` (live-restore is
-  // off), it stops the containers that a killed daemon left running.
+  // Adopts all containers and begins to watch for exits. It fails only if it cannot watch for them. With
+  // `stop_within_seconds` (live-restore is off), it stops the containers that a killed daemon left running.
   Task<Result<>> run(std::optional<int> stop_within_seconds);
 
  private:

@@ -10,8 +10,8 @@
 
 namespace panal {
 
-// With build secrets, this generates the configuration twice: `secret_json` has their variables, and
-// `config_json` does not.
+// Generates the OCI configuration and the other options for Runtime::create(). With build secrets, it
+// generates the configuration twice: `secret_json` has their variables, and `config_json` does not.
 static RuntimeCreateOptions make_create_options(const Container& c, OciInputs inputs,
                                                 const std::vector<std::string>& secret_env) {
   RuntimeCreateOptions options;
@@ -68,8 +68,9 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   co_return Result<>{};
 }
 
-// The daemon's settings and the host's cgroup controllers may have changed since the container was created.
-// The changes to the draft's HostConfig apply to this run only, and are not stored.
+// Sets the draft's cgroup, root IDs and --init default for this run, and drops the limits that the kernel
+// does not support. The daemon's settings and the host's cgroup controllers may have changed since the
+// container was created. The changes to the draft's HostConfig apply to this run only, and are not stored.
 Result<> Bundles::adapt_to_host(Container& draft) {
   const ContainerSettings& settings = deps_.settings;
   const bool mapped = deps_.namespaces.uses_user_namespace(draft);
@@ -105,6 +106,8 @@ Task<Result<>> Bundles::set_up_files(LivePtr live, const Container& draft, OciIn
   co_return Result<>{};
 }
 
+// Fills in the device nodes from --device, --privileged and device requests such as --gpus, the other edits
+// of those requests, and the device numbers for the block I/O limits.
 Task<Result<>> Bundles::add_devices(const Container& c, OciInputs& inputs) {
   HostFiles& files = deps_.files;
   CO_TRY(inputs.devices, gather_devices(files, c.host));
@@ -137,6 +140,7 @@ Task<Result<>> Bundles::add_security(const Container& c, OciInputs& inputs) {
   co_return Result<>{};
 }
 
+// Has the runtime create the init process, which does not run yet, and records its PID in the draft.
 Task<Result<>> Bundles::create_process(std::unique_ptr<Conmon> conmon, RuntimeCreateOptions options,
                                        Container& draft) {
   CO_TRY(draft.state.pid, co_await deps_.runtime.create(std::move(conmon), std::move(options)));
@@ -181,7 +185,9 @@ static Task<void> unmount_rootfs_early(LayerStore& layers, std::string rootfs) {
   (void)co_await layers.unmount_rootfs(std::move(rootfs));  // ContainerMounts::tear_down() reports a failure
 }
 
-// A failing step is logged, and the others still run.
+// Releases the resources of a run or of a failed start: conmon, the runtime's container, the network and the
+// mounts. It clears the addresses and ports in `draft`, and leaves storing them to the caller. A failing step
+// is logged, and the others still run.
 Task<lifecycle::Leftovers> Bundles::release(LivePtr live, Container& draft) {
   using lifecycle::Leftovers;
   deps_.conmon_pool.release(draft.id);

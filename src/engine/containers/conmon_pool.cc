@@ -83,6 +83,8 @@ void ConmonPool::on_container_started(const ConmonKind& kind) {
   });
 }
 
+// Replaces the spare with a new one, under a random ID that no container has yet. A failure is ignored,
+// because a container can launch its own conmon.
 void ConmonPool::launch_spare(const ConmonKind& kind) {
   drop_spare();
   if (idle_.size() >= kMaxIdle) return;
@@ -119,7 +121,8 @@ std::string ConmonPool::new_exec_id(const std::string& container, bool tty, bool
   return spare.exec_id;
 }
 
-// Only whether the user is root matters, because that decides how the streams are set up.
+// Returns whether a conmon that was launched for `a` can run the exec `b`. Of the user, only whether it is
+// root matters, because that decides how the streams are set up.
 static bool is_compatible(const RuntimeExecOptions& a, const RuntimeExecOptions& b) {
   return a.exec_id == b.exec_id && a.tty == b.tty && a.open_stdin == b.open_stdin && a.attach == b.attach &&
          a.rows == b.rows && a.columns == b.columns && (a.uid == 0) == (b.uid == 0) &&
@@ -150,6 +153,7 @@ void ConmonPool::on_exec_started(const RuntimeExecOptions& model) {
   });
 }
 
+// Replaces the spare exec with a new one that has the options of `model` and a random ID.
 void ConmonPool::launch_spare_exec(RuntimeExecOptions model) {
   drop_spare_exec();
   model.exec_id = entropy_.hex_id();

@@ -3,6 +3,8 @@
 // a spare for the next container, whose ID is therefore chosen in advance, and a user's exec launches a spare
 // for the next exec in that container.
 //
+// conmon is the monitor process that calls the OCI runtime for one container or exec and records its exit.
+//
 // At most kMaxIdle wait. An unused conmon exits after its idle timeout or with the daemon. The directory of a
 // spare is then removed, or removed as an orphan after a crash.
 #pragma once
@@ -44,7 +46,8 @@ class ConmonPool {
         containers_dir_(std::move(containers_dir)),
         execs_dir_(std::move(execs_dir)) {}
 
-  // Returns the ID of the spare if it is of this kind, or else a random ID.
+  // Returns the ID for a new container. If the spare is of this kind, the container takes over the spare and
+  // its ID. Otherwise the ID is random.
   std::string new_container_id(const ConmonKind& kind);
   // Launches conmon for a new container whose directory exists. Errors are reported by the start.
   void on_container_created(const std::string& id, const ConmonKind& kind);
@@ -56,7 +59,8 @@ class ConmonPool {
   // Schedules a spare of this kind, because similar containers often follow.
   void on_container_started(const ConmonKind& kind);
 
-  // Returns the ID of the spare exec if it may be compatible, or else a random ID.
+  // Returns the ID for a new exec. If the spare exec is unclaimed and has the same container and streams, the
+  // exec claims the spare and its ID. Otherwise the ID is random.
   std::string new_exec_id(const std::string& container, bool tty, bool open_stdin, bool attach);
   // Returns the exec's idle conmon, or launches one.
   Task<Result<std::unique_ptr<Conmon>>> acquire_for_exec(RuntimeExecOptions start);

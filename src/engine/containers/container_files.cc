@@ -5,6 +5,8 @@
 
 namespace panal {
 
+// Returns a view of the root file system alone. The view's lease keeps it mounted, even for a stopped
+// container.
 Task<Result<RootfsView>> ContainerFiles::open_rootfs(LivePtr live) {
   RootfsView view;
   CO_TRY(view.lease, co_await deps_.leases.acquire(live));

@@ -5,7 +5,8 @@
 
 namespace panal {
 
-// The network mode may be a network ID.
+// Returns the name of the network on which the links in the HostConfig apply. That is the network mode, which
+// may be a network ID.
 std::string ContainerLinks::network_of_links(const Container& c) const {
   const auto network = networks_.find(c.host.network_mode);
   return network ? (*network)->name : c.host.network_mode;

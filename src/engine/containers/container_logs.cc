@@ -56,6 +56,8 @@ void ContainerLogs::start(const LivePtr& live) {
   scope_.spawn(plan->json ? convert_loop(live) : forward(live, plan->forward_driver));
 }
 
+// Compresses the rotated files one at a time: the JSON files with json-file, and the raw files otherwise. It
+// returns at once if another call is doing that for the container.
 Task<void> ContainerLogs::compress_rotated(LivePtr live) {
   const auto plan = make_log_plan(live->record.host.log_config);
   if (!plan || !plan->stored || std::exchange(live->log.compressing, true)) co_return;
@@ -182,8 +184,8 @@ Task<Result<>> ContainerLogs::check_driver(const Container& c) {
                                                         : opened.error().message));
 }
 
-// Runs while the container does, and after its exit until everything is sent. The last output of an --rm
-// container is still sent after its files are deleted.
+// Sends the log to the server of `driver` while the container runs, and after its exit until everything is
+// sent. The last output of an --rm container is still sent after its files are deleted.
 Task<void> ContainerLogs::forward(LivePtr live, std::string driver) {
   // is_running() includes the wait for a restart, so one forwarder serves consecutive runs.
   const auto is_active = [&] { return is_running(live->record.state.phase) && !should_stop(live); };

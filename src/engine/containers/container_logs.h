@@ -30,7 +30,8 @@ class ContainerLogs {
     Result<> status;
     std::string pending_lines;
   };
-  // Converts the raw log. Afterwards, all output so far is in the JSON file or in the result.
+  // Converts the raw log of a json-file container. Afterwards, all output so far is in the JSON file or in
+  // the result.
   Task<ConvertResult> convert(LivePtr live);
 
   // Fails if the container's log server must be reachable for a start and is not.

@@ -54,6 +54,7 @@ Task<Result<>> ContainerMounts::set_up(LivePtr live) {
   co_return co_await populate_volumes(live);
 }
 
+// Makes the source of one mount available on the host. A tmpfs has no source.
 Task<Result<>> ContainerMounts::mount_source(const Container& c, const MountPoint& mount) {
   if (mount.type == "image") co_return co_await mount_image(c, mount);
   if (mount.type == "volume") co_return co_await mount_volume(c, mount);
@@ -91,8 +92,9 @@ Task<Result<>> ContainerMounts::mount_volume(const Container& c, const MountPoin
   co_return Result<>{};
 }
 
-// A symlink that leaves the source is rejected. Resolving it inside the source would be safe for the host,
-// but a link to "/" would give the container the whole source instead of the subpath.
+// Binds the subpath of a volume or image mount at a host path of its own, which the runtime then uses as the
+// source. A symlink that leaves the source is rejected. Resolving it inside the source would be safe for the
+// host, but a link to "/" would give the container the whole source instead of the subpath.
 Result<> ContainerMounts::bind_subpath(const Container& c, const MountPoint& mount) {
   const std::string name = mount.type + " " + mount.name;
   TRY(const bool escapes, deps_.files.escapes_root(mount.source, mount.subpath));
@@ -164,6 +166,7 @@ Task<bool> ContainerMounts::tear_down(const Container& c) {
   co_return unmounted.has_value();
 }
 
+// Ends the container's use of a volume, and unmounts the volume if no other container uses it.
 Task<void> ContainerMounts::release_volume(const Container& c, const MountPoint& mount) {
   if (announced_.erase(c.id + mount.destination) > 0)
     deps_.events.publish("volume", "unmount", mount.name, {{"container", c.id}, {"driver", mount.driver}});

@@ -98,7 +98,8 @@ LayerStore::IdMapping ContainerNamespaces::id_mapping(const Container& c) const 
   return uses_user_namespace(c) ? LayerStore::IdMapping::kMapped : LayerStore::IdMapping::kAsStored;
 }
 
-// The namespaces of another container can be joined only from within its user namespace.
+// Returns the path of the user namespace of the container whose network, PID or IPC namespace `c` joins, or
+// an empty string if it joins none. Those namespaces can be joined only from within their user namespace.
 Result<std::string> ContainerNamespaces::joined_user_namespace(const Container& c) const {
   for (const auto* mode : {&c.host.network_mode, &c.host.pid_mode, &c.host.ipc_mode}) {
     const auto reference = joined_container(*mode);
@@ -119,6 +120,8 @@ Result<std::optional<NamespaceOwner>> ContainerNamespaces::network_namespace_own
   return std::optional(NamespaceOwner{deps_.settings.ids, std::move(joined)});
 }
 
+// Fills in the user namespace and its ID map, and replaces `inputs.rootfs` with the second mount of the root
+// file system that the mapped users can reach.
 Result<> ContainerNamespaces::set_up_user_namespace(const Container& c, OciInputs& inputs) {
   // In a user namespace, crun omits the submounts of a bind mount, so each becomes a mount of its own.
   inputs.submounts = find_submounts(deps_.files, c, deps_.settings.mapped_roots_dir);

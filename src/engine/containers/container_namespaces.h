@@ -29,6 +29,7 @@ class ContainerNamespaces {
 
   // Returns whether the container runs, or would run, in its own user namespace.
   bool uses_user_namespace(const Container& c) const;
+  // Returns whether the container's files must be accessed through the ID-mapped mount.
   LayerStore::IdMapping id_mapping(const Container& c) const;
   // Returns the user namespace that is to own the container's network namespace, unless it is the host's.
   Result<std::optional<NamespaceOwner>> network_namespace_owner(const Container& c) const;
@@ -40,6 +41,7 @@ class ContainerNamespaces {
   // Fills in the PID, IPC, UTS and user namespaces. The root file system must be mounted.
   Result<> set_up(const Container& c, OciInputs& inputs);
   void unmount_shm(const Container& c);
+  // Removes the second mount of the root file system that set_up() creates for a user namespace.
   void remove_mapped_root(const std::string& id);
 
  private:

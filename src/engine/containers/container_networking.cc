@@ -74,7 +74,8 @@ Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
   co_return deps_.etc_files.write(draft);
 }
 
-// The first network that has a gateway provides the default route of each IP version.
+// Connects the draft to each of its networks, and to the egress bridge if its overlay networks need a route
+// out. The first network that has a gateway provides the default route of each IP version.
 Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   Networks& networks = deps_.networks;
   int index = 0;
@@ -103,6 +104,8 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   co_return Result<>{};
 }
 
+// Reserves the host ports, stores them in the record, and then installs their rules. It publishes nothing if
+// the container has no address on a non-internal bridge network.
 Task<Result<>> ContainerNetworking::publish_ports(LivePtr live, Container& draft,
                                                   std::vector<PortRequest> requests, Records::Write write) {
   const auto target = deps_.networks.ports().target_of(draft);
@@ -221,7 +224,8 @@ Task<Result<>> ContainerNetworking::connect(LivePtr live, std::string network, E
   co_return co_await finish_change(live);
 }
 
-// The kernel is changed first, and is changed back if a later step or the write fails.
+// Adds an interface to a running container and stores the endpoint. The kernel is changed first, and is
+// changed back if a later step or the write fails.
 Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string name, Endpoint endpoint) {
   Networks& networks = deps_.networks;
   Container draft = live->record;

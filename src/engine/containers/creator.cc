@@ -91,6 +91,8 @@ Result<> ContainerCreator::configure(Container& c, const std::optional<ImagePlat
   return {};
 }
 
+// Resolves the container's image, records its ID and layers, and merges its configuration into the
+// container's.
 Result<> ContainerCreator::apply_image(Container& c, const std::optional<ImagePlatform>& platform) {
   TRYV(check_image_specified(c.config));
   const std::string& reference = c.config.image;
@@ -107,6 +109,7 @@ Result<> ContainerCreator::apply_image(Container& c, const std::optional<ImagePl
   return merge_image_config(c.config, *image);
 }
 
+// Fills in Docker's fixed defaults. Those from the daemon's settings come from apply_defaults().
 void ContainerCreator::fill_host_defaults(HostConfig& host) {
   if (host.network_mode.empty()) host.network_mode = "default";
   if (host.restart_policy.name.empty()) host.restart_policy.name = "no";
@@ -118,7 +121,8 @@ void ContainerCreator::fill_host_defaults(HostConfig& host) {
   if (host.memory > 0 && host.memory_swap == 0) host.memory_swap = host.memory * 2;
 }
 
-// As in Docker, a missing network fails only the start.
+// Fills in `c.networks` from the requested endpoints or the network mode, without allocating anything. As in
+// Docker, a missing network fails only the start.
 Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, Endpoint> endpoints) const {
   const Networks& networks = deps_.networks;
   if (c.host.network_mode == "default") c.host.network_mode = "bridge";
@@ -197,6 +201,8 @@ Result<> ContainerCreator::apply_storage_quota(const Container& c) {
   return {};
 }
 
+// Undoes a failed store(): releases the name, and removes the idle conmon, the directory and the anonymous
+// volumes.
 Task<void> ContainerCreator::roll_back(const Container& c) {
   deps_.records.release_name(c);
   deps_.conmon_pool.release(c.id);

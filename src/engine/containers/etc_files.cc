@@ -34,8 +34,9 @@ static std::string builtin_hosts(HostFiles& files, const Container& c) {
          "ff02::2\tip6-allrouters\n";
 }
 
-// Programs advertise the first of these addresses, and peers cannot reach the ones on the swarm's
-// infrastructure networks. Those are listed only if the hostname would otherwise not resolve at all.
+// Returns the addresses that /etc/hosts lists for the container's own hostname, in interface order. Programs
+// advertise the first one, and peers cannot reach those on the ingress network and the egress bridge. One of
+// those endpoints is listed only if the hostname would otherwise not resolve at all.
 static std::vector<std::string> own_addresses(const Container& c, const Networks& networks) {
   std::multimap<int, const Endpoint*> reachable;  // by interface number
   std::multimap<int, const Endpoint*> infrastructure;
@@ -125,7 +126,7 @@ Result<> EtcFiles::update_hosts(const Container& c, const Container& stored) {
   return files.write_file(path + kGeneratedSuffix, after);
 }
 
-// A resolv.conf that the container has edited is left alone.
+// Rewrites resolv.conf if its generated text has changed. A file that the container has edited is left alone.
 Result<> EtcFiles::update_resolv_conf(const Container& c, const Container& stored) {
   HostFiles& files = deps_.files;
   const std::string path = deps_.paths.dir(c) + "/resolv.conf";
@@ -136,7 +137,8 @@ Result<> EtcFiles::update_resolv_conf(const Container& c, const Container& store
   return files.write_file(path + kGeneratedSuffix, after);
 }
 
-// The file is bind-mounted into the container, which would not see a replacement.
+// Overwrites a file without replacing its inode. The file is bind-mounted into the container, which would not
+// see a replacement.
 Result<> EtcFiles::write_in_place(const Container& c, const std::string& path, const std::string& text) {
   TRYV(deps_.files.write_file(path, text, 0644));
   // In a user namespace, the container's root must own the file in order to edit it.

@@ -24,7 +24,8 @@ class EtcFiles {
   };
   explicit EtcFiles(Deps deps) : deps_(deps) {}
 
-  // `c` may be a draft that is about to replace the stored record.
+  // Creates the three files for a container that is about to start, or updates the hosts file and resolv.conf
+  // of a running one. `c` may be a draft that is about to replace the stored record.
   Result<> write(const Container& c);
   // Updates the containers that link to `target`, which has started or changed its address.
   void update_linking_containers(const Container& target);

@@ -15,12 +15,14 @@ static constexpr size_t kMaxProbeOutputBytes = 4096;
 // An exec whose exit code cannot be read counts as killed by SIGKILL (128 + 9).
 static constexpr int kUnknownExitCode = 137;
 
-// Docker's events have a space after the program even if it has no arguments.
+// Returns the command as the exec_create and exec_start events show it. Docker's events have a space after
+// the program even if it has no arguments.
 static std::string command_line(const ExecConfig& config) {
   return join(config.cmd, " ") + (config.cmd.size() == 1 ? " " : "");
 }
 
-// The files are read through /proc, because the host's mount may belong to another run.
+// Resolves a user against the account files of a running container. They are read through /proc, because the
+// host's mount may belong to another run.
 Result<ResolvedUser> Execs::resolve_user_in(const Container& c, const std::string& user) {
   return resolve_user_in_root(deps_.layers, "/proc/" + std::to_string(c.state.pid) + "/root", user,
                               c.host.group_add);
@@ -54,7 +56,8 @@ Result<ExecPtr> Execs::create(const LivePtr& live, ExecConfig config, Attach att
   return exec;
 }
 
-// Evicts idle execs, and does so sooner the more there are.
+// Makes room for one more exec by evicting idle ones: those idle for a minute once the container has 256
+// execs, and those idle for five seconds at the limit. Fails if the container is still at the limit.
 Result<> Execs::make_room(LiveContainer& live) {
   for (const auto& [count, max_age] : {std::pair<size_t, Duration>{256, 60s}, {kMaxExecsPerContainer, 5s}}) {
     if (live.execs.size() < count) return {};
@@ -154,8 +157,8 @@ Task<void> Execs::wait_for_exit(LivePtr live, ExecPtr exec) {
                       {{"execID", exec->id}, {"exitCode", std::to_string(*exec->exit_code)}});
 }
 
-// Stops the processes first, so that none of them forks or reacts to the death of another one. Sending a
-// signal fails only if the process has exited.
+// Kills an exec's process and the processes that it has started. They are all stopped first, so that none of
+// them forks or reacts to the death of another one. Sending a signal fails only if the process has exited.
 void Execs::kill_process_tree(int root_pid, const std::string& cgroup) {
   constexpr int kMaxRounds = 16;
   std::set<int> stopped;

@@ -31,6 +31,7 @@ Task<HealthResult> HealthChecks::probe(LivePtr live) {
     return !outcome && (outcome.error().is(kContainerFenced) || live->record.state.phase == Phase::kPaused);
   };
   do {
+    // `outcome` starts out as a success, so only a repeated probe waits.
     if (!outcome) co_await live->changed.wait(loop_, next_health_check_delay(live->record, loop_.wall_now()));
     result.start = loop_.wall_now();
     outcome = co_await execs_.run_probe(live, config, health_check_timeout(live->record));

@@ -52,6 +52,8 @@ Result<HostMount> find_host_mount(HostFiles& files, const std::string& path) {
   return found;
 }
 
+// Checks that the host mount which holds the source supports the propagation of a shared or slave bind mount.
+// For a slave mount of a source inside the data root, it makes the host mount shared if necessary.
 Result<> prepare_propagation(HostFiles& files, const MountPoint& mount, const std::string& data_root) {
   const bool shared = mount.propagation.ends_with("shared");
   if (!shared && !mount.propagation.ends_with("slave")) return {};
@@ -65,6 +67,7 @@ Result<> prepare_propagation(HostFiles& files, const MountPoint& mount, const st
                                   " but it is not a shared" + (shared ? "" : " or slave") + " mount");
 }
 
+// Creates a missing source directory, as -v does. It fails instead for a --mount without CreateMountpoint.
 Result<> ensure_bind_source(HostFiles& files, const HostConfig& host, const MountPoint& mount) {
   if (files.exists(mount.source)) return {};
   const bool required = std::ranges::any_of(host.mounts, [&](const Mount& requested) {

@@ -37,7 +37,8 @@ Attributes attributes_in_image(HostFiles& files, const std::vector<std::string>&
   return {};
 }
 
-// Checks every entry each time, because a power loss may have left the layer incomplete.
+// Creates a directory, empty file or symlink of the init layer, or repairs its mode and owner. It runs for
+// every entry each time, because a power loss may have left the layer incomplete.
 Result<> ensure_entry(HostFiles& files, const std::string& path, const Attributes& wanted) {
   const auto info = files.stat(path, kNoFollow);
   if (info && info->mode == wanted.mode && info->uid == wanted.uid && info->gid == wanted.gid) return {};
@@ -51,8 +52,8 @@ Result<> ensure_entry(HostFiles& files, const std::string& path, const Attribute
   return files.chmod(path, wanted.mode & 07777);
 }
 
-// Without an init layer, the runtime created these mount points in the writable layer. They would now count
-// as changes of the init layer's files.
+// Deletes the empty mount points in /etc from the writable layer `upper`. The runtime created them there
+// while the container had no init layer, and they would now count as changes of the init layer's files.
 void remove_old_mount_points(HostFiles& files, const std::string& upper) {
   if (const auto etc = files.stat(upper + "/etc", kNoFollow); !etc || !etc->is_directory()) return;
   for (const char* name : {"/etc/hostname", "/etc/hosts", "/etc/resolv.conf"})

@@ -35,6 +35,8 @@ Task<Result<>> Lifecycle::restart(LivePtr live, std::optional<int> timeout_secon
   co_return result;
 }
 
+// Performs the two steps of `docker restart`. A container that is not running is only started, and the
+// container of a swarm task is only stopped.
 Task<Result<>> Lifecycle::stop_and_start(LivePtr live, lifecycle::StopRequested request) {
   const auto stopped = co_await deps_.driver.handle(live, std::move(request));
   if (has_failed(stopped) && is_up(live->record.state.phase)) co_return stopped;
@@ -101,7 +103,7 @@ Task<void> Lifecycle::stop_for_shutdown(int max_seconds) {
   co_await stop_all(lifecycle::StopCause::kStopCommand, max_seconds);
 }
 
-// A negative number of seconds means no limit.
+// Returns the shorter of the container's stop timeout and `max_seconds`. A negative number means no limit.
 static int limited_stop_timeout(const Container& c, int max_seconds) {
   const int configured = c.config.stop_timeout.value_or(10);
   if (max_seconds < 0) return configured;

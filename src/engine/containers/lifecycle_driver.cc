@@ -37,6 +37,8 @@ Task<Result<>> LifecycleDriver::step(Operation& operation, lifecycle::Input inpu
   co_return Result<>{};
 }
 
+// Applies a transition to the record and the memory, and begins its sync. It fails, without any effect, only
+// if a required write fails.
 Result<> LifecycleDriver::commit(Operation& operation, const lifecycle::Transition& transition,
                                  const Records::Edit& also) {
   const LivePtr& live = operation.live;

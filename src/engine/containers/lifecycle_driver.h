@@ -30,6 +30,7 @@ class LifecycleDriver {
   Task<Result<>> handle_now(LivePtr live, lifecycle::Input input,
                             std::optional<AsyncMutex::Guard> lock = std::nullopt);
 
+  // Awaiting this yields a guard. No automatic restart begins until the guard is destroyed.
   auto suspend_restarts() { return restarts_.suspend(); }
   // These set the flags of lifecycle::Context.
   void begin_stopping_containers() { stopping_containers_ = true; }
@@ -44,7 +45,8 @@ class LifecycleDriver {
     std::vector<Database::WriteSequence> syncs;
   };
 
-  // `also` changes other fields of the record in the same write as the transition.
+  // Computes the transition for one input, commits it, and performs its actions, which may call step() again
+  // with their results. `also` changes other fields of the record in the same write as the transition.
   Task<Result<>> step(Operation& operation, lifecycle::Input input, Records::Edit also = nullptr);
   Result<> commit(Operation& operation, const lifecycle::Transition& transition, const Records::Edit& also);
   Task<Result<>> perform(Operation& operation, const lifecycle::Action& action);

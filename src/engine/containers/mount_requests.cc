@@ -81,7 +81,8 @@ Result<std::string> bind_propagation(const Mount& mount, const std::string& data
   return mount.propagation;
 }
 
-// Mounts must not fake the kernel's files in /proc. runc allows the same exceptions.
+// Returns whether a mount at `target` could fake the kernel's files in /proc. The listed files are exempt, as
+// in runc.
 static bool is_forbidden_proc_path(const std::string& target) {
   if (target == "/proc") return true;
   if (!target.starts_with("/proc/")) return false;

@@ -19,6 +19,8 @@ struct MountRequest {
   }
 };
 
+// Returns the requests of -v, --mount and --tmpfs, followed by an anonymous volume for each path in
+// Config.Volumes that none of them covers.
 Result<std::vector<MountRequest>> mount_requests(const Container& c);
 // Validates a mount without looking at the host.
 Result<> check_mount(const Mount& mount);

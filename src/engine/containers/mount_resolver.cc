@@ -120,6 +120,7 @@ Result<> MountResolver::resolve_image(const Container& c, const Mount& mount, Mo
   point.image_id = (*image)->id;
   point.layers = (*image)->chain_ids;
   point.subpath = mount.image_subpath;
+  // Each image mount gets an overlay of its own, named after the position that the mount is about to get.
   point.source = deps_.paths.dir(c) + "/image-" + std::to_string(c.mounts.size()) + "/merged";
   return {};
 }

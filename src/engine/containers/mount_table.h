@@ -15,6 +15,7 @@ class MountTable {
     std::string path;  // in the container, without symlinks; its last components may not exist
     bool through_symlink = false;
   };
+  // Follows the symlinks in `path` through the root file system and the mounts added so far.
   Result<Resolved> resolve(const std::string& path) const;
 
   struct Location {

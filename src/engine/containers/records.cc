@@ -84,6 +84,7 @@ Result<LivePtr> Records::find(const std::string& reference) const {
   return fail(Code::kNotFound, "No such container: " + reference);
 }
 
+// Resolves "OWNER/ALIAS" to the container that OWNER links to under that alias.
 Result<LivePtr> Records::find_by_link_name(const std::string& name) const {
   const size_t slash = name.find('/', 1);
   TRY(const LivePtr owner, find(name.substr(0, slash)));

@@ -60,9 +60,9 @@ Task<Result<>> ContainerRemover::remove_files(std::string id) {
   co_return co_await blocking(deps_.loop, work, Lane::kLong);
 }
 
-// The client waits until every file is gone and the large ones are freed. Freeing the two dozen blocks of a
-// container's own directories and small files can take longer than all the rest, and follows in the
-// background.
+// Like remove_files(), but returns sooner, because a client is waiting: once every file is gone and the large
+// ones are freed. Freeing the two dozen blocks of a container's own directories and small files can take
+// longer than all the rest, and follows in the background.
 Task<Result<>> ContainerRemover::remove_files_for_client(std::string id) {
   if (holding_count_ >= kMaxBackgroundDeletions) co_return co_await remove_files(std::move(id));
   ++holding_count_;
@@ -74,6 +74,8 @@ Task<Result<>> ContainerRemover::remove_files_for_client(std::string id) {
   co_return removed;
 }
 
+// Closes the files that remove_files_for_client() has held open, on the thread pool, which frees their
+// blocks.
 Task<void> ContainerRemover::release_in_background(std::shared_ptr<void> held) {
   const auto release = [&held] {
     held.reset();
@@ -108,6 +110,8 @@ Task<void> ContainerRemover::remove_orphans() {
   co_await deps_.images.collect_garbage();
 }
 
+// Removes the anonymous volumes whose owning container has no record, unless another container uses them, and
+// the leftovers of interrupted volume operations.
 Task<void> ContainerRemover::remove_orphaned_volumes() {
   // They are listed before the first suspension, after which a creation may have volumes but no record yet.
   std::vector<std::string> orphans;

@@ -35,8 +35,9 @@ void RestartScheduler::on_started(const Container& started) {
   }
 }
 
-// Waits for dependencies that are about to start. The wait is limited because they may fail or form a cycle;
-// the start then fails and is retried.
+// Restarts the container once restarts are not suspended and the dependencies that are about to start have
+// done so. The wait for them is limited because they may fail or form a cycle; the start then fails and is
+// retried.
 Task<void> RestartScheduler::restart_when_ready(LivePtr live) {
   using lifecycle::State;
   // This waits until no caller of suspend() holds the lock.

@@ -10,6 +10,8 @@ class RootfsLeases {
  public:
   RootfsLeases(Loop& loop, ContainerMounts& mounts) : loop_(loop), mounts_(mounts) {}
 
+  // Returns a lease, and first mounts the root file system and the mount sources of a stopped container.
+  // Destroying the lease releases it.
   Task<Result<std::shared_ptr<RootfsLease>>> acquire(LivePtr live);
   // Gives the operations time to finish, and then aborts them. A removal calls this while it holds the mutex.
   Task<void> revoke_all(LivePtr live);

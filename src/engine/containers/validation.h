@@ -14,7 +14,7 @@ Result<> check_container_name(const std::string& name);
 Result<> check_restart_policy(const RestartPolicy& policy);
 // Validates the options for one network and normalizes the MAC address.
 Result<> normalize_endpoint(Endpoint& endpoint);
-// Rejects options that the predefined networks do not support.
+// Rejects static IP addresses on the predefined networks, and aliases on the default bridge.
 Result<> check_endpoint_on(const Network& network, const Endpoint& endpoint);
 Result<> validate_container(const ContainerConfig& config, const HostConfig& host,
                             const HostFeatures& machine);

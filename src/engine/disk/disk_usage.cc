@@ -11,7 +11,8 @@ namespace panal {
 static constexpr Duration kMeasurementWait = 2s;
 static constexpr Duration kMeasurementLifetime = 15min;
 
-// Not the apparent size: log files have holes where their lines were already moved or forwarded.
+// Returns the disk space that a regular file occupies, or 0 if there is no such file. That can be less than
+// its size, because log files have holes where their lines were already converted.
 static int64_t allocated_bytes(const std::string& path) {
   struct stat info{};
   if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return 0;

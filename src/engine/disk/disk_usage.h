@@ -26,7 +26,8 @@ class DiskUsage {
   };
   explicit DiskUsage(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
-  // Returns nullopt while the disk has room. Waits at most two seconds for a measurement.
+  // Returns the warning for `docker info`, or nullopt while the disk has room. Waits at most two seconds for
+  // a measurement.
   Task<std::optional<std::string>> warning();
 
  private:

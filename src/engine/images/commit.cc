@@ -72,6 +72,8 @@ static Result<std::vector<std::string>> tags_for_reference(const std::string& re
   return std::vector{ref.familiar()};
 }
 
+// Stores the tar stream as a blob in the ingest directory `dir`, and unpacks and records it as a layer. The
+// result's pin protects the layer until an image refers to it.
 Task<Result<ImageCommitter::NewLayer>> ImageCommitter::create_layer(Source source, std::string dir,
                                                                     std::string parent_chain_id,
                                                                     LayerTable::Origin origin) {

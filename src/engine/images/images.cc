@@ -166,6 +166,7 @@ Task<void> Images::collect_garbage() {
 
 // ---- Adding images
 
+// Clears the image's boot ID once its files are on disk; see deferred_sync.h.
 void Images::schedule_sync(const std::string& id) {
   sync_.schedule(DeferredSync::Record::kImage, id, [this, id] {
     // The image may have been removed. A record that cannot be stored keeps its boot ID, so its files are

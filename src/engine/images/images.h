@@ -100,11 +100,13 @@ class Images {
   Task<Result<>> erase(std::string id);
   // Deletes an image, and with Parents::kRemove also the build steps that only it uses. Returns their IDs.
   Task<Result<std::vector<std::string>>> erase_with_parents(std::string id, Parents parents, InUse in_use);
-  // The event includes the image's labels while the image exists, because clients filter by them.
+  // Publishes an image event. It includes the image's labels while the image exists, because clients filter
+  // by them.
   void publish_event(std::string action, const std::string& id, std::string name);
 
  private:
-  // `new_blobs` has the digests of the blobs that this operation has hashed and moved into the content store.
+  // Unpacks the image's missing layers, stores its record with these tags, and returns its ID. `new_blobs`
+  // has the digests of the blobs that this operation has hashed and moved into the content store.
   Task<Result<std::string>> unpack_and_register(Image image, std::vector<std::string> tags,
                                                 std::set<std::string> new_blobs);
   void schedule_sync(const std::string& id);

@@ -43,6 +43,7 @@ Result<> LayerTable::add(const Layer& record) {
   return {};
 }
 
+// Clears the layer's boot ID once its files are on disk; see deferred_sync.h.
 void LayerTable::schedule_sync(const std::string& chain_id) {
   sync_.schedule(DeferredSync::Record::kLayer, chain_id, [this, chain_id] {
     const auto it = layers_.find(chain_id);

@@ -1,6 +1,7 @@
 // The records of a node's unpacked layers, by chain ID. A layer has a record only when it is completely
 // unpacked, and each layer is unpacked once even if several images need it concurrently. The table does not
-// know which layers are in use; Images decides what to remove.
+// know which layers are in use; Images decides what to remove. A layer's directory is identified by a number
+// that the table assigns.
 #pragma once
 #include <map>
 #include <set>
@@ -37,6 +38,7 @@ class LayerTable {
     ArchiveFile blob;
     Layer record;
   };
+  // Who wrote a layer's tar stream: the daemon itself, or a client, whose data is untrusted.
   enum class Origin { kEngine, kClient };
   // Stores the tar stream as `blob_file` and unpacks it. `parent_chain_id` is empty for a base layer.
   Task<Result<Staged>> stage(Source source, std::string blob_file, std::string parent_chain_id,

@@ -84,7 +84,8 @@ class ArchiveLoader {
                                      ") not found: image is for " + platform_of(image).text());
   }
 
-  // The archive's manifest is kept, which preserves its digest, unless it refers to other blobs.
+  // Adds one single-platform image of the archive to the store, and returns its ID. The archive's manifest is
+  // kept, which preserves its digest, unless it refers to other blobs.
   Task<Result<std::string>> load_image(ArchiveImage archived, std::vector<std::string> tags) {
     CO_TRY(Image image, read_config(archived));
     if (archived.index.empty()) CO_TRYV(check_requested(image));
@@ -103,7 +104,8 @@ class ArchiveLoader {
     co_return co_await images_.add(std::move(image), std::move(archived.layers), std::move(tags));
   }
 
-  // The tags move with the last variant, so that a name never refers to a half-loaded image.
+  // Adds the images of one index, and returns the ID of the image that gets their tags. The tags move with
+  // the last variant, so that a name never refers to a half-loaded image.
   Task<Result<std::string>> load_variants(std::span<const ArchiveImage> variants) {
     const MultiPlatformStore::Source untagged{.index = variants[0].index};
     MultiPlatformStore::Source tagged{.index = untagged.index, .selects_variant = variants.size() == 1};

@@ -55,7 +55,8 @@ static std::string insert_variant(MultiPlatformImage& record, const std::vector<
   return digest;
 }
 
-// A single-platform image hands over the names under which it was pulled from the record's index.
+// Adds to `record` the names under which the single-platform `image` was pulled from the record's index: its
+// repository digests of that index, and its tags in those repositories.
 static void take_names(MultiPlatformImage& record, const Image& image) {
   for (const std::string& name : image.repo_digests) {
     if (!name.ends_with("@" + record.id)) continue;
@@ -76,7 +77,8 @@ bool MultiPlatformStore::lists(const Source& source, const std::string& manifest
   });
 }
 
-// An index that was pushed from here belongs to the record that it was made from.
+// Returns the record of the source's index, or null. An index that was pushed from here belongs to the record
+// that it was made from, provided that this record has the image `image_id`.
 const MultiPlatformImage* MultiPlatformStore::find_record(const Source& source,
                                                           const std::string& image_id) const {
   const std::string digest = layers_.sha256(source.index);
@@ -231,7 +233,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::shrink(MultiPlatformImage remaini
   co_return removal;
 }
 
-// Of several containers, a running one is reported.
+// Records in `user` a container that uses the image `id`, unless `user` already names a running one.
 static void add_user(ImageUser& user, const Images::InUse& in_use, const std::string& id) {
   ImageUser found;
   found.container = in_use(id, found.running);

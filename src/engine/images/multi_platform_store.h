@@ -1,6 +1,6 @@
 // Creates, extends and removes the multi-platform images of the image store. Each variant is stored as an
 // image before the record that lists it, and is removed after it, so a crash leaves at most an untagged
-// image.
+// image. A variant is the image for one platform of an index.
 //
 // An image from a registry or an archive stays a single-platform image until a second variant of its index
 // arrives under the same name.

@@ -42,7 +42,8 @@ Result<FindVariantRequest> decode_find_variant_request(const std::string& text) 
   return decode_json<FindVariantRequest>(text);
 }
 
-// The architecture is empty if the config cannot be parsed or names none.
+// Returns the platform in an image config. The architecture is empty if the config cannot be parsed or names
+// none.
 static ImagePlatform config_platform(const std::string& config) {
   const auto json = parse_json(config);
   if (!json || !json->is_object()) return {};

@@ -27,7 +27,8 @@ static bool is_tag_of(const std::string& reference, const NamedImage& image) {
   return ref && ref->digest.empty() && std::ranges::count(image.tags(), ref->familiar()) > 0;
 }
 
-// The node that built the image may have built the tag again since this node copied it.
+// Returns whether `reference` is a tag of an image that this node has copied from another node and that no
+// registry is known to have. The node that built the image may have built the tag again since.
 static bool is_copy_of_tag(const std::string& reference, const NamedImage& image) {
   return image.is_from_peer() && image.repo_digests().empty() && is_tag_of(reference, image);
 }
@@ -62,6 +63,8 @@ ImagePeers::ImageNames ImagePeers::image_names(const ImageCatalog& catalog, cons
   return names;
 }
 
+// Succeeds if the peer is a manager, or a worker with a task that needs the image. A worker's authorization
+// is cached for kAuthorizationTtl.
 Task<Result<>> ImagePeers::authorize_image(Peer peer, std::string image_id) {
   if (peer.role == "manager" || !authorize_worker) co_return Result<>{};
   const std::pair key(peer.node_id, image_id);
@@ -134,6 +137,7 @@ Task<Result<std::string>> ImagePeers::on_find(Peer peer, std::string reference) 
   co_return encode_location(location);
 }
 
+// Handles /panal.Images/Blob: reads a digest from the stream, and responds with the content of that blob.
 Task<Result<>> ImagePeers::on_blob(Peer peer, RpcStream& stream) {
   CO_TRY(auto digest, co_await stream.read());
   if (!digest || !is_valid_digest(*digest)) co_return fail(Code::kInvalid, "invalid digest");
@@ -159,6 +163,7 @@ std::vector<std::string> ImagePeers::peer_addresses(PeerScope scope) const {
   return managers;
 }
 
+// Logs that only a worker has the tag, and keeps the warning under the image's digest for warning_for().
 void ImagePeers::record_worker_warning(const std::string& reference, const Location& found) {
   const std::string warning =
       "image " + reference + " was not found on a manager or in a registry, but on the worker at " +
@@ -235,8 +240,8 @@ Task<Result<>> ImagePeers::fetch_blob(std::string address, std::string digest,
   co_return result;
 }
 
-// Concurrent requests for a blob share one transfer. When it ends, the waiters check the store and retry if
-// it failed.
+// Downloads a blob into the content store from the first of `addresses` that supplies it. Concurrent requests
+// for a blob share one transfer. When it ends, the waiters check the store and retry if it failed.
 Task<Result<>> ImagePeers::fetch_blob_from_any(std::vector<std::string> addresses, std::string digest,
                                                std::shared_ptr<CancelToken> cancel) {
   while (fetching_.contains(digest) && !cancel->is_cancelled()) {
@@ -292,8 +297,8 @@ Task<Result<>> ImagePeers::fetch_blobs(ImageRef ref, Location found, std::vector
   co_return Result<>{};
 }
 
-// A task that uses an earlier build must not move the tag away from an image that a user has built here
-// since.
+// Returns whether `tag` names an image that a user has built or tagged here after the image in `found` was
+// created. A task that uses an earlier build must not move the tag away from that image.
 static bool has_newer_build(const Images& images, const ImageRef& tag, const ImagePeers::Location& found,
                             LayerStore& layers) {
   const auto local = images.resolve(tag.familiar());
@@ -356,8 +361,8 @@ Task<Result<std::string>> ImagePeers::find_and_fetch(ImageRef ref, std::string r
   co_return co_await fetch(std::move(ref), std::move(found), std::move(cancel));
 }
 
-// A tag from a registry may have moved since the pull. A built or loaded image has no upstream, and a digest
-// never moves.
+// Returns whether the registry may have a newer image for `reference` than `local`. A tag from a registry may
+// have moved since the pull. A built or loaded image has no upstream, and a digest never moves.
 static bool may_be_outdated(const std::string& reference, const NamedImage& local) {
   return is_tag_of(reference, local) && !local.repo_digests().empty();
 }

@@ -29,6 +29,7 @@ class ImagePeers {
   // Set by the node. Returns a node's platform, because the requests of releases before 0.7.0 do not name
   // one.
   std::function<Task<Result<ImagePlatform>>(std::string node_id)> platform_of_node;
+  // The API handlers fill and read this cache. ImagePeers only owns it.
   PlatformCache& resolved_platforms() { return resolved_platforms_; }
 
   // Makes `reference` available on this node and returns the image ID. A digest is looked up locally, on the
@@ -60,8 +61,8 @@ class ImagePeers {
     }
   };
   enum class PeerScope { kManagers, kWorkers, kAll };
-  // Searches this node first, unless the scope is kWorkers. An image for another platform is returned only if
-  // no node has a compatible one.
+  // Finds a node that has the image, without downloading its layers. It searches this node first, unless the
+  // scope is kWorkers. An image for another platform is returned only if no node has a compatible one.
   Task<Result<Location>> find(std::string reference, PeerScope scope);
   // Asks one node. It describes the variant for this machine, or another one if it lacks that.
   Task<Result<Location>> ask_peer(std::string address, std::string reference);

@@ -76,8 +76,9 @@ std::string ImagePuller::find_local_manifest(const std::string& digest) const {
   return "";
 }
 
-// A manifest that is known by its digest is not fetched again. An up-to-date image then costs one HEAD
-// request, which does not count against Docker Hub's rate limit.
+// Returns the manifest or index that a tag or digest refers to. A manifest that is known by its digest is not
+// fetched again. An up-to-date image then costs one HEAD request, which does not count against Docker Hub's
+// rate limit.
 Task<Result<FetchedManifest>> ImagePuller::fetch_manifest(RegistrySession& session, std::string reference) {
   CO_TRY(const std::string digest, co_await client_.resolve_digest(session, reference));
   if (std::string known = digest.empty() ? "" : find_local_manifest(digest); !known.empty()) {
@@ -236,7 +237,8 @@ Task<Result<>> ImagePuller::fetch_layers(RegistrySession& session, Job& job) {
   co_return job.result;
 }
 
-// Waits for the layer's download first. It does nothing if the pull has failed or was cancelled meanwhile.
+// Waits for the layer's download and then unpacks it. It does nothing if the layer exists already, or if the
+// pull has failed or was cancelled meanwhile.
 Task<Result<>> ImagePuller::unpack_layer(Job& job, size_t layer_index) {
   while (!job.ready[layer_index] && job.is_active()) (void)co_await job.changed.wait(loop_);
   if (!job.is_active() || job.existed[layer_index]) co_return Result<>{};
@@ -258,8 +260,8 @@ Task<Result<>> ImagePuller::unpack_layer(Job& job, size_t layer_index) {
   co_return Result<>{};
 }
 
-// Concurrent pulls share one download of a blob. When it ends, the waiters check the store and retry if it
-// failed.
+// Gets one layer's blob into the content store and marks the layer as ready, or aborts the job. Concurrent
+// pulls share one download of a blob. When it ends, the waiters check the store and retry if it failed.
 Task<void> ImagePuller::fetch_layer(RegistrySession& session, Job& job, size_t layer_index) {
   const std::string digest = job.image.layer_digests[layer_index];
   Result<> result;
@@ -303,8 +305,9 @@ static int64_t file_size_or_zero(const std::string& file) {
   return error ? 0 : static_cast<int64_t>(size);
 }
 
-// Resumes a broken download where it stopped. Only consecutive attempts without progress count against the
-// limit.
+// Downloads a layer blob to `file`, verifies it and moves it into the content store. A broken download
+// resumes where it stopped, and only consecutive attempts without progress count against
+// max-download-attempts.
 Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& job, size_t layer_index,
                                                  std::string file) {
   const std::string digest = job.image.layer_digests[layer_index], id = job.layer_id(layer_index);
@@ -396,8 +399,9 @@ Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, Progress
   co_return Result<>{};
 }
 
-// If the tag exists locally, the registry gets only a few seconds to resolve it. Otherwise an unreachable
-// registry would delay the task until the connection times out.
+// Pulls without progress. If the tag exists locally, the registry gets only a few seconds to resolve it,
+// because an unreachable registry would delay the task until the connection times out. The download itself
+// has no such limit.
 Task<Result<std::string>> ImagePuller::pull_with_timeout(ImageRef ref, PullOptions options) {
   static constexpr Duration kManifestTimeout = 5s;
   if (!ref.digest.empty() || !images_.find(ref.familiar()))
@@ -444,6 +448,7 @@ Task<Result<std::string>> ImagePuller::pull_for_task(std::string reference, std:
   co_return id;
 }
 
+// Fetches the config that `manifest` refers to, and returns the image's metadata without storing anything.
 Task<Result<Image>> ImagePuller::fetch_config_of(RegistrySession& session, std::string manifest) {
   CO_TRY(const ManifestInfo manifest_info, parse_manifest(manifest));
   CO_TRY(const std::string text, co_await fetch_config(session, manifest_info));

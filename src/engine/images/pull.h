@@ -63,6 +63,7 @@ class ImagePuller {
   // Returns the metadata of every image that a reference lists, without downloading layers.
   Task<Result<std::vector<Image>>> fetch_configs(ImageRef ref, RegistryAuth auth,
                                                  std::shared_ptr<CancelToken> cancel);
+  // Asks the registry for the descriptor and the platforms of a reference, without downloading layers.
   Task<Result<DistributionInfo>> describe(ImageRef ref, RegistryAuth auth,
                                           std::shared_ptr<CancelToken> cancel);
 

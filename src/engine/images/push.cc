@@ -85,8 +85,9 @@ Result<> ImagePusher::prepare(Job& job) const {
   return {};
 }
 
-// The first request selects the endpoint and obtains one token for all layers. That token also covers the
-// repositories to mount from. If the token service rejects those scopes, the probe is repeated without them.
+// Sends a first request, which tests the endpoint and obtains one token for all layers. That token also
+// covers the repositories to mount from. If the token service rejects those scopes, the probe is repeated
+// without them, and no blob is mounted.
 Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
   const std::vector<std::string> own_scopes = session.scopes;
   // Mounting a blob needs only pull access (`false`) to the repository that has it.
@@ -189,7 +190,7 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
   co_return std::move(job.manifest);
 }
 
-// Returns whether the sorted list lacked the name.
+// Inserts `name` into a sorted list. Returns false if the list has it already.
 static bool insert_name(std::vector<std::string>& names, const std::string& name) {
   const auto position = std::ranges::lower_bound(names, name);
   if (position != names.end() && *position == name) return false;
@@ -213,6 +214,7 @@ static Result<> record_push(ImageCatalog& catalog, const std::string& id, const 
   });
 }
 
+// Records the form in which a registry has a multi-platform image, and gives the image its repository digest.
 // `manifests` are the pushed manifests of the variants, by the digests under which the record lists them.
 static Result<> record_index_push(ImageCatalog& catalog, const std::string& id, const std::string& repository,
                                   const std::string& index, const std::string& digest,
@@ -232,8 +234,9 @@ static Result<> record_index_push(ImageCatalog& catalog, const std::string& id, 
   return catalog.put(std::move(record));
 }
 
-// A manifest or an index from a registry is pushed unchanged, because users refer to the image by its digest.
-// So is an index with attestations, which refer to the digests of its manifests.
+// Returns whether the layers must be pushed as they are stored, without compressing any of them. A manifest
+// or an index from a registry is pushed unchanged, because users refer to the image by its digest. So is an
+// index with attestations, which refer to the digests of its manifests.
 static bool keeps_compression(const NamedImage& named) {
   if (named.multi ? !named.multi->attestations.empty() : !named.image->index.empty()) return true;
   return std::ranges::any_of(named.repo_digests(), [&](const std::string& repo_digest) {
@@ -274,7 +277,8 @@ Task<Result<std::string>> ImagePusher::push_document(std::string text, Target ta
   co_return co_await push_content(target.ref, std::move(content), target.auth, target.cancel, target.report);
 }
 
-// A registry rejects an index whose manifests it lacks, so the platforms that are missing here are left out.
+// Pushes the variants and attestations by digest and then the index, which it returns. A registry rejects an
+// index whose manifests it lacks, so the platforms that are missing here are left out.
 Task<Result<std::string>> ImagePusher::push_multi_platform(std::string id, Target target) {
   CO_TRY(const NamedImage named, images_.resolve(id));
   const MultiPlatformImage record = *named.multi;

@@ -56,7 +56,7 @@ class ImagePusher {
   Task<Result<std::string>> push_document(std::string text, Target target);
   Task<Result<std::string>> push_multi_platform(std::string id, Target target);
   Task<Result<std::string>> push_tag(std::optional<ImagePlatform> platform, Target target);
-  // Returns the pushed manifest.
+  // Pushes `content` under the tag of `ref`, or by digest if it has none. Returns the pushed manifest.
   Task<Result<std::string>> push_content(ImageRef ref, PushContent content, RegistryAuth auth,
                                          std::shared_ptr<CancelToken> cancel, ProgressCallback report);
   Result<> prepare(Job& job) const;

@@ -42,7 +42,8 @@ static Result<ImageRemovalPlan> plan_removal_by_tag(const Image& image, const Im
   return plan;
 }
 
-// `action` would remove content from all `tag_count` tags of an image.
+// Returns Docker's conflict error if an image's tags or containers forbid deleting its content. `action`
+// describes the deletion in that error.
 static Result<> check_deletion(const std::string& action, size_t tag_count, bool force,
                                const ImageUser& user) {
   if (tag_count > 1 && !force)

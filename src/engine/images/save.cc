@@ -114,8 +114,10 @@ static std::vector<NamedImage> select_variants(const ImageCatalog& catalog, cons
   return variants;
 }
 
-// An archive of the whole image has the original index, even if this node lacks some of its platforms. An
-// archive of some platforms has an index of those, and an archive of one has only its manifest.
+// Returns the archive entry for these variants of `named`. `is_whole` means that the client requested no
+// particular platforms. An archive of the whole image has the original index, even if this node lacks some of
+// its platforms. An archive of some platforms has an index of those, and an archive of one has only its
+// manifest.
 static Result<ImageArchiveEntry> make_entry(const LayerStore& layers, const NamedImage& named,
                                             const std::vector<NamedImage>& variants, bool is_whole) {
   ImageArchiveEntry entry;

@@ -232,8 +232,8 @@ Result<JsonLog::StepResult> JsonLog::step(const std::string& attributes, bool ex
   }
 }
 
-// `text` is the open raw file `from`, and `file` is the JSON file. `last` means that `from` is the newest raw
-// file.
+// Converts and appends one batch, and frees its raw data. kDone refers only to the end of `from`. `text` is
+// the open raw file `from`, and `file` is the JSON file. `last` means that `from` is the newest raw file.
 Result<JsonLog::StepResult> JsonLog::convert_batch(const LogSegment& from, int text, int file,
                                                    const std::string& attributes, bool last, bool exited) {
   TRY(Batch batch, read_batch(text, attributes, last, exited));
@@ -300,7 +300,8 @@ Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attribut
   return out;
 }
 
-// Returns false if the file is full and the remaining lines belong in the next one.
+// Appends as many of the batch's lines as max-size allows, and saves the checkpoint. Returns false if the
+// file is full and the remaining lines belong in the next one.
 Result<bool> JsonLog::write_batch(int file, Batch& batch) {
   size_t fits = batch.lines.size();
   const size_t size = checkpoint_->json_size;
@@ -344,7 +345,6 @@ void JsonLog::free_raw_data(const LogSegment& from, bool all) {
   freed_ = converted;
 }
 
-// Returns the current end of the raw log.
 JsonLog::RawPosition JsonLog::raw_end() const {
   const auto all = log_segments(raw_path_);
   struct stat s{};

@@ -39,8 +39,8 @@ class JsonLog {
     kRotate,         // the file is full; call rotate()
     kNumberRawFile,  // conmon's file has no number; call handle_log_rotation()
   };
-  // Converts one batch. This function blocks. If the container has `exited`, unfinished lines are written,
-  // too.
+  // Converts one batch. This function blocks. `attributes` is the "attrs" object of each line, or empty. If
+  // the container has `exited`, unfinished lines are written, too.
   Result<StepResult> step(const std::string& attributes, bool exited);
   // Starts a new JSON file and deletes the oldest.
   Result<> rotate();
@@ -52,7 +52,9 @@ class JsonLog {
     uint64_t number = 0;
     size_t offset = 0;
   };
+  // Returns the current end of the raw log.
   RawPosition raw_end() const;
+  // Returns whether the checkpoint has reached this position.
   bool has_converted(const RawPosition& end) const;
 
   // Returns whether this daemon or an earlier one has begun the conversion.
@@ -65,8 +67,8 @@ class JsonLog {
   // disk.
   const std::string& pending_lines() const { return pending_lines_; }
 
-  AsyncMutex mutex;  // serializes the conversion steps, rotations and renames
-  size_t followers = 0;
+  AsyncMutex mutex;      // serializes the conversion steps, rotations and renames
+  size_t followers = 0;  // the `docker logs --follow` requests in progress
 
  private:
   struct Checkpoint {

@@ -86,7 +86,7 @@ Task<void> LogForwarder::open() {
   for (const auto& field : fields)
     if (const auto n = parse_int(field); n && *n >= 0) numbers.push_back(static_cast<size_t>(*n));
   if (numbers.size() != fields.size() || numbers.size() < 2 || numbers[0] == 0) {
-    // an open file stays readable after the container is removed
+    // The first file is opened now, because an open file stays readable after the container is removed.
     (void)co_await reader_.advance(loop_);
     co_return;
   }
@@ -126,6 +126,8 @@ Task<void> LogForwarder::send_all(bool exited) {
   if (unsaved > 0) save_checkpoint();
 }
 
+// Drops the positions before the oldest unfinished line, so that the first one is where a checkpoint must
+// resume.
 void LogForwarder::trim_positions() {
   const auto resume_point = joiner_.resume_point();
   while (!positions_.empty() && (!resume_point || positions_.front().first < resume_point->offset))
@@ -152,6 +154,8 @@ Task<void> LogForwarder::wait(Duration delay) {
     (void)co_await options_.wake_up.wait(loop_, due - loop_.now());
 }
 
+// Makes one attempt to send a message. It connects first if there is no connection, or if the reconnect
+// interval has passed.
 Task<Result<>> LogForwarder::try_to_send(const Message& message) {
   if (sink_ && target_.reconnect_interval > Duration{0} && loop_.now() - opened_ > target_.reconnect_interval)
     sink_.reset();

@@ -97,7 +97,7 @@ Task<Result<>> LogReader::seek_tail(Loop& loop, size_t lines, Filter filter) {
   const auto all = list_segments_();
   for (size_t i = all.size(); i-- > 0 && !scan.done();) {
     if (!co_await open(loop, all[i], 0)) break;
-    // reads the whole file if few lines match
+    // The scan reads the whole file if few lines match, so it runs on the thread pool.
     const auto work = [&scan, fd = fd_.get()] { return scan.scan(fd); };
     CO_TRY(offset_, co_await blocking(loop, work, Lane::kLong));
   }
@@ -159,7 +159,7 @@ Result<size_t> TailScan::scan(int fd) {
     if (::pread(fd, block.data(), block.size(), from) < 0) return fail(sys_error(errno, "read", "log"));
     block += rest;
     size_t line_end = block.size();
-    // the last line is incomplete
+    // The end of the newest file may be a line that is still being written, which is skipped.
     if (newest && block_end == size && !block.empty() && block.back() != '\n')
       line_end = block.rfind('\n') == std::string::npos ? 0 : block.rfind('\n') + 1;
     while (line_end > 0) {

@@ -59,7 +59,8 @@ class LogReader {
   Task<void> seek_time(Loop& loop, WallTime time);
   // Returns the next complete line of the open file, or nullopt at its current end.
   std::optional<LogLine> next();
-  // Opens the following file after next() has reached the end. Returns false if there is none yet.
+  // Opens the following file after next() has reached the end, or the first file if none is open. It stays
+  // with a rotated file that still has unread data. Returns false if there is no further file yet.
   Task<bool> advance(Loop& loop);
 
   // The file number and offset at which the next line begins.

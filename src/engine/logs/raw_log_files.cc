@@ -34,6 +34,7 @@ Result<> link_to(const std::string& path, const std::string& target) {
 
 void remove_segment(const LogSegment& s) { ::unlink(s.path.c_str()); }
 
+// Deletes the oldest files until `max_files` remain, but never the active one.
 void prune(const std::string& path, size_t max_files) {
   auto all = log_segments(path);
   for (size_t i = 0; i + max_files < all.size(); ++i)

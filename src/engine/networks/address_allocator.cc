@@ -34,6 +34,8 @@ std::set<IpAddress> AddressAllocator::used_addresses(const Network& network) con
   return out;
 }
 
+// Chooses an address of one IP version: `requested` if it is set, or else `previous` if it is free, or else
+// the lowest free one. It reserves nothing.
 Result<AddressAllocator::Allocation> AddressAllocator::allocate(const Network& network, bool ipv6,
                                                                 const std::string& requested,
                                                                 const std::string& previous) const {

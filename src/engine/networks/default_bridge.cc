@@ -17,7 +17,8 @@ static std::map<std::string, std::string> default_bridge_options(const NetworkDe
           {"com.docker.network.driver.mtu", std::to_string(defaults.mtu)}};
 }
 
-// An empty subnet or gateway in the result is chosen automatically.
+// Returns the IPv4 pool that follows from the settings bip and fixed-cidr and from the network's current
+// pool. The caller chooses the subnet or the gateway if the result has none.
 Result<IpamPool> DefaultBridge::desired_ipv4_pool(const Network& network) const {
   const NetworkDefaults& defaults = options_.defaults;
   IpamPool wanted = network.pools.empty() ? IpamPool{} : network.pools[0];

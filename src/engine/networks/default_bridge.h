@@ -17,7 +17,8 @@ class DefaultBridge {
   // Updates the interface name, options and subnets in `network`, which the caller then stores. If a subnet
   // changes, it removes the old interface. Subnets do not change while containers are running.
   Task<Result<>> reconcile(Network& network, bool has_running_containers);
-  // A network whose own bridge is called docker0 takes precedence over the alias.
+  // Gives the default bridge the alternative name docker0. It removes that name instead if the default bridge
+  // is disabled, or if a network's own bridge is called docker0.
   void update_docker0_alias();
 
  private:

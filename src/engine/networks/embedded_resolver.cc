@@ -40,6 +40,7 @@ Task<Result<>> EmbeddedResolver::start(const Container& container) {
                            may_change_firewall(container.host) ? kVisible : kNone);
 }
 
+// Answers a query, and truncates the response to the size that the transport and the client allow.
 Task<std::string> EmbeddedResolver::handle_query(std::string container_id, std::string query,
                                                  KernelNetwork::DnsTransport transport) {
   const size_t max_size = transport == KernelNetwork::DnsTransport::kUdp ? dns_max_udp_size(query) : 65535;
@@ -79,8 +80,10 @@ static std::optional<std::vector<std::string>> resolve_member(const Network& net
   return out;
 }
 
-// Links come first, then the container's own stack on any of its networks, then everything else. The networks
-// are searched in Docker's order: overlays first, then by gateway priority, internal ones last, then by name.
+// Returns the addresses that `name` has for this container, or nullopt if none of its networks knows the
+// name. Links come first, then the container's own stack on any of its networks, then everything else. The
+// networks are searched in Docker's order: overlays first, then by gateway priority, internal ones last, then
+// by name.
 std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::string& container_id,
                                                                   const std::string& name) const {
   const auto& network_ids = registry_.networks_of(container_id);
@@ -129,6 +132,8 @@ std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::str
   return search("");
 }
 
+// Returns "NAME.NETWORK" of the container that has `address` on one of this container's networks, for a PTR
+// query.
 std::optional<std::string> EmbeddedResolver::resolve_reverse(const std::string& container_id,
                                                              const std::string& address) const {
   for (const auto& id : registry_.networks_of(container_id)) {
@@ -144,9 +149,10 @@ std::optional<std::string> EmbeddedResolver::resolve_reverse(const std::string& 
   return std::nullopt;
 }
 
-// Servers that the user chose are queried from the container, so that its routes and firewall apply. The
-// host's servers, and a daemon-wide one on the host's loopback, are queried from the host, but never for a
-// container that is only on internal networks.
+// Returns the servers to which the container's other queries are forwarded: those of --dns, or else the
+// daemon's, or else the host's. Servers that the user chose are queried from the container, so that its
+// routes and firewall apply. The host's servers, and a daemon-wide one on the host's loopback, are queried
+// from the host, but never for a container that is only on internal networks.
 std::vector<KernelNetwork::DnsUpstream> EmbeddedResolver::upstreams(const std::string& container_id) const {
   const auto& network_ids = registry_.networks_of(container_id);
   const bool has_external_network =

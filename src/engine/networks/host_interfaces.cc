@@ -6,6 +6,8 @@
 
 namespace panal {
 
+// Chooses the parent interface of a new macvlan or ipvlan network. Fails if another network uses that parent
+// in a way that excludes sharing.
 Result<> HostInterfaces::choose_parent(Network& network) const {
   TRY(const ParentOptions options, parse_parent_options(network.driver, network.options));
   // `bridge` holds the parent's name. Without a parent, the network gets a dummy interface, as in Docker.

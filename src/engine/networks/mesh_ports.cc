@@ -30,8 +30,9 @@ class MeshPorts::Listeners {
   std::map<std::pair<std::string, ListenScope>, std::set<uint16_t>> ports_;
 };
 
-// NAT rules forward IPv6 traffic to tasks that accept it. For the others, the daemon relays it to the IPv4
-// port.
+// Returns the host binding of a mesh port for one IP version. The IPv6 binding leads to the IPv4 port on the
+// loopback address: NAT rules forward IPv6 traffic to tasks that accept it, and the daemon relays it for the
+// others.
 static PublishedPort binding(const MeshPorts::Key& key, bool ipv6) {
   PublishedPort port;
   port.protocol = key.first;
@@ -57,7 +58,8 @@ MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listener
   return listeners.has(key, ListenScope::kAnyAddress) ? Conflict::kLoopbackProcess : Conflict::kNone;
 }
 
-// Without the IPv4 port there is no IPv6 relay: it would expose the other user's socket.
+// Binds the port on IPv4 and IPv6, or records in `state` what else uses it. Without the IPv4 port there is no
+// IPv6 relay, because it would expose the other user's socket.
 void MeshPorts::try_acquire(const Key& key, State& state, Listeners& listeners) {
   state.has_ipv4 = deps_.acquire(binding(key, false)).has_value();
   state.has_ipv6_relay = state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, true));

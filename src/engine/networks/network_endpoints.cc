@@ -21,6 +21,7 @@ static std::vector<std::string> dns_names_of(const Container& container, const E
   return out;
 }
 
+// Returns the registry's entry for an endpoint, which reserves its addresses and holds its DNS names.
 static NetworkMember member_of(const Container& container, const Endpoint& endpoint, const Network& network) {
   NetworkMember member{.container_id = container.id,
                        .container_name = container.name,
@@ -41,8 +42,8 @@ static NetworkMember member_of(const Container& container, const Endpoint& endpo
   return member;
 }
 
-// For a standalone container on a swarm network, the leader allocates the address and sends the network's
-// definition.
+// Requests an attachment from the leader if a standalone container connects to a network that is not local.
+// The leader sends the network's definition and allocates the address, which replaces `address`.
 Task<Result<>> NetworkEndpoints::attach_to_swarm(const Container& container, const std::string& network_name,
                                                  Endpoint& endpoint, std::string& address) {
   endpoint.attachment.clear();
@@ -132,6 +133,8 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
   return plan;
 }
 
+// Does the node-local part of connect(): assigns the addresses, registers the member, creates the interface
+// and publishes the event. `requested` is an IPv4 address or empty.
 Task<Result<>> NetworkEndpoints::attach_endpoint(const Container& container, const std::string& network_name,
                                                  Endpoint& endpoint, int index, DefaultRoutes routes,
                                                  const std::string& requested) {
@@ -232,6 +235,7 @@ void NetworkEndpoints::rename_container(const Container& container, const std::s
 
 // ---- The networks host and none
 
+// Returns the network host or none if the container is on it, or else null.
 static const Network* builtin_network(const NetworkRegistry& registry, const Container& container) {
   if (container.config.network_disabled ||
       (container.host.network_mode != "host" && !is_on_none_network(container)))

@@ -33,7 +33,7 @@ class NetworkRegistry {
   void put(const Network& network) { networks_[network.id] = network; }
   // Keeps the members, so that a failed removal can put the network back.
   void erase(const std::string& id) { networks_.erase(id); }
-  // Renames an overlay network to its ID.
+  // Frees the name of an overlay network by renaming the network to its ID. Other networks are not changed.
   void retire(const std::string& id);
 
   const Members& members(const std::string& network_id) const;

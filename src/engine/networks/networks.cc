@@ -45,6 +45,8 @@ Result<> Networks::load() {
   return {};
 }
 
+// Creates the record of the network bridge, host or none if it is missing, and applies the daemon's settings
+// to the default bridge.
 Task<Result<>> Networks::ensure_predefined(std::string name, std::string driver,
                                            bool has_running_containers) {
   Network network;
@@ -125,7 +127,8 @@ Result<> Networks::validate_name(const std::string& name) const {
   return {};
 }
 
-// The network keeps a copy of the configuration, because the configuration network may be recreated later.
+// Copies the settings of the configuration-only network that --config-from names. The network keeps a copy of
+// the configuration, because the configuration network may be recreated later.
 Result<> Networks::apply_config_from(Network& network) const {
   for (const auto& [id, other] : all()) {
     if (!other.config_only || other.name != network.config_from) continue;
@@ -140,6 +143,7 @@ Result<> Networks::apply_config_from(Network& network) const {
   return fail(Code::kNotFound, "configuration network \"" + network.config_from + "\" does not exist");
 }
 
+// Checks the driver of a new network, and fills in its interface name and subnets. It creates no interface.
 Result<> Networks::allocate_interface_and_subnets(Network& network) {
   if (network.driver == "host" || network.driver == "null")
     return fail(Code::kForbidden, "only one instance of \"" + network.driver + "\" network is allowed");

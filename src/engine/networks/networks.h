@@ -65,12 +65,15 @@ class Networks {
   bool is_in_swarm() const { return hooks_.swarm && hooks_.swarm->is_in_swarm(); }
   // Waits until a container can reach the services on its overlay networks.
   Task<Result<>> wait_for_swarm_connectivity(const Container& container);
+  // Creates the network docker_gwbridge, which gives containers on overlay networks a route to external
+  // hosts, unless it exists.
   Task<Result<>> ensure_egress_bridge();
   // Adds or updates a network that the swarm manages.
   Task<Result<>> adopt_cluster_network(Network network);
   // Frees the name of a network that the swarm has removed. The network keeps working for its local
   // containers under its ID.
   void retire_cluster_network(const std::string& id) { registry_.retire(id); }
+  // Deletes the record and the members of a swarm network. The caller removes its interfaces.
   Task<void> forget_cluster_network(std::string id);
 
  private:

@@ -85,6 +85,8 @@ Result<> PortAllocator::acquire_all(std::vector<PublishedPort>& bindings, uint16
   return {};
 }
 
+// Acquires one host port for all `bindings`: the requested one, the first free one of the requested range, or
+// a random ephemeral one. The last two skip `static_ports`, which containers have requested explicitly.
 Result<> PortAllocator::choose_host_port(const PortRequest& request, std::vector<PublishedPort>& bindings,
                                          const std::set<MeshPorts::Key>& static_ports) {
   if (!is_dynamic(request)) return acquire_all(bindings, request.first);
@@ -103,8 +105,9 @@ Result<> PortAllocator::choose_host_port(const PortRequest& request, std::vector
   return fail(Code::kInternal, "all ports are allocated");
 }
 
-// Without a host IP, the same port is bound on IPv4 and IPv6. The daemon relays IPv6 traffic to a container
-// that has no IPv6 address, except for SCTP.
+// Turns one request into a published port for each host address, and acquires their host port. Without a host
+// IP, the same port is bound on IPv4 and IPv6. The daemon relays IPv6 traffic to a container that has no IPv6
+// address, except for SCTP.
 Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& request,
                                                            const PortTarget& target,
                                                            const std::set<MeshPorts::Key>& static_ports) {

@@ -23,6 +23,7 @@ class Lookup {
   Lookup(const NetworkTable& table, const NameQuery& query, const std::set<std::string>& silent_nodes)
       : table_(table), query_(query), silent_nodes_(silent_nodes), pools_(all_pools(table.network)) {}
 
+  // Resolves the name of a service or a container, in the order that service_discovery.h describes.
   std::optional<Addresses> by_name(const std::string& name) const {
     const Rows service_rows =
         select([&](const auto& r) { return !is_standalone_container(r) && matches_any(r.names, name); });
@@ -39,7 +40,8 @@ class Lookup {
     return out;
   }
 
-  // A starting task also sees the starting tasks of its own service: they may need each other to get healthy.
+  // Resolves "tasks.NAME" to the addresses of the service's serving tasks. A starting task also sees the
+  // starting tasks of its own service, because they may need each other to become healthy.
   std::optional<Addresses> tasks_of(const std::string& name) const {
     const Rows rows = select([&](const EndpointRow& r) { return matches_any(r.names, name); });
     if (rows.empty()) return reserved_by_stack(name);
@@ -51,7 +53,8 @@ class Lookup {
   }
 
  private:
-  // "web.front" is "web" on the network "front".
+  // Returns whether the queried `name` is `candidate`, alone or followed by the network's name, as in
+  // "web.front".
   bool matches(const std::string& candidate, std::string_view name) const {
     if (candidate.empty() || candidate.size() > name.size()) return false;
     if (candidate.size() == name.size()) return lower(candidate) == name;
@@ -91,7 +94,8 @@ class Lookup {
     return std::nullopt;
   }
 
-  // A task behind a virtual IP is not listed beside it: clients would bypass the load balancer.
+  // Returns the addresses of the serving rows, with a service's virtual IP in place of its tasks if it has
+  // one. Such a task is not listed as well, because clients would bypass the load balancer.
   Addresses available(const Rows& service_rows, const Rows& container_rows) const {
     const Rows serving = filter(service_rows, &EndpointRow::serving);
     const std::set<const EndpointRow*> listed(serving.begin(), serving.end());

@@ -39,7 +39,7 @@ class PluginClient {
   // Returns the absolute path of the data. The plugin keeps it mounted until each `mount_id` is unmounted.
   Task<Result<std::string>> mount(std::string volume, std::string mount_id);
   Task<Result<>> unmount(std::string volume, std::string mount_id);
-  // Also asks for the path if the description lacks it.
+  // Returns the plugin's description of a volume, and also asks for the path if the description lacks it.
   Task<Result<PluginVolume>> get(std::string volume);
   Task<Result<std::vector<PluginVolume>>> list();
 

@@ -85,7 +85,9 @@ Task<Result<>> PluginDriver::release(std::string volume_name, std::string contai
   co_return co_await unmount_released(volume_name);
 }
 
-// A mount is forgotten once the plugin has responded, even with an error, because dockerd does not retry.
+// Asks the plugin to unmount each mount of the volume that its container has released. The caller holds the
+// volume's lock. A mount is forgotten once the plugin has responded, even with an error, because dockerd does
+// not retry.
 Task<Result<>> PluginDriver::unmount_released(std::string volume_name) {
   std::vector<std::string> released;
   for (const auto& [id, mount] : mounts_)

@@ -44,6 +44,8 @@ class PluginDriver final : public VolumeDriver {
   Task<Result<std::string>> mount(Volume volume, std::string container_id) override;
   // Does nothing, because release() has unmounted the volume for each container.
   Task<Result<>> unmount(Volume volume) override;
+  // Asks the plugin to unmount the container's mounts of the volume. If the plugin is unreachable, a later
+  // call for this volume repeats the request.
   Task<Result<>> release(std::string volume_name, std::string container_id);
 
  private:

@@ -123,6 +123,8 @@ Task<Result<>> Volumes::discover(std::string name) {
   co_return Result<>{};
 }
 
+// Returns the driver for a request that names none: that of the existing volume, or else a built-in driver
+// that owns the name, or else "local".
 std::string Volumes::default_driver(const std::string& volume_name) const {
   if (const auto it = volumes_.find(volume_name); it != volumes_.end()) return it->second.driver;
   for (const auto& [name, driver] : drivers_)

@@ -80,9 +80,10 @@ Task<Result<>> RegistryClient::sleep_before_retry(const RegistrySession& session
   co_return Result<>{};
 }
 
-// A 429 without Retry-After is either a burst limit or a quota that lasts for hours, so it gets one retry,
-// and none if the registry reports that the quota is used up. The response to HEAD has no message, so a
-// final one is returned at once and the caller sends a request that gets the message.
+// Returns whether the response reports a transient condition for which the request should be repeated. A 429
+// without Retry-After is either a burst limit or a quota that lasts for hours, so it gets one retry, and none
+// if the registry reports that the quota is used up. The response to HEAD has no message, so a final one is
+// returned at once and the caller sends a request that gets the message.
 static bool should_retry(const HttpClientRequest& call, const HttpResponse& response, int attempt,
                          WallTime now) {
   const int status = response.status;
@@ -229,6 +230,7 @@ Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared
   co_return last;
 }
 
+// Checks the session's credentials at its endpoint with a request for /v2/.
 Task<Result<RegistryLogin>> RegistryClient::login_at(RegistrySession& session) {
   const HttpClientRequest ping{.url = session.endpoint.url + "/v2/"};
   RegistryRequest request(http_, options_, session);

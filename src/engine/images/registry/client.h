@@ -47,7 +47,7 @@ class RegistryClient {
   void set_options(RegistryOptions options) { options_ = std::move(options); }
 
   // Runs `work` with a session for each endpoint until it succeeds. It moves on after any failure of a
-  // mirror, and after an endpoint that is unreachable.
+  // mirror, and after an endpoint that is unreachable. `push` requests push access and skips the mirrors.
   Task<Result<>> try_endpoints(ImageRef ref, bool push, RegistryAuth auth,
                                std::shared_ptr<CancelToken> cancel,
                                std::function<Task<Result<>>(RegistrySession&)> work);
@@ -65,6 +65,7 @@ class RegistryClient {
   // Returns the current digest of a reference, or "" if the registry does not report it. This HEAD request
   // does not count against Docker Hub's rate limit.
   Task<Result<std::string>> resolve_digest(RegistrySession& session, std::string reference);
+  // Downloads a small blob, such as an image config, into memory and verifies its digest.
   Task<Result<std::string>> fetch_config(RegistrySession& session, std::string digest, int64_t size);
   Task<Result<RegistryLogin>> login(RegistryAuth auth, std::shared_ptr<CancelToken> cancel);
   // Sends GET /v1/search to the term's index.

@@ -7,8 +7,9 @@ namespace panal {
 
 static constexpr int kMaxRedirects = 10;
 
-// Browsers turn other methods into GET after 301, 302 and 303. A successful GET would then pass for a
-// successful upload, so the method is kept, and 303, which demands the change, is not followed.
+// Returns whether `status` is a redirect that this request should follow. Browsers turn other methods into
+// GET after 301, 302 and 303. A successful GET would then pass for a successful upload, so the method is
+// kept, and 303, which demands the change, is not followed.
 static bool is_redirect(const HttpClientRequest& call, int status) {
   if (status == 303) return call.method == "GET" || call.method == "HEAD";
   return status == 301 || status == 302 || status == 307 || status == 308;

@@ -92,7 +92,9 @@ Task<Result<HttpResponse>> RegistryRequest::exchange(HttpClientRequest call, Cre
       error));
 }
 
-// A vanity domain redirects its whole API, and `docker login` to that domain is checked by the target.
+// Returns whether the host of `url` may get the user's credentials: the registry, or the host that its /v2/
+// redirects to, unless that would send them over plain HTTP instead of HTTPS. A vanity domain redirects its
+// whole API, and `docker login` to that domain is checked by the target.
 Task<bool> RegistryRequest::may_receive_credentials(std::string url) {
   if (is_registry(url)) co_return true;
   if (session_.auth.empty()) co_return false;

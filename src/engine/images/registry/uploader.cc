@@ -24,8 +24,9 @@ Task<Result<bool>> BlobUploader::has_blob(std::string digest) {
   co_return response.status == 200;
 }
 
-// Any failure is ignored, because the blob can still be uploaded. A registry that declines the mount may
-// start an upload instead, whose URL is stored in `location`.
+// Asks the registry to mount the blob from another repository, and returns whether it did. Any failure is
+// ignored, because the blob can still be uploaded. A registry that declines the mount may start an upload
+// instead, whose URL is stored in `location`.
 Task<bool> BlobUploader::try_mount(const BlobUpload& upload, std::string& location) {
   const std::string uploads_url = session_.url("/blobs/uploads/");
   HttpClientRequest post{
@@ -39,6 +40,7 @@ Task<bool> BlobUploader::try_mount(const BlobUpload& upload, std::string& locati
   co_return response && response->status == 201;
 }
 
+// Opens an upload session and returns its URL.
 Task<Result<std::string>> BlobUploader::start_upload() {
   HttpClientRequest post{.method = "POST", .url = session_.url("/blobs/uploads/")};
   const std::string url = post.url;
@@ -61,7 +63,8 @@ Task<Result<HttpResponse>> BlobUploader::upload_monolithic(std::string location,
   co_return co_await client_.call(session_, std::move(request), 1);
 }
 
-// The size and digest are known only after compression, so a second request commits them.
+// Sends the file while compressing it with gzip, and describes the result in `sent`. The size and digest are
+// known only after compression, so a second request commits the upload.
 Task<Result<HttpResponse>> BlobUploader::upload_compressed(std::string location, const BlobUpload& upload,
                                                            LayerBlob& sent,
                                                            std::function<void(int64_t)> progress) {
