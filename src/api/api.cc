@@ -126,11 +126,11 @@ static Task<void> send_error(HttpExchange& http, const Error& error) {
   co_await http.reply(status, std::move(body));
 }
 
-// The query string and the body are never logged, because they can contain secrets such as build arguments.
 Task<void> Api::handle(HttpExchange& http, Origin origin) {
   const HttpRequest& request = http.request();
   const uint64_t id = ++request_count_;
   const MonoTime start = deps_.loop.now();
+  // The query string and the body are never logged, because they can contain secrets such as build arguments.
   log::debug("request received", {{"request", id},
                                   {"method", request.method},
                                   {"path", request.path},

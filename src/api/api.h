@@ -101,6 +101,7 @@ class Api {
   explicit Api(ApiDeps deps);
 
   enum class Origin { kClient, kManager };  // kManager: a manager forwarded a client's request
+  // Serves one request. If the handler fails or sends nothing, this sends the error or "204 No Content".
   Task<void> handle(HttpExchange& http, Origin origin = Origin::kClient);
   // Registers a route. In a pattern such as "/containers/{}/start", "{}" matches one path segment and "{*}"
   // matches one or more. The first matching route wins.

@@ -1,11 +1,13 @@
-// Request parsing and response framing that the handlers of several resources share.
+// Request parsing and response framing that the handlers of several resources share. The functions are
+// defined in containers/containers.cc, containers/streams.cc and images/build.cc.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
 
 namespace panal {
 
-// Reads the request body as a JSON object. An empty body is read as {}.
+// Reads the request body as a JSON object. An empty body is read as {}. Any other body must have the
+// Content-Type application/json.
 Task<Result<Json>> read_json_body(Call& call);
 
 struct TerminalSize {

@@ -6,6 +6,7 @@
 
 namespace panal {
 
+// Returns the Plugins field of GET /info: the built-in drivers and the volume plugins, by type.
 inline JsonObject engine_plugins(std::vector<std::string> volume_plugins) {
   volume_plugins.insert(volume_plugins.end(), {"local", "panal"});
   std::ranges::sort(volume_plugins);
@@ -15,6 +16,7 @@ inline JsonObject engine_plugins(std::vector<std::string> volume_plugins) {
           {"Log", JsonArray{"fluentd", "gelf", "journald", "json-file", "local", "syslog"}}};
 }
 
+// Returns the same drivers as a list of {"Type", "Name"} objects, as a node's description has them.
 inline JsonArray node_plugins(const std::vector<std::string>& volume_plugins) {
   JsonArray out;
   for (const auto& [type, names] : engine_plugins(volume_plugins))

@@ -64,7 +64,8 @@ static bool has_name(const Store& store, const ClusterTask& task, std::string_vi
   return node && name == node->description.hostname;
 }
 
-// Prefers a running task, then one that has a container, then the newest.
+// Returns true if `task` is a better match for a name than `best`, which may be null. It prefers a running
+// task, then one that has a container, then the newest.
 static bool is_better(const ClusterTask& task, const ClusterTask* best) {
   if (!best) return true;
   const auto rank = [](const ClusterTask& task) {
@@ -74,6 +75,7 @@ static bool is_better(const ClusterTask& task, const ClusterTask* best) {
   return rank(task) > rank(*best);
 }
 
+// Finds a task by its container's name, or by at least kShortIdLength digits of the container's ID.
 static const ClusterTask* find_task_by_container(const Store& store, std::string name) {
   if (name.starts_with('/')) name.erase(0, 1);
   const bool may_be_id = name.size() >= kShortIdLength;
@@ -84,7 +86,8 @@ static const ClusterTask* find_task_by_container(const Store& store, std::string
   return best;
 }
 
-// An error with an empty message means that the name matches no task.
+// Finds the node and the ID of the task container that `name` refers to. An error with an empty message means
+// that the name matches no task.
 static Result<TaskLocation> locate_container(const Store& store, const std::string& name) {
   const ClusterTask* task = find_task_by_container(store, name);
   if (!task) return fail(Code::kNotFound, "");
@@ -135,6 +138,7 @@ static std::string serialize_request_head(const HttpRequest& request, const Task
   return head.add("connection", request.headers.contains("upgrade") ? "close, upgrade" : "close").text();
 }
 
+// Returns the route's path with `id` in place of its placeholder.
 static std::string expand_path(const std::vector<std::string>& pattern, const std::string& id) {
   std::string path;
   for (const auto& part : pattern) path += "/" + (part.starts_with('{') ? url_encode(id) : part);
@@ -149,7 +153,8 @@ class ProxyPipe {
  public:
   ProxyPipe(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
 
-  // Calls `on_failure` if the node sends no response at all.
+  // Sends `head`, the request line and headers, and then copies both directions. Calls `on_failure` if the
+  // node sends no response at all.
   Task<Result<>> run(std::string head) {
     Scope pumps;
     pumps.spawn(pump_request(std::move(head)));
@@ -180,8 +185,8 @@ class ProxyPipe {
     }
     node_.close_write();
   }
-  // Fails only if the first read does. After that, the client has part of a response and cannot be sent an
-  // error.
+  // Copies the node's response to the client. It fails only if the node sends nothing. After that, the client
+  // has part of a response and cannot be sent an error.
   Task<Result<>> pump_response() {
     std::string chunk(kChunkBytes, '\0');
     for (bool first = true;; first = false) {

@@ -5,12 +5,14 @@
 
 namespace panal {
 
-// Returns true if another node has responded. Returns false if this node should handle the request; if the
-// client named a local task, the first argument is then the container's ID. `pattern` is the route's.
+// Forwards the request if this node is a manager and the container or exec belongs to a task on another node.
+// Returns true if it has done so. Returns false if this node should handle the request; if the client named a
+// local task, the first argument is then the container's ID. `pattern` is the route's.
 Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::string>& pattern);
 
 // Checks a request that a manager has forwarded to this node. It must be about a task's container.
 Result<> check_forwarded_request(Api& api, const Call& call, const std::vector<std::string>& pattern);
+// Returns the error for a forwarded request whose route managers may not use.
 Result<> reject_forwarded_request(const Call& call);
 
 // Returns the exec ID for the client. A forwarded request gets the node's ID as a prefix, so that any manager

@@ -30,11 +30,12 @@ void fields(A& a, BackupHeader& header) {
   a("Bytes", header.bytes);
 }
 
-// A backup also works without a quorum, because this manager's store is then the best copy available.
+// Responds with a backup of this manager's store.
 static Task<Result<>> handle_backup(Api& api, Call& call) {
   SwarmNode* node = api.deps().swarm;
   const ManagerPtr manager = node->manager();
   if (!manager) co_return std::unexpected(node->not_manager_error());
+  // The error is ignored: without a quorum, this manager's store is the best copy available.
   (void)co_await manager->catch_up();
   const std::string snapshot = manager->store().snapshot();
   BackupHeader header{.version = kVersion,

@@ -11,6 +11,7 @@ namespace panal {
 
 static constexpr size_t kMaxNodesAsked = 32;
 
+// Returns true if this node is a manager and another node has a different CPU architecture.
 static bool has_mixed_platforms(ApiDeps& deps) {
   const ManagerPtr manager = deps.swarm->manager();
   return manager && std::ranges::any_of(manager->store().nodes, [&deps](const auto& entry) {
@@ -19,7 +20,7 @@ static bool has_mixed_platforms(ApiDeps& deps) {
          });
 }
 
-// Returns the addresses of the other nodes that cannot run an image for `platforms`.
+// Returns the addresses of up to kMaxNodesAsked other ready nodes that cannot run an image for `platforms`.
 static std::vector<std::string> unsupported_nodes(ApiDeps& deps, const std::vector<std::string>& platforms) {
   std::vector<std::string> addresses;
   const ManagerPtr manager = deps.swarm->manager();
@@ -31,8 +32,9 @@ static std::vector<std::string> unsupported_nodes(ApiDeps& deps, const std::vect
   return addresses;
 }
 
-// Each node resolves a tag without a digest by itself. A node that cannot run the manager's image may have
-// its own build, or may find its platform in the registry.
+// Extends `platforms` with those for which other nodes or the registry have the tag. Each node resolves a tag
+// without a digest by itself, so a node that cannot run the manager's image may have its own build, or may
+// find its platform in the registry.
 static Task<std::vector<ImagePlatform>> with_other_sources(ApiDeps& deps, ImageRef ref,
                                                            std::string registry_auth, RegistryLookup lookup,
                                                            std::vector<ImagePlatform> platforms) {

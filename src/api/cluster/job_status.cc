@@ -30,14 +30,16 @@ std::string_view displayed_desired_state(const ClusterTask& task) {
                                                                                   : task.desired_state);
 }
 
-// A client waits for a job until its current run is complete, unless the service reports a completed update.
-// A write does not start a scheduled job, so there is no run to wait for, except after --force.
+// Returns true if the job has a schedule and its last update did not use --force, so that the update started
+// no run.
 static bool waits_for_schedule(const Service& job) {
   const bool forced = job.previous && job.previous->task.force_update < job.spec.task.force_update;
   return has_schedule(job.spec) && !forced;
 }
 
 void add_job_status(const Store& store, const Service& job, JsonObject& response) {
+  // A client waits for a job until its current run is complete, unless the service reports a completed
+  // update. In this case, there is no run to wait for.
   if (waits_for_schedule(job))
     response["UpdateStatus"] =
         JsonObject{{"State", "completed"}, {"Message", "the job runs on its schedule"}};

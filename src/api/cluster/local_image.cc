@@ -17,7 +17,8 @@ namespace panal {
 using Found = ImagePeers::Location;
 using PeerScope = ImagePeers::PeerScope;
 
-// A new digest replaces every task, so it must not come with an update that would have kept some.
+// Returns true if none of the service's tasks survives the update to `next`. Only such an update may pin a
+// new digest, because a new digest replaces every task.
 static bool replaces_all_tasks(const Service& service, const ServiceSpec& next) {
   const ServiceSpec& before = service.spec;
   // Every update runs such a job again. A service that is scaled up from zero has no task to keep.
@@ -39,7 +40,8 @@ static WallTime tag_time(ApiDeps& deps, const Found& found) {
   return found.address.empty() ? std::max(built, found.tagged_at) : built;
 }
 
-// If the pinned image was built on another node, this node's tag may be left over from an earlier build.
+// Returns true if the image that the tag names is older than the one that the service is pinned to. If the
+// pinned image was built on another node, this node's tag may be left over from an earlier build.
 static bool is_outdated(ApiDeps& deps, const Found& tagged, const Found& pinned) {
   // A user tagged the pinned image on this node (a copy has no tag time), so the tag has moved on since.
   if (pinned.address.empty() && pinned.tagged_at != WallTime{}) return false;
@@ -54,7 +56,8 @@ static Task<bool> is_in_registry(ApiDeps& deps, ImageRef ref, std::string auth_h
 }
 
 // Returns the requested reference, pinned to a new digest if its tag now names a newer image in the swarm.
-// The tag is never looked up in a registry, where the same name may belong to another owner.
+// Only an update that keeps a NAME:TAG@DIGEST reference and replaces all tasks gets a new digest. The tag is
+// never looked up in a registry, where the same name may belong to another owner.
 static Task<std::string> current_local_image(ApiDeps& deps, Service service, ServiceSpec next) {
   const std::string requested = next.task.container.image;
   const auto ref = parse_tagged_reference(requested);

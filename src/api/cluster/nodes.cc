@@ -15,12 +15,13 @@
 
 namespace panal {
 
-// Every node reports the swarm's root CA as its TLSInfo.
+// Returns the TLSInfo that all nodes have in a response, which describes the swarm's root CA.
 static Json swarm_tls_info(const SwarmNode& swarm) {
   return swarm.manager() ? tls_info(swarm) : Json(JsonObject{});
 }
 
-// The offered devices are also listed as plugins, because stock clients show only the fields that they know.
+// Returns the node's Engine.Plugins, sorted by type. The devices that the node offers to services are also
+// listed as plugins, because Docker's clients show only the fields that they know.
 static JsonArray sorted_plugins(const NodeDescription& description) {
   const DeviceOffer& offer = description.device_offer;
   JsonArray plugins = node_plugins(description.volume_plugins);
@@ -64,7 +65,8 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
   // Only managers have a Raft ID.
   if (node.raft_id != 0) {
     const bool leader = const_cast<Manager&>(manager).replica().leader_id() == node.raft_id;
-    // The stored flag cannot be updated once full disks have cost the quorum.
+    // A manager that cannot write its Raft log counts as unreachable. The stored flag is not enough, because
+    // it cannot be updated once full disks have caused a loss of quorum.
     const std::string log_error = manager.log_error(node.raft_id);
     const bool reachable = leader || (node.reachable && log_error.empty());
     if (!log_error.empty())

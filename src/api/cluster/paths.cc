@@ -31,7 +31,7 @@ void NodeProblems::add_to_engine_version(const std::string& node_id, JsonObject&
   version = str(version) + " (" + describe_problems(own) + ")";
 }
 
-// Only a manager can look up other nodes.
+// Converts node names to IDs. A worker can resolve only "self" and its own ID.
 static Task<Result<std::vector<std::string>>> resolve_nodes(Api& api, std::vector<std::string> names) {
   std::vector<std::string> ids;
   for (const auto& name : names) {

@@ -1,4 +1,5 @@
-// Gives the API's handlers the state of the paths between nodes, and handles /panal/paths.
+// Gives the API's handlers the state of the paths between nodes, and handles /panal/paths. A path is the
+// network connection from one node to another, as the first one has measured it.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
@@ -15,10 +16,11 @@ class NodeProblems {
  public:
   explicit NodeProblems(SwarmPaths paths) : problems_(std::move(paths.problems)) {}
 
-  // Sets Status.Message of both nodes of a pair, unless it has another text.
+  // Describes the failed paths to and from the node in its Status.Message, unless it already has a message.
   void add_message(const std::string& node_id, JsonObject& node) const;
-  // `docker node ls` does not show that message. The engine version is its only column that takes free text
-  // and that the client does not act on.
+  // Appends the failed paths to the node, but not those from it, to its EngineVersion. `docker node ls` does
+  // not show Status.Message. The engine version is its only column that takes free text and that the client
+  // does not act on.
   void add_to_engine_version(const std::string& node_id, JsonObject& node) const;
 
  private:

@@ -209,6 +209,8 @@ struct Sources {
 };
 using FindSources = std::function<Sources(const Manager&)>;
 
+// Prefixes a log line with its timestamp and its details, if the client requested them. The docker CLI reads
+// the task, service and node of each line from the details.
 std::string format_line(const LogQuery& query, const LogRecord& record, const ClusterTask& task) {
   std::string out;
   if (query.timestamps) out += rfc3339_nano(WallTime(Duration(record.time))) + " ";
@@ -274,8 +276,10 @@ class LogStream {
       co_await oldest->next();
     }
   }
+  // Tells the client which logs could not be read: those in `reasons`, and those whose streams have failed.
   // The message is Docker's. The docker CLI prints it and exits with an error.
   Task<Result<>> report_missing(std::set<std::string> reasons) {
+    // Stream 3 of the multiplexed format carries the daemon's own errors.
     constexpr int kSystemError = 3;
     for (const auto& log : logs_)
       if (log.failure()) reasons.insert(log.failure()->message);

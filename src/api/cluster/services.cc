@@ -118,6 +118,8 @@ static bool has_field(const Json& object, std::string_view name) {
   return value && !value->is_null();
 }
 
+// Decodes and normalizes the spec of a request, and records which optional sections the client sent (see
+// spec_view.h).
 static Result<ServiceSpec> parse_service_spec(const control::Context& context, const Json& request) {
   TRY(auto spec, from_json<ServiceSpec>(request));
   const Json* mode = request.is_object() ? find_field(request.get_object(), "Mode") : nullptr;
@@ -161,7 +163,8 @@ static std::vector<std::string> spec_warnings(ApiDeps& deps, const Store& store,
   return warnings;
 }
 
-// Adds the warnings about the service's HTTP routes. Unlike the control API, this knows the manager's images.
+// Validates the labels that define the service's HTTP ingress routes, and appends their warnings. It passes
+// the image's only exposed port to the control API, which cannot read images.
 static Result<> check_http_routes(ApiDeps& deps, const Store& store, const ServiceSpec& spec,
                                   const Service* current, std::vector<std::string>& warnings) {
   const auto image = deps.images.find_content(spec.task.container.image);
@@ -269,7 +272,7 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// Clients follow the progress of a rebalance by inspecting the service.
+// Starts a rebalance and responds at once. Clients follow its progress by inspecting the service.
 static Task<Result<>> handle_rebalance_service(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   std::string id;

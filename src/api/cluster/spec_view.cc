@@ -14,8 +14,9 @@ struct Section {
   bool in_defaults;  // insertDefaults adds the section
 };
 
-// The list is processed in order. The stored form always has a restart policy, so its fields come first. It
-// lacks empty privileges and mount options, so they come before their fields.
+// Returns the optional sections that the spec may have, in the order in which keep_sent() must process them.
+// The stored form always has a restart policy, so its fields come first. It lacks empty privileges and mount
+// options, so they come before their fields.
 std::vector<Section> sections_of(const ServiceSpec& spec) {
   const int64_t delay = TaskRestartPolicy{}.delay;
   const int64_t monitor = UpdateConfig{}.monitor;
@@ -47,6 +48,8 @@ std::vector<Section> sections_of(const ServiceSpec& spec) {
 // Parses an array index in a section's path. Any other key yields an index that is out of range.
 size_t index_of(const std::string& key) { return static_cast<size_t>(parse_int(key).value_or(-1)); }
 
+// Returns whether the request has the section. An explicit null counts only if the section's fallback is
+// null.
 bool is_present(const Json& request, const Section& section) {
   const Json* value = &request;
   for (const auto& key : split(section.path, '.')) {
@@ -59,7 +62,7 @@ bool is_present(const Json& request, const Section& section) {
   return !value->is_null() || section.fallback.is_null();
 }
 
-// Returns null if a section on the path is absent.
+// Returns the object that holds the last of `keys`, or null if a section on the path is absent.
 JsonObject* parent_of(Json& spec, const std::vector<std::string>& keys) {
   Json* value = &spec;
   for (size_t i = 0; value && i + 1 < keys.size(); ++i)
@@ -68,7 +71,9 @@ JsonObject* parent_of(Json& spec, const std::vector<std::string>& keys) {
   return value ? value->if_object() : nullptr;
 }
 
-// A section that differs from its fallback always stays, so that a client can send the response back.
+// Adds the missing sections that the client sent or that `defaults` requests, and removes the other ones if
+// they equal their fallback. A section that differs from its fallback always stays, so that a client can send
+// the response back.
 void keep_sent(Json& spec, const std::vector<Section>& sections, const std::set<std::string>& sent,
                Defaults defaults) {
   for (const Section& section : sections) {

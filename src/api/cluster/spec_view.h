@@ -11,6 +11,7 @@ enum class Defaults { kOmit, kInsert };
 
 // The optional sections that are present in a request body. `spec` is the parsed request.
 std::vector<std::string> sections_in(const Json& request, const ServiceSpec& spec);
+// Renders a spec with the sections that the client sent. kInsert adds the defaults, for ?insertDefaults.
 Json spec_view(ServiceSpec spec, Defaults defaults);
 // The spec of a task, in the notation of its service. `service` is null if the service was removed.
 Json task_spec_view(const TaskSpec& task, const Service* service);

@@ -81,12 +81,13 @@ void fields(A& a, SwarmSpecSection& section) {
 
 static constexpr int64_t kMaxRaftLogEntries = 1'000'000;  // every manager keeps them in memory
 
-// Go clients send zero for a setting that they leave unchanged, except where zero is the default.
+// Validates the values of Spec.Raft and stores them in `settings`.
 static Result<> apply_raft_settings(const RaftSection& raft, ClusterSettings& settings) {
   for (const auto& [name, setting] : raft_settings()) {
     const auto entry = raft.values.find(name);
     if (entry == raft.values.end() || !entry->second) continue;
     const int64_t value = *entry->second;
+    // Go clients send zero for a setting that they leave unchanged, except where zero is the default.
     if (value == 0 && setting.value != 0) continue;
     if (value < 0 || value > kMaxRaftLogEntries)
       return fail(Code::kInvalid,

@@ -26,8 +26,8 @@ static std::string backoff_note(const ClusterTask& task) {
          rfc3339(next);
 }
 
-// A task that waits for its restart shows the error of its predecessor. The docker CLI displays that while it
-// waits for a new service.
+// Returns the text for the task's Status.Err, or "". A task that waits for its restart shows the error of its
+// predecessor. The docker CLI displays that while it waits for a new service.
 static std::string displayed_error(const Manager& manager, const ClusterTask& task) {
   // A stranded task is a global service's task on a node that is down. The orchestrator keeps it in case the
   // node returns, but the API shows it as shut down.
@@ -53,6 +53,8 @@ static std::string_view desired_state_of(const Store& store, const ClusterTask& 
   return is_stranded(store, task) ? name_of(TaskState::kShutdown) : displayed_desired_state(task);
 }
 
+// Renders a network in SwarmKit's format, as a task's NetworksAttachments contain it. GET /networks has
+// another format (see api/networks/networks.cc).
 static Json network_json(const ClusterNetwork& stored) {
   const Network& network = stored.network;
   JsonObject driver{{"Name", network.driver}};

@@ -144,7 +144,8 @@ static Result<> check_filters(const Filters& filters) {
   return {};
 }
 
-// As in Docker, only running containers have ports, and a match of either filter is enough.
+// Applies the "publish" and "expose" filters. As in Docker, only running containers have ports, and a match
+// of either filter is enough.
 static bool matches_port_filters(const Filters& filters, const Container& c) {
   if (!filters.has("publish") && !filters.has("expose")) return true;
   if (!is_up(c.state.phase)) return false;
@@ -278,7 +279,7 @@ static Result<std::optional<int>> parse_stop_timeout(const HttpRequest& request)
   return static_cast<int>(std::clamp<int64_t>(*n, -1, 1'000'000));
 }
 
-// API 1.42 added the parameter. An empty string selects the container's stop signal.
+// Returns ?signal=, which API 1.42 added. An empty string selects the container's stop signal.
 static std::string stop_signal_param(const HttpRequest& request) {
   return api_minor_version(request) < 42 ? "" : request.param("signal");
 }
@@ -353,8 +354,8 @@ void fields(A& a, UpdateRequest& request) {
     a.reject(name, "it cannot be changed after the container is created");
 }
 
-// A client that changes one limit may send back everything that inspect returned, including the immutable
-// fields.
+// Removes the immutable fields that have their current value from an update, so that they are not rejected. A
+// client that changes one limit may send back everything that inspect returned.
 static void drop_unchanged_fields(Json& body, const HostConfig& current) {
   const Json inspected = to_json(current);
   for (const char* name : kImmutableFields) {

@@ -31,7 +31,7 @@ void fields(A& a, CreateBody& b) {
 Result<> migrate_mac_address(const CreateBody& body, int minor, std::map<std::string, Endpoint>& endpoints);
 // Removes limits that Docker accepts on Linux without applying them. Returns a warning for each.
 std::vector<std::string> discard_unused_limits(Json& body, int minor);
-// API 1.52 deprecated empty lists of port bindings.
+// Adds a warning that names the ports with an empty list of bindings, which API 1.52 deprecated.
 void warn_about_empty_port_bindings(const CreateBody& body, std::vector<std::string>& warnings);
 // Applies the defaults of API version 1.`minor`, and drops or rejects the options that it does not have.
 Result<> apply_api_version(CreateBody& body, int minor, bool cgroup_v2);

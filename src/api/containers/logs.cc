@@ -71,6 +71,8 @@ class LogStreamer {
     if (json_ && query_.follow) --json_->followers;
   }
 
+  // Sends the lines that exist. With `follow`, it then sends new ones until the container exits, the `until`
+  // time has passed or the caller cancels.
   Task<Result<>> run() {
     co_await catch_up();
     watch();
@@ -97,7 +99,8 @@ class LogStreamer {
   }
 
  private:
-  // Following ends with the run. Compose and log viewers open a new stream at each start event.
+  // Returns true while the run of the container in which the request arrived has not ended. A restart does
+  // not continue the stream, because Compose and log viewers open a new one at each start event.
   bool may_write_more() const {
     return live_->exit_count == run_ && lifecycle::holds_resources(live_->state());
   }
@@ -121,6 +124,7 @@ class LogStreamer {
       pending_.erase(pending_.begin(), pending_.end() - static_cast<ptrdiff_t>(*query_.tail));
     return pending_.size();
   }
+  // Starts to watch the raw log for writes. It is called again for each new file after a rotation.
   void watch() {
     if (query_.follow && !json_) watch_ = deps_.watch_file(path_);
   }
@@ -132,6 +136,7 @@ class LogStreamer {
                             if (const auto entry = weak.lock()) entry->changed.notify(loop);
                           });
   }
+  // Sends the matching lines from the reader's position to the end of the newest file.
   Task<Result<>> send_available() {
     for (;;) {
       const auto line = reader_.next();

@@ -24,7 +24,6 @@ static Task<Result<>> write_frame(Stream& client, int stream, std::string text) 
   co_return co_await client.write(stream_frame(stream, text));
 }
 
-// Copies the client's input to the process until the input ends or contains the detach keys.
 Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_keys,
                       std::function<void()> on_detach) {
   std::string chunk(16384, '\0'), partial_keys;
@@ -100,8 +99,9 @@ static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transp
   co_return socket.get();
 }
 
-// conmon closes the streams before the daemon has recorded the exit. A client that inspects the container
-// right after the end of its output must see the exit code.
+// Waits up to 30 seconds until the daemon has recorded the exit of the run `run`, if its process is gone.
+// conmon closes the streams before that, but a client that inspects the container right after the end of its
+// output must see the exit code.
 static Task<void> wait_for_recorded_exit(ApiDeps& deps, LivePtr live, uint64_t run, const bool& client_gone) {
   const MonoTime deadline = deps.loop.now() + 30s;
   const ContainerState& state = live->record.state;

@@ -7,12 +7,15 @@
 
 namespace panal {
 
+// Copies the client's input to the process, and closes the process's stdin when it ends. If the input
+// contains `detach_keys`, it calls `on_detach` and returns instead. An empty string disables that.
 Task<void> pump_input(Stream& client, AttachStream& process, std::string detach_keys,
                       std::function<void()> on_detach);
 // Copies the selected streams to the client until the output ends. Unless `raw` is set, each chunk is framed.
 Task<void> pump_output(Stream& client, AttachStream& process, bool raw, bool want_out, bool want_err);
 // Closes a hijacked connection gracefully: shuts down the write side and lets the client finish first,
-// because closing a socket with unread input resets the connection.
+// because closing a socket with unread input resets the connection. `input` holds the coroutine that reads
+// from the client, which gets two seconds to end.
 Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input);
 // Returns the Content-Type of a container's output. API 1.42 added a separate type for multiplexed streams.
 std::string stream_type(const HttpRequest& request, bool tty);

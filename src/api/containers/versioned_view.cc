@@ -25,7 +25,7 @@ static void add_legacy_aliases(const Container& c, Json& view) {
   }
 }
 
-// Since API 1.52, addresses appear only under the network that they belong to.
+// Removes the fields that API 1.52 dropped from inspect. Addresses then appear only under their network.
 static void remove_deprecated_fields(Json& view) {
   Json& settings = view.at("NetworkSettings");
   JsonObject kept;

@@ -44,7 +44,7 @@ Json mount_json(const MountPoint& m) {
   return out;
 }
 
-// A mount from --tmpfs appears only in HostConfig.Tmpfs.
+// Returns whether the mount belongs in the Mounts field. One from --tmpfs appears only in HostConfig.Tmpfs.
 static bool is_listed_mount(const Container& c, const MountPoint& m) {
   return m.type != "tmpfs" || std::ranges::none_of(c.host.tmpfs, [&](const auto& requested) {
            return requested.first == m.destination || requested.first == m.destination + "/";

@@ -12,7 +12,8 @@
 
 namespace panal {
 
-// Workers may not send requests to other nodes, so they only test their connections to the managers.
+// Checks this host, its connections to the managers and its own paths. This is all that a worker can check,
+// because it may not send diagnostic requests to other nodes.
 static Task<DoctorReport> diagnose_node(ApiDeps& deps, NodeInspector& inspector) {
   DoctorReport report{co_await inspector.check_this_host()};
   const SwarmNode& swarm = *deps.swarm;
@@ -38,6 +39,7 @@ static Task<DoctorReport> diagnose_node(ApiDeps& deps, NodeInspector& inspector)
   co_return report;
 }
 
+// Checks all nodes, the paths between them and the cluster volumes. It also works without a leader.
 static Task<DoctorReport> diagnose_swarm(ApiDeps& deps, NodeInspector& inspector, Crypto& crypto,
                                          ManagerPtr manager) {
   SwarmFacts facts{.self_id = deps.swarm->node_id(), .data_port = deps.swarm->data_port()};

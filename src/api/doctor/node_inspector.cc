@@ -48,6 +48,8 @@ void fields(A& a, DiagnoseResponse& response) {
   a.opt("LostLarge", response.lost_large);
 }
 
+// Returns the text that a UDP probe carries, by which its receiver recognizes the run, the sender and the
+// size.
 static std::string probe_tag(const std::string& run_id, const std::string& sender, ProbeSize size) {
   return run_id + " " + sender + (size == ProbeSize::kSmall ? " small" : " large");
 }
@@ -146,6 +148,7 @@ DiagnoseResponse NodeInspector::listen(const DiagnoseRequest& request) {
   return response;
 }
 
+// Runs the second step: sends UDP probes to the peers, tests the TCP targets and checks this host.
 Task<DiagnoseResponse> NodeInspector::probe(DiagnoseRequest request) {
   DiagnoseResponse response{.has_sent = has_address(request.data_address)};
   // The probes are repeated, so that one lost datagram is not reported as a closed port.

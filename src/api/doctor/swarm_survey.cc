@@ -68,7 +68,8 @@ class Survey {
     while (next < members_.size()) co_await (this->*step)(members_[next++]);
   }
 
-  // Records a failure in the member's result.
+  // Runs one step on the member. If that fails, it records the error in the member's result and returns
+  // nullopt.
   Task<std::optional<DiagnoseResponse>> request(Member& member, DiagnoseRequest step) {
     step.run_id = run_id_;
     step.data_address = member.data_address;
@@ -81,6 +82,7 @@ class Survey {
     co_return std::nullopt;
   }
 
+  // Makes the member listen for UDP probes, and measures the offset of its clock.
   Task<void> listen(Member& member) {
     const WallTime sent = loop_.wall_now();
     const auto response = co_await request(member, {.step = "listen"});
@@ -102,6 +104,8 @@ class Survey {
     return peers;
   }
 
+  // Makes the member check its host and probe its peers and the managers. A closed port is recorded in the
+  // result of the node that owns it.
   Task<void> probe(Member& member) {
     if (member.result.status != Status::kChecked) co_return;
     // The tunnel needs none of the probed ports, and nodes monitor their paths in it all the time.
@@ -129,6 +133,7 @@ class Survey {
       if (peer->is_listening && response->has_sent) peer->senders.push_back(member.id);
   }
 
+  // Asks the member which of the UDP probes that were sent to it have not arrived.
   Task<void> collect(Member& member) {
     if (member.result.status != Status::kChecked || !member.is_listening) co_return;
     const auto response = co_await request(member, {.step = "collect", .senders = member.senders});

@@ -19,6 +19,7 @@ static Task<IngressReport> report_swarm_routes(ApiDeps& deps, ManagerPtr manager
   co_return report;
 }
 
+// Adds the routes of this node's standalone containers, and the error of its proxy.
 static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport& report) {
   const IngressStatus& status = ingress.status();
   const std::string& node = deps.system_info.node_name;

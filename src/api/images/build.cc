@@ -27,7 +27,7 @@ Result<T> read_json_param(const HttpRequest& request, const std::string& name) {
   return *parsed;
 }
 
-// Leaves `out` unchanged if the parameter is absent.
+// Parses an integer query parameter into `out`, which is unchanged if the parameter is absent.
 Result<> read_int_param(const HttpRequest& request, const std::string& name, int64_t& out) {
   const std::string text = request.param(name);
   if (text.empty()) return {};
@@ -66,6 +66,7 @@ Result<std::map<std::string, std::optional<std::string>>> parse_build_args(const
   return out;
 }
 
+// Reads the parameters for the containers of RUN steps: resource limits, security options and extra hosts.
 Result<> read_run_limits(const HttpRequest& request, HostConfig& host) {
   for (auto [name, field] : {std::pair{"memory", &host.memory},
                              {"memswap", &host.memory_swap},
@@ -172,6 +173,8 @@ Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool qui
   co_return co_await call.http.end_chunked();
 }
 
+// Handles POST /build: runs the whole build, with BuildKit for version=2 and otherwise with the classic
+// builder.
 Task<Result<>> start_build(Api& api, BuildKitBuilds& buildkit, Call& call) {
   CO_TRY(BuildRequest build_request, parse_build_request(call.request()));
   if (call.request().param("version") == "2")
@@ -193,7 +196,8 @@ Task<Result<>> cancel_build(BuildKitBuilds& buildkit, Call& call) {
   co_return Result<>{};
 }
 
-// The cache shows only a prefix of an image ID, but users may filter by the full ID.
+// Applies one value of the "id" filter. The cache shows only a prefix of an image ID, but users may also
+// filter by the full ID.
 bool matches_id_prefix(const CacheUsage& usage, const std::string& prefix) {
   const std::string digits = prefix.starts_with("sha256:") ? prefix.substr(7) : prefix;
   // A "regular" entry is the image of a build step. The other types are directories.

@@ -25,6 +25,7 @@ void fields(A& a, Output& output) {
   a.opt("Attrs", output.attributes);
 }
 
+// Converts ?outputs= and the tags to the exporter of the solve request.
 Result<> add_exporter(const HttpRequest& request, const std::vector<std::string>& tags,
                       buildkit::SolveRequest& out) {
   std::vector<Output> outputs;
@@ -62,6 +63,7 @@ void add_options(const BuildRequest& request, buildkit::SolveRequest& out) {
     if (value) options["build-arg:" + name] = *value;
 }
 
+// Formats a progress line that carries structured data ("aux") of the kind `id` instead of text.
 std::string aux_line(const char* id, Json value) {
   return dump(JsonObject{{"id", id}, {"aux", std::move(value)}}) + "\r\n";
 }

@@ -28,7 +28,9 @@ class BuildKitBuilds {
   std::shared_ptr<Job> find_or_create_job(const std::string& id);
   // Offers the request's body as the context of build `id`, and responds once the build has read it.
   Task<Result<>> offer_upload(Call& call, std::string id);
+  // Waits briefly for offer_upload(), and returns the body of that request. It can be taken only once.
   Task<Result<Source>> wait_for_upload(Job& job);
+  // Runs the opened solve, and streams its progress and then its result or error to the client.
   Task<Result<>> respond(Call& call, BuildKitServer::SolvePtr solve, bool quiet);
 
   ApiDeps& deps_;

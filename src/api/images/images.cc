@@ -180,7 +180,8 @@ static Result<NamedImage> described_variant(const ImageCatalog& catalog, const s
   return named;
 }
 
-// Since API 1.52, empty fields are omitted, and Config has only the fields of the OCI image specification.
+// Converts an inspect response to the form of API 1.52, which omits empty fields and keeps only the
+// image-related fields of Config.
 static void omit_empty_fields(JsonObject& image) {
   for (const char* key : {"Parent", "Comment", "DockerVersion", "Author"})
     if (is_blank(image.at(key))) image.stable_erase(key);

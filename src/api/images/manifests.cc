@@ -49,7 +49,7 @@ static int64_t stored_bytes(const LayerStore& layers, const std::vector<std::str
   return total;
 }
 
-// `variant` is null if this node lacks the entry's content.
+// Renders one platform's entry in the Manifests field. `variant` is null if this node lacks its content.
 static Json image_manifest_json(ApiDeps& deps, IndexEntry entry, const NamedImage* variant) {
   int64_t content = 0;
   int64_t unpacked = 0;

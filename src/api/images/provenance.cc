@@ -61,6 +61,7 @@ static Result<JsonArray> find_statements(const NamedImage& image, const std::set
   return statements;
 }
 
+// Adds the content of each statement from its blob, up to kMaxStatementBytes in total. This function blocks.
 static Result<> read_statements(const LayerStore& layers, JsonArray& statements) {
   size_t remaining_bytes = kMaxStatementBytes;
   for (Json& statement : statements) {

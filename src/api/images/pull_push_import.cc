@@ -36,6 +36,7 @@ class ProgressStream {
       : loop_(loop), call_(call), cancel_(std::move(cancel)) {}
 
   Task<Result<>> run(std::function<Task<Result<>>(ProgressCallback)> work) {
+    // The body is not used, but on_close() requires that it has been read.
     CO_TRYV(co_await call_.http.body(kMaxJsonBody));
     call_.http.on_close([cancel = cancel_] { cancel->cancel(); });
     Scope scope;
@@ -224,6 +225,7 @@ Task<Result<>> commit_container(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// Handles POST /images/create, which is an import with ?fromSrc= and otherwise a pull.
 Task<Result<>> create_image(Api& api, Call& call) {
   if (call.request().param("fromSrc").empty()) co_return co_await pull_image(api, call);
   co_return co_await import_image(api, call);
@@ -292,7 +294,8 @@ Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, Regis
   co_return describe_cluster_image(deps, *on_node);
 }
 
-// The docker CLI calls this endpoint to get the digest that it pins in a service spec.
+// Handles GET /distribution/{name}/json. The docker CLI calls it to get the digest that it pins in a service
+// spec.
 Task<Result<>> inspect_distribution(Api& api, Call& call) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(call.arg()));
   CO_TRY(const RegistryAuth auth, parse_registry_auth(call.request().header("x-registry-auth")));
@@ -308,7 +311,6 @@ Task<Result<>> inspect_distribution(Api& api, Call& call) {
 
 }  // namespace
 
-// Appends the digest to `image`, unless it has one. Returns a warning if the lookup fails, or else "".
 Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_header) {
   auto ref = parse_tagged_reference(image);
   const auto auth = parse_registry_auth(auth_header);
@@ -351,6 +353,7 @@ static Task<Result<ResolvedImage>> resolve_tracked_digest(ApiDeps& deps, std::st
 }
 
 void add_image_transfer_routes(Api& api) {
+  // The leader uses this callback to resolve the images of services that follow a tag.
   if (SwarmNode* swarm = api.deps().swarm)
     swarm->resolve_digest = [&api](std::string image, std::string auth, std::shared_ptr<CancelToken> cancel) {
       return resolve_tracked_digest(api.deps(), std::move(image), std::move(auth), std::move(cancel));

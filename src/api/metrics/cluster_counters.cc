@@ -40,7 +40,8 @@ struct JobRun {
   WallTime last_completion;
 };
 
-// A run succeeds when its last slot completes. The slots of a global job are the nodes that got a task.
+// Returns when the job last succeeded according to its stored tasks, or the epoch if it has not. A run
+// succeeds when its last slot completes. The slots of a global job are the nodes that got a task.
 WallTime last_success_in_history(const Store& store, const Service& job) {
   // Each run of a job has its own spec version.
   std::map<uint64_t, JobRun> runs;

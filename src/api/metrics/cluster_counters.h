@@ -19,6 +19,7 @@ class ClusterCounters {
   // Finds the failures in a command. They count only if applied() follows, because the store may reject the
   // command.
   void prepare(const Store& before, const Command* command);
+  // Counts the failures that prepare() has found, and forgets the services that the command has removed.
   void applied();
   void record_commit(Duration latency);
   // Records the successful runs in the task history, and drops services that no longer exist.

@@ -87,7 +87,8 @@ std::string slot_name(const ClusterTask& task) {
   return task.slot ? std::to_string(task.slot) : task.node_id;
 }
 
-// During a start-first update a slot has two tasks. The newer one represents it.
+// Writes the CPU and memory usage of each slot's task. During a start-first update, a slot has two tasks, and
+// the newer one represents it.
 void write_slots(Exposition& out, const Store& store, const NodeSamples& samples) {
   std::unordered_map<std::string, SlotRow> slots;  // by "SERVICE.SLOT"
   for (const auto& [node_id, node_sample] : samples) {
@@ -152,7 +153,8 @@ void write_quorum(Exposition& out, const Store& store, const RaftView& raft) {
             "Number of further managers that can fail without a loss of quorum.", tolerance);
 }
 
-// These have Docker's names. Docker declares the "_total" ones as gauges, which promtool rejects.
+// Writes the swarm_manager_* metrics, which have Docker's names. The "_total" ones are untyped here: Docker
+// declares them as gauges, which promtool rejects.
 void write_object_counts(Exposition& out, const Store& store, const RaftView& raft) {
   out.gauge("swarm_manager_leader", "Whether this manager is the leader.", raft.is_leader);
 

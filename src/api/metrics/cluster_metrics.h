@@ -19,10 +19,11 @@ struct SampledNode {
 
 MetricLabels node_labels(const std::string& hostname, const std::string& node_id);
 
-// Disk, certificate and Raft latency. Workers and standalone daemons pass only themselves.
+// Writes the disk, certificate and Raft latency metrics of each node. Workers and standalone daemons pass
+// only themselves.
 void write_node_samples(Exposition& out, const std::vector<SampledNode>& nodes);
 
-// Everything about the cluster, including the nodes' samples.
+// Writes the metrics of the swarm's objects, quorum, nodes, services and slots.
 void write_cluster_metrics(Exposition& out, const Store& store, const RaftView& raft,
                            const ClusterCounters& counters, const NodeSamples& samples);
 

@@ -8,13 +8,15 @@
 
 namespace panal {
 
+// Returns true if the value is printable ASCII that needs no escaping.
 static bool is_plain(std::string_view value) {
   for (const char *c = value.data(), *end = c + value.size(); c != end; ++c)
     if (*c < ' ' || *c > '~' || *c == '\\' || *c == '"') return false;
   return true;
 }
 
-// Prometheus rejects the whole response if one value is not valid UTF-8.
+// Appends a label value, escaped and converted to valid UTF-8. Prometheus rejects the whole response if one
+// value is not valid UTF-8.
 static void append_escaped(std::string& out, std::string_view value) {
   if (is_plain(value)) {
     out += value;

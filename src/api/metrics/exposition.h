@@ -29,7 +29,7 @@ class Exposition {
  public:
   // Starts a metric. The samples that follow belong to it.
   void metric(std::string_view name, MetricType type, std::string_view help);
-  // `suffix` selects a part of a histogram, such as "_bucket".
+  // Writes one sample of the current metric. `suffix` selects a part of a histogram, such as "_bucket".
   // `more` is appended to `labels`, and is ignored if `labels` is empty.
   void sample(double value, const MetricLabels& labels = {}, const MetricLabels& more = {},
               std::string_view suffix = {});

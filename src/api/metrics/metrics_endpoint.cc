@@ -16,6 +16,7 @@ MetricsEndpoint::MetricsEndpoint(ApiDeps& deps, Crypto& crypto)
   observe_store();
 }
 
+// Feeds the commands that the store applies to `counters_`. The observers that are already set keep running.
 void MetricsEndpoint::observe_store() {
   SwarmNode& swarm = *deps_.swarm;
   swarm.on_command = [this, next = swarm.on_command](const Store& store, const Command* command) {
@@ -29,16 +30,17 @@ void MetricsEndpoint::observe_store() {
   };
 }
 
-// A leader that is ready applies only commands that carry its own clock's time. The range excludes steps of
-// that clock, and commands that reuse an earlier time.
+// On the leader, records the time from the creation of a command until it is applied. A leader that is ready
+// applies only commands that carry its own clock's time.
 void MetricsEndpoint::record_latency(const Command& command) {
   const ManagerPtr& manager = deps_.swarm->manager();
   if (!manager || !manager->is_leader()) return;
   const Duration latency = deps_.loop.wall_now() - command.time;
+  // The range excludes steps of the clock, and commands that reuse an earlier time.
   if (latency >= 0s && latency <= 1min) counters_.record_commit(latency);
 }
 
-// The metrics that start with "engine_" or "swarm_" have Docker's names and labels.
+// Writes the metrics of this daemon and its swarm membership. They have Docker's names and labels.
 void MetricsEndpoint::write_engine(Exposition& out) const {
   const SystemInfo& facts = deps_.system_info;
   out.gauge("engine_daemon_engine_info", "1, with information about the engine and its host.", 1,
@@ -76,7 +78,8 @@ void MetricsEndpoint::write_engine(Exposition& out) const {
               {{"node_id", swarm.node_id()}, {"swarm_id", swarm.cluster_id()}});
 }
 
-// Reads the local store without contacting the leader, so that it also works after a loss of quorum.
+// Writes the metrics that only a manager has. It reads the local store without contacting the leader, so that
+// it also works after a loss of quorum.
 void MetricsEndpoint::write_swarm(Exposition& out, Manager& manager, const NodeSamples& samples) {
   const Store& store = manager.store();
   RaftView view{.has_leader = manager.replica().leader_id() != 0, .is_leader = manager.is_leader()};
@@ -89,7 +92,8 @@ void MetricsEndpoint::write_swarm(Exposition& out, Manager& manager, const NodeS
   write_cluster_metrics(out, store, view, counters_, samples);
 }
 
-// A scrape sends no request to the leader, so every other node serves only its own paths.
+// Returns the paths between all nodes on the leader. Every other node returns only its own paths, because a
+// scrape does not request them from the leader.
 static SwarmPaths known_paths(SwarmNode& swarm) {
   const PathQuery query{.lists_paths = true};
   const ManagerPtr& manager = swarm.manager();
@@ -97,7 +101,8 @@ static SwarmPaths known_paths(SwarmNode& swarm) {
   return swarm.executor().summarize_own_paths(query);
 }
 
-// A manager knows the certificates of services, and each node those of its standalone containers.
+// Returns the HTTP ingress certificates by host name. A manager knows those of services, and each node those
+// of its standalone containers.
 static std::map<std::string, const HostCertificate*> known_certificates(SwarmNode& swarm) {
   std::map<std::string, const HostCertificate*> hosts;
   for (const auto& [name, host] : swarm.executor().ingress->local_certificates().hosts()) hosts[name] = &host;

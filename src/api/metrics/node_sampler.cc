@@ -45,7 +45,8 @@ static TaskSample task_sample(const CgroupStats& usage) {
   return {usage.cpu_total_ns, usage.memory_bytes - std::min(cache_bytes, usage.memory_bytes)};
 }
 
-// Runs on a pool thread. Runtime::usage() only reads the cgroup's files.
+// Reads the disk space of the data root and the usage of each task. `cgroups` is keyed by task ID. This runs
+// on a pool thread, which is safe because Runtime::usage() only reads the cgroup's files.
 static NodeSample measure(Runtime& runtime, const std::string& data_root,
                           const std::map<std::string, std::string>& cgroups) {
   NodeSample sample;

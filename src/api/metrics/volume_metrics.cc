@@ -39,7 +39,7 @@ void write_volume_metrics(Exposition& out, const std::vector<VolumeSummary>& vol
     for (const VolumeSummary& summary : volumes)
       out.sample(value(summary), {{"volume", summary.volume.name}});
   };
-  // A zero would be false, so these have no sample without the primary's report.
+  // These gauges have no sample without the primary's report, because a zero would be misleading.
   const auto reported_gauge = [&](std::string_view name, std::string_view help,
                                   const std::function<double(const VolumeSummary&)>& value) {
     out.metric(name, MetricType::kGauge, help);

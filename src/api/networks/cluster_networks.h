@@ -14,7 +14,8 @@ struct NetworkCreateOptions {
 // Returns the networks in the store, or none if this node is not a manager.
 std::vector<Network> cluster_networks(ApiDeps& deps);
 Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options);
-// Waits up to `timeout` for containers that are still detaching from the network.
+// Removes the network from the store. It first waits up to `timeout` for standalone containers that are still
+// detaching from it.
 Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout);
 // Always false on a node that is not a manager, because it has no store.
 bool is_cluster_network_name(ApiDeps& deps, const std::string& name);

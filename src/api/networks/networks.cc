@@ -48,8 +48,8 @@ void fields(A& a, NetworkCreateOptions& request) {
   request.network.config_from = source.network;
 }
 
-// The swarm assigns addresses sequentially. Docker reports that option only if the user set other IPAM
-// options.
+// Returns IPAM.Options, or null if the user set none. Otherwise, as in Docker, an overlay network also shows
+// the option for sequential allocation, which the swarm uses.
 static Json ipam_options_json(const Network& network) {
   if (network.ipam_options.empty()) return nullptr;
   auto options = network.ipam_options;
@@ -57,8 +57,8 @@ static Json ipam_options_json(const Network& network) {
   return to_json(options);
 }
 
-// Returns null unless the container is the ingress proxy.
-// The daemon runs that container for the HTTP ingress, and connects it to the networks of routed containers.
+// Returns the container if it is the ingress proxy, or else null. The daemon runs that container for the HTTP
+// ingress, and connects it to the networks of routed containers.
 static LivePtr find_ingress_proxy(ApiDeps& deps, const std::string& container_id) {
   const LivePtr live = deps.containers.records().get(container_id);
   return live && live->record.is_ingress_proxy ? live : nullptr;
@@ -102,8 +102,9 @@ static bool is_predefined(const Network& network) {
   return network.name == "bridge" || network.name == "host" || network.name == "none";
 }
 
-// The swarm needs these networks even while no container is connected. Removing the egress bridge would also
-// lose the subnet that the operator chose.
+// Returns true for the ingress network and, in a swarm, for the egress bridge (docker_gwbridge). The swarm
+// needs them even while no container is connected. Removing the egress bridge would also lose the subnet that
+// the operator chose.
 static bool is_needed_by_swarm(ApiDeps& deps, const Network& network) {
   return network.ingress || (network.name == kEgressBridge && deps.swarm &&
                              (deps.swarm->is_active() || deps.swarm->lock_error()));
@@ -170,7 +171,8 @@ static Result<Network> find_network(ApiDeps& deps, const std::string& name, cons
                                   " matches found on ID prefix)");
 }
 
-// Only a manager knows all addresses of an overlay network, so other nodes report no status for it.
+// Adds "Status", the address usage of each subnet. Only a manager knows all addresses of an overlay network,
+// so other nodes report no status for it.
 static void add_status(ApiDeps& deps, const Network& network, const Manager* manager, JsonObject& out) {
   if (network.driver == "overlay") {
     if (manager) out["Status"] = network_status(network, allocated_addresses(manager->store(), network));

@@ -75,7 +75,8 @@ static Json image_usages(ApiDeps& deps, int64_t& layers_size) {
   return out;
 }
 
-// Clients sum SizeRw, so logs are counted only if they are part of it.
+// Adds the size of the container's logs to SizeRw and SizeRootFs. Clients sum SizeRw, so they would otherwise
+// not count the logs.
 static Task<void> add_log_size(ApiDeps& deps, LivePtr container, Json& summary) {
   const int64_t bytes = co_await log_bytes(deps.loop, deps.containers, container->record);
   for (const char* name : {"SizeRw", "SizeRootFs"})

@@ -129,6 +129,8 @@ static int count_open_files() {
   return count;
 }
 
+// Returns the Warnings field of GET /info: those from the startup, `current`, and one for each missing kernel
+// feature. It is null if there are none.
 static Json warnings_json(const SystemInfo& system, bool forwarding,
                           const std::vector<std::string>& current) {
   std::vector<std::string> warnings = system.warnings;
@@ -147,7 +149,8 @@ static Json warnings_json(const SystemInfo& system, bool forwarding,
 
 static void add_swarm_fields(const SwarmNode* swarm, JsonObject& out) {
   out["Swarm"] = swarm_info(swarm);
-  // Docker's client shows only the fields that it knows, and this is the one for free text.
+  // The WireGuard transport is shown in SystemStatus, because Docker's client prints only the fields that it
+  // knows, and that one takes free text.
   if (swarm && swarm->transport_reconciler().settings().uses_tunnel())
     out["SystemStatus"] = JsonArray{Json(JsonArray{"Swarm Transport", name_of(TransportKind::kWireGuard)})};
 }

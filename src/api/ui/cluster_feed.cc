@@ -56,7 +56,8 @@ void ClusterFeed::on_command(const Store& store, const Command* command) {
     for (const Change& change : command->changes) record_change(store, change);
 }
 
-// A service's row counts its running tasks on reachable nodes, so changes to tasks and nodes affect it, too.
+// Marks the object as changed. A service's row counts its running tasks on reachable nodes, so a change to a
+// task or to a node's state also marks the affected services.
 void ClusterFeed::record_change(const Store& store, const Change& change) {
   changed_[change.kind].insert(change.id);
   // An attachment is the placeholder task of a standalone container, and has no service.
@@ -76,7 +77,8 @@ void ClusterFeed::record_change(const Store& store, const Change& change) {
   }
 }
 
-// The leader is not in the store, so a leader change causes no write.
+// Marks the nodes of the old and the new leader as changed. The leader is not in the store, so on_command()
+// does not see an election.
 void ClusterFeed::track_leader(Manager& manager) {
   const uint64_t leader = leader_of(manager);
   if (leader == leader_) return;

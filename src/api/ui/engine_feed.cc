@@ -47,6 +47,7 @@ static constexpr const char *kProject = "com.docker.compose.project",
 struct Group {
   std::string id, name, stack;
 };
+// Returns the container's swarm service or Compose service. Any other container is a group of its own.
 static Group group_of(const Container& container) {
   if (const std::string id = label_of(container, kSwarmService); !id.empty())
     return {id, label_of(container, kSwarmName), ""};
@@ -69,7 +70,7 @@ static TaskState state_of(const Container& container) {
   }
 }
 
-// A container that a user has stopped has not failed, whatever its exit code.
+// Returns false if the container was stopped on request or is being removed.
 static bool is_desired_running(const Container& container) {
   return container.desired_state != DesiredState::kStopped && container.state.phase != Phase::kRemoving;
 }
@@ -77,6 +78,7 @@ static bool is_desired_running(const Container& container) {
 static Json container_row(const ApiDeps& deps, const Container& container) {
   const bool is_active = is_running(container.state.phase),
              never_started = container.state.phase == Phase::kCreated;
+  // A container that a user has stopped has not failed, whatever its exit code.
   const TaskState state = !is_active && !never_started && !is_desired_running(container)
                               ? TaskState::kShutdown
                               : state_of(container);
@@ -112,7 +114,7 @@ static Json ports_of(const Container& container) {
   return out;
 }
 
-// `containers` holds all containers of one group, oldest first.
+// Renders a group as a service. `containers` holds all its containers, oldest first.
 static Json group_row(const std::vector<const Container*>& containers) {
   const Container& newest = *containers.back();
   const Group group = group_of(newest);

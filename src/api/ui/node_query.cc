@@ -56,7 +56,8 @@ void fields(A& a, NodeQueryResponse& response) {
 
 // ---- Responding to a query
 
-// Reports only task containers. Managers have no access to a node's other containers.
+// Samples the containers that the query names. It skips those that are not tasks, because managers have no
+// access to a node's other containers.
 static std::vector<TaskStats> collect_task_stats(ApiDeps& deps, const NodeQuery& query) {
   std::vector<TaskStats> out;
   for (const auto& id : query.usage) {
@@ -116,6 +117,7 @@ void serve_node_queries(ApiDeps& deps) {
 
 namespace {
 
+// Sends one query to each node, at most kMaxConcurrentQueries at a time, and collects the responses.
 class QueryRound {
  public:
   QueryRound(ApiDeps& deps, std::map<std::string, NodeQuery> queries)

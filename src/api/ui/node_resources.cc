@@ -29,7 +29,8 @@ static std::multimap<std::string, std::string> services_by_image(ApiDeps& deps) 
   return out;
 }
 
-// An image has the same ID on every node, but its tags may differ.
+// Responds with one row for each image ID, which lists its tags, the nodes that have it and the services that
+// use it. An image has the same ID on every node, but its tags may differ.
 static Task<Result<>> handle_images(Api& api, Call& call) {
   const auto responses = co_await query_nodes(api.deps(), query_for_all_nodes(api.deps(), {.images = true}));
   struct ImageRow {

@@ -21,6 +21,7 @@ class TaskStatsSampler {
   TaskStatsSampler(ApiDeps& deps, TaskSelector select_tasks)
       : deps_(deps), select_tasks_(std::move(select_tasks)) {}
 
+  // Queries the nodes, and returns the usage of the selected tasks as one line of JSON.
   Task<std::string> next_line() {
     const auto responses = co_await query_nodes(deps_, build_requests());
     JsonObject tasks;
@@ -44,6 +45,7 @@ class TaskStatsSampler {
     TaskStats stats;
   };
 
+  // Returns the query for each node that runs a selected task, and refills `tasks_`.
   std::map<std::string, NodeQuery> build_requests() {
     std::map<std::string, NodeQuery> out;
     tasks_.clear();
@@ -59,8 +61,8 @@ class TaskStatsSampler {
     return out;
   }
 
-  // A task's first sample has no rates. "cpu" is in CPUs, "requests" is new connections per second, and
-  // "answered" is counted requests per second.
+  // Renders a task's usage since its previous sample. Its first sample has no rates. "cpu" is in CPUs,
+  // "requests" is new connections per second, and "answered" is counted requests per second.
   Json row(const Sample& sample) const {
     Row out;
     out.with("memory", sample.stats.memory_bytes);

@@ -174,6 +174,7 @@ static Task<Result<>> handle_move(Api& api, Call& call) {
   co_return co_await run_operation(api, call, manager, start);
 }
 
+// Requests the promotion of a replica, and waits until the leader has carried it out or given up.
 static Task<Result<>> handle_failover(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
@@ -201,13 +202,15 @@ static Task<Result<>> handle_failover(Api& api, Call& call) {
   co_return fail(Code::kCancelled, "stopped waiting for volume " + call.arg() + "; the failover continues");
 }
 
-// The hash would make Compose offer to recreate the volume, without its data, once the Compose file names the
-// new driver.
+// Returns the labels that a local volume keeps when it is converted to the `panal` driver. Compose's config
+// hash is dropped, because it would make Compose offer to recreate the volume, without its data, once the
+// Compose file names the new driver.
 static Labels labels_to_adopt(Labels labels) {
   labels.erase("com.docker.compose.config-hash");
   return labels;
 }
 
+// Converts a local volume, with its data, to a volume of the `panal` driver.
 static Task<Result<>> handle_adopt(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Json body, co_await read_json_body(call));
@@ -244,7 +247,8 @@ static Task<Result<>> handle_adopt(Api& api, Call& call) {
   co_return co_await run_operation(api, call, manager, start);
 }
 
-// It reads this manager's store, so it also works without a quorum.
+// Lists the cluster volumes with their status. It reads this manager's store, so it also works without a
+// quorum.
 static Task<Result<>> handle_list(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   if (!deps.swarm->manager()) co_return fail(deps.swarm->not_manager_error());

@@ -1,4 +1,5 @@
-// The requests that change a cluster volume's record in the store. They need a manager.
+// The requests that change a cluster volume's record in the store. They need a manager. A cluster volume is a
+// swarm's volume with the `panal` driver: its primary node mounts it, and other nodes may hold replicas.
 #pragma once
 #include "api/api.h"
 #include "swarm/control/volumes.h"

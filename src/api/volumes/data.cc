@@ -53,7 +53,8 @@ static Result<std::string> find_source_node(ApiDeps& deps, const Call& call, con
   return deps.volumes.find(source) ? deps.swarm->node_id() : "";
 }
 
-// Fails if the body is empty, so that a redirection from the wrong file stops no task.
+// Returns the request body as the source of a backup. It fails if the body is empty, so that a redirection
+// from the wrong file stops no task.
 static Task<Result<Source>> open_backup(HttpExchange& http) {
   CO_TRY(std::string chunk, co_await http.read_body());
   if (chunk.empty())
@@ -103,7 +104,8 @@ static Task<Result<>> handle_verify(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// These commands run on the primary. Without this check, the user would wait for a connection to time out.
+// Fails if this manager knows that the volume's primary is down. Without this check, the user would wait for
+// a connection to time out.
 static Result<> check_primary_is_up(const ApiDeps& deps, const std::string& name) {
   const ClusterVolume* volume = find_cluster_volume(deps, name);
   if (!volume || volume->primary.empty() || volume->primary == deps.swarm->node_id()) return {};
@@ -115,6 +117,7 @@ static Result<> check_primary_is_up(const ApiDeps& deps, const std::string& name
 
 using DataHandler = Task<Result<>> (*)(Api&, Call&);
 
+// Runs the handler on this node unless the primary is known to be down. VolumeOperations does the forwarding.
 static Task<Result<>> run_on_primary(Api& api, Call& call, DataHandler handler) {
   CO_TRYV(check_primary_is_up(api.deps(), call.arg()));
   co_return co_await handler(api, call);

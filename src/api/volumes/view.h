@@ -6,7 +6,8 @@
 
 namespace panal {
 
-// Whether a `panal` volume on this node belongs to the swarm instead of the node's engine.
+// Returns true if this node is in a swarm. Its `panal` volumes then belong to the swarm instead of the
+// engine.
 bool is_in_swarm(const ApiDeps& deps);
 
 // Returns the summary of the named cluster volume, or of all if `name` is empty. It returns none unless this

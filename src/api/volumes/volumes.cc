@@ -45,7 +45,8 @@ static bool is_dangling(ApiDeps& deps, const Volume& volume) {
   return deps.containers.records().containers_using_volume(volume.name).empty();
 }
 
-// A manager adds the cluster volumes from its own store, so the list does not depend on a quorum.
+// Lists the volumes of the engine, the swarm and the plugins. A manager reads the cluster volumes from its
+// own store, so the list does not depend on a quorum.
 static Task<Result<>> list_volumes(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Filters filters, Filters::parse(call.request(), {"dangling", "driver", "label", "name"}));
