@@ -5,7 +5,8 @@
 
 namespace panal {
 
-// The credentials of a BuildKit client take precedence over those of X-Registry-Config.
+// Returns the credentials for a registry, which are empty if there are none. Those of a BuildKit client take
+// precedence over those of X-Registry-Config.
 Task<RegistryAuth> BaseImages::credentials_for(std::string domain) {
   if (client_) {
     const auto auth = co_await client_->get_credentials(domain);

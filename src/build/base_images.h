@@ -14,8 +14,7 @@ class BaseImages {
              std::shared_ptr<CancelToken> cancel)
       : deps_(deps), request_(request), client_(client), cancel_(std::move(cancel)) {}
 
-  // Returns the ID of the named image. It is fetched if it is missing, has another platform, or --pull is
-  // set.
+  // Returns the ID of the named image. It is fetched if it is missing, lacks the platform, or --pull is set.
   Task<Result<std::string>> ensure(std::string name, std::optional<ImagePlatform> platform,
                                    ProgressCallback report);
 

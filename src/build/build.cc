@@ -57,8 +57,8 @@ Result<> Build::prepare() {
   return workspace_.create();
 }
 
-// The CLI adds a Dockerfile from standard input or from outside the context as ".dockerfile." plus 20 hex
-// digits.
+// Returns the Dockerfile's name for error messages. The CLI adds a Dockerfile from standard input or from
+// outside the context as ".dockerfile." plus 20 hex digits, which is shown as "Dockerfile".
 std::string Build::dockerfile_name() const {
   const std::string name = request_.dockerfile.substr(request_.dockerfile.rfind('/') + 1);
   constexpr std::string_view kGeneratedPrefix = ".dockerfile.";
@@ -77,7 +77,7 @@ Result<std::string> Build::load_dockerfile(const std::string& root) const {
               "failed to read dockerfile: open " + request_.dockerfile + ": no such file or directory");
 }
 
-// <Dockerfile>.dockerignore replaces .dockerignore unless it is empty.
+// Returns the lines of <Dockerfile>.dockerignore, or those of .dockerignore if that is missing or empty.
 Result<std::vector<std::string>> Build::load_dockerignore(const std::string& root) const {
   std::string text;
   for (const std::string& file : {request_.dockerfile + ".dockerignore", std::string(".dockerignore")}) {
@@ -148,6 +148,7 @@ Task<Result<std::string>> Build::open_remote_files(std::string url) {
 
 // ---- Running
 
+// Loads the --cache-from images, builds the needed stages, and returns the first failure, if any.
 Task<std::optional<BuildFailure>> Build::run_stages(BuildReporter& reporter) {
   std::vector<CacheImage> cache_images;
   // A BuildKit client's caches may be remote. A classic build uses only the --cache-from images that are

@@ -33,6 +33,7 @@ class BuildClient {
   virtual ~BuildClient() = default;
   // Transfers the listed paths of the context, or all of it if `paths` is nullopt.
   virtual Task<Result<BuildContext>> load_context(std::optional<std::vector<std::string>> paths) = 0;
+  // Returns the --build-context of this name, or nullopt if there is none.
   virtual Task<Result<std::optional<NamedContext>>> find_named_context(std::string name) = 0;
   // Returns nullopt if the client has no such secret.
   virtual Task<Result<std::optional<std::string>>> get_secret(std::string id) = 0;

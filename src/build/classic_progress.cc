@@ -11,6 +11,7 @@ std::string ClassicProgress::stream_line(std::string_view text) {
   return dump(JsonObject{{"stream", to_utf8(text)}}) + "\r\n";
 }
 
+// Appends text to the stage's buffer as a "stream" line. It suspends while that buffer is full.
 Task<void> ClassicProgress::emit(size_t stage, std::string text) {
   if (quiet_) co_return;
   StageBuffer& buffer = stages_.at(stage);

@@ -80,8 +80,8 @@ Task<Result<std::string>> ContextFetcher::check_out(std::string remote, bool kee
   co_return subdir_mount;
 }
 
-// When the Dockerfile comes from standard input, the CLI's archive ends without padding after the last file.
-// This source pads the last block and hashes the stream.
+// Returns a source that pads `body` to whole tar blocks and feeds it to `hasher`. When the Dockerfile comes
+// from standard input, the CLI's archive ends without padding after the last file.
 static Source pad_to_tar_blocks(Source body, Hasher& hasher) {
   const auto bytes = std::make_shared<size_t>(0);
   return [body = std::move(body), bytes, &hasher]() -> Task<Result<std::string>> {

@@ -78,7 +78,7 @@ static std::string escape_wildcards(const std::string& name) {
   return pattern;
 }
 
-// Checks only the spelling, so `path` must not be normalized yet.
+// Returns true if the path is written as a directory, such as "dir/" or ".". It must not be normalized yet.
 static bool names_directory(const std::string& path) {
   return path.empty() || path == "." || path == ".." || path.ends_with('/') || path.ends_with("/.") ||
          path.ends_with("/..");
@@ -118,6 +118,7 @@ static std::string copy_digest_key(const std::string& identity, const CopyReques
   return out;
 }
 
+// Expands the instruction's arguments into the sources, the here-documents and the destination of `request_`.
 Result<> CopyStep::parse_paths() {
   std::vector<std::string> paths;
   for (const auto& word : instruction_.args) {
@@ -234,6 +235,7 @@ Task<Result<>> CopyStep::fetch_remote_sources() {
   co_return Result<>{};
 }
 
+// Mounts the --from image as tree 0. It does nothing if the source is a directory or is already mounted.
 Task<Result<>> CopyStep::mount_source() {
   if (source_.directory || !source_mount_.empty()) co_return Result<>{};
   CO_TRY(source_mount_, co_await deps_.workspace.mount_image(source_.image_id));
@@ -241,6 +243,7 @@ Task<Result<>> CopyStep::mount_source() {
   co_return Result<>{};
 }
 
+// Returns the digest of the sources, from the CopyDigestCache if an earlier step has computed it.
 Task<Result<CopyDigest>> CopyStep::compute_digest() {
   // Only a source with a stable identity has a reusable digest. A download has none.
   const std::string identity = source_.directory ? source_.directory->identity : source_.image_id;
@@ -260,8 +263,8 @@ std::unexpected<Error> CopyStep::copy_error(Error error) const {
   return fail(wrap(std::string(keyword_name(instruction_.keyword)) + " failed", std::move(error)));
 }
 
-// `step` provides the history text and the cache key once the layer is written. `chown` is resolved here,
-// because its names come from the files of the current image.
+// Copies the sources into a new layer and commits it. `step` provides the history text and the cache key once
+// the layer is written. `chown` is resolved here, because its names come from the files of the current image.
 Task<Result<>> CopyStep::write_layer(BuildStepKeyProvider step, std::string chown) {
   CO_TRYV(co_await mount_source());
   CO_TRY(const std::string base, co_await deps_.workspace.mount_image(stage_.image().id()));
@@ -326,6 +329,7 @@ Task<Result<>> CopyStep::hash_and_write_layer(std::string chown) {
   co_return written;
 }
 
+// Takes the step from the cache, or else writes and commits its layer.
 Task<Result<>> CopyStep::copy() {
   CO_TRY(const std::string chown, stage_.expand(instruction_.flag("chown")));
   if (!stage_.image().may_be_cached(history_suffix())) co_return co_await hash_and_write_layer(chown);
@@ -353,11 +357,11 @@ Task<Result<>> CopyStep::execute() {
   co_return result;
 }
 
-// The history entry includes the user, so a step that created the directory for another owner is not a cache
-// hit.
 Task<Result<>> create_workdir(StageState& stage) {
   const StageDeps& deps = stage.deps();
   const ContainerConfig& config = stage.config();
+  // The history entry includes the user, so a step that created the directory for another owner is not a
+  // cache hit.
   const std::string user = config.user == "root" || config.user == "0" ? "" : config.user;
   const std::string text = "WORKDIR " + config.working_dir + (user.empty() ? "" : " # of " + user);
   StageImage::Step step{.created_by = nop_history_text(stage.image().draft(), text)};

@@ -5,8 +5,8 @@
 
 namespace panal {
 
-// Call it after the instruction has been applied to `draft`, except for ENV. Variables are expanded wherever
-// they take effect.
+// Returns the history text of an instruction that changes the config. Call it after the instruction has been
+// applied to `draft`, except for ENV. Variables are expanded wherever they take effect.
 Result<std::string> history_text(const Instruction& instruction, const ImageDraft& draft, char escape,
                                  const Variables& variables);
 // Marks the text of a step that runs no command, as Docker does: "/bin/sh -c #(nop) ...".

@@ -22,7 +22,8 @@ bool is_real_directory(const std::string& path) {
   return ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
 }
 
-// No parent may be a symlink, because it could lead out of the upper directory.
+// Returns true if every parent of `target` is a directory in `upper_dir`. A symlink does not count, because
+// it could lead out of the upper directory.
 bool has_real_parent_dirs(const std::string& upper_dir, const std::string& target) {
   std::string path = upper_dir;
   const auto components = split(target.substr(1), '/');

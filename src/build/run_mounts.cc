@@ -127,8 +127,8 @@ void RunMounts::add_tmpfs(const RunMount& mount) {
   tmpfs.tmpfs_options = {{"exec"}};  // installers run programs from /tmp
 }
 
-// `dir` is a tmpfs owned by the container's root user, so its owner is the offset for user namespace
-// remapping.
+// Applies the uid, gid and mode of the mount to `file`. `mode` is the default. `dir` is a tmpfs owned by the
+// container's root user, so its owner is the offset for user namespace remapping.
 static Result<> set_owner_and_mode(const std::string& file, const std::string& dir, const RunMount& mount,
                                    uint32_t mode) {
   struct stat root{};
@@ -191,7 +191,8 @@ Task<Result<>> RunMounts::add_secret(const RunMount& mount) {
   co_return Result<>{};
 }
 
-// The classic API cannot provide secrets or agents, so only an optional mount can be skipped.
+// Handles a secret or SSH mount in a classic build, which can provide neither. An optional mount is skipped,
+// and a required one is an error.
 static Result<> skip_client_mount(const RunMount& mount) {
   if (!mount.required) return {};
   if (mount.type == RunMount::Type::kSsh)

@@ -21,7 +21,8 @@ static std::string shell_script(const Instruction& instruction) {
   return script;
 }
 
-// Only the client can grant access to the host's network, never the Dockerfile or a base image's ONBUILD.
+// Returns the network mode of a RUN step: its --network flag, or else that of the build. Only the client can
+// grant access to the host's network, never the Dockerfile or a base image's ONBUILD.
 static Result<std::string> resolve_network_mode(const Instruction& instruction, const BuildRequest& request) {
   std::string network = instruction.flag("network");
   if (network.empty() || network == "default") return request.network;
@@ -82,6 +83,7 @@ Task<Result<>> RunStep::execute() {
   co_return result;
 }
 
+// Takes the step from the cache, or else runs its command and commits the result. `mounts_` must be prepared.
 Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
   std::vector<std::string> argv = command();
   const std::string command_line = join(argv, " ");
@@ -128,6 +130,8 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
                  "The command '" + command_line + "' returned a non-zero code: " + std::to_string(exit_code));
 }
 
+// Passes the container's output to the reporter until it ends, and keeps the start of stderr in
+// `stderr_start_`.
 Task<void> RunStep::forward_output(LivePtr container) {
   // This attaches without standard input. It waits for the container to start, and yields null if it does
   // not.
@@ -165,7 +169,8 @@ Task<Result<int>> RunStep::start_and_wait(LivePtr container) {
   co_return exit_code;
 }
 
-// Returns the command's exit code. The step is committed only if it is 0.
+// Runs the command in a new container and returns its exit code. If that is 0, it commits the container's
+// changes as the step. It then removes the container, unless the request keeps it.
 Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig config, HostConfig host) {
   Containers& containers = deps_.engine.containers;
   CO_TRY(const CreateResult created,

@@ -20,7 +20,8 @@ Task<StageResult> StageBuilder::run() {
   co_return result;
 }
 
-// `line` is 0 for a step that is not in the Dockerfile.
+// Describes the error of a step, with its failed command or its location. `line` is 0 for a step that is not
+// in the Dockerfile.
 BuildFailure StageBuilder::make_failure(Error error, int line) const {
   BuildFailure failure{.error = error, .detail = error.message, .line = line};
   if (failed_command_) {
@@ -59,6 +60,7 @@ Task<std::optional<BuildFailure>> StageBuilder::run_steps() {
   co_return std::nullopt;
 }
 
+// Executes FROM: makes a named context, an earlier stage, an image or scratch the stage's current image.
 Task<Result<>> StageBuilder::resolve_base() {
   const StagePlan& plan = deps_.plan.stages[index_];
   std::optional<ImagePlatform> platform = deps_.request.platform;
@@ -88,7 +90,8 @@ Task<Result<>> StageBuilder::resolve_base() {
   co_return co_await execute(copy);
 }
 
-// The triggers are removed from the config, so that images built from this one do not run them again.
+// Executes the ONBUILD instructions of the base image. They are removed from the config, so that images built
+// from this one do not run them again.
 Task<Result<>> StageBuilder::run_triggers() {
   const auto triggers = std::exchange(state_.image().draft().config.on_build, {});
   if (triggers.empty()) co_return Result<>{};

@@ -59,10 +59,11 @@ bool StageImage::is_cache_source(const std::string& id) const {
   return false;
 }
 
-// In the classic builder, --cache-from replaces the local cache. In BuildKit it adds to it.
+// Makes the step image with this key the current one, and returns false if there is none.
 bool StageImage::try_local_cache(const std::string& key) {
   const std::string id = StepCache(deps_.engine.loop, deps_.engine.images).find(id_, key, platform_);
   if (id.empty()) return false;
+  // In the classic builder, --cache-from replaces the local cache. In BuildKit it adds to it.
   if (!deps_.is_buildkit() && !deps_.request.cache_from.empty() && !is_cache_source(id)) return false;
   advance(id);
   return true;
@@ -163,6 +164,8 @@ Task<Result<>> StageImage::create_image(ImageCommitOptions options, LayerProduce
   co_return Result<>{};
 }
 
+// Commits a step that was executed, not imported. It gets the build's time, and its history includes the
+// deferred steps.
 Task<Result<>> StageImage::commit_new_step(ImageCommitOptions options, LayerProducer write_layer) {
   options.created = build_time(deps_.arguments, deps_.engine.loop);
   options.preceding_history = std::exchange(deferred_history_, {});

@@ -17,7 +17,8 @@ class StageImage {
   ImageDraft& draft() { return draft_; }
   const ImageDraft& draft() const { return draft_; }
 
-  // `id` is empty for scratch, which then gets `platform`.
+  // Starts the stage from the image `id`, and takes over its config and platform. `id` is empty for scratch,
+  // which then gets `platform`.
   Result<> set_base(const std::string& id, const ImagePlatform& platform);
   void pin(const std::string& id);
   std::vector<std::unique_ptr<Images::Pin>> release_pins() { return std::move(pins_); }

@@ -33,6 +33,7 @@ class StageScheduler {
   Task<std::optional<BuildFailure>> run();
   // Starts the stages that `extension` needs and the plan has omitted. Call it only from a running stage.
   void extend(const BuildPlan& extension);
+  // Waits until the stage has finished. It fails if the build is cancelled, which any stage's failure causes.
   Task<Result<>> wait_for(size_t index);
   // Returns null until the stage has finished.
   const StageResult* result(size_t index) const { return results_[index] ? &*results_[index] : nullptr; }

@@ -1,6 +1,6 @@
-// Transfers the local directories of one solve from its client: the Dockerfile, the context and named
-// contexts. It holds a copy of each directory from the ContextCache until release(), and reports every
-// transfer as a vertex.
+// Transfers the local directories of one solve (see solve.h) from its client: the Dockerfile, the context and
+// named contexts. It holds a copy of each directory from the ContextCache until release(), and reports every
+// transfer as a vertex (see progress.h).
 #pragma once
 #include "build/build_client.h"
 #include "build/buildkit/frontend_options.h"
@@ -25,7 +25,8 @@ class ClientDirectories {
   ClientDirectories(Deps deps, std::shared_ptr<BuildKitSession> session, std::string build_ref)
       : deps_(deps), session_(std::move(session)), build_ref_(std::move(build_ref)) {}
 
-  // Returns nullopt if the Dockerfile is part of a remote context.
+  // Returns the text of the Dockerfile, or nullopt if it is part of a remote context. It also receives
+  // <Dockerfile>.dockerignore for load_ignore_patterns().
   Task<Result<std::optional<std::string>>> receive_dockerfile(std::string file_name);
   // Loads the patterns for the main context from <Dockerfile>.dockerignore, or else from .dockerignore.
   Task<Result<>> load_ignore_patterns();
@@ -33,8 +34,9 @@ class ClientDirectories {
 
   // Synchronizes these paths of the main context, or all of it if `paths` is nullopt.
   Task<Result<BuildContext>> sync_main(std::optional<std::vector<std::string>> paths);
-  // Synchronizes the whole directory on the first call.
+  // Returns the copy of a --build-context directory. The first call synchronizes all of it.
   Task<Result<BuildContext>> sync_named(std::string name);
+  // Returns all copies to the ContextCache, for the next build.
   Task<void> release();
 
  private:
@@ -52,6 +54,7 @@ class ClientDirectories {
                                                                  DirectoryRequest request);
   Task<Result<std::string>> receive_ignore_file(std::string dir, std::string vertex_name);
   Task<Result<>> acquire_copy(std::string name);
+  // Brings the copy of the client's directory `name` up to date. The caller must hold `mutex_`.
   Task<Result<BuildContext>> sync(std::string name, std::optional<std::vector<std::string>> paths);
 
   Deps deps_;

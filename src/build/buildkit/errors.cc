@@ -18,8 +18,9 @@ static std::string truncate_message(const std::string& message) {
   return message.substr(0, kKeep) + " ... " + message.substr(message.size() - kKeep);
 }
 
-// Clients show only a few lines around the error. In a long file the others are emptied, which keeps the line
-// numbers.
+// Returns the Dockerfile to send with an error in the lines `first` to `last`. Clients show only a few lines
+// around the error, so in a long file the earlier lines are emptied, which keeps the line numbers, and the
+// later ones are dropped.
 static std::string source_around(const std::string& text, int first, int last) {
   constexpr int kContextLines = 5;
   if (text.size() <= kMaxSourceBytes) return text;

@@ -13,10 +13,12 @@ inline constexpr int kBuildKitErrorCode = 2;
 
 // The exception is a cancelled build, which has gRPC's code 1 (CANCELLED).
 inline RpcStatus cancelled_rpc_status() { return {1, "context canceled", ""}; }
-// Always has kBuildKitErrorCode, even for Code::kCancelled. It shortens a long message.
+// Converts an error to a gRPC status, and shortens a long message. The status always has kBuildKitErrorCode,
+// even for Code::kCancelled.
 RpcStatus to_rpc_error(const Error& error);
 // Returns the failure in BuildKit's wording, without the "Dockerfile:7: " prefix.
 std::string buildkit_message(const BuildFailure& failure);
+// Converts a failure to a gRPC status. If the failure has a line, the details hold the source around it.
 RpcStatus build_failure_status(const BuildFailure& failure, const DockerfileText& source);
 
 }  // namespace panal

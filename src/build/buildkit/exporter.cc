@@ -77,6 +77,7 @@ Result<std::string> ResultExporter::store_image(const BuildOutput& output) {
   return id;
 }
 
+// Shows the export in the progress, and adds the image's ID and names to the response. It stores nothing.
 Result<> ResultExporter::report_image_export(const BuildOutput& output, const std::string& id,
                                              buildkit::SolveResponse& out) {
   const std::string vertex = progress_.start_vertex("exporting to image");
@@ -120,7 +121,8 @@ Task<Result<>> ResultExporter::push_names(const BuildOutput& output, const std::
   co_return Result<>{};
 }
 
-// The client uses `exporter_index` to match the data to one of its --output options.
+// Sends the root file system of each image to the client, as a directory tree or a tar archive. The client
+// uses `exporter_index` to match the data to one of its --output options.
 Task<Result<>> ResultExporter::export_files(const BuildOutput& output, size_t exporter_index) {
   const bool as_tar = output.kind == BuildOutput::Kind::kTar;
   const std::string vertex =
@@ -149,6 +151,7 @@ Task<Result<>> ResultExporter::export_files(const BuildOutput& output, size_t ex
   co_return result;
 }
 
+// Describes the result for save_image_archive(): its tags, its images and, for several platforms, an index.
 Result<ImageArchiveEntry> ResultExporter::archive_entry(const BuildOutput& output) const {
   ImageArchiveEntry entry;
   for (const auto& name : output.names) {
@@ -185,6 +188,7 @@ Task<Result<>> ResultExporter::export_archive(const BuildOutput& output, size_t 
   co_return result;
 }
 
+// Writes the blobs of the result to the client's OCI layout directory, and returns its descriptor in `out`.
 // The client adds the descriptor to the directory's index.json, under the image's names.
 Task<Result<>> ResultExporter::export_layout(const BuildOutput& output, buildkit::SolveResponse& out) {
   const std::string vertex = progress_.start_vertex("exporting to oci image format");

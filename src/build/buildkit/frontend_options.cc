@@ -66,7 +66,8 @@ Result<bool> apply_limit_option(HostConfig& host, const std::string& name, const
   return it != kStrings.end();
 }
 
-// These options locate an input and are read where it is needed, or they describe the client.
+// Returns true for a known option that apply_frontend_option() has nothing to do for. Other code reads it
+// where it is needed, or it only describes the client.
 bool is_read_elsewhere(const std::string& name) {
   static const std::set<std::string> kNames = {
       "cache-from",    "cache-imports",  "cmdline",  "context",   "contextkey", "dockerfilekey",

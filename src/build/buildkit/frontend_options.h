@@ -20,7 +20,8 @@ struct FrontendBuilds {
 
 // Applies the options to `base`. A known option that this builder cannot honor is rejected by name.
 Result<FrontendBuilds> parse_frontend_options(const FrontendOptions& options, BuildRequest base = {});
-// Replaces Git sources that buildx sends as LLB inputs with their URLs, which it also sends.
+// Replaces Git sources that buildx sends as LLB inputs with their URLs, which it also sends. LLB is
+// BuildKit's low-level build graph, which this builder does not execute.
 FrontendOptions with_git_inputs_as_addresses(FrontendOptions options);
 // Rejects every frontend except the Dockerfile frontend.
 Result<> check_frontend(const std::string& frontend, const FrontendOptions& options);

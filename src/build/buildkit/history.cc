@@ -42,6 +42,7 @@ void BuildHistory::record_started(buildkit::BuildRecord record) {
   changed_.notify(loop_);
 }
 
+// Removes the record from the disk and from `records_`.
 void BuildHistory::remove_files(const std::string& ref) {
   (void)::unlink(record_path(ref).c_str());
   (void)::unlink((record_path(ref) + kProgressSuffix).c_str());

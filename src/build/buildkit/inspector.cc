@@ -11,7 +11,8 @@ Variables DockerfileInspector::build_args() const {
   };
 }
 
-// The build argument replaces the Dockerfile's "# check=" directive.
+// Returns the options of the Dockerfile's "# check=" directive, or those of the build argument that replaces
+// it.
 Result<LintOptions> DockerfileInspector::lint_options() const {
   return resolve_lint_options(source_.text, frontend_option(options_, "build-arg:BUILDKIT_DOCKERFILE_CHECK"));
 }

@@ -57,7 +57,7 @@ buildkit::Time to_proto_time(WallTime time) {
   return out;
 }
 
-// Each update of a vertex carries its complete state.
+// Queues the complete state of a running vertex for the reader, as every update must carry all of it.
 buildkit::Vertex& BuildKitProgress::queue_vertex_update(const std::string& id) {
   pending_bytes_ += 64;
   changed_.notify(loop_);

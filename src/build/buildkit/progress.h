@@ -1,6 +1,7 @@
 // Buffers the progress of one build as BuildKit status messages: vertexes with their statuses, logs and
-// warnings. It serves one reader, applies backpressure to logs, and records the messages for the build
-// history.
+// warnings. A vertex is one entry in the client's progress display, such as a step or a transfer, and a
+// status is a progress line below it. The buffer serves one reader, applies backpressure to logs, and records
+// the messages for the build history.
 #pragma once
 #include <vector>
 
@@ -26,6 +27,7 @@ class BuildKitProgress {
 
   // Starts a vertex and returns its ID.
   std::string start_vertex(const std::string& name);
+  // Adds or updates the status `id` of a vertex. The ID is also the text that the client shows.
   void report_status(const std::string& vertex, const std::string& id, int64_t current, int64_t total,
                      bool completed);
   // Reports a line of a pull or push. All lines of a layer update one status, named by `prefix` and the layer
@@ -37,7 +39,8 @@ class BuildKitProgress {
   void warn(const std::vector<LintWarning>& warnings, const DockerfileText& source);
   void warn(const std::string& vertex, const std::string& text);
   void mark_cached(const std::string& vertex);
-  // Suspends while the reader is behind. `stream` is 1 for stdout and 2 for stderr.
+  // Adds output to a vertex. If the buffer is full, it waits for the reader, or drops the output if there is
+  // none. `stream` is 1 for stdout and 2 for stderr.
   Task<void> log(const std::string& vertex, int stream, std::string data);
   // Whether the buffer is full, so that new output must wait or be dropped.
   bool is_full() const { return pending_bytes_ > kMaxPendingBytes; }

@@ -12,8 +12,8 @@ namespace {
 
 constexpr size_t kMaxCacheImages = 256;  // one for each stage
 
-// Options that are not read here are ignored. They choose an encoding or concern only the client, and none of
-// them changes which steps are cached.
+// Parses one --cache-to or --cache-from entry. Options that are not read here are ignored. They choose an
+// encoding or concern only the client, and none of them changes which steps are cached.
 Result<RemoteCacheOptions> parse_cache_options(const buildkit::Typed& entry) {
   RemoteCacheOptions out;
   out.local = entry.type() == "local";

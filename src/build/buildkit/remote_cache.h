@@ -21,9 +21,10 @@ struct RemoteCacheOptions {
   bool ignore_error = false;
   std::string unknown_type;  // set if this builder cannot read the type
 };
-// An export of an unknown type is rejected. "inline" needs no entry: every image records its steps.
+// Parses --cache-to, and rejects an unknown type. "inline" needs no entry: every image records its steps.
 Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const buildkit::SolveRequest& request);
-// `cache_from` is the frontend option of that name: image names separated by commas.
+// Parses --cache-from. An unknown type is kept, so that import_all() reports it. `cache_from` is the frontend
+// option of that name: image names separated by commas.
 Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const buildkit::SolveRequest& request,
                                                             const std::string& cache_from);
 
@@ -40,7 +41,8 @@ class RemoteCaches {
   RemoteCaches(RemoteCacheDeps deps, BuildKitProgress& progress, std::shared_ptr<BuildKitSession> session)
       : deps_(deps), progress_(progress), session_(std::move(session)) {}
 
-  // A cache that cannot be read is reported and skipped, because it does not exist before the first build.
+  // Returns the images of all caches. A cache that cannot be read is reported and skipped, because it does
+  // not exist before the first build.
   Task<std::vector<CacheImage>> import_all(std::vector<RemoteCacheOptions> caches);
   // `result_ids` has one image for each platform. `stage_ids` are exported too with mode=max.
   Task<Result<>> export_cache(RemoteCacheOptions cache, std::vector<std::string> result_ids,

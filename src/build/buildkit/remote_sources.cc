@@ -6,8 +6,8 @@ Error unsupported_definition() {
   return {Code::kUnsupported, "LLB definitions are not supported: only Dockerfiles can be built"};
 }
 
-// A definition is accepted if it has one remote source and runs no command. buildx adds a file operation
-// that unpacks an archive, which the download does by itself.
+// Returns the URL that an LLB definition downloads. It fails unless the definition has one remote source and
+// runs no command. buildx adds a file operation that unpacks an archive, which the download does by itself.
 static Result<std::string> remote_source_url(const buildkit::Definition& definition) {
   constexpr int kMaxOperations = 3;
   std::vector<buildkit::OpSource> sources;

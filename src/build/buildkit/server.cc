@@ -141,8 +141,9 @@ Result<BuildKitServer::SolvePtr> BuildKitServer::register_solve(buildkit::SolveR
   return solve;
 }
 
-// The daemon performs the steps that a client would request with LLBBridge.Solve and Return. An empty
-// definition, which is how LLB represents `scratch`, has an empty result.
+// The daemon performs the steps that a client would request with LLBBridge.Solve and Return. A request
+// without a frontend is accepted only with an empty definition, which is how LLB represents `scratch`, and
+// without exporters. Its result is empty.
 Task<void> BuildKitServer::open_solve(SolvePtr solve) {
   const buildkit::SolveRequest& request = *solve->request;
   const FrontendOptions options(request.attributes().begin(), request.attributes().end());
@@ -221,6 +222,7 @@ Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, buildkit::SolveRe
   co_return status;
 }
 
+// Handles Control.Status. It streams the progress of a running build, or replays that of a finished one.
 Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   const auto request = co_await read_message<buildkit::StatusRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
@@ -237,8 +239,8 @@ Task<RpcStatus> BuildKitServer::stream_status(IncomingCall& call) {
   co_return RpcStatus{};
 }
 
-// When several builds share a directory, the client opens one session for all of them, tunneled through this
-// call.
+// Handles Control.Session. When several builds share a directory, the client opens one session for all of
+// them, tunneled through this call.
 Task<RpcStatus> BuildKitServer::serve_shared_session(IncomingCall& call) {
   GrpcTunnel tunnel(call.stream);
   co_await sessions_.run(tunnel, call.header("x-docker-expose-session-uuid"),
@@ -344,6 +346,8 @@ Task<RpcStatus> BuildKitServer::read_file(IncomingCall& call) {
   co_return co_await send_response(call, out);
 }
 
+// Handles LLBBridge.Return, which lets the waiting complete_solve() run the build or report the client's
+// failure.
 Task<RpcStatus> BuildKitServer::handle_return(IncomingCall& call) {
   auto returned = co_await read_message<buildkit::Return>(call);
   if (!returned) co_return to_rpc_error(returned.error());

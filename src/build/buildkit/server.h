@@ -33,6 +33,8 @@ class BuildKitServer {
   // A request that names its frontend needs no LLBBridge calls. It goes through register_solve(),
   // open_solve() and complete_solve().
   using SolvePtr = std::shared_ptr<BuildKitSolve>;
+  // Attaches the request to the solve of its reference, and starts its history record. Fails if that
+  // reference already has a request.
   Result<SolvePtr> register_solve(buildkit::SolveRequest request);
   // Parses the Dockerfile. A failure is reported later, by complete_solve().
   Task<void> open_solve(SolvePtr solve);

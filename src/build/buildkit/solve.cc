@@ -45,7 +45,8 @@ DockerfileText BuildKitSolve::dockerfile_of(const Build& build) const {
   return {spec_.builds[0].dockerfile, build.dockerfile_text(), last_lines(build.dockerfile_text())};
 }
 
-// `dockerfile` is nullopt if it is part of the remote context.
+// Adds the Build for one platform to `targets_`, and opens it. `dockerfile` is its text, or nullopt if it is
+// part of the remote context.
 Task<Result<>> BuildKitSolve::open_target(BuildRequest build_request, std::optional<std::string> dockerfile) {
   // The option is set for a remote context and for one that the client uploads as an archive. Otherwise the
   // context is a client directory, which is transferred on demand.
@@ -115,6 +116,7 @@ Task<Result<std::string>> BuildKitSolve::fetch_source(buildkit::Definition defin
   co_return co_await sources.fetch(std::move(definition), *source_client_);
 }
 
+// Wakes the builds that wait for this one as an input.
 void BuildKitSolve::finish_outcome() {
   outcome->finished = true;
   outcome->changed.notify(deps_.loop);

@@ -1,5 +1,6 @@
-// One build that a BuildKit client has requested, identified by its reference. It parses the request, runs a
-// Build for each platform and exports the results. The calls that belong to it arrive on several connections.
+// A solve is one build that a BuildKit client has requested, identified by its reference. It parses the
+// request, runs a Build for each platform and exports the results. The calls that belong to it arrive on
+// several connections, and BuildKitServer (server.h) handles them.
 #pragma once
 #include "build/buildkit/client_inputs.h"
 #include "build/buildkit/remote_sources.h"
@@ -20,7 +21,8 @@ class BuildKitSolve {
         contexts_(contexts),
         ref_(std::move(ref)) {}
 
-  // Loads and parses the Dockerfile. `inputs` are the other builds that it may refer to.
+  // Loads and parses the Dockerfile, and then lints it or runs the client's subrequest. `inputs` are the
+  // other builds that it may refer to.
   Task<Result<>> open(FrontendOptions options, SolveInputs inputs);
   // Downloads a remote source with the client's credentials, and returns its reference in `sources`.
   Task<Result<std::string>> fetch_source(buildkit::Definition definition);

@@ -20,7 +20,8 @@ static bool keeps_image(const std::vector<BuildOutput>& outputs) {
                              [](const auto& output) { return output.kind == BuildOutput::Kind::kImage; });
 }
 
-// Only a multi-platform image has an index, and the files of its platforms need separate directories.
+// Rejects output options that do not fit the number of platforms. Only a multi-platform image has an index,
+// and the files of its platforms need separate directories.
 static Result<> check_platforms(const std::vector<BuildOutput>& outputs, bool multi_platform) {
   for (const auto& output : outputs) {
     if (!multi_platform && !output.index_annotations.empty())

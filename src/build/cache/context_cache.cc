@@ -17,9 +17,10 @@ static Result<> remove_cached_context(const std::string& path) {
   return remove_tree(path);
 }
 
-// buildx identifies a directory by its last path element only, so two projects can share a copy. Their files
-// can have the same size and mtime when an archive, a package or `touch` set the mtime, which then has no
-// fraction of a second. Such files are transferred again, up to a budget that keeps large trees incremental.
+// Marks a file whose mtime is a whole second for another transfer, and returns true if it has done so. buildx
+// identifies a directory by its last path element only, so two projects can share a copy. Their files can
+// have the same size and mtime when an archive, a package or `touch` set the mtime, which then has no
+// fraction of a second. The budget limits these transfers, which keeps large trees incremental.
 static bool distrust_coarse_time(buildkit::Stat& entry, int64_t& budget_bytes) {
   constexpr int64_t kMinCostBytes = 8 << 10;
   const int64_t cost = std::max(entry.size(), kMinCostBytes);

@@ -21,12 +21,16 @@ class ContextCache {
     EncodedFileList entries;  // its current content
     bool reusable = true;     // false for a temporary copy
   };
+  // Returns the copy for `key`, which is empty if no valid one exists. The copy is a temporary one if
+  // `reusable` is false or another build holds the key.
   Task<Result<Copy>> acquire(std::string key, bool reusable);
-  // `entries` is nullopt if the transfer failed, and the copy is then removed.
+  // Keeps the copy for the next build, with `entries` as its content, and evicts old copies. It removes the
+  // copy instead if that is temporary, or if `entries` is nullopt because the transfer failed.
   Task<void> release(Copy copy, std::optional<EncodedFileList> entries);
   // Identifies the current content of this copy. No other copy, and no earlier content, has the same
   // identity.
   std::string identity(const Copy& copy);
+  // Makes identity() return a new value for the copy.
   void mark_changed(const Copy& copy) { generations_.erase(copy.name); }
   std::vector<CacheDirectory> list_copies() const;
   // Fails with kConflict while a build holds the copy.

@@ -29,6 +29,7 @@ Result<> StepCache::promote(const std::string& id) {
   return images_.catalog().update(id, [](Image& step) { return std::exchange(step.build_step, false); });
 }
 
+// Returns the IDs of all images from which a listed image, which is one that is not hidden, was built.
 std::set<std::string> StepCache::ancestors_of_listed_images() const {
   std::set<std::string> ancestors;
   for (const auto& [id, image] : images_.all()) {

@@ -27,7 +27,8 @@ class StepCache {
     std::vector<std::string> ids;
     int64_t bytes = 0;
   };
-  // Never removes a pinned image.
+  // Removes the step images that `options` selects, least recently used first. It never removes a pinned
+  // image.
   Task<Result<PruneResult>> prune(PruneOptions options);
 
  private:

@@ -13,8 +13,9 @@ class ClientContentStore {
       : session_(std::move(session)), id_(std::move(id)) {}
   // Sends nothing if the store already has the blob.
   Task<Result<>> write_blob(std::string digest, int64_t size_bytes, Source data);
-  // The caller must verify the digest.
+  // Returns a source that streams the blob. The caller must verify the digest.
   Source read_blob(std::string digest) const;
+  // Reads a small blob, such as a manifest, into memory. It does not verify the digest either.
   Task<Result<std::string>> read_text(std::string digest) const;
 
  private:

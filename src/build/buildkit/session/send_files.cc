@@ -13,7 +13,8 @@ static Result<std::unique_ptr<RpcStream>> open_export_stream(BuildKitSession& se
                       {{"buildkit-attachable-exporter-id", std::to_string(exporter_index)}});
 }
 
-// The client reports a failure to write the output in the final status of the stream.
+// Discards messages until the stream ends, and returns its final status, in which the client reports a
+// failure to write the output.
 static Task<Result<>> wait_for_stream_end(RpcStream& stream) {
   for (;;) {
     CO_TRY(const auto message, co_await stream.read());
@@ -56,6 +57,7 @@ static Result<> list_recursively(const std::string& root, const std::string& dir
   return {};
 }
 
+// Lists the files of all roots as one tree, with each root under its key (see send_directories()).
 static Result<FileList> list_roots(const std::map<std::string, std::string>& roots) {
   FileList out;
   for (const auto& [dir, root] : roots) {
