@@ -8,6 +8,7 @@
 
 namespace panal {
 
+// Returns the functions through which the ACME client sends DNS queries and finds the host's resolvers.
 static acme::NameServers::Deps host_dns(ApiDeps& deps) {
   const auto exchange = [&deps](std::string query, const std::vector<std::string>& addresses) {
     std::vector<KernelNetwork::DnsUpstream> servers;

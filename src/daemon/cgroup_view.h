@@ -11,8 +11,9 @@ namespace panal {
 bool cgroup_is_v2();
 // Detects which resource limits and security features this host can apply to containers.
 HostFeatures host_limits(int cpus);
-// Must be called before any thread starts. After a restart, the daemon joins the mount namespace of the
-// conmon processes recorded below `containers_dir`, so that it sees their mounts.
+// Moves the daemon to its own mount namespace if the layout is hybrid. It must be called before any thread
+// starts. After a restart, the daemon joins the mount namespace of the conmon processes recorded below
+// `containers_dir`, so that it sees their mounts.
 Result<> prepare_cgroup_view(const std::string& containers_dir);
 
 }  // namespace panal

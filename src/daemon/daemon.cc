@@ -47,6 +47,7 @@ Result<> Daemon::run() {
   return {};
 }
 
+// Restores the networks, images, containers and swarm membership. The API's listeners are opened last.
 Task<Result<>> Daemon::start_services() {
   // The default bridge keeps its earlier subnet while containers from before the restart still run.
   const bool has_running_containers = std::ranges::any_of(

@@ -45,6 +45,7 @@ bool is_read_only_view(const std::string& target, const std::string& source) {
          errno == EROFS;
 }
 
+// Removes the read-only mounts of `data_root` below /var/lib/docker. Any other mount there is left alone.
 void unmount_views(const std::string& data_root) {
   bool found = false;
   for (const char* directory : kDirectories) {
@@ -71,9 +72,10 @@ std::string mount_conflict(const std::string& data_root) {
   return "";
 }
 
-// The mount is private and not recursive: running containers' root file systems and network volumes, which
-// are mounted below the source, would otherwise appear writable. It is read-only before it is attached, so
-// copies that propagate to other mount namespaces are, too.
+// Creates a view, which is a read-only bind mount of `source` at `target`. The mount is private and not
+// recursive: running containers' root file systems and network volumes, which are mounted below the source,
+// would otherwise appear writable. It is read-only before it is attached, so copies that propagate to other
+// mount namespaces are, too.
 Result<> mount_view(const std::string& source, const std::string& target) {
   TRYV(make_dirs(source, 0711));
   TRYV(make_dirs(target, 0700));

@@ -118,6 +118,7 @@ Task<void> probe_into(AsioLoop& loop, std::string address, DnsProbe& result) {
   result = co_await probe_dns_server(loop, std::move(address));
 }
 
+// Probes the DNS servers that containers use: `configured`, or else those of the host.
 Task<DnsFacts> dns_facts(AsioLoop& loop, std::vector<std::string> configured) {
   constexpr size_t kMaxServers = 3;  // as in the C library
   DnsFacts facts{.from_settings = !configured.empty()};
@@ -142,7 +143,8 @@ bool is_loopback_host(const std::string& host) {
   return host.starts_with("tcp://127.") || host.starts_with("tcp://[::1]");
 }
 
-// Returns true if the daemon does not run as panal.service, because there is then no unit to check.
+// Returns whether panal.service is enabled. It also returns true if the daemon does not run as that unit,
+// because there is then nothing to check.
 bool starts_at_boot() {
   const bool is_systemd_unit = (read_trimmed("/proc/self/cgroup") + "\n").contains("/panal.service\n");
   const auto is_enabled_in = [](const char* directory) {

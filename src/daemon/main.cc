@@ -86,6 +86,7 @@ Result<std::string> mount_secrets_tmpfs(const std::string& dir) {
   return dir;
 }
 
+// Reads the default seccomp profile, and adds it to the security options in `info`.
 Result<SeccompProfiles> prepare_seccomp(const DaemonOptions& options, SystemInfo& info) {
   TRY(SeccompProfiles seccomp,
       read_seccomp_default(options.seccomp_profile, kernel_architecture(), info.kernel_version));
@@ -114,8 +115,8 @@ void report_apparmor(const HostFeatures& limits, SystemInfo& info) {
   }
 }
 
-// Every attached client, log reader and exec uses file descriptors. The runtime restores the original limit
-// for containers.
+// Raises the soft limit of open files, because every attached client, log reader and exec uses descriptors.
+// The runtime restores the original limit for containers.
 void raise_file_limit() {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
@@ -200,8 +201,9 @@ void apply_to_process(DaemonOptions& options) {
   options.data_root = resolve_data_root(options.data_root);
 }
 
-// With hybrid cgroups, the daemon moves to its own mount namespace. The mounts below /var/lib/docker are
-// needed both there and in the host's namespace.
+// Reconciles the mounts below /var/lib/docker, and prepares the cgroup mounts for the runtime. With hybrid
+// cgroups, the daemon moves to its own mount namespace. The mounts below /var/lib/docker are needed both
+// there and in the host's namespace.
 Result<> prepare_mounts(const DaemonOptions& options) {
   const auto mount_namespace = [] { return std::filesystem::read_symlink("/proc/self/ns/mnt"); };
   const auto host_namespace = mount_namespace();
@@ -211,6 +213,8 @@ Result<> prepare_mounts(const DaemonOptions& options) {
   return {};
 }
 
+// Sets up the environment, the root directories and the mounts. It must run before any thread starts. The
+// caller must keep the returned locks while the daemon runs.
 Result<InstanceLocks> prepare_process(DaemonOptions& options) {
   apply_to_process(options);
   TRYV(make_root_directories(options.data_root, options.exec_root));
@@ -227,7 +231,8 @@ Result<> open_layers(DiskLayerStore& layers, const IdMap& ids, const std::string
   return make_mapped_roots(exec_root + "/roots", ids);
 }
 
-// Holds the exec root's lock, because a running daemon would restore the rules immediately.
+// Implements --remove-firewall-rules. It fails while a daemon holds the exec root's lock, because that daemon
+// would restore the rules immediately.
 Result<> remove_rules_of_stopped_daemon(const DaemonOptions& options) {
   Fd lock;
   if (exists(options.exec_root)) {
@@ -317,7 +322,8 @@ NodeDescription describe_node(const SystemInfo& info) {
   return out;
 }
 
-// This must be a coroutine, so that the default arguments of serve_http() live until the connection closes.
+// Returns ApiDeps::serve_http, with which the API serves requests that managers forward. The lambda must be a
+// coroutine, so that the default arguments of serve_http() live until the connection closes.
 ServeHttp make_http_handler(Loop& loop) {
   return [&loop](Stream& stream, std::string remote,
                  const std::function<Task<void>(HttpExchange&)>& handler) -> Task<void> {
@@ -332,8 +338,8 @@ void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
   kernel.tunnel_sandbox().on_change = std::bind_front(&GrpcTransport::set_tunnel_namespace, &transport);
 }
 
-// Exits without running destructors. Coroutines may still be waiting for containers, which outlive the
-// daemon.
+// Runs the daemon until it stops, and then exits without running destructors. Coroutines may still be waiting
+// for containers, which outlive the daemon.
 [[noreturn]] void run_and_exit(Daemon& daemon, LinuxNetwork& kernel) {
   const auto result = daemon.run();
   // Removes the default bridge's alternative name docker0. A stopped daemon could not release the name if
@@ -343,6 +349,8 @@ void connect_transport(GrpcTransport& transport, LinuxNetwork& kernel) {
   std::_Exit(result ? 0 : 1);
 }
 
+// Constructs all components in the order of their dependencies, and runs the daemon. It returns only if that
+// construction fails.
 Result<> run(DaemonOptions options) {
   Systemd supervisor = Systemd::from_environment();
   TRY(const InstanceLocks locks, prepare_process(options));

@@ -32,7 +32,8 @@ Task<HostFacts> Monitoring::collect_facts() {
   co_return facts;
 }
 
-// As in Docker, an empty host means all addresses, and a name means its first address, preferably IPv4.
+// Makes one attempt to serve the metrics on `metrics-addr`. As in Docker, an empty host means all addresses,
+// and a name means its first address, preferably IPv4.
 Task<Result<>> Monitoring::listen() {
   const auto address = parse_host_port(options_.metrics_addr, 0);
   if (!address || address->port == 0)

@@ -21,9 +21,11 @@ void apply_reloadable_info(SystemInfo& info, const DaemonOptions& options);
 ResolvConf host_resolver();
 // Returns a function that queries the versions of crun, conmon and tini on first use and caches them.
 std::function<Task<std::vector<Component>>()> make_component_lookup(AsioLoop& loop);
-// Such as "amd64". Unlike SystemInfo::architecture, it ignores PANAL_PLATFORM.
+// Returns the kernel's architecture under Go's name, such as "amd64". Unlike SystemInfo::architecture, it
+// ignores PANAL_PLATFORM.
 std::string kernel_architecture();
-// Returns the value of NodeDescription::variant.
+// Returns the best platform variant that the CPU runs, such as "v3" on amd64, for NodeDescription::variant.
+// It may be empty.
 std::string cpu_variant(const SystemInfo& info);
 
 }  // namespace panal

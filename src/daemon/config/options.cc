@@ -326,6 +326,8 @@ void expand_runtime_paths(JsonObject& values) {
     if (runtime.is_string()) runtime = JsonObject{{"path", str(runtime)}};
 }
 
+// Builds validated options from `flags` and the configuration file. `invocation` provides the path of the
+// file and the flags that are not settings, such as --validate.
 Result<DaemonOptions> merge_with_config_file(const DaemonOptions& invocation, JsonObject flags) {
   JsonObject values;
   auto file = read_config(invocation, flags);

@@ -82,10 +82,12 @@ struct DaemonOptions {
   log::Level level() const;
 };
 
+// Parses the flags, merges them with the configuration file and validates the result. With --help or
+// --version, it parses only the flags.
 Result<DaemonOptions> parse_options(const std::vector<std::string>& args);
 // Merges the original flags with the current configuration file. The caller applies the reloadable settings.
 Result<DaemonOptions> reread_options(const DaemonOptions& current);
-// Validates the options and fills in derived defaults.
+// Validates the options and fills in derived defaults. It is defined in validation.cc.
 Result<> normalize_options(DaemonOptions& options);
 
 }  // namespace panal

@@ -94,6 +94,7 @@ class UnsupportedSettingFilter {
   std::vector<std::string> warnings_;
 };
 
+// Fails or warns if the configuration uses this unsupported setting. After a warning, the setting is removed.
 Result<> UnsupportedSettingFilter::filter_setting(const UnsupportedSetting& setting) {
   const Json* value = values_.if_contains(setting.key);
   if (!value || value->is_null()) return {};
@@ -125,6 +126,7 @@ Result<> UnsupportedSettingFilter::reject_unenforced_limits() const {
   return {};
 }
 
+// Removes a log driver that only Docker has, with a warning, so that the default driver applies.
 void UnsupportedSettingFilter::filter_log_driver() {
   const Json* driver = values_.if_contains("log-driver");
   if (!driver || !driver->is_string()) return;
