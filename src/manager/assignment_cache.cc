@@ -61,13 +61,15 @@ void AssignmentCache::unsubscribe(const std::string& node_scope, const std::stri
   affected_.nodes.insert(node_of(node_scope));
 }
 
-// `node` is null if the node has been removed.
+// Records whether the node may read the "http" scope, and marks it as affected if that has changed. `node` is
+// null if the node has been removed.
 void AssignmentCache::update_http_access(const std::string& node_id, const Node* node) {
   const bool has_changed = node && !runs_http_ingress(*node) ? nodes_without_http_.insert(node_id).second
                                                              : nodes_without_http_.erase(node_id) > 0;
   if (has_changed && scopes_.contains(kHttpIngressScope)) affected_.nodes.insert(node_id);
 }
 
+// Records the nodes that read a changed row. A change in the "all" scope also clears that scope's caches.
 void AssignmentCache::mark_affected(const std::string& scope, const std::string& key) {
   if (scope == kHttpIngressScope) affected_.all_nodes = true;
   if (scope == kGlobalScope) {
@@ -92,7 +94,8 @@ static std::string encode_row(const std::string& scope, const std::string& key, 
   return out.SerializeAsString();
 }
 
-// An empty `json` deletes the row by making it a tombstone. Writing an unchanged value does nothing.
+// Writes one row of the scope `name` as of the store's `index`. An empty `json` deletes the row by making it
+// a tombstone, which tells nodes to remove it. Writing an unchanged value does nothing.
 void AssignmentCache::set_row(uint64_t index, const std::string& name, const std::string& key,
                               const std::string& json) {
   const auto [at, is_new_scope] = scopes_.try_emplace(name);
@@ -162,15 +165,16 @@ void AssignmentCache::rebuild(const Store& store) {
   compact();
 }
 
-// If the default log driver has changed, this adds all tasks to `tasks`, because their rows include it.
+// Updates the rows of the cluster settings. If the default log driver has changed, this adds all tasks to
+// `tasks`, because their rows include it.
 void AssignmentCache::update_cluster_rows(const Store& store, std::set<std::string>& tasks) {
   update_rows(store, Kind::kCluster, "");
   if (std::exchange(log_driver_, store.cluster.log_driver) == store.cluster.log_driver) return;
   for (const auto& [id, task] : store.tasks) tasks.insert(id);
 }
 
-// The routes of a service also depend on the swarm's settings, on secrets and on the network of the HTTP
-// ingress.
+// Updates the rows of the services whose HTTP routes a write to another object may have changed. Routes also
+// depend on the swarm's settings, on secrets and on the network of the HTTP ingress.
 void AssignmentCache::update_dependent_routes(const Store& store, const Touched& touched) {
   const bool reads_traefik_labels = store.cluster.ingress.traefik_labels;
   if (std::exchange(reads_traefik_labels_, reads_traefik_labels) != reads_traefik_labels)
@@ -212,8 +216,9 @@ void AssignmentCache::update(const Store& store, const Touched& touched) {
 
 // ---- Building updates
 
-// Returns null if the scope or its head row is missing. The head row is "role" for a node, and otherwise has
-// the name of the scope's kind, such as "network".
+// Returns the scope if nodes may receive it, or null if it or its head row is missing. The head row is "role"
+// for a node, and otherwise has the name of the scope's kind, such as "network". The scopes "all" and "http"
+// have none.
 const AssignmentCache::Scope* AssignmentCache::find_readable(const std::string& name) const {
   auto it = scopes_.find(name);
   if (it == scopes_.end()) return nullptr;
@@ -223,26 +228,29 @@ const AssignmentCache::Scope* AssignmentCache::find_readable(const std::string& 
   return row == it->second.rows.end() || row->second.json_bytes == 0 ? nullptr : &it->second;
 }
 
-// Concatenated protobuf messages are merged when they are parsed.
+// Appends all rows except tombstones to an update. Concatenated protobuf messages are merged when they are
+// parsed.
 template <class Rows>
 static void append_live_rows(const Rows& rows, std::string& out) {
   for (const auto& [key, row] : rows)
     if (row.json_bytes != 0) out += row.bytes;
 }
+// Appends the rows that have changed after `sent_index`, including tombstones.
 template <class Changes>
 static void append_changes(const Changes& changes, uint64_t sent_index, std::string& out) {
   for (auto it = changes.lower_bound({sent_index + 1, ""}); it != changes.end(); ++it)
     out += it->second->bytes;
 }
 
-// This is the largest part of a first update and is the same for all nodes, which all reconnect after an
-// election.
+// Returns the serialized rows of the "all" scope. They are cached, because they are the largest part of a
+// first update and are the same for all nodes, which all reconnect after an election.
 const std::string& AssignmentCache::global_rows() {
   if (global_rows_.empty()) append_live_rows(scopes_.at(kGlobalScope).rows, global_rows_);
   return global_rows_;
 }
 
-// Most nodes received their last update at the same index, so one cached entry is enough.
+// Returns the serialized changes of the "all" scope after `sent_index`. Most nodes received their last update
+// at the same index, so one cached entry is enough.
 const std::string& AssignmentCache::global_changes(uint64_t sent_index) {
   if (!global_changes_ || global_changes_->first != sent_index) {
     global_changes_.emplace(sent_index, "");

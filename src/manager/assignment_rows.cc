@@ -24,6 +24,7 @@ static bool has_endpoint(const ClusterTask& t) {
   return t.status.state == TaskState::kRunning ||
          (t.status.state >= TaskState::kAssigned && !is_terminal(t.status.state));
 }
+// Returns true if the task should receive new connections. `n` is its node, or null if that was removed.
 static bool is_serving(const ClusterTask& t, const Node* n) {
   return t.serving && t.status.state == TaskState::kRunning && t.status.healthy &&
          t.desired_state <= TaskState::kRunning && n && is_node_serving(*n);
@@ -34,6 +35,7 @@ static std::string stack_of(const ContainerSpec& spec) {
   return label == spec.labels.end() ? "" : label->second;
 }
 
+// Returns the DNS names of the task's container alone: its hostname, if the spec sets one, and its short ID.
 // The agent expands the hostname in the same way. The container ID arrives with the task's status.
 static std::vector<std::string> hostnames_of(const ClusterTask& t, const Node* node) {
   std::vector<std::string> out;
@@ -68,7 +70,7 @@ static void add_rows(const Store& store, const ClusterTask& t, RowsByKey& rows) 
       trimmed.status = {};  // The node's own status reports must not cause an update.
       if (!trimmed.spec.log_driver) trimmed.spec.log_driver = store.cluster.log_driver;
     }
-    // Neither must fields that only the leader uses.
+    // Fields that only the leader uses must not cause an update either.
     trimmed.started_at = trimmed.first_started_at = {};
     trimmed.verdict = {};
     trimmed.next_node.clear();
@@ -139,6 +141,8 @@ static void add_stack_names(const Store& store, const Service& s, RowsByKey& row
   }
 }
 
+// Adds the service's stack names and virtual IPs to the tables of its networks. If it publishes ingress
+// ports, all nodes also receive a row for the routing mesh.
 static void add_rows(const Store& store, const Service& s, RowsByKey& rows) {
   add_stack_names(store, s, rows);
   Service trimmed;
@@ -179,7 +183,8 @@ static void add_http_row(const Store& store, Kind kind, const std::string& id, R
       add(http_ingress_row(*served));
 }
 
-// Every node learns the name, so that it never creates a local volume in its place.
+// Adds the volume for each node that has a role in it. Every node learns the name, so that it never creates a
+// local volume in its place.
 static void add_rows(const ClusterVolume& v, RowsByKey& rows) {
   if (!v.is_removed) rows[{kGlobalScope, "volume-name/" + v.meta.id}] = encode_json(v.name);
   // Fields that only the leader and the API use must not cause an update.

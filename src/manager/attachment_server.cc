@@ -18,7 +18,7 @@ static constexpr size_t kAttachmentIdLength = 25;
 static constexpr size_t kMaxAttachmentNameBytes = 255;
 static constexpr size_t kMaxAttachmentAliases = 256;
 
-// Returns the ID of the network.
+// Checks that the node may create this attachment, and returns the ID of the requested network.
 static Result<std::string> check_attach_request(const Store& store, const std::string& node_id,
                                                 const AttachRequest& request) {
   const ClusterNetwork* network = find_network(store, request.network);

@@ -81,14 +81,17 @@ void Dispatcher::on_node_left(const std::string& node_id) {
 
 // ---- Sessions
 
-// A node that is ready must be reachable, so its session must use the tunnel if its tasks do. The manager's
-// own agent is exempt, so that a user can switch back to plain when the tunnel is broken.
+// Returns true if the session must be refused because it bypasses the WireGuard tunnel. A node that is ready
+// must be reachable, so its session must use the tunnel if its tasks do. The manager's own agent is exempt,
+// so that a user can switch back to plain when the tunnel is broken.
 static bool is_outside_tunnel(const RaftNode& raft, const Peer& peer) {
   if (!raft.store().cluster.transport.uses_tunnel() || is_tunnel_address(peer.address)) return false;
   const Node* node = raft.store().node(peer.node_id);
   return !node || node->raft_id != raft.id();
 }
 
+// Serves one agent's session until it ends. This coroutine reads the hello and all later messages, while
+// run_writer() sends.
 Task<Result<>> Dispatcher::on_session(Peer peer, RpcStream& stream) {
   if (is_outside_tunnel(deps_.raft, peer)) co_return tunnel_required();
   if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
@@ -145,15 +148,17 @@ Dispatcher::SessionPtr Dispatcher::open_session(const std::string& node_id, RpcS
   return session;
 }
 
+// Makes the session's reader and writer stop. on_session() then calls close_session().
 void Dispatcher::cancel_session(Session& session) {
   session.ended = true;
   session.stream->cancel();
   session.wake_writer.notify(deps_.loop);
 }
 
-// The session may have been woken to send a large update that it will never send, so the next queued session
-// is woken in its place.
+// Removes a session that has ended, and reports the node as disconnected unless it has a newer session.
 void Dispatcher::close_session(const SessionPtr& session) {
+  // The session may have been woken to send a large update that it will never send, so the next queued
+  // session is woken in its place.
   wake_next_queued();
   const std::string& node_id = session->node_id;
   const auto it = sessions_.find(node_id);
@@ -204,14 +209,15 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
     deps_.wake_leader.notify(deps_.loop);
 }
 
-// If the node has acknowledged the last update, it is also current up to the last index that produced no
-// update.
+// Reports to the AckTracker up to which index the node's tables are current. If the node has acknowledged the
+// last update, it is also current up to the last index that produced no update.
 void Dispatcher::record_ack(const Session& session) {
   const bool is_current = session.acked_index >= session.sent_index;
   acks().acknowledge(session.node_id, is_current ? session.checked_index : session.acked_index);
 }
 
-// A disconnected node keeps routing with its old tables, so the leader waits for it until it is marked down.
+// Decides whether drains wait for a node without a session. Such a node keeps routing with its old tables, so
+// the leader waits for it until it is marked down.
 void Dispatcher::track_disconnected(const std::string& node_id) {
   const Node* node = store().node(node_id);
   if (node && node->state == NodeState::kReady)
@@ -246,7 +252,8 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
   }
 }
 
-// A node without a session is skipped, because track_disconnected() has already accounted for it.
+// Wakes the node's session to send an update for the current write, and expects its acknowledgement. A node
+// without a session is skipped, because track_disconnected() has already accounted for it.
 void Dispatcher::notify_node(const std::string& node_id) {
   const auto it = sessions_.find(node_id);
   if (it == sessions_.end()) return;
@@ -255,8 +262,8 @@ void Dispatcher::notify_node(const std::string& node_id) {
   it->second->wake_writer.notify(deps_.loop);
 }
 
-// Keeps broadcasts apart by `delay_per_node` for each session. At most one is pending: a more urgent request
-// moves it forward.
+// Schedules a broadcast, in which every session checks for an update. It follows the previous one by at least
+// `delay_per_node` for each session. At most one is pending: a more urgent request moves it forward.
 void Dispatcher::schedule_broadcast(Duration delay_per_node) {
   const MonoTime due = last_broadcast_ + delay_per_node * static_cast<int64_t>(sessions_.size());
   if (broadcast_due_ && *broadcast_due_ <= due) return;
@@ -295,7 +302,8 @@ Task<void> Dispatcher::run_broadcast() {
 
 // ---- Sending
 
-// The node needs its observed address to notice that it is behind NAT. Older releases ignore the row.
+// Adds a row with the source address of the node's session, unless `address` is empty. The node needs it to
+// notice that it is behind NAT. Older releases ignore the row.
 static void append_observed_address(const std::string& node_id, const std::string& address,
                                     std::string& update) {
   if (address.empty()) return;
@@ -323,9 +331,9 @@ Task<void> Dispatcher::run_writer(SessionPtr session) {
   }
 }
 
-// An update is large if it lists all nodes or many new ones. After an election, thousands of nodes reconnect
-// at once and each message stays in memory until it is sent, so the total size of the large updates in flight
-// is limited.
+// Sends the node its next update, if there is one. An update is large if it lists all nodes or many new ones.
+// After an election, thousands of nodes reconnect at once and each message stays in memory until it is sent,
+// so the total size of the large updates in flight is limited. At that limit, the session is queued instead.
 Task<Result<>> Dispatcher::send_assignments(Session& session) {
   const bool is_large = assignments_.is_next_update_large(session.cursor);
   if (is_large && large_send_bytes_ >= kMaxLargeSendBytes) {
@@ -353,6 +361,8 @@ Task<Result<>> Dispatcher::send_assignments(Session& session) {
   co_return co_await write_message(session, std::move(*update));
 }
 
+// Sends an update whose size counts against kMaxLargeSendBytes until it has been sent, or for at most
+// kLargeSendTimeout.
 Task<Result<>> Dispatcher::send_large_update(Session& session, std::string update) {
   const size_t size = update.size();
   large_send_bytes_ += size;
@@ -377,7 +387,8 @@ Task<Result<>> Dispatcher::write_message(Session& session, std::string message) 
   return session.stream->write(std::move(message));
 }
 
-// The scale never decreases in a session, because the node may already be waiting longer.
+// If the swarm's heartbeat scale has grown, applies it to the session and announces it in the update. The
+// scale never decreases in a session, because the node may already be waiting longer.
 void Dispatcher::append_heartbeat_scale(Session& session, std::string& update) {
   const uint32_t scale = deps_.nodes.heartbeat_scale();
   if (!session.supports_scaling || scale <= session.heartbeat_scale) return;

@@ -14,8 +14,10 @@ class DrainTracker {
   // leader's monotonic clock, so a wall clock step neither shortens nor extends a drain.
   void update(const Store& store, MonoTime now);
   bool has_draining_tasks() const { return !draining_since_.empty(); }
+  // Returns true if the task may stop: no node routes to it any more, or its drain has timed out.
   bool is_drained(const ClusterTask& task, MonoTime now) const;
-  // Defers the timeout by `duration`, because a node's ingress proxy cannot acknowledge earlier.
+  // Suspends the usual timeout of all drains for `duration` from now, because a node's ingress proxy cannot
+  // acknowledge earlier. Each drain still ends after kMaxDrainTime.
   void hold(Duration duration, MonoTime now);
 
   // The write at `index` affects all nodes, but they will be notified later.

@@ -13,7 +13,7 @@ static constexpr Duration kListTimeout = 1s;
 static constexpr size_t kMaxProblems = 32;
 static constexpr size_t kMaxTextBytes = 512;
 
-// The text ends up in terminals, so it must not contain control characters.
+// Truncates the text and replaces its control characters, because it ends up in terminals.
 static void sanitize(std::string& text) {
   text = to_utf8(std::string_view(text).substr(0, kMaxTextBytes));
   for (char& c : text)

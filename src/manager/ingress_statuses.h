@@ -1,5 +1,6 @@
-// Keeps the ingress statuses that agents send to the leader, in memory and for as long as their sessions
-// last. The other managers request them from the leader when a user needs them, so they cause no Raft writes.
+// Keeps the statuses of the nodes' HTTP ingress proxies, which agents send to the leader, in memory and for
+// as long as their sessions last. The other managers request them from the leader when a user needs them, so
+// they cause no Raft writes.
 #pragma once
 #include "manager/raft_node.h"
 #include "model/ingress_status.h"

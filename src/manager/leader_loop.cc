@@ -121,14 +121,17 @@ Task<void> LeaderLoop::run_iteration() {
   co_await deps_.loop.sleep(kCommitRetryDelay);
 }
 
+// Returns how long the loop may sleep without new input: until the planner's deadline or the next node
+// timeout, and at most kMaxIdleTime.
 Duration LeaderLoop::idle_timeout(WallTime now) const {
   const Duration timeout =
       next_plan_at_ ? std::clamp<Duration>(*next_plan_at_ - now, kBatchDelay, kMaxIdleTime) : kMaxIdleTime;
   return deps_.nodes.time_to_next_timeout(deps_.loop.now(), timeout);
 }
 
-// A leader that was stalled has missed heartbeats through no fault of the nodes. If it is still the leader,
-// as the only manager always is, the nodes get the same time to reconnect as after an election.
+// Restarts the nodes' grace period and the volume leases if the loop has not run for kMinStall. A stalled
+// leader has missed heartbeats through no fault of the nodes. If it is still the leader, as the only manager
+// always is, the nodes get the same time to reconnect as after an election.
 void LeaderLoop::extend_grace_after_stall() {
   const MonoTime now = deps_.loop.now();
   const Duration pause = now - std::exchange(last_node_check_, now);
@@ -138,6 +141,8 @@ void LeaderLoop::extend_grace_after_stall() {
   deps_.volumes.begin_term(now);
 }
 
+// Returns the command of the first source that has one, in the order that leader_loop.h lists. It is empty if
+// there is nothing to write.
 Command LeaderLoop::next_command(WallTime now) {
   extend_grace_after_stall();
   Command observations;
@@ -159,7 +164,8 @@ Command LeaderLoop::next_command(WallTime now) {
   return plan.command.empty() ? plan_policies(now, agents) : std::move(plan.command);
 }
 
-// Returns an empty command if the policies have run within the last kPolicyInterval.
+// Runs the label policies, such as autoscaling, and returns their changes. Returns an empty command if they
+// have run within the last kPolicyInterval.
 Command LeaderLoop::plan_policies(WallTime now, const AgentProgress& agents) {
   if (deps_.loop.now() < next_policy_run_) return {};
   next_policy_run_ = deps_.loop.now() + kPolicyInterval;
@@ -187,6 +193,8 @@ NodeMonitor::RaftStatus LeaderLoop::raft_status(raft::Id id) const {
           .is_reachable = id == raft.id() || (responds && raft.log_error(id).empty())};
 }
 
+// Looks up the digest of one image that is due under the label panal.follow-tag, and passes it to the
+// TagFollower. Only one lookup runs at a time.
 Task<void> LeaderLoop::resolve_followed_tag() {
   if (tag_lookup_ || !deps_.resolve_digest) co_return;
   TagFollower& follower = deps_.policies.tag_follower;

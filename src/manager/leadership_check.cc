@@ -5,7 +5,7 @@ namespace panal {
 static constexpr const char* kTermMethod = "/panal.Manager/Term";
 static constexpr Duration kTermTimeout = 1s;
 
-// The ID guards against an address that now belongs to another manager.
+// Returns the response to kTermMethod. The ID guards against an address that now belongs to another manager.
 static std::string encode_term(raft::Id id, raft::Term term) {
   return std::to_string(id) + " " + std::to_string(term);
 }
@@ -31,6 +31,7 @@ Task<Result<std::string>> LeadershipCheck::on_request() {
   co_return encode_term(raft_.id(), raft_.replica().term());
 }
 
+// Requests one voter's term, and counts a confirmation if it is the term of the round.
 Task<void> LeadershipCheck::ask(std::shared_ptr<Round> round, raft::Id voter, std::string address) {
   const auto response = co_await transport_.call(std::move(address), kTermMethod, "", kTermTimeout);
   round->confirmations += response && *response == encode_term(voter, round->term);

@@ -75,9 +75,9 @@ std::vector<std::string> NodeMonitor::disconnected_nodes() const {
 
 // ---- Timeouts
 
-// A heartbeat costs the leader about 100 us, so 60 nodes use 0.2% of a CPU. Larger swarms stretch the
-// interval to keep that share. TCP keepalive still detects a lost machine within 20 seconds; heartbeats only
-// detect a hung daemon.
+// Returns the factor by which a swarm of this size stretches the heartbeat interval. A heartbeat costs the
+// leader about 100 us, so 60 nodes use 0.2% of a CPU, and the factor keeps that share in larger swarms. TCP
+// keepalive still detects a lost machine within 20 seconds; heartbeats only detect a hung daemon.
 static uint32_t heartbeat_scale_for(size_t nodes, size_t nodes_per_step) {
   return static_cast<uint32_t>(std::clamp<size_t>(nodes / nodes_per_step, 1, kMaxHeartbeatFactor));
 }
@@ -144,6 +144,7 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
   return ids;
 }
 
+// Updates the copy of a node that has a live session: its state, and the fields from a pending hello.
 void NodeMonitor::update_connected(Node& node) {
   const std::string& id = node.meta.id;
   disconnected_since_.erase(id);
@@ -164,6 +165,8 @@ void NodeMonitor::update_connected(Node& node) {
   if (hello.raft_id != 0 && hello.raft_id == node.raft_id) node.manager_address = hello.manager_address;
 }
 
+// Updates the copy of a node without a live session. It marks the node down once it has timed out or left.
+// `grace_is_over` is true once election_grace() has passed.
 void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_now, bool grace_is_over) {
   const std::string& id = node.meta.id;
   // A node whose session is open but silent has been absent since its last heartbeat.

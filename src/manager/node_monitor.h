@@ -39,8 +39,9 @@ class NodeMonitor {
   // Restarts the grace period of begin_term(). Call it when the nodes cannot know where the leader is.
   void restart_grace(MonoTime now) { term_start_ = now; }
 
-  // The managers or a node have returned. After a power cut, the nodes that are still absent are probably
-  // booting, so those with local volumes are marked as expected for kBootGrace, once for each absence.
+  // Reports that an outage may be ending, because the managers or a node that was down have returned. After a
+  // power cut, the nodes that are still absent are probably booting, so those with local volumes are marked
+  // as expected (Node::is_expected) for kBootGrace, once for each absence.
   void on_outage_ending() { pending_.is_outage_ending = true; }
 
   void on_connected(const std::string& node_id, AgentMessage hello, MonoTime now);
@@ -52,6 +53,7 @@ class NodeMonitor {
   void on_restarting(const std::string& node_id) { restarting_.insert(node_id); }
   // The node has left the swarm and runs no more tasks.
   void on_left(const std::string& node_id);
+  // Call this after each write or removal of a node, so that add_changes() checks it again.
   void on_node_written(const std::string& node_id) { pending_.dirty_nodes.insert(node_id); }
 
   // Adds a write to the command for each node whose object is outdated.

@@ -1,4 +1,5 @@
 // Keeps the path reports that agents send to the leader, in memory and for as long as their sessions last.
+// A path report says how a node's overlay traffic reaches other nodes; swarm/path_summary.h evaluates them.
 // The other managers request a summary from the leader when a user needs one, so paths cause no Raft writes.
 #pragma once
 #include "manager/raft_node.h"

@@ -77,6 +77,8 @@ Task<std::optional<Result<>>> Proposer::forward(std::string leader, std::string 
                                               describe_log_errors(raft_.member_health())));
 }
 
+// Commits a command that a follower has forwarded. The response is the index that the follower then waits
+// for.
 Task<Result<std::string>> Proposer::on_propose(std::string bytes) {
   if (!raft_.replica().is_leader()) co_return not_leader();
   CO_TRY(Command command, decode_command(bytes));
@@ -88,7 +90,8 @@ Task<Result<std::string>> Proposer::on_propose(std::string bytes) {
   co_return std::to_string(raft_.store().index);
 }
 
-// The check is valid only after all conflicting writes are applied, including those of the previous leader.
+// The reference check is valid only after all conflicting writes are applied, including those of the previous
+// leader, so this first waits for them.
 Task<Result<>> Proposer::commit(Command command) {
   References references = references_of(raft_.store(), command);
   // Any two changes of HTTP routes may claim the same host, so each one conflicts with all others.

@@ -28,14 +28,16 @@ class Proposer {
   // waits for those in flight; the leader then plans, and appends the plan with commit(). Neither the leader
   // nor a held write waits longer than kPauseTimeout, in case the disk or the followers are slow.
   Task<void> pause_writes();
-  // The waiting writes continue from the event loop, so a commit() that follows at once still comes first.
+  // Ends the pause. The waiting writes continue from the event loop, so a commit() that follows at once still
+  // comes first.
   void resume_writes();
   // Checks the command's references and appends it, even while writes are paused. Leader only.
   Task<Result<>> commit(Command command);
 
  private:
   Task<void> wait_while_paused();
-  // Returns nullopt if the leader has certainly not written the command, so that it can be retried.
+  // Sends the encoded command to the leader, and waits until this manager has applied it. Returns nullopt if
+  // the leader has certainly not written the command, so that it can be retried.
   Task<std::optional<Result<>>> forward(std::string leader, std::string bytes, MonoTime deadline);
   Task<bool> wait_for_index(std::string index, MonoTime deadline);
   Task<Result<std::string>> on_propose(std::string bytes);

@@ -19,10 +19,13 @@ struct MemberHealth {
   bool is_available() const { return is_responsive && log_error.empty(); }
 };
 
-// Returns true if a majority of the voters that remain after the removal is available.
+// Returns true if the member has no vote, or if a majority of the voters that remain after its removal is
+// available.
 bool can_remove_member(const std::vector<MemberHealth>& members, raft::Id id);
 
-// Both return sentences to append to an error, with a leading space, or an empty string.
+// Both return sentences to append to an error, with a leading space, or an empty string. The first names the
+// managers that cannot write their log. The second adds the missing managers and how to recover, and is empty
+// while a majority is available.
 std::string describe_log_errors(const std::vector<MemberHealth>& members);
 std::string quorum_recovery_hint(const std::vector<MemberHealth>& members);
 

@@ -111,8 +111,9 @@ bool RaftMembership::has_manager_node(raft::Id id) const {
   return std::ranges::any_of(store.indexes.nodes_by_raft_id(std::to_string(id)), is_manager);
 }
 
-// Returns the member's address, or null if it is uncertain. A member that is in contact must agree
-// with its node. A standby cannot make contact until the leader knows its address, so its session suffices.
+// Returns the member's address from its node object, or null if that is uncertain. A member that is in
+// contact must have reported the same address. A standby cannot make contact until the leader knows its
+// address, so without a report, it suffices that its node is ready.
 const std::string* RaftMembership::current_address(raft::Id id) const {
   const Store& store = raft_.store();
   const auto& node_ids = store.indexes.nodes_by_raft_id(std::to_string(id));
@@ -123,8 +124,8 @@ const std::string* RaftMembership::current_address(raft::Id id) const {
   return is_confirmed ? &node->manager_address : nullptr;
 }
 
-// Returns null unless the member has moved. If two members claim one address, neither gets it, or the leader
-// would pass it back and forth.
+// Returns the member's new address if it has moved, and otherwise null. If two members claim one address,
+// neither gets it, or the leader would pass it back and forth.
 const std::string* RaftMembership::new_address_of(const raft::Server& server) const {
   const std::string* address = current_address(server.id);
   if (!address || *address == server.address) return nullptr;

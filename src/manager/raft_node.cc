@@ -97,6 +97,8 @@ void RaftNode::schedule_tick() {
   });
 }
 
+// Runs after each event of the replica. It reschedules the tick, and notifies the waiters and the listener if
+// anything in Progress has changed.
 void RaftNode::on_replica_event() {
   schedule_tick();
   const auto can_promote = [this](const raft::Server& server) { return is_promotable(server); };
@@ -107,6 +109,8 @@ void RaftNode::on_replica_event() {
   listener_.on_progress();
 }
 
+// Passes a batch of messages from another manager to the replica. The response says why this manager cannot
+// write its log, or is empty.
 Task<Result<std::string>> RaftNode::on_messages(Peer peer, std::string bytes) {
   CO_TRY(auto messages, raft::decode_batch(bytes));
   // The timeouts follow the measured round-trip times between the managers.
@@ -203,7 +207,8 @@ const std::string* RaftNode::reported_address(raft::Id id) const {
   return id == deps_.id ? &deps_.address : addresses_.find(id, deps_.loop.now());
 }
 
-// Returns the address that overrides the configuration, or an empty string.
+// Returns the address that overrides the configuration: the member's address inside the tunnel, or else the
+// one that it has recently reported. Returns an empty string if there is neither.
 std::string RaftNode::preferred_address(raft::Id id) const {
   if (id == 0) return "";
   if (std::string address = deps_.tunnel_address_of(id); !address.empty()) return address;

@@ -72,7 +72,7 @@ class RaftNode final : public raft::StateMachine {
   Task<Result<>> append(Command command);
   // Adds, promotes or removes a member, retrying while another change is in progress. Leader only.
   Task<Result<>> change_member(raft::Server server, bool remove);
-  // Returns false if this manager is still the leader after a short wait.
+  // Asks `successor` to take over. Returns false if this manager is still the leader after a short wait.
   Task<bool> transfer_leadership(raft::Id successor);
 
   // Changes this manager's address, which the other members learn from its next message.

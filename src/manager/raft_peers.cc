@@ -48,7 +48,8 @@ void RaftPeers::send(raft::Message message, raft::Index match_index) {
   scope_.spawn(flush(to));
 }
 
-// Closing a connection resumes its callers, which must not happen inside an event of the replica.
+// Ends the calls in flight to `ip` by disconnecting from it. This yields first: closing a connection resumes
+// its callers, which must not happen inside an event of the replica.
 Task<void> RaftPeers::abort_calls(std::string ip) {
   co_await loop_.yield();
   transport_.disconnect(ip);
@@ -63,6 +64,8 @@ Task<void> RaftPeers::send_out_of_band(raft::Message message) {
   --box.calls_in_flight;
 }
 
+// Sends the queued messages for one peer in batches, until none is left or the limits in can_send() are
+// reached.
 Task<void> RaftPeers::flush(raft::Id to) {
   co_await loop_.yield();  // Collect the remaining messages of the current event.
   Outbox& box = outboxes_[to];

@@ -24,7 +24,8 @@ class RaftPeers {
   void stop() { stopping_ = true; }
   Task<void> join() { co_await scope_.join(); }
 
-  // `match_index` is the last entry that the receiver is known to have.
+  // Queues a message for the peer `message.to`. `match_index` is the last entry that this peer is known to
+  // have.
   void send(raft::Message message, raft::Index match_index);
   void record_contact(raft::Id id) { last_seen_[id] = loop_.now(); }
 

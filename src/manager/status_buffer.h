@@ -7,7 +7,8 @@ namespace panal {
 
 class TaskStatusBuffer {
  public:
-  // Ignores a status that the node may not report, and truncates long texts, because statuses are replicated.
+  // Records a status until the next drain_into(). It ignores a status that the node may not report, and
+  // truncates long texts, because statuses are replicated.
   void record(const Store& store, const std::string& node_id, const std::string& task_id, TaskStatus status);
   // Empties the buffer into the command. Each status gets the leader's time `now`: restart and update delays
   // depend on it, and a worker's clock may be hours off.

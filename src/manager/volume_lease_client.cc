@@ -75,8 +75,9 @@ Task<Result<LeaseResponse>> VolumeLeaseClient::call(std::string address, LeaseRe
   co_return decode_json<LeaseResponse>(response);
 }
 
-// Makes one request. After a failure, the next one goes to the leader that the manager has named, or else to
-// the next manager in turn.
+// Requests all leases in one call, and applies the grants. Returns true if the leader has responded, even
+// with fewer grants. After a failure, the next request goes to the leader that the manager has named, or else
+// to the next manager in turn.
 Task<bool> VolumeLeaseClient::renew() {
   const std::vector<std::string> managers = deps_.managers();
   if (leader_.empty() && managers.empty()) co_return false;

@@ -2,7 +2,9 @@
 // itself, so neither a broken session nor the long heartbeat interval of a large swarm delays a renewal. It
 // sends nothing while the node has no such volume.
 //
-// Call start() once, then stop() and join().
+// It runs in the agent of any node, and VolumeLeaseServer is its counterpart on the leader. A lease is the
+// time for which a volume's tasks may run; see docs/internals/volumes.md. Call start() once, then stop() and
+// join().
 #pragma once
 #include <functional>
 

@@ -59,7 +59,8 @@ Task<Result<>> VolumeLeaseServer::confirm_state() {
   co_return Result<>{};
 }
 
-// Returns the new extension. It is derived from the store's index, so it is higher than all earlier ones.
+// Records a new extension in these volumes, and returns it. It is derived from the store's index, so it is
+// higher than all earlier ones.
 Task<Result<uint64_t>> VolumeLeaseServer::commit_extension(std::set<std::string> volume_ids) {
   const Store& store = deps_.raft.store();
   for (int attempt = 1;; ++attempt) {
@@ -81,12 +82,13 @@ Task<Result<uint64_t>> VolumeLeaseServer::commit_extension(std::set<std::string>
   }
 }
 
+// Returns true for kHandoutPeriod after on_manager_restart() has begun to extend the leases in this term.
 bool VolumeLeaseServer::is_handing_out() const {
   return handout_.term == deps_.raft.replica().term() && deps_.loop.now() < handout_.until;
 }
 
-// The lease is extended while a manager restarts, or if the primary's own daemon does. `own_extension` is the
-// number that was committed for the latter, or 0.
+// Builds the grant for one volume. The lease is extended while a manager restarts, or if the primary's own
+// daemon does. `own_extension` is the number that was committed for the latter, or 0.
 // An ordinary grant names the extension that it ends, and no extended lease follows under that number. When
 // the node repeats the number, it therefore holds no extended lease.
 LeaseGrant VolumeLeaseServer::make_grant(const ClusterVolume& volume, uint64_t own_extension) {
@@ -100,6 +102,7 @@ LeaseGrant VolumeLeaseServer::make_grant(const ClusterVolume& volume, uint64_t o
           .ends_extension = is_handing_out() ? 0 : volume.lease_extension};
 }
 
+// Handles a primary's lease request, and responds with a grant for each claim that is still valid.
 Task<Result<std::string>> VolumeLeaseServer::on_renew(Peer peer, std::string bytes) {
   if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
   if (bytes.size() > kMaxRequestBytes) co_return fail(Code::kTooLarge, "the lease request is too large");
@@ -152,7 +155,9 @@ Task<void> VolumeLeaseServer::extend_before_restart() {
     log::warn("failed to extend the leases of cluster volumes", {{"error", result.error().message}});
 }
 
-// Each primary sees the extension in its assignments, and renews its lease at once.
+// Prepares the restart of the manager with this Raft ID. If the swarm has no quorum without it, this extends
+// the leases and waits briefly until the primaries have fetched them. Each primary sees the extension in its
+// assignments, and renews its lease at once.
 Task<Result<std::string>> VolumeLeaseServer::on_manager_restart(std::string raft_id) {
   if (!deps_.raft.is_leader()) co_return not_leader();
   // No lease needs an extension if the other managers form a quorum without the one that restarts.

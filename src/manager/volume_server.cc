@@ -9,7 +9,8 @@ namespace panal {
 static constexpr const char* kStatusesMethod = "/panal.Manager/VolumeStatuses";
 static constexpr Duration kStatusesTimeout = 1s;
 
-// A follower has no observations, so its statuses have no reports.
+// Returns this manager's own view of the named volume, or of all volumes if `name` is empty. A follower has
+// no observations, so its statuses have no reports.
 static std::vector<VolumeStatus> local_statuses(const Store& store, const VolumeObservations& observations,
                                                 const std::string& name) {
   std::vector<VolumeStatus> statuses;

@@ -17,6 +17,7 @@ using Index = uint64_t;
 using Term = uint64_t;
 
 enum class EntryType : uint8_t { kCommand = 1, kBarrier = 2, kChange = 3 };
+// A standby receives the log, but does not vote.
 enum class Role : uint8_t { kStandby = 0, kVoter = 1 };
 enum class State : uint8_t { kUnavailable, kFollower, kCandidate, kLeader };
 
@@ -101,12 +102,16 @@ class Core {
   virtual Result<> timeout(uint64_t now_ms, Effects& out) = 0;
   // Fails with kUnavailable on a follower, and with kConflict during another membership change.
   virtual Result<> submit(uint64_t now_ms, const Entry& entry, Effects& out) = 0;
+  // Reports that the local log is durable up to `index`.
   virtual Result<> persisted(uint64_t now_ms, Index index, Effects& out) = 0;
   virtual Result<> configuration_committed(uint64_t now_ms, Index index, const Configuration& configuration,
                                            Effects& out) = 0;
+  // Reports a local snapshot. The log keeps the last `trailing` entries up to the snapshot's index.
   virtual Result<> snapshot_taken(uint64_t now_ms, const Snapshot& snapshot, uint32_t trailing,
                                   Effects& out) = 0;
+  // Reports that the snapshot from Effects::install has been installed.
   virtual Result<> snapshot_installed(uint64_t now_ms, const Snapshot& snapshot, Effects& out) = 0;
+  // Starts to transfer the leadership to the server `to`.
   virtual Result<> transfer(uint64_t now_ms, Id to, Effects& out) = 0;
   virtual void set_timeouts(uint32_t election_ms, uint32_t heartbeat_ms) = 0;
 
@@ -117,8 +122,10 @@ class Core {
   virtual Index commit_index() const = 0;
   virtual Index last_index() const = 0;
   virtual uint64_t next_timeout_ms() const = 0;
+  // On the leader, returns the last entry that the server is known to have.
   virtual std::optional<Index> match_index(Id server) const = 0;
 
+  // These two convert a configuration to and from the data of a kChange entry.
   virtual std::string encode(const Configuration& configuration) const = 0;
   virtual Result<Configuration> decode(const std::string& bytes) const = 0;
 };

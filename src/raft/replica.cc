@@ -187,7 +187,9 @@ bool Replica::retry_deferred(uint64_t now_ms) {
   return true;
 }
 
-// Each completed step is cleared in `effects`, so that a retry after a failed disk write does not repeat it.
+// Carries out the core's effects in order: it saves the term and vote, appends to the log, installs a
+// snapshot, and sends the messages. Each completed step is cleared in `effects`, so that a retry after a
+// failed disk write does not repeat it.
 void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
   if (effects.term_or_vote)
     if (auto saved = disk_.save_vote(core_->term(), core_->vote()); !saved)
@@ -239,10 +241,11 @@ void Replica::apply_effects(uint64_t now_ms, Effects& effects) {
   }
 }
 
-// libraft limits a batch by its number of entries, and repeats it with every heartbeat until the follower
-// responds. This function limits bytes instead: it splits a large batch into consecutive messages, caps the
-// total, and sends only heartbeats to an unresponsive follower. A follower that misses entries rejects the
-// next append and then receives them.
+// Adds the `count` entries after `message.prev_index` to an append message of the core, and sends it. libraft
+// limits a batch by its number of entries, and repeats it with every heartbeat until the follower responds.
+// This function limits bytes instead: it splits a large batch into consecutive messages, caps the total, and
+// sends only heartbeats to an unresponsive follower. A follower that misses entries rejects the next append
+// and then receives them.
 void Replica::send_append(Message message, uint32_t count) {
   const auto last_seen = last_seen_ms_.find(message.to);
   if (last_seen == last_seen_ms_.end() || now_ms_ > last_seen->second + kUnresponsiveMs) count = 0;
@@ -267,10 +270,10 @@ void Replica::send_append(Message message, uint32_t count) {
   send_(std::move(part));
 }
 
-// A write through a follower returns only when that follower has applied it. libraft may delay the commit
-// index until its next tick, so the leader sends it at once, up to the follower's match index. libraft's
-// heartbeats queue behind the entries already sent, so kAlsoLagging repeats this message as a heartbeat for a
-// follower that is still receiving a large entry.
+// Sends each follower the commit index, up to its match index, in an append without entries. A write through
+// a follower returns only when that follower has applied it, and libraft may delay the commit index until its
+// next tick. libraft's heartbeats queue behind the entries already sent, so kAlsoLagging repeats this message
+// as a heartbeat for a follower that is still receiving a large entry.
 void Replica::notify_commit(NotifyMode mode) {
   if (!is_leader()) return;
   if (std::exchange(notified_term_, core_->term()) != core_->term()) notified_commit_.clear();
@@ -356,7 +359,8 @@ uint64_t Replica::next_tick_ms(uint64_t now_ms) const {
   return std::max(due, now_ms + 1);
 }
 
-// The entry gets its term and index only when the event runs, because other events may be queued before it.
+// Appends an entry of any type, and registers `done` for its result. The entry gets its term and index only
+// when the event runs, because other events may be queued before it.
 void Replica::submit(uint64_t now_ms, EntryType type, std::string data, Done done) {
   run(now_ms, [this, type, data = std::move(data), done = std::move(done)](Effects& out) -> Result<> {
     const Index index = core_->last_index() + 1;
@@ -408,7 +412,6 @@ void Replica::change(uint64_t now_ms, Server server, bool remove, Done done) {
   submit(now_ms, EntryType::kChange, core_->encode(next), std::move(done));
 }
 
-// Asks the core to make `to` the leader.
 void Replica::transfer(uint64_t now_ms, Id to) {
   if (deferred_) return;
   run(now_ms, [this, to](Effects& out) -> Result<> {
@@ -439,6 +442,8 @@ void Replica::fail_pending() {
                       "the leader of the swarm changed: the request may or may not have taken effect"));
 }
 
+// Applies the newly committed entries in order, and completes their proposals. A command goes to the state
+// machine, and a membership change replaces the configuration.
 void Replica::apply_committed(uint64_t now_ms) {
   while (!failed_ && applied_ < core_->commit_index()) {
     const Index index = applied_ + 1;

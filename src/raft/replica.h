@@ -48,17 +48,21 @@ class Replica {
   Result<> start_alone(uint64_t now_ms, const std::string& address);
   void receive(uint64_t now_ms, const Message& message);
   void tick(uint64_t now_ms);
+  // Returns the time at which tick() is due. It is always after `now_ms`.
   uint64_t next_tick_ms(uint64_t now_ms) const;
   // Stops permanently. Pending proposals fail, and the replica no longer writes, sends or applies anything.
   void stop();
 
   using Done = std::function<void(Result<Index>)>;
+  // Appends a command to the log. `done` receives its index once it has been applied here, or else an error,
+  // which may also be the state machine's.
   void propose(uint64_t now_ms, std::string command, Done done);
   // Adds one server as a standby, promotes it, changes its address, or removes it.
   // If the configuration needs no change, `done` receives the index 0.
   void change(uint64_t now_ms, Server server, bool remove, Done done);
   // Calls `done` once every previously acknowledged write is applied here.
   void barrier(uint64_t now_ms, Done done);
+  // Starts to transfer the leadership to the member `to`. A failure is not reported.
   void transfer(uint64_t now_ms, Id to);
   void set_timeouts(uint32_t election_ms, uint32_t heartbeat_ms) {
     core_->set_timeouts(election_ms, heartbeat_ms);
@@ -74,6 +78,7 @@ class Replica {
   Index applied() const { return applied_; }
   Index commit_index() const { return core_->commit_index(); }
   Index last_index() const { return core_->last_index(); }
+  // Returns the configuration as of the last applied entry.
   const Configuration& configuration() const { return configuration_; }
   // Returns the configuration that elections use, which may not be committed yet.
   Configuration newest_configuration() const;

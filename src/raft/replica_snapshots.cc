@@ -88,8 +88,9 @@ Result<> SnapshotDownload::finish() {
   return {};
 }
 
-// The leader repeats its offer with every heartbeat. The first offer starts the download, and the core
-// receives one only when the download is complete or unnecessary.
+// Handles an install message whose state this replica must download. The leader repeats its offer with every
+// heartbeat. The first offer starts the download, and the core receives one only when the download is
+// complete or unnecessary.
 void Replica::handle_snapshot_offer(uint64_t now_ms, const Message& message) {
   const Snapshot& offered = message.snapshot;
   if (failed_ || message.term < core_->term()) return;
@@ -120,7 +121,8 @@ void Replica::handle_snapshot_offer(uint64_t now_ms, const Message& message) {
   });
 }
 
-// If the disk rejects the snapshot, this fails without changing the replica's state.
+// Replaces the state and the whole log with a snapshot from the leader. If the disk rejects the snapshot,
+// this fails without changing either of them.
 Result<> Replica::install(uint64_t now_ms, Snapshot snapshot) {
   const bool was_downloaded = download_ && snapshot.file && download_->snapshot.file == snapshot.file;
   auto builder = was_downloaded ? download_->builder : machine_.make_snapshot_builder();

@@ -28,7 +28,8 @@ void SnapshotTaker::start(Snapshot metadata) {
   write_next_chunk();
 }
 
-// After the last chunk, one more step finishes the file.
+// Writes one chunk in the background, and then calls itself for the next one. After the last chunk, one more
+// step finishes the file and reports the result.
 void SnapshotTaker::write_next_chunk() {
   struct Work {
     std::function<std::string()> make_chunk;

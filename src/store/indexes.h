@@ -36,6 +36,7 @@ class Index {
   const std::map<std::string, Ids>& all() const { return ids_; }
   void add(const std::string& key, const std::string& id) { ids_[key].insert(id); }
   void remove(const std::string& key, const std::string& id);
+  // Moves the IDs of `other` into this index.
   void merge(Index& other);
 
  private:
@@ -59,6 +60,7 @@ struct Indexes {
   Index services_by_label;   // Only "panal.*" labels and "traefik.enable".
   Index replacement_tasks;   // A plain set of the tasks that are about to replace another task.
 
+  // Returns the port's key in `services_by_port`, such as "tcp/8080".
   static std::string published_key(const PortConfig& port);
 
   template <class T>
@@ -69,6 +71,7 @@ struct Indexes {
   void remove(Kind kind, const std::string& id, const T& object) {
     for_each_key(kind, object, [&](Index& index, const std::string& key) { index.remove(key, id); });
   }
+  // Moves the entries of `other` into these indexes. A snapshot is assembled from its chunks in this way.
   void merge(Indexes& other);
 
  private:

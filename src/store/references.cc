@@ -39,6 +39,7 @@ References references_of(const Store& store, const Command& command) {
   return out;
 }
 
+// Returns true if the current spec of a service references the secret, config or network with this ID.
 static bool is_in_use(const Store& store, const std::string& id) {
   if (const ClusterNetwork* network = store.network(id))
     return find_service_using(store, *network) != nullptr;

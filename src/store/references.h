@@ -12,10 +12,11 @@ struct References {
   std::set<std::string> removed;
 
   bool empty() const { return added.empty() && removed.empty(); }
-  // Returns true if one command removes what the other references. The second must be checked after the first
-  // is applied.
+  // Returns true if one of the two commands removes what the other references. The later command can then be
+  // checked only after the earlier one has been applied.
   bool conflicts_with(const References& other) const;
 };
+// `store` is the state before the command. A reference that a service already has does not count as added.
 References references_of(const Store& store, const Command& command);
 
 // Returns true if the previous spec of any service references the object.

@@ -109,7 +109,8 @@ const ClusterTask* find_task_using(const Store& store, const ClusterNetwork& net
   const auto is_attached = [&](const TaskNetwork& n) { return n.network_id == network.meta.id; };
   for (const auto& [id, t] : store.tasks) {
     if (is_terminal(t.status.state) || t.desired_state > TaskState::kRunning) continue;
-    if (is_proxy_attachment(t)) continue;  // A proxy leaves by itself, but its node may be down.
+    // A node's HTTP ingress proxy detaches by itself, and must not block the removal if its node is down.
+    if (is_proxy_attachment(t)) continue;
     if ((is_attachment(t) || store.service(t.service_id)) && std::ranges::any_of(t.networks, is_attached))
       return &t;
   }
@@ -121,6 +122,7 @@ const Service* find_service_using(const Store& store, const ClusterNetwork& netw
   const std::string* first = nullptr;
   for (const auto* target : {&network.meta.id, &network.network.name}) {
     const auto& ids = store.indexes.services_by_network(*target);
+    // The name counts only if it resolves to this network. find_network() tries it as an ID first.
     if (ids.empty() || find_network(store, *target) != &network) continue;
     if (!first || *ids.begin() < *first) first = &*ids.begin();
   }

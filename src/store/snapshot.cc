@@ -86,7 +86,8 @@ bool StoreSnapshotSource::copy_table(const std::map<std::string, T>& current, st
   return true;
 }
 
-// Returns true when the chunk is complete: it is full, or it has the cluster settings, which come last.
+// Continues to copy the table of `current_kind_` into the chunk `out`. Returns true when the chunk is
+// complete: it is full, or it has the cluster settings, which come last.
 bool StoreSnapshotSource::copy_current_table(Store& out) {
   switch (current_kind_) {
     case Kind::kNode:

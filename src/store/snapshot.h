@@ -37,6 +37,7 @@ class StoreSnapshotBuilder final : public raft::StateMachine::SnapshotBuilder {
  public:
   Result<> add_chunk(const std::string& chunk) override;
   std::string serialize() const override { return store_.snapshot(); }
+  // Replaces the contents of `store` with the assembled state. The builder then holds the old state.
   void swap_into(Store& store);
 
  private:

@@ -45,7 +45,7 @@ static void read_object(JsonReader& reader, Change& change) {
   if (object) change.object = std::move(*object);
 }
 
-// The change's kind determines the type of its object.
+// Decodes the object of a change. The change's kind determines its type.
 static void object_field(JsonReader& reader, Change& change) {
   switch (change.kind) {
     case Kind::kNode:
@@ -181,6 +181,8 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
       cluster = std::get<ClusterSettings>(*c.object);
       cluster.meta.created = created;
       cluster.meta.updated = command.time;
+      // Unlike for other objects, every write of the settings counts as a user's, even without a base
+      // version.
       cluster.meta.version = cluster.meta.user_version = new_index;
     }
   }
@@ -207,6 +209,8 @@ void fields(A& a, StoreFields& t) {
 
 std::string Store::snapshot() const { return encode_json(StoreFields{const_cast<Store&>(*this)}); }
 
+// Appends an entry to `out` for each object of one table that was removed, created or written in between. The
+// time of a removal is unknown.
 template <class T>
 static void compare(Kind kind, const std::map<std::string, T>& before, const std::map<std::string, T>& after,
                     std::vector<Replaced>& out) {

@@ -84,9 +84,12 @@ class Store {
 
   // Applies the command at `index`. On an error, only the index changes.
   Result<> apply(uint64_t index, const Command& command);
+  // Serializes the index and all tables as JSON.
   std::string snapshot() const;
+  // Replaces the whole state with the result of snapshot(), and rebuilds the indexes. On an error, the store
+  // is unchanged.
   Result<> restore(const std::string& data);
-  // Marks all tables as replaced.
+  // Marks all tables as replaced in `touched`, and notifies the observer.
   void touch_all();
   // Returns a hash that is equal on all managers at the same index.
   uint64_t hash() const;

@@ -40,7 +40,8 @@ void erase_by_id(std::vector<T>& list, const std::string& id) {
   std::erase_if(list, [&](const T& item) { return id_of(item) == id; });
 }
 
-// The list is sorted by ID. A new element is empty, so the caller must assign it, including its ID.
+// Returns the element with this ID in a list that is sorted by ID, and inserts one if there is none. A new
+// element is empty, so the caller must assign it, including its ID.
 template <class T>
 T& find_or_insert(std::vector<T>& list, const std::string& id) {
   auto it = std::ranges::lower_bound(list, id, {}, kById);
@@ -86,7 +87,8 @@ void AssignmentView::drop_scope(const std::string& scope) {
   }
 }
 
-// Readers may still hold the previous table, so the first row of an update copies it.
+// Applies a row to the table of the HTTP ingress. Readers may still hold the previous table, so the first row
+// of an update copies it.
 Result<> AssignmentView::apply_http_row(const std::string& key, const std::string& json) {
   if (!changed_http_) {
     changed_http_ = std::make_shared<HttpIngressTable>(current_.http ? *current_.http : HttpIngressTable{});
@@ -95,7 +97,8 @@ Result<> AssignmentView::apply_http_row(const std::string& key, const std::strin
   return apply_http_ingress_row(*changed_http_, {key, json});
 }
 
-// manager/assignment_rows.cc defines the scopes and keys. An empty `json` is a tombstone.
+// Inserts or replaces the entry that one row describes, or removes it if `json` is empty, which is a
+// tombstone. manager/assignment_rows.cc defines the scopes and keys.
 Result<> AssignmentView::apply_row(const std::string& scope, const std::string& key,
                                    const std::string& json) {
   const auto [scope_kind, owner] = split_key(scope);

@@ -70,6 +70,7 @@ void fields(A& a, MeshNodeInfo& n) {
   a.opt("Release", n.release);
   a.opt("Down", n.is_down);
 }
+// Encodes or decodes a list of nodes with only the fields of MeshNodeInfo.
 template <class A>
 void mesh_nodes_field(A& a, std::string_view key, std::vector<Node>& nodes) {
   std::vector<MeshNodeInfo> rows(nodes.begin(), nodes.end());

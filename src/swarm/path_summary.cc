@@ -16,8 +16,9 @@ constexpr size_t kMaxNamedNodes = 5, kMaxDescribedProblems = 2, kMaxWarnedProble
 constexpr size_t kMaxTextBytes = 256;
 constexpr const char* kUseWireGuard = "`panal swarm update --transport wireguard`";
 
-// The tables of a worker lack the hostnames of some nodes in a large swarm. Each node chooses its own
-// hostname, and the stock client prints the warnings that contain it without escaping them.
+// Returns the node's hostname in a form that is safe to print, or else its ID. The tables of a worker lack
+// the hostnames of some nodes in a large swarm. Each node chooses its own hostname, and the stock client
+// prints the warnings that contain it without escaping them.
 std::string name_of_node(const Node& node) {
   if (node.description.hostname.empty()) return node.meta.id;
   std::string name = escape_control_characters(node.description.hostname.substr(0, kMaxTextBytes));
@@ -70,7 +71,8 @@ class Summary {
     add_notes(out);
   }
 
-  // A node without a report is assumed to be on the VPN if any other node is.
+  // Warns about the nodes that have a public address or are behind NAT, unless their traffic uses a VPN. A
+  // node without a report is assumed to be on the VPN if any other node is.
   void add_warnings(SwarmPaths& out) const {
     if (nodes_.size() < 2) return;
     const bool has_vpn =
@@ -105,6 +107,8 @@ class Summary {
     return it != nodes_.end() && (*it)->meta.id == id ? *it : nullptr;
   }
 
+  // Describes a failed path as one node that gets no packets from another. Returns nullopt if the path has
+  // not failed, or if either node is down or unknown.
   std::optional<PathProblem> problem_of(const std::string& reporter_id, const PathReport& report,
                                         const NodePath& path) const {
     if (!path.is_down) return std::nullopt;
@@ -146,6 +150,7 @@ class Summary {
     return out;
   }
 
+  // Explains why the list of paths is incomplete: nodes are down, or have sent no report.
   void add_notes(SwarmPaths& out) const {
     std::vector<std::string> down, unreported;
     for (const Node* node : nodes_) {
@@ -165,7 +170,8 @@ class Summary {
   const PathReports& reports_;
 };
 
-// Truncates the text and frees its spare memory, because the leader keeps the reports of all nodes.
+// Truncates the text, and replaces every byte that is not printable ASCII. It also frees the spare memory,
+// because the leader keeps the reports of all nodes.
 void sanitize(std::string& text) {
   text.resize(std::min(text.size(), kMaxTextBytes));
   text.shrink_to_fit();

@@ -1,6 +1,8 @@
 // Turns the path reports of nodes into what users see: a list of paths, the pairs of nodes that cannot talk,
 // and warnings about a plain transport that crosses the internet. The leader passes the reports of all nodes,
 // and any other node can pass its own. This code does no I/O.
+//
+// A path is the way that overlay and routing mesh packets take from one node to another.
 #pragma once
 #include "model/cluster.h"
 #include "model/path_report.h"
@@ -24,7 +26,8 @@ void fields(A& a, PathQuery& query) {
 // The limits of one result. A note says if they have cut it.
 constexpr size_t kMaxListedPaths = 4096, kMaxPathProblems = 256;
 
-// `nodes` is sorted by ID. Nodes that are down cause no problems and no warnings.
+// Returns the problems and warnings, and also the paths if the query asks for them. `nodes` is sorted by ID.
+// Nodes that are down cause no problems and no warnings.
 SwarmPaths summarize_paths(const std::vector<const Node*>& nodes, const TransportSettings& transport,
                            const PathReports& reports, const PathQuery& query);
 

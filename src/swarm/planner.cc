@@ -113,6 +113,7 @@ void Planner::process_writes() {
   if (needs_rebuild_) rebuild();
 }
 
+// Discards all incremental state and derives it from the store again. The next pass covers every subject.
 void Planner::rebuild() {
   needs_rebuild_ = false;
   needs_full_pass_ = true;
@@ -138,6 +139,7 @@ void Planner::enqueue_all() {
       queue_.insert(id);
 }
 
+// Enqueues the cluster volumes whose wait condition has the flag `reason` set.
 void Planner::enqueue_waiting_volumes(bool WaitCondition::* reason) {
   for (const auto& [id, condition] : wait_conditions_)
     if (condition.*reason && store_.volume(id)) queue_.insert(id);
@@ -148,6 +150,7 @@ void Planner::on_volumes_observed(const VolumeObservations::Changes& changes) {
   if (changes.has_node_changes) enqueue_waiting_volumes(&WaitCondition::needs_node);
 }
 
+// Enqueues the subjects whose deadline has passed, or one of whose drains or image prefetches has ended.
 void Planner::enqueue_due(WallTime now, const AgentProgress& agents) {
   const auto is_drained = [&](const std::string& id) {
     const auto* task = store_.task(id);

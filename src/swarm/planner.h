@@ -5,6 +5,9 @@
 // its deadline has passed, a relevant field of one of its nodes has changed, or something that it waits for
 // has become free. All services are reconciled after the cluster settings change or the clock is set back.
 //
+// The unit of work is a subject, which is the ID of a service, an attachment or a cluster volume; see
+// plan/draft.h.
+//
 // Invariant: a planner that has watched every write produces the same plans as a new one (see
 // planner_test.cc).
 #pragma once
@@ -28,6 +31,7 @@ class Planner final : public StoreObserver {
 
   // Subscribes to every write. `store` must be the constructor's store, and must outlive the planner.
   void watch(Store& store);
+  // Runs one pass over the subjects that are due. The command is empty if nothing has to change.
   Plan plan(WallTime now, Entropy& entropy, const AgentProgress& agents);
   // Runs `decide` on a fresh draft. Call it only directly after plan() has returned an empty command.
   Plan plan_policies(WallTime now, Entropy& entropy, const std::function<void(Draft&)>& decide);

@@ -104,6 +104,8 @@ static std::string find_failure(const Store& store, const Node& pending, Duratio
   return is_overdue ? display_name(pending) + " did not respond in time: check the log of its daemon" : "";
 }
 
+// Returns the settings with the phase that a switch should be in now: the next one if all nodes have
+// completed the current one, the way back if the switch has failed, and otherwise the current one.
 static TransportSettings reconcile_phase(const Store& store, Duration phase_age) {
   using enum TransportPhase;
   TransportSettings settings = store.cluster.transport;

@@ -2,6 +2,9 @@
 // phase or is abandoned, and which manager is the relay. They depend only on the store, so a new leader
 // continues where the previous one stopped. Nodes that are down do not delay a switch; they catch up when
 // they return.
+//
+// The relay forwards the packets between nodes that have no direct WireGuard path.
+// docs/internals/transport.md describes the phases.
 #pragma once
 #include "store/store.h"
 

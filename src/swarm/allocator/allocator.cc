@@ -13,7 +13,8 @@ bool uses_ingress(const ServiceSpec& spec) {
                              [](const PortConfig& port) { return port.mode == PublishMode::kIngress; });
 }
 
-// Tasks cannot reach hosts whose addresses lie in one of their overlay networks.
+// Returns the ranges that a default subnet should avoid: the nodes' addresses, their routes and
+// `local_routes`. Tasks cannot reach hosts whose addresses lie in one of their overlay networks.
 static std::vector<Cidr> routed_ranges(const Store& store, const std::vector<std::string>& local_routes) {
   std::set<std::string> texts(local_routes.begin(), local_routes.end());
   for (const auto& [id, node] : store.nodes) {
@@ -124,7 +125,8 @@ class AddressLeases {
     }
     return std::nullopt;
   }
-  // Returns nullopt if the address is taken, or is not a host address in one of the network's subnets.
+  // Leases the address that a user has requested, and returns it in CIDR notation. Returns nullopt if the
+  // address is taken, or is not a host address in one of the network's subnets.
   std::optional<std::string> acquire_requested(const std::string& network_id, const std::string& requested) {
     const NetworkAddresses* space = draft_.inventory.addresses(network_id);
     const auto ip = parse_ip4(requested.substr(0, requested.find('/')));
@@ -296,7 +298,8 @@ void allocate_task(Draft& draft, AddressLeases& leases, ClusterTask task, const 
   leases.commit();
 }
 
-// An attachment already has its node and its container, so it needs an address but no scheduling.
+// Allocates the address of an attachment, which is the task that represents a standalone container on a
+// network. It already has its node, so it needs no scheduling. If no address is available, it is rejected.
 void allocate_attachment(Draft& draft, AddressLeases& leases, ClusterTask task) {
   TaskNetwork& attachment = task.networks.at(0);
   // On a node-local network, such as macvlan, the node assigns the address.
@@ -350,8 +353,8 @@ void allocate_node(Draft& draft, AddressLeases& leases, const ClusterNetwork* in
 
 }  // namespace
 
-// If a service requests a port by number that was dynamically allocated to another service, the other service
-// must move to a new port.
+// Adds the services that have a port which a subject requests by number to the pass. If that port was
+// dynamically allocated to another service, the other service must move to a new port.
 static void add_port_conflicts(Draft& draft) {
   std::set<std::string> conflicting;
   for (const auto& id : draft.subjects())

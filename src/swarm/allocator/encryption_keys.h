@@ -11,6 +11,7 @@ constexpr Duration kKeyRotationInterval = 1h;
 // Marks the VNI of an encrypted network. A VNI has only 24 bits, so a node that does not support encryption
 // fails to create the network instead of sending plaintext.
 constexpr uint32_t kEncryptedVni = 1u << 24;
+// Returns the VNI without the kEncryptedVni mark.
 inline uint32_t wire_vni(uint32_t vni) { return vni & (kEncryptedVni - 1); }
 
 // Creates the keys and chooses the UDP port for a new network. `data_port` is the swarm's data path port,

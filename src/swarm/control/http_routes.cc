@@ -26,6 +26,7 @@ static void reject_label(RouteReview& review, const std::string& label, std::str
   review.rejections.push_back({label, {Code::kInvalid, std::move(message)}});
 }
 
+// Rejects the service and container labels whose keys are misspellings of a route label.
 static void review_label_keys(const ServiceSpec& spec, RouteReview& review) {
   for (const Labels* labels : {&spec.labels, &spec.task.container.labels})
     for (const auto& [key, value] : *labels)
@@ -33,6 +34,8 @@ static void review_label_keys(const ServiceSpec& spec, RouteReview& review) {
         review.rejections.push_back({key, checked.error()});
 }
 
+// Rejects the routes that depend on something outside their label which is missing: the secret with their
+// certificate, or a single exposed port of the image.
 static void review_route_defaults(const Store& store, const RouteSource& source, const ServiceSpec& spec,
                                   std::optional<uint16_t> image_port, RouteReview& review) {
   for (const HttpRoute& route : parse_panal_routes(source, store.cluster.ingress)) {
@@ -53,6 +56,8 @@ static Result<> check_can_have_routes(const Store& store, const ServiceSpec& spe
   return check_managers_support(store, kHttpIngressFeature, kRelease8);
 }
 
+// Returns the rejections and warnings for the spec's routes, including conflicts with those of other
+// services. `id` is empty for a new service.
 static RouteReview review_spec_routes(const Store& store, const ServiceSpec& spec, const std::string& id,
                                       std::optional<uint16_t> image_port) {
   RouteReview review;
@@ -74,8 +79,9 @@ static RouteReview review_spec_routes(const Store& store, const ServiceSpec& spe
   return review;
 }
 
-// A Compose file that is also used without a swarm has each label in both places. A container label that the
-// service already has may stay, so that `--label-rm` removes a route without replacing the tasks.
+// Rejects a route label that is only on the containers, where it has no effect. It may be in both places, as
+// in a Compose file that is also used without a swarm. A container label that the service already has may
+// stay, so that `--label-rm` removes a route without replacing the tasks.
 static void review_container_labels(const ServiceSpec& spec, const Service* current, RouteReview& review) {
   for (const auto& [key, value] : spec.task.container.labels) {
     if (!is_http_route_label(key) || spec.labels.contains(key)) continue;

@@ -17,7 +17,8 @@ Result<Command> with_http_network(const Context& context, Command command);
 
 // Returns true if a user's command changes the routing labels of a service, or creates their network.
 bool changes_routes(const Store& store, const Command& command);
-// Repeats check_service_routes() on the leader, where no concurrent request can claim the same host.
+// Repeats check_service_routes() on the leader, where no concurrent request can claim the same host. It fails
+// with out_of_sequence() if kHttpIngressNetwork was created or removed since the command was built.
 Result<> recheck_routes(const Store& store, const Command& command);
 
 }  // namespace panal::control

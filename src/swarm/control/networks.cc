@@ -33,8 +33,8 @@ static Result<> check_overlay_network(const Context& context, const Network& net
   return check_network_name(context, network.name);
 }
 
-// Checks only what holds for all nodes. A node-specific problem, such as a missing parent interface, shows up
-// in that node's tasks.
+// Validates a network that each node instantiates on its own, such as macvlan. It checks only what holds for
+// all nodes. A node-specific problem, such as a missing parent interface, shows up in that node's tasks.
 static Result<> check_node_local_network(const Context& context, const Network& network) {
   if (network.driver != "bridge" && !uses_parent_interface(network.driver))
     return fail(Code::kUnsupported, "--config-from for " + network.driver + " networks is not supported yet");

@@ -29,7 +29,8 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   return replacement(context, Kind::kNode, std::move(node), version);
 }
 
-// Removing the primary of a cluster volume forces a failover, or loses the only copy.
+// Fails if the node is the primary of a cluster volume with data. Removing it forces a failover, or loses the
+// only copy.
 static Result<> check_is_no_primary(const Store& store, const Node& node) {
   for (const auto& id : store.indexes.volumes_by_node(node.meta.id))
     if (const ClusterVolume& volume = *store.volume(id); volume.primary == node.meta.id && volume.has_data)

@@ -46,7 +46,9 @@ static std::vector<NamedReference>& references(ServiceSpec& spec, Kind kind) {
   return kind == Kind::kSecret ? spec.task.container.secrets : spec.task.container.configs;
 }
 
-// Points the references to `name` at the new object. A reference to a specific version keeps that version.
+// Points the references to `name` at the new object `id`, and returns true if any has changed. `version_ids`
+// has the IDs of the object's versions so far. A reference to a specific version, by a name such as NAME.v1,
+// keeps that version.
 static bool retarget_references(ServiceSpec& spec, Kind kind, const std::set<std::string>& version_ids,
                                 const std::string& name, const std::string& id) {
   bool changed = false;
@@ -64,8 +66,9 @@ static bool is_used(const Store& store, Kind kind, const std::string& id) {
   return !users(id).empty() || is_needed_for_rollback(store, id);
 }
 
-// One deployment may change several secrets of a service, each in its own request. A rollback must return to
-// the spec that ran before the first of them.
+// Starts a rolling update to `spec`, but keeps the rollback target of an update in progress. One deployment
+// may change several secrets of a service, each in its own request. A rollback must return to the spec that
+// ran before the first of them.
 static void roll_out_version(Service& service, ServiceSpec spec, WallTime time) {
   const Service before = service;
   change_spec(service, std::move(spec), SpecChange::kUpdate, time);
@@ -74,7 +77,8 @@ static void roll_out_version(Service& service, ServiceSpec spec, WallTime time) 
   service.previous_auth = before.previous_auth;
 }
 
-// An ordinary object may have the name of a version.
+// Returns the first unused name "NAME.vN" with N from `number` on. An ordinary object may have the name of a
+// version.
 static std::string free_version_name(const Store& store, Kind kind, const std::string& name, int64_t number) {
   const Index& named = kind == Kind::kSecret ? store.indexes.secrets_by_name : store.indexes.configs_by_name;
   while (!named(name + ".v" + std::to_string(number)).empty()) ++number;

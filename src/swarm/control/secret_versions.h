@@ -22,8 +22,9 @@ const SecretObject* previous_version(const Store& store, Kind kind, const Secret
 // service uses stays as an ordinary object.
 std::vector<SecretObject> remove_versions(const Store& store, Kind kind, const std::string& name,
                                           Command& command);
-// Extends the creation of `name`. Release 0.5.0 left the versions of a removed object behind; they become
-// ordinary objects, so that the new object does not inherit them.
+// Adds changes to the command that creates `name`, which turn the leftover versions of that name into
+// ordinary objects. Release 0.5.0 left the versions of a removed object behind, and the new object must not
+// inherit them.
 void detach_versions(const Store& store, Kind kind, const std::string& name, Command& command);
 
 // Versions that were recently removed with their object. `docker stack rm` and `docker secret rm $(docker
@@ -31,7 +32,8 @@ void detach_versions(const Store& store, Kind kind, const std::string& name, Com
 class RemovedVersions {
  public:
   void add(const std::vector<SecretObject>& versions, MonoTime now);
-  // True once for each version. `name` is its name, its ID or a prefix of its ID.
+  // Returns true and forgets the version if it was removed recently. `name` is its name, its ID or a prefix
+  // of its ID.
   bool take(const std::string& name, MonoTime now);
 
  private:

@@ -69,6 +69,8 @@ static Result<SecretObject> with_previous_content(const Store& store, Kind kind,
   return secret;
 }
 
+// Returns the object with the labels of an update, and with its content unless that is empty. The name cannot
+// change.
 static Result<SecretObject> with_spec(const Store& store, Kind kind, SecretObject secret,
                                       const SecretSpec& spec) {
   const auto data = base64_decode(spec.data);

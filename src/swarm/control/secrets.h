@@ -19,6 +19,7 @@ struct SecretUpdate {
   uint64_t version = 0;            // of the object, as the client read it
   std::optional<SecretSpec> spec;  // nullopt: restore the content from before the last change
 };
+// Changes the labels in place. New content requires the label panal.versions; see secret_versions.h.
 Result<Command> update_secret(const Context& context, Kind kind, const std::string& name,
                               const SecretUpdate& update);
 

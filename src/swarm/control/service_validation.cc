@@ -162,7 +162,8 @@ static Result<> check_network_target(const Context& context, const std::string& 
                                     "used, such as those created with the overlay driver.");
 }
 
-// A task on the "host" or "none" network cannot join another network, and no port can be mapped to it.
+// Validates a service on the "host" or "none" network. Its tasks cannot join another network, and no port can
+// be mapped to them. Only "host" allows published ports, and only in host mode.
 static Result<> check_exclusive_network(const ServiceSpec& spec, const std::string& network) {
   if (spec.task.networks.size() > 1)
     return invalid_argument(network == "host"
@@ -233,6 +234,7 @@ static Result<> check_templated_files(const Store& store, const ServiceSpec& spe
   return check(container.configs, store.configs);
 }
 
+// Fails unless each secret or config reference has a target file name of its own.
 static Result<> check_targets(const std::string& kind, const std::vector<NamedReference>& references) {
   std::map<std::string, std::string> names;  // by target
   for (const auto& reference : references) {
@@ -274,7 +276,8 @@ static Result<> check_tasks_can_start(const Context& context, const ServiceSpec&
   return context.check_runnable ? context.check_runnable(spec) : Result<>{};
 }
 
-// An error that the previous spec already had is tolerated, because an older release may have accepted it.
+// Validates an update: the name and the mode must stay the same, and the new tasks must be able to start. An
+// error that the previous spec already had is tolerated, because an older release may have accepted it.
 static Result<> check_spec_change(const Context& context, const ServiceSpec& before,
                                   const ServiceSpec& next) {
   if (next.name != before.name)

@@ -38,6 +38,7 @@ static Result<> check_single_task(const ServiceSpec& spec, const std::string& vo
       spec.name, volume, reason));
 }
 
+// Validates one mount with regard to cluster volumes. Any other mount passes unless it uses the name of one.
 static Result<> check_mount(const Store& store, const ServiceSpec& spec, const Mount& mount) {
   if (mount.type != "volume") return {};
   // Another driver may not use the name of a cluster volume, whether it exists or this spec creates it.

@@ -16,7 +16,8 @@ std::string replica_warning(const Store& store, const ServiceSpec& spec);
 
 // Fails if a service mounts another kind of volume with this name, which a new cluster volume would hide.
 Result<> check_name_is_unused(const Store& store, const std::string& name);
-// Returns the node on which a service uses or last used the local volume, or null.
+// Returns the node on which a service uses or last used the local volume, or null. An adoption converts
+// a node's local volume into a cluster volume of the same name.
 const Node* find_adoption_node(const Store& store, const std::string& name);
 // Fails if a service that mounts the local volume could not use it as a cluster volume, or if two services
 // have separate volumes of this name on different nodes.

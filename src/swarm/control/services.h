@@ -26,7 +26,7 @@ struct ServiceUpdate {
 };
 Result<Command> update_service(const Context& context, const std::string& name, const ServiceUpdate& update);
 
-// Starts a one-time rebalance.
+// Starts a one-time rebalance, which moves tasks to less loaded nodes; see swarm/policy/rebalance.h.
 Result<Command> rebalance_service(const Context& context, const std::string& name);
 Result<Command> remove_service(const Context& context, const std::string& name);
 

@@ -37,6 +37,8 @@ SwarmUpdate unchanged_swarm(const Store& store) {
           .autolock = !store.cluster.unlock_key.empty()};
 }
 
+// Fails if a manager's release lacks one of the settings, or if changed labels have an invalid volume
+// affinity.
 static Result<> check_settings_are_supported(const Store& store, const ClusterSettings& settings) {
   if (settings.log_driver) TRYV(check_managers_support(store, "a default log driver for tasks", kRelease5));
   if (settings.snapshot_interval || settings.trailing_entries)

@@ -20,7 +20,8 @@ Result<const ClusterVolume*> find_volume(const Store& store, const std::string& 
   return fail(Code::kNotFound, "no such cluster volume: " + name);
 }
 
-// A new volume has the version 0, which requires that it does not exist yet.
+// Returns a command that writes the volume unless it has changed since it was read. A new volume has the
+// version 0, which requires that it does not exist yet.
 static Command write_volume(const Context& context, ClusterVolume volume) {
   Command command;
   command.time = context.now;
@@ -29,6 +30,7 @@ static Command write_volume(const Context& context, ClusterVolume volume) {
   return command;
 }
 
+// Finds a node by name or ID. Fails unless it is ready and its release supports cluster volumes.
 static Result<const Node*> find_ready_node(const Store& store, const std::string& name) {
   TRY(const Node* node, find_node(store, name));
   if (node->state != NodeState::kReady)
@@ -125,7 +127,8 @@ static std::string explain_unsuitable(const Store& store, const SharedVolumes& s
   return {};
 }
 
-// Prefers a replica, which has the least to copy, and then the node with the fewest tasks.
+// Chooses the target of a move among the nodes that can run the volume's services. It prefers a replica,
+// which has the least to copy, and then the node with the fewest tasks.
 static Result<const Node*> choose_target(const Store& store, const ClusterVolume& volume,
                                          const SharedVolumes& shared) {
   const auto rank = [&](const Node& node) {
@@ -188,7 +191,8 @@ uint64_t started_operation(const Command& command, const std::string& name) {
 
 // ---- Failover
 
-// The reports may be slightly older than the record, and are missing if the leader has not responded.
+// Combines the volume's current record with its reports from `statuses`. The reports may be slightly older
+// than the record, and are missing if the leader has not responded.
 static VolumeStatus status_of(const ClusterVolume& volume, const std::vector<VolumeStatus>& statuses) {
   VolumeStatus current{volume};
   for (const VolumeStatus& status : statuses)
@@ -196,8 +200,9 @@ static VolumeStatus status_of(const ClusterVolume& volume, const std::vector<Vol
   return current;
 }
 
-// A ready primary does not count as working if it is outdated, which happens after the swarm was restored
-// from an old backup: a member or the failover's `target` then reports a newer epoch than the store.
+// Returns true if the primary is ready, reports no error and is not outdated. It is outdated after the swarm
+// was restored from an old backup: a member or the failover's `target` then reports a newer epoch than the
+// store.
 static bool has_working_primary(const Store& store, const VolumeStatus& status, const std::string& target) {
   const Node* primary = store.node(status.volume.primary);
   const auto report = status.reports.find(status.volume.primary);

@@ -35,6 +35,7 @@ std::string client_address_sample(const HaproxyOptions& options) {
   return options.trusted_ranges.empty() && !options.is_secondary ? "src" : "var(txn.client)";
 }
 
+// Escapes text so that a regular expression matches it literally.
 static std::string regex_literal(std::string_view text) {
   return escape_bytes(text, "/_-", [](const std::string& byte) { return "\\" + byte; });
 }
@@ -66,6 +67,7 @@ class BackendWriter {
       line("server " + haproxy_word(server.name) + " " + server_arguments(server));
   }
 
+  // Appends the sections that password checks share, if there are any, and returns the whole text.
   std::string finish() && {
     if (userlists_.empty()) return std::move(out_);
     // This backend has no servers. It only holds the table of accepted credentials that BasicAuth steps use.
@@ -82,8 +84,8 @@ class BackendWriter {
  private:
   void line(std::string_view text) { out_.append("  ").append(text).append("\n"); }
 
-  // Returns the list's name. It is derived from the users, so that other routes do not change it, which would
-  // take a reload.
+  // Registers a userlist for these users unless there is one, and returns its name. The name is derived from
+  // the users, so that other routes do not change it, which would take a reload.
   std::string add_userlist(const PasswordUsers& users) {
     std::string text;
     for (const auto& [user, hash] : users) text.append(user).append(":").append(hash).append("\n");
@@ -107,7 +109,8 @@ class BackendWriter {
     }
   }
 
-  // Like Traefik, this uses the older status codes for GET, and keeps the method of other requests.
+  // Adds the rules that redirect a request if `condition` holds. Like Traefik, this uses the older status
+  // codes for GET, and keeps the method of other requests.
   void add_redirect(const std::string& target, bool is_permanent, std::string_view condition) {
     line(fmt::format("http-request redirect {} code {} if METH_GET {}", target, is_permanent ? 301 : 302,
                      condition));
@@ -120,8 +123,8 @@ class BackendWriter {
     line("http-request deny unless " + acl_);
   }
 
-  // A password hash takes milliseconds, so the table remembers a digest of the credentials that have passed.
-  // A reload clears it.
+  // Requires a password. A password hash takes milliseconds, so the stick table "credentials" remembers a
+  // digest of the credentials that have passed. A reload clears it.
   void add_step(const middleware::BasicAuth& auth) {
     const std::string list = add_userlist(auth.users);
     line("http-request unset-var(txn.credentials)");
@@ -146,7 +149,8 @@ class BackendWriter {
          " code 308");
   }
 
-  // The URL passes through a header, because only there a regular expression is a word of its own.
+  // Redirects a request if the regular expression changes its URL. The URL passes through a temporary header,
+  // because only in `replace-header` is the expression a word of its own.
   void add_step(const middleware::RedirectRegex& redirect) {
     const auto rewrite = translate_redirect_regex(redirect);
     if (!rewrite) return line("http-request deny deny_status 503");
@@ -159,8 +163,8 @@ class BackendWriter {
     line("http-request del-header x-panal-url");
   }
 
-  // Only whole segments are removed. Otherwise "/appadmin" would reach what a route for "/app/admin"
-  // protects.
+  // Removes the first matching prefix from the path, and passes it on in X-Forwarded-Prefix. Only whole
+  // segments are removed. Otherwise "/appadmin" would reach what a route for "/app/admin" protects.
   void add_step(const middleware::StripPrefix& strip) {
     std::vector<std::string> alternatives;
     for (const std::string& prefix : strip.prefixes)

@@ -22,9 +22,9 @@ namespace panal {
 // The client's address is found behind this many trusted proxies.
 static constexpr int kMaxTrustedProxies = 4;
 
-// The keep-alive timeout also bounds how long an old worker forwards requests after a reload. The other
-// timeouts are long, because gRPC streams, server-sent events and WebSockets may be idle. TCP keepalives end
-// the requests to a node that has died.
+// Renders the `global` and `defaults` sections. The keep-alive timeout also bounds how long an old worker
+// forwards requests after a reload. The other timeouts are long, because gRPC streams, server-sent events and
+// WebSockets may be idle. TCP keepalives end the requests to a node that has died.
 static std::string render_haproxy_globals(const HaproxyOptions& options) {
   std::string out = fmt::format("global\n  maxconn {}\n", options.max_connections);
   if (options.threads > 0) out += fmt::format("  nbthread {}\n", options.threads);
@@ -74,6 +74,7 @@ static std::string render_binds(const HaproxyOptions& options, const std::string
 static constexpr std::string_view kDeleteForwardingHeaders =
     "http-request del-header '^(forwarded$|x[-_]forwarded[-_]|x[-_]real[-_]ip$)' -m reg";
 
+// Replaces any forwarding headers of the client with the proxy's own. It applies if no proxy is trusted.
 static std::string render_forwarding_headers() {
   return fmt::format(R"(  {}
   http-request add-header x-forwarded-for %[var(sess.peer)]
@@ -84,7 +85,8 @@ static std::string render_forwarding_headers() {
                      kDeleteForwardingHeaders);
 }
 
-// The client is the last address in X-Forwarded-For that a trusted proxy has written.
+// Keeps the forwarding headers only of peers in the trusted `ranges`, adds the missing ones, and sets
+// txn.client. The client is the last address in X-Forwarded-For that a trusted proxy has written.
 static std::string render_trusted_forwarding_headers(const std::vector<std::string>& ranges) {
   std::string out;
   const auto add_acl = [&](const std::string& name, const std::string& address) {
@@ -129,6 +131,7 @@ static constexpr const char* kSecondaryEntry = R"(  bind abns@secondary
   http-request del-header x-panal-client
 )";
 
+// Renders kUnroutedBackend, which responds with 404 or forwards the request to the secondary proxy.
 // Each request to the secondary proxy has a connection of its own, so none is idle when that proxy reloads.
 // gRPC uses HTTP/2, because HTTP/1.1 would drop the trailers of a response that has a Content-Length.
 // Unlike nbsrv(), srv_is_up() still works in an old worker.
@@ -185,10 +188,10 @@ static std::string render_acme_response(const std::string& directory) {
       fmt::format("var(txn.host),map_str({}/{})", directory, kThumbprintsMap));
 }
 
-// The host lookup yields "@SITE" instead of a route if the site needs this second lookup, by "SITE/PATH?".
-// Routes by the path as it was sent, and forwards it unchanged. Browsers resolve dot segments themselves, so
-// a request that has one in any encoding is rejected: the application might resolve it to another route's
-// path.
+// Renders the second lookup, by "SITE/PATH?", for the sites whose host lookup yields "@SITE" instead of a
+// route. The proxy routes by the path as it was sent, and forwards it unchanged. Browsers resolve dot
+// segments themselves, so a request that has one in any encoding is rejected: the application might resolve
+// it to another route's path.
 static std::string render_path_lookup(const std::string& directory) {
   return fmt::format(R"(  acl by_path var(txn.site) -m found
   acl ambiguous path -m sub %00 '#'
@@ -203,11 +206,12 @@ static std::string render_path_lookup(const std::string& directory) {
                      directory, kPathsMap, kUnroutedBackend);
 }
 
-// On a site with a protected route, the path lookup yields "ROUTE:ZONE". A request is rejected if an
-// application could read its path as one in another zone, and so bypass a password or an allowlist.
-// Computes the most lenient reading of the path: decoded twice, with backslashes as slashes, in lowercase,
-// and without parameters, white space and repeated slashes. See RouteMaps::zones. A parameter with an encoded
-// slash has no single such reading, and some frameworks take the path from the two headers.
+// Renders the rules that reject a request if an application could read its path as one in another zone, and
+// so bypass a password or an allowlist. RouteMaps::zones defines zones. On a site with a protected route, the
+// path lookup yields "ROUTE:ZONE". The rules compare that zone with the one of the most lenient reading of
+// the path: decoded twice, with backslashes as slashes, in lowercase, and without parameters, white space and
+// repeated slashes. They also reject a parameter with an encoded slash, which has no single such reading, and
+// delete X-Original-URL and X-Rewrite-URL, from which some frameworks take the path.
 static std::string render_zone_check(const std::string& directory) {
   return fmt::format(R"(  acl has_zones var(txn.zone) -m found
   http-request set-var(txn.zone) var(txn.route),field(2,:) if {{ var(txn.route) -m sub : }}
@@ -226,9 +230,10 @@ static std::string render_map(const std::map<std::string, std::string>& entries)
   return out;
 }
 
+// Returns true if the host is valid and in its canonical form, so that it needs no escaping.
 static bool is_plain_host(const std::string& host) { return parse_route_host(host) == host; }
 
-// No DNS name has a plus sign.
+// The "*" of a wildcard becomes a plus sign, which no DNS name has.
 std::string certificate_file_name(const std::string& host) {
   return (host.starts_with('*') ? "+" + host.substr(1) : host) + ".pem";
 }

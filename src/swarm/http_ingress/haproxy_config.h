@@ -1,6 +1,9 @@
 // Renders routes as the configuration of HAProxy 2.6 or later. Every value from a label is escaped, so it
 // cannot become syntax. The cost of routing a request does not depend on the number of routes. This code does
 // no I/O.
+//
+// The primary proxy accepts the clients' connections. While it puts off a reload, a secondary HAProxy serves
+// the routes that it lacks; see docs/internals/ingress-proxy.md.
 #pragma once
 #include <span>
 

@@ -61,6 +61,7 @@ static std::string first_route_host(const std::vector<std::string>& words) {
   return words.front().substr(0, words.front().find_first_of("/,"));
 }
 
+// Parses the first word of a label, "HOST[/PATH],...", into the hosts and paths that the route matches.
 static Result<std::vector<RouteMatch>> parse_route_targets(const std::vector<std::string>& words) {
   if (words.empty() || first_route_host(words).contains('='))
     return fail(Code::kInvalid, "it must start with a host name, as in \"shop.example.org port=3000\"");
@@ -110,6 +111,8 @@ static std::string route_field(const RouteFields& fields, const std::string& nam
   return field == fields.end() ? "" : field->second;
 }
 
+// Sets the source of the route's certificate, and whether plain HTTP is redirected, from the value of tls=.
+// The value is empty if the field is absent. `route.matches` must already be set.
 static Result<> apply_tls_field(const std::string& value, const IngressSettings& settings, HttpRoute& route) {
   const auto is_address = [](const RouteMatch& match) { return is_address_host(match.host); };
   route.has_explicit_tls = !value.empty();
@@ -135,6 +138,8 @@ static Result<> apply_tls_field(const std::string& value, const IngressSettings&
   return {};
 }
 
+// Sets how the proxy reaches the route's containers: the port, the protocol and the network. A route with
+// redirect= has no servers, and needs no network.
 static Result<> apply_server_fields(const RouteFields& fields, const RouteSource& source, HttpRoute& route) {
   if (const std::string port = route_field(fields, "port"); !port.empty()) {
     TRY(route.port, parse_route_port(port));
@@ -178,7 +183,8 @@ static Result<middleware::RedirectToHost> parse_redirect_field(const std::string
   return middleware::RedirectToHost{std::move(host)};
 }
 
-// The proxy strips by the path alone, so a request must not start with two of the prefixes.
+// Builds the middleware for strip=yes from the route's paths. The proxy strips by the path alone, so a
+// request must not start with two of the prefixes.
 static Result<middleware::StripPrefix> prefixes_to_strip(const HttpRoute& route) {
   std::set<std::string> directories;
   for (const RouteMatch& match : route.matches) {
@@ -233,6 +239,8 @@ static Result<> check_not_a_field(const std::string& name, const std::vector<std
   return {};
 }
 
+// Parses the value of the label `route.label` into `route`. After an error, the route keeps what was parsed
+// before it, so that its hosts can respond with 503.
 static Result<> parse_route_label(const std::string& value, const RouteSource& source,
                                   const IngressSettings& settings, HttpRoute& route) {
   if (value.size() > kMaxRouteLabelBytes) return fail(Code::kInvalid, "it is too long");

@@ -11,7 +11,8 @@
 namespace panal {
 
 bool is_http_route_label(std::string_view key);
-// Fails if the key of one of these labels is a misspelling of such a label, which would protect nothing.
+// Fails if `key` is a misspelling of a route label, which would protect nothing. `labels` are all labels of
+// the same object.
 Result<> check_route_label_spelling(const std::string& key, const std::map<std::string, std::string>& labels);
 
 // Returns one route for each such label. An invalid label yields a route with an error. If not even its

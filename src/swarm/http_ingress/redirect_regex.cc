@@ -17,6 +17,8 @@ bool is_visible_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
+// `letter` is the character after a backslash. Punctuation and the classes d, w and s, in either case, are
+// supported.
 bool is_supported_escape(std::string_view letter) {
   return !letter.empty() && (!is_alphanumeric_or(letter, "") || std::string_view("dDwWsS").contains(letter));
 }
@@ -100,7 +102,9 @@ class RegexChecker {
   int depth_ = 0, groups_ = 0, loops_ = 0, choices_ = 0;
 };
 
-// Rewrites "$1" and "${1}". The numbers grow by one, because the first group is the text before the match.
+// Rewrites Go's group references, "$1" and "${1}", in HAProxy's syntax. The numbers grow by one, because the
+// first group is the text before the match. Returns nullopt if the text has a backslash, or a reference that
+// is not a number from 1 to `groups`.
 std::optional<std::string> translate_replacement(std::string_view text, int groups) {
   std::string out;
   while (!text.empty()) {

@@ -47,6 +47,7 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
   }
 }
 
+// Counts the tasks that can receive the route's requests, and sets an error if the port of one is unknown.
 static void count_route_tasks(const Store& store, const HttpRoute& route, RouteReport& entry) {
   if (!route.has_servers) return;
   for (const std::string& id : store.indexes.tasks_by_service(route.source_id)) {
@@ -78,6 +79,7 @@ struct ProxySummary {
 
 }  // namespace
 
+// Counts the proxies of the ready nodes and their failures by route. It also adds their errors to `report`.
 static ProxySummary summarize_proxies(const Store& store, const IngressStatusMap& statuses,
                                       IngressReport& report) {
   ProxySummary summary;

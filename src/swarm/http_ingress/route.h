@@ -131,7 +131,8 @@ struct HttpRoute {
   bool operator==(const HttpRoute&) const = default;
 };
 
-// Returns true if the route rejects some requests or all of them.
+// Returns true if the route rejects some requests or all of them: it has an allowlist, a password or an
+// error.
 bool is_protected(const HttpRoute& route);
 
 // Returns the route's hosts and paths for messages, such as "example.org/api, www.example.org".

@@ -30,7 +30,8 @@ void for_each_prefix(const Map& map, std::string_view key, const Visit& visit) {
     if (const auto entry = map.find(key.substr(0, length)); entry != map.end()) visit(entry->second);
 }
 
-// In a tie between these orders, the safer route wins.
+// These two return the sort keys of best_route(), where the greatest wins. In a tie, a route that serves the
+// request wins over a redirect to HTTPS, and then a protected route wins.
 auto specificity_order(const RouteCandidate& c) {
   const std::string& host = c.match->host;
   return std::tuple(!host.empty(), !host.starts_with('*'), c.match->path.size(), !c.only_redirects,
@@ -40,7 +41,8 @@ auto priority_order(const RouteCandidate& c) {
   return std::tuple(c.match->priority, !c.only_redirects, is_protected(*c.route));
 }
 
-// Traefik's rules first compete by priority. Then the most specific host wins, and then the longest path.
+// Returns the winner among candidates that all match a request. Traefik's rules first compete by priority.
+// Then the most specific host wins, and then the longest path.
 const HttpRoute* best_route(const RouteCandidates& candidates) {
   // Only "panal.ingress" labels match by segments. The other kinds come from Traefik's rules.
   RouteCandidates finalists, rules;
@@ -53,8 +55,9 @@ const HttpRoute* best_route(const RouteCandidates& candidates) {
   return std::ranges::max(finalists, {}, specificity_order).route;
 }
 
-// A match that another source has taken yields to that source. It still competes with the other routes of its
-// own source, which would otherwise receive the requests that it protects.
+// Like best_route(), but also resolves conflicts between sources. A match that another source has taken
+// yields to that source. It still competes with the other routes of its own source, which would otherwise
+// receive the requests that it protects.
 const HttpRoute* select_route(const RouteCandidates& matching) {
   const auto yields = [&matching](const RouteMatch& match) {
     return match.is_taken && std::ranges::any_of(matching, [&match](const RouteCandidate& other) {
@@ -103,8 +106,8 @@ std::map<std::string, size_t> assign_zones(const WinnersByKey& winners) {
   return zones;
 }
 
-// A dot segment in a request could escape from an added prefix, and the proxy checks only the paths that it
-// looks up.
+// Returns true if the route prepends a prefix to the path. Its site always needs the lookup by path: a dot
+// segment in a request could escape from the prefix, and the proxy checks only the paths that it looks up.
 bool adds_prefix(const HttpRoute& route) {
   return std::ranges::any_of(route.middlewares, [](const Middleware& step) {
     return std::holds_alternative<middleware::AddPrefix>(step);
@@ -125,7 +128,8 @@ void add_site(const std::string& site, const RouteCandidates& candidates, RouteM
   for (const auto& [key, zone] : zones) maps.zones[site + key] = std::to_string(zone);
 }
 
-// A host also gets the candidates of its wildcard, and those that name no host.
+// Adds the site of each host for one scheme. A host also gets the candidates of its wildcard, and those that
+// name no host.
 void add_sites(const std::string& scheme, const std::map<std::string, RouteCandidates>& by_host,
                RouteMaps& maps) {
   for (const auto& [host, own] : by_host) {

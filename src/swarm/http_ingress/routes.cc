@@ -15,6 +15,7 @@ class RouteParser {
  public:
   explicit RouteParser(const IngressSettings& settings) : settings_(settings) {}
 
+  // Registers the source's Traefik labels and middlewares. Call it before parse(), and keep the source alive.
   void add(const RouteSource& source) {
     if (!settings_.traefik_labels || !is_traefik_enabled(source.labels)) return;
     middlewares_.add(traefik_labels_[&source] = group_traefik_labels(source.labels));
@@ -71,7 +72,8 @@ class RouteClaims {
     std::string source_id, source_name, label;
   };
 
-  // Two matches conflict if they share a key. An explicit priority lets a router share a host and path.
+  // Returns the keys that the match claims, one for each scheme that the route serves. Two matches conflict
+  // if they share a key. An explicit priority lets a router share a host and path.
   static std::vector<std::string> keys_of(const HttpRoute& route, const RouteMatch& match) {
     const std::string key = match.host + match.path + (match.kind == PathMatch::kExact ? " exact" : "") +
                             (route.has_explicit_priority ? " " + std::to_string(match.priority) : "");
@@ -95,8 +97,9 @@ std::map<std::string, std::string> routing_labels(const std::map<std::string, st
   return out;
 }
 
-// A label without tls= is redirected like the label that chooses the certificate of its hosts. Otherwise, a
-// path with a password would stay on plain HTTP while the rest of its host is redirected.
+// Redirects a route without tls= to HTTPS if all its hosts get a certificate from ACME or from a secret, even
+// through another label. Otherwise, a path with a password would stay on plain HTTP while the rest of its
+// host is redirected.
 static void inherit_https_redirects(std::vector<HttpRoute>& routes) {
   const auto requests = tls_requests(routes);
   const auto has_trusted_certificate = [&requests](const RouteMatch& match) {
@@ -142,7 +145,8 @@ static bool may_share_host(const RouteSource& other, const std::vector<HttpRoute
   });
 }
 
-// A host has one certificate, so its routes must not ask for different ones.
+// Rejects each of `routes` that asks for another certificate than an earlier route of the same host, because
+// a host has only one.
 static void review_certificates(std::span<const HttpRoute> routes, std::span<const HttpRoute> others,
                                 RouteReview& review) {
   const auto chooses = [](const HttpRoute& route) {
@@ -164,6 +168,8 @@ static void review_certificates(std::span<const HttpRoute> routes, std::span<con
   }
 }
 
+// Returns a warning if the route has an error or cannot get the ACME certificate that it asks for, or an
+// empty string.
 static std::string route_warning(const HttpRoute& route, const IngressSettings& settings) {
   const auto is_wildcard = [](const RouteMatch& match) { return match.host.starts_with('*'); };
   if (!route.error.empty())

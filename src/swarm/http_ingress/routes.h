@@ -29,7 +29,8 @@ struct RouteReview {
   std::vector<Rejection> rejections;
   std::vector<std::string> warnings;
 };
-// `others` may include the version that `source` replaces.
+// Checks the labels of `source`, and its hosts, paths and certificates against those of `others`. `others`
+// may include the version that `source` replaces.
 RouteReview review_routes(const RouteSource& source, std::span<const RouteSource> others,
                           const IngressSettings& settings);
 // Fails with the first rejection of review_routes(), and otherwise returns its warnings.

@@ -32,7 +32,8 @@ static std::vector<RouteNetwork> overlay_networks_of(const Store& store, const T
   return networks;
 }
 
-// A stack's own secret, which has the stack's name as a prefix, comes before one with the exact name.
+// Returns the routing labels with the names of secrets resolved. A stack's own secret, which has the stack's
+// name as a prefix, comes before one with the exact name.
 static Labels labels_with_full_secret_names(const Store& store, const ServiceSpec& spec) {
   Labels labels = routing_labels(spec.labels, store.cluster.ingress);
   if (const auto stack = spec.labels.find("com.docker.stack.namespace"); stack != spec.labels.end())

@@ -40,7 +40,8 @@ HttpIngressRow http_ingress_row(const ServedCertificate& certificate) {
   return {std::string(kCertificateRowPrefix) + certificate.host, encode_json(certificate)};
 }
 
-// `list` is sorted by `id_member`.
+// Inserts or replaces the element with this ID, or removes it if `json` is empty. `list` is sorted by
+// `id_member`.
 template <class T>
 static Result<> apply_sorted_row(std::vector<T>& list, std::string T::* id_member, const std::string& id,
                                  const std::string& json) {

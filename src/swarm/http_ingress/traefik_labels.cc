@@ -36,8 +36,9 @@ static bool add_to_group(const std::string& key, const std::string& value, std::
   return group[name].emplace(key.substr(dot + 1), value).second;
 }
 
-// A constraint label or a tag selects one of several Traefik instances. Only the customary names of a public
-// instance are known, and any other may stand for one that listens on a private address.
+// Returns true if the value of a constraint label or a tag, which selects one of several Traefik instances,
+// names a public one. Only the customary names are known, and any other may stand for an instance that
+// listens on a private address.
 static bool selects_public_instance(const std::string& names) {
   return std::ranges::any_of(split_label_list(lower(names)), [](const std::string& name) {
     return name == "public" || name == "traefik-public" || name == "traefik_public";
@@ -110,6 +111,8 @@ static void erase_options(TraefikOptions& options, std::string_view prefix) {
   std::erase_if(options, [prefix](const auto& option) { return option.first.starts_with(prefix); });
 }
 
+// Sets the route's matches and their priority. Each take_router_ function removes the options that it reads
+// from `router`, so that parse_router() can reject the rest. The matches are set even after an error.
 static Result<> take_router_rule(TraefikOptions& router, ParsedRouter& parsed) {
   HttpRoute& route = parsed.route;
   const std::string text = take_traefik_option(router, "rule");
@@ -130,8 +133,9 @@ static Result<> take_router_rule(TraefikOptions& router, ParsedRouter& parsed) {
   return {};
 }
 
-// Entry points are defined in Traefik's own configuration, so only their customary names are known. Another
-// name may stand for a private port. After an error, the route applies to both HTTP and HTTPS.
+// Derives from the entry points and the TLS options whether the route serves HTTP and HTTPS, and with which
+// certificate. Entry points are defined in Traefik's own configuration, so only their customary names are
+// known. Another name may stand for a private port. After an error, the route applies to both HTTP and HTTPS.
 static Result<> take_router_schemes(TraefikOptions& router, const IngressSettings& settings,
                                     HttpRoute& route) {
   route.tls = RouteTls::kInternal;
@@ -176,6 +180,8 @@ static Result<> apply_traefik_service(TraefikOptions service, HttpRoute& route) 
   return check_no_traefik_options(service);
 }
 
+// Sets the route's port, protocol and network. A service here is a Traefik service, which the labels
+// traefik.http.services.NAME.* define.
 static Result<> take_router_service(TraefikOptions& router, const RouteSource& source,
                                     const TraefikLabels& labels, HttpRoute& route) {
   std::string name = referenced_name(take_traefik_option(router, "service"));
@@ -258,7 +264,8 @@ static bool may_guard_other_sources(const ParsedRouter& router, const RouteMatch
   return false;
 }
 
-// A match without a host covers `own_hosts`, on which the source's routers expose its tasks. It covers every
+// Decides which requests get the 503 of a router with an error, whose matches may only be an estimate. A
+// match without a host covers `own_hosts`, on which the source's routers expose its tasks. It covers every
 // host only if it may guard other sources, because its 503 would otherwise block unrelated sites.
 static void place_failed_router(const std::set<std::string>& own_hosts, ParsedRouter& router) {
   HttpRoute& route = router.route;

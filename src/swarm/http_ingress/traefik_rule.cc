@@ -17,6 +17,7 @@ using RuleMatches = std::vector<RouteMatch>;  // A request matches if any of the
 
 RuleMatches every_request() { return {{.kind = PathMatch::kPrefix}}; }
 
+// Returns true if `outer` matches every path that `inner` does. Hosts are ignored.
 bool includes_path(const RouteMatch& outer, const RouteMatch& inner) {
   if (outer.kind == PathMatch::kPrefix) return inner.path.starts_with(outer.path);
   return inner.kind == PathMatch::kExact && inner.path == outer.path;
@@ -49,6 +50,7 @@ class TraefikRuleParser {
   std::unexpected<Error> syntax_error() const {
     return fail(Code::kInvalid, "the rule has a syntax error at " + quote_label_text(rest_));
   }
+  // Records a condition that is not understood, and returns the matches that make it count as true.
   RuleMatches unsupported(RuleGap gap, const std::string& reason) {
     gap_ = std::max(gap_, gap);
     if (unsupported_.empty()) unsupported_ = reason;
@@ -71,6 +73,8 @@ class TraefikRuleParser {
     return any;
   }
 
+  // Parses operands that are joined by "&&". The result has the intersection of each combination of their
+  // matches.
   Result<RuleMatches> parse_conjunction(int depth) {
     RuleMatches all = every_request();
     do {
@@ -121,6 +125,8 @@ class TraefikRuleParser {
     return text;
   }
 
+  // Converts one argument of Host, Path or PathPrefix. Any other matcher, or an invalid argument, is recorded
+  // as unsupported and matches every request.
   RouteMatch match_of(const std::string& matcher, const std::string& argument) {
     const std::string name = lower(matcher);
     const RuleGap gap = name.starts_with("host") ? RuleGap::kHosts : RuleGap::kConditions;

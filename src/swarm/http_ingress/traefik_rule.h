@@ -7,7 +7,8 @@
 
 namespace panal {
 
-// The part of a rule that is not understood. A later value leaves more unknown.
+// The part of a rule that is not understood: a host matcher, any other condition, or the whole rule because
+// of its syntax. A later value leaves more unknown.
 enum class RuleGap { kNone, kHosts, kConditions, kSyntax };
 
 struct TraefikRule {

@@ -18,7 +18,8 @@ std::vector<std::string> split_label_list(std::string_view text);
 
 // Accepts a DNS name, a wildcard such as "*.example.org", or an IPv4 address.
 Result<std::string> parse_route_host(std::string_view text);
-// Clients send no server name for an address, so the proxy cannot select a certificate for it.
+// Returns true if the host is an IPv4 address. Clients send no server name for an address, so the proxy
+// cannot select a certificate for it.
 bool is_address_host(const std::string& host);
 Result<std::string> parse_route_path(std::string_view text);
 // Returns the path without its trailing slash, unless it is "/".

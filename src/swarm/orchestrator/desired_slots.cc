@@ -73,8 +73,8 @@ void select_replicated_slots(ServiceSlots& slots) {
   slots.desired = std::move(occupied);
 }
 
-// A paused node neither gains nor loses a task. If an update had started there, the slot keeps the one task
-// that runs.
+// Handles a global service's slot on a paused node, which neither gains nor loses a task. If an update had
+// started there, the slot keeps one task, preferably a healthy one, and stops the others.
 static void freeze_slot(ServiceSlots& slots, Slot& slot) {
   TaskList alive;
   const ClusterTask* survivor = nullptr;
@@ -88,8 +88,8 @@ static void freeze_slot(ServiceSlots& slots, Slot& slot) {
   if (survivor) slots.keep_serving(slot, survivor);
 }
 
-// A global service runs only where its devices are. A task that has them keeps its slot, even if the node no
-// longer offers them.
+// Whether the node has the devices that a global service requests. A task that has them keeps its slot, even
+// if the node no longer offers them.
 static bool has_devices_on(const ServiceSlots& slots, const Node& node) {
   if (offers_devices(node.description.device_offer, slots.service.spec.task.devices)) return true;
   const auto slot = slots.all.find(node.meta.id);

@@ -2,8 +2,9 @@
 
 namespace panal {
 
-// A slot that was scaled away loses its tasks, so that their containers release their volumes. Tasks that
-// exited by themselves stay: users scale a crashing service to zero before they read its logs.
+// Deletes the tasks of a slot that was scaled away once all have ended, so that their containers release
+// their volumes. Tasks that exited by themselves stay: users scale a crashing service to zero before they
+// read its logs.
 static void clear_removed_slot(ServiceSlots& slots, Slot& slot) {
   const auto has_ended = [](const ClusterTask* task) { return is_terminal(task->status.state); };
   if (slot.tasks.empty() || slot.tasks.back()->desired_state != TaskState::kRemove) return;
@@ -36,6 +37,8 @@ void prune_history(ServiceSlots& slots) {
   }
 }
 
+// An orphan here is a task without a service: one of a removed service, or a standalone container's network
+// attachment. `node` is null if the task has none or it was removed.
 static bool can_delete_orphan(Draft& draft, const ClusterTask& task, const Node* node) {
   // A task of a removed service can go once no node may be running it.
   if (!is_attachment(task))

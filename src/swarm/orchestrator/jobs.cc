@@ -11,7 +11,8 @@ static bool has_completed(const ClusterTask* task) {
   return task && task->status.state == TaskState::kComplete;
 }
 
-// Finished tasks of earlier iterations stay as history, unless their node has left the swarm.
+// Stops the unfinished tasks of the job's earlier iterations. Finished ones stay as history, unless their
+// node has left the swarm.
 static void stop_previous_iterations(ServiceSlots& slots, Slot& slot) {
   for (const auto* task : TaskList(slot.tasks)) {
     if (slots.is_current(*task)) continue;
@@ -31,7 +32,8 @@ static bool stop_unusable_tasks(ServiceSlots& slots, Slot& slot) {
   return slots.has_live_task(slot);
 }
 
-// `active` is the number of slots that have a live task.
+// Starts tasks in the slots that have not completed, up to `max_concurrent`. Each completion has a slot of
+// its own. `active` is the number of slots that have a live task.
 static void reconcile_replicated_job(ServiceSlots& slots, uint64_t active) {
   const ServiceSpec& spec = slots.service.spec;
   for (uint64_t number = 1; number <= spec.total_completions && active < spec.max_concurrent; ++number) {

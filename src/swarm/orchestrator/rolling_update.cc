@@ -41,6 +41,8 @@ bool UpdateBudget::try_acquire() {
   return true;
 }
 
+// Returns whether the new task of an update step has passed or failed, or kPending if that is still open.
+// rolling_update.h gives the rules. A task that exits after it has run for longer than `monitor` passes.
 static Verdict evaluate_task(ServiceSlots& slots, const ClusterTask& task) {
   const Duration monitor = clamped_duration(slots.config.monitor);
   if (!is_terminal(task.status.state)) {
@@ -68,6 +70,7 @@ static void set_update(ServiceSlots& slots, UpdateStatus update) {
   slots.draft.put(slots.service);
 }
 
+// Always false with the failure action "continue".
 static bool exceeds_failure_ratio(const ServiceSlots& slots, const UpdateStatus& status) {
   return slots.config.failure_action != FailureAction::kContinue &&
          static_cast<double>(status.failures) >

@@ -28,6 +28,7 @@ class ServiceSlots {
   std::map<std::string, Slot> all;
   std::vector<Slot*> desired;  // the slots that should have a task, in update order
 
+  // Both create the slot if it does not exist.
   Slot& slot_by_number(uint64_t number);
   Slot& slot_by_node(const std::string& node_id);
 
@@ -48,6 +49,8 @@ class ServiceSlots {
   // else the one that was written last. Returns null if the slot has no task of that version.
   const ClusterTask* current_task(const Slot& slot) const;
 
+  // Completes `task` with a new ID and the service's current spec, and adds it to the slot and the draft. The
+  // caller sets the restart and rollout fields.
   const ClusterTask* create_task(Slot& slot, ClusterTask task);
   void update_task(Slot& slot, ClusterTask task);
   void delete_task(Slot& slot, const ClusterTask& task);
@@ -57,7 +60,8 @@ class ServiceSlots {
   // Returns a task that was being withdrawn to the endpoint tables.
   const ClusterTask* keep_serving(Slot& slot, const ClusterTask* task);
   // Whether a singleton task should keep serving, because its successor's node does not have the image yet.
-  // Prefetching keeps the downtime short.
+  // If so, this also registers the wait, or asks the scheduler to choose that node. Prefetching keeps the
+  // downtime short.
   bool waits_for_prefetch(const ClusterTask& task);
   // Takes the next step in stopping the slot's tasks. The caller repeats the call in later passes until the
   // last task has the desired state `remove`, which frees the slot's number.

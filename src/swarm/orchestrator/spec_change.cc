@@ -84,7 +84,8 @@ void set_initial_spec(Service& service, ServiceSpec spec, WallTime now) {
   if (is_job(service.spec.mode) && !has_schedule(service.spec)) service.last_run = now;
 }
 
-// The job already has its new spec, and `previous` is the one that it replaced.
+// Starts the next iteration of a job after its spec has changed, unless it waits for its schedule. The job
+// already has its new spec, and `previous` is the one that it replaced.
 static void apply_job_update(Service& job, bool is_rollback, WallTime now) {
   init_schedule(job, &*job.previous, now);
   const bool forced = !is_rollback && job.spec.task.force_update != job.previous->task.force_update;

@@ -46,6 +46,7 @@ const std::set<std::string>& Draft::tasks_of(const std::string& id) const {
   auto it = tasks_by_service_.find(id);
   return it == tasks_by_service_.end() ? base.indexes.tasks_by_service(id) : it->second;
 }
+// Returns the draft's own set of the service's task IDs, which starts as a copy of the store's.
 std::set<std::string>& Draft::mutable_tasks_of(const std::string& id) {
   const auto it = tasks_by_service_.find(id);
   return it != tasks_by_service_.end() ? it->second

@@ -4,6 +4,7 @@
 //
 // A pass reconciles a set of subjects. A subject is the ID of a service, of a removed service that still has
 // tasks, of an attachment, or of a cluster volume. The draft also records what each subject is waiting for.
+// An attachment is a task without a service that connects a standalone container to a network.
 #pragma once
 #include <functional>
 #include <unordered_map>
@@ -86,7 +87,8 @@ class Draft {
 
   // Schedules another pass over the subject at the given time.
   void wake_at(const std::string& subject, WallTime time);
-  // Whether `duration` has passed since `since`. If not, schedules another pass for the time when it has.
+  // Whether `duration` has passed since `since`. If not, schedules another pass for the time when it has. It
+  // is also true if `since` lies more than `duration` in the future, because the clock was then set back.
   bool has_elapsed(const std::string& subject, WallTime since, Duration duration);
   // Records that the task cannot stop until all nodes have withdrawn its endpoints.
   void wait_for_drain(const ClusterTask& task);

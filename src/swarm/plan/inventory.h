@@ -48,6 +48,8 @@ class Inventory {
   // Builds the inventory of all objects in the store.
   explicit Inventory(const Store& store);
 
+  // hold() marks everything that a node, service, task or network uses as taken. release() undoes that, and
+  // must be given the same value of the object.
   template <class T>
   void hold(const T& object) {
     track(object, Direction::kHold);
@@ -72,6 +74,7 @@ class Inventory {
 
   const NumberPool& mesh_indices() const { return mesh_indices_; }
   const Reservations& reservations_on(const std::string& node_id) const;
+  // Counts the tasks that are assigned to the node and should run.
   size_t task_count_on(const std::string& node_id) const;
   // Like task_count_on(), but without the short-lived tasks of jobs.
   size_t service_task_count_on(const std::string& node_id) const;

@@ -21,6 +21,7 @@ struct TaskUsage {
 class Autoscaler {
  public:
   void record_usage(const std::string& task_id, const TaskUsage& usage, MonoTime now);
+  // Evaluates each autoscaled service, and puts those whose replica count must change into the draft.
   void scale(Draft& draft, MonoTime now);
 
  private:

@@ -16,6 +16,8 @@ static bool is_run_in_progress(const Draft& draft, const Service& job) {
   });
 }
 
+// Starts a run if a scheduled time lies between the job's cursor and now, and advances the cursor. After the
+// clock was set back, it only resets the cursor.
 static void run_if_due(Draft& draft, Service job, const JobSchedule& schedule) {
   const std::string id = job.meta.id;
   const bool clock_went_back = job.schedule_cursor > draft.now + kMaxClockSkew;

@@ -65,7 +65,8 @@ static std::string find_failed_move(const Draft& draft, const Service& service, 
   return volume && volume->last_result.time >= since ? volume->last_result.error : "";
 }
 
-// Whether the node has been unchanged for `stable_for`, and no task of the service has failed on it recently.
+// Whether the node has been unchanged for `stable_for`, no task of the service has failed on it recently, and
+// no operation on the service's cluster volume has failed recently.
 static bool is_stable_target(Draft& draft, const Service& service, const std::string& node_id,
                              Duration stable_for) {
   if (!find_failed_move(draft, service, draft.now - kFailureCooldown).empty()) return false;

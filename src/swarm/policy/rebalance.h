@@ -13,6 +13,7 @@ namespace panal {
 // Fails with kInvalid and the reason if the service's tasks must not be moved.
 Result<> check_rebalanceable(const Store& store, const Service& service);
 
+// Takes at most one step: it starts one move, or ends a one-time rebalance.
 void rebalance_services(Draft& draft, const AgentProgress& agents);
 
 }  // namespace panal

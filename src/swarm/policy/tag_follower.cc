@@ -33,7 +33,9 @@ static std::optional<TaggedImage> tagged_image_of(const Service& service) {
   return out;
 }
 
-// A service without a pinned digest is assumed to run the first digest that its tag resolved to.
+// Whether the tag's `digest` is one that the service must be updated to. A digest that it has already
+// followed is not, even after a rollback. A service without a pinned digest is assumed to run the first
+// digest that its tag resolved to.
 static bool would_update(const Service& service, const TaggedImage& image, const std::string& digest) {
   if (digest == service.followed_digest) return false;
   return image.digest.empty() ? !service.followed_digest.empty() : image.digest != digest;

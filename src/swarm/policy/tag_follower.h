@@ -26,9 +26,10 @@ class TagFollower {
   std::optional<LookupRequest> next_lookup(const Store& store, WallTime wall, MonoTime now);
   // Records the digest that the image's tag resolves to.
   void record_result(const std::string& image, ResolvedImage resolved);
-  // After a failure no service follows the previous result, which may be outdated. A lookup that began in an
-  // earlier term as leader is ignored.
+  // Ends a lookup from next_lookup(), and records its result. After a failure no service follows the previous
+  // result, which may be outdated. A lookup that began in an earlier term as leader is ignored.
   void finish_lookup(const std::string& image, const Result<ResolvedImage>& resolved);
+  // Starts a rolling update for each service whose tag has resolved to a new digest.
   void update_services(Draft& draft) const;
 
  private:

@@ -49,8 +49,8 @@ std::string describe_gpus(const GpuRequest& request) {
 // Collects the devices of one task.
 class Claim {
  public:
-  // A name may lead to other units now than when it was assigned, because the device was reconnected or is no
-  // longer shared. Its holder keeps both.
+  // Marks the units of the held devices as busy. A name may lead to other units now than when it was
+  // assigned, because the device was reconnected or is no longer shared. Its holder keeps both.
   Claim(const DeviceOffer& offer, const HeldDevices& held) : offer_(offer), held_(held) {
     for (const NamedDevice& device : held) {
       busy_units_.insert(device.units.begin(), device.units.end());

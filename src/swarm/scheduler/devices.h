@@ -23,12 +23,15 @@ struct DeviceShortage {
 
 using DeviceClaim = std::expected<std::vector<NamedDevice>, DeviceShortage>;
 
+// Returns the devices that a task with this request would get next to the tasks that have `held`, or what the
+// node lacks. It reserves nothing.
 DeviceClaim claim_devices(const DeviceOffer& offer, const TaskDevices& request, const HeldDevices& held);
 // Whether the node could satisfy the request if no other task ran there.
 bool offers_devices(const DeviceOffer& offer, const TaskDevices& request);
 bool has_exclusive_device(const std::vector<NamedDevice>& devices);
 
-// Returns a predicate in the plural with the remedy, such as "lack /dev/ttyUSB0 (connect the hardware)".
+// Returns the end of a sentence that starts with "2 nodes", including the remedy, such as "lack /dev/ttyUSB0
+// (connect the hardware)".
 std::string explain_shortage(const DeviceShortage& shortage);
 
 }  // namespace panal

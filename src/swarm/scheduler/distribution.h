@@ -13,10 +13,10 @@ class ServiceDistribution {
 
   // Counts only the tasks that should run.
   size_t tasks_on(const std::string& node_id) const;
-  // Repeated failures count against a node, so that a broken node does not win by being empty. Returns 0 for
-  // a node with only a few.
+  // Returns how many of the service's tasks have recently failed on the node, or 0 if only a few have.
+  // Repeated failures count against a node, so that a broken node does not win by being empty.
   size_t failures_on(const std::string& node_id) const;
-  // Whether either count is above zero.
+  // Whether tasks_on() or failures_on() is above zero.
   bool has_history_on(const std::string& node_id) const;
   // Visits the nodes for which has_history_on() is true.
   void for_each_node_with_history(const std::function<void(const std::string& node_id)>& visit) const;

@@ -43,8 +43,9 @@ VolumeLocation location_of(const Store& store, const Record& record) {
   return {use.volume, use.hostname, use.service, &rejoined->second, /*has_rejoined=*/true};
 }
 
-// A task that never became healthy does not count. Otherwise, a service would stay on a node where it cannot
-// start, or abandon its data because it has crashed on an empty volume.
+// Whether the task counts as having written to its volumes. A task that never became healthy does not.
+// Otherwise, a service would stay on a node where it cannot start, or abandon its data because it has crashed
+// on an empty volume.
 bool has_run(const ClusterTask& task) {
   return task.status.state == TaskState::kRunning || task.status.state == TaskState::kComplete ||
          ran_longer_than(task, 0);
@@ -88,6 +89,8 @@ class RecordWriter {
   }
 
  private:
+  // Records that the service's data in the volume is on the task's node. The new record replaces the
+  // service's previous one, and those of removed services.
   void update_volume(const std::string& volume, const std::string& service, const ClusterTask& task) {
     const auto record = find_record(store_, volume, service);
     const bool is_own = record && record->use->service == service;
@@ -115,7 +118,8 @@ class RecordWriter {
     return store_.indexes.services_by_name(use.service).empty();
   }
 
-  // The records are in the order of their creation.
+  // Drops the oldest records of removed services beyond kMaxUnusedRecords. The records are in the order of
+  // their creation.
   void expire_records(std::vector<LocalVolumeUse>& uses) const {
     const auto unused = [this](const LocalVolumeUse& use) { return is_unused(use); };
     for (auto count = static_cast<size_t>(std::ranges::count_if(uses, unused)); count > kMaxUnusedRecords;

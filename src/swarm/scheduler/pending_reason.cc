@@ -75,6 +75,8 @@ static std::string format_constraint(const Constraint& constraint) {
   return constraint.key + (constraint.equal ? "==" : "!=") + constraint.value;
 }
 
+// Returns every reason why the node cannot run the task. The scheduler applies the same filters, but stops at
+// the first one that fails.
 std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements, const Node& node) {
   const ClusterTask& task = requirements.task;
   std::vector<Obstacle> out;
@@ -145,6 +147,7 @@ static std::string label_command(const Constraint& constraint, const std::string
   return "docker node update " + flag + " " + node;
 }
 
+// Returns a docker command that removes the obstacle, or an empty string if none is known.
 std::string PendingReasons::suggest_command(const Obstacle& obstacle, const ClusterTask& task,
                                             const Node& node) const {
   const std::string node_name =
@@ -166,8 +169,9 @@ std::string PendingReasons::suggest_command(const Obstacle& obstacle, const Clus
   return constraint ? label_command(constraint->front(), node_name) : "";
 }
 
-// Nodes with a single obstacle are the most useful, because one command fixes them. Once enough of them are
-// found, the rest are only counted, which keeps many pending services cheap in a large cluster.
+// Lists the nodes that reject the task, each with its first obstacle, and suggests commands. Nodes with a
+// single obstacle are the most useful, because one command fixes them. Once enough of them are found, the
+// rest are only counted, which keeps many pending services cheap in a large cluster.
 PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
   struct Candidate {
     const Node* node;

@@ -55,7 +55,7 @@ void release_devices(const ClusterTask& task, HeldDevices& held) {
     if (const auto it = held.find(device); it != held.end()) held.erase(it);
 }
 
-// Returns a task with the fields that the filters read.
+// Returns a stand-in for the slot's next task, with only the fields that the filters read.
 ClusterTask make_next_task(const Service& service, uint64_t slot) {
   ClusterTask next;
   next.service_id = service.meta.id;
@@ -71,6 +71,7 @@ class Scheduler {
  public:
   explicit Scheduler(Draft& draft) : draft_(draft) {}
 
+  // Assigns a pending task to a node, or records in its status why it has to wait.
   void schedule_task(ClusterTask task) {
     if (const ClusterTask* other = find_blocking_task(task)) {
       const Node* node = draft_.node(other->node_id);
@@ -144,7 +145,8 @@ class Scheduler {
   }
 
  private:
-  // If the primary fails a filter, the volumes cannot move either, so the task gets the usual explanation.
+  // Assigns a task with cluster volumes to their primary node, or keeps it pending. If the primary fails a
+  // filter, the volumes cannot move either, so the task gets the usual explanation.
   void schedule_on_primary(ClusterTask task, VolumePlacement placement) {
     const Node* primary = draft_.node(placement.node_id);
     if (!placement.wait_reason.empty()) return wait_for_node(std::move(task), placement.wait_reason);
@@ -192,6 +194,8 @@ class Scheduler {
     });
   }
 
+  // Sets the task's node, its generic resources and devices there, and the state "assigned". It changes only
+  // `task`; assign() also updates the draft and the counts.
   void claim_node(ClusterTask& task, const Node& node) {
     task.node_id = node.meta.id;
     task.next_node.clear();
@@ -213,11 +217,14 @@ class Scheduler {
     draft_.put(std::move(task));
   }
 
+  // Drops the cached task counts of the service, after one of its tasks has changed outside assign().
   void invalidate(const std::string& service_id) {
     distributions_.erase(service_id);
     spread_trees_.erase(service_id);
   }
 
+  // Makes `requirements_` describe this task. The cached results stay if its spec and ports equal those of
+  // the previous task.
   void cache_requirements(const ClusterTask& task) {
     if (!requirements_ || requirements_->ports != task.ports || !(requirements_->spec == task.spec))
       requirements_ =
@@ -235,10 +242,11 @@ class Scheduler {
     return load;
   }
 
-  // Compares the load vectors level by level. A difference of at least two justifies the move. On the last
-  // level it must also be a quarter of the node's tasks, because that count fluctuates. With a difference of
-  // one, the move would only swap the counts, so the next level decides. Every accepted move reduces the sum
-  // of squares at its level, so no move is ever undone.
+  // Whether moving one of the service's tasks between the two nodes is worthwhile. It compares their load
+  // vectors level by level. A difference of at least two justifies the move. On the last level it must also
+  // be a quarter of the node's tasks, because that count fluctuates. With a difference of one, the move would
+  // only swap the counts, so the next level decides. Every accepted move reduces the sum of squares at its
+  // level, so no move is ever undone.
   bool improves_balance(const Service& service, const std::string& from, const std::string& to) {
     const auto source_load = load_vector(service, from), target_load = load_vector(service, to);
     const auto* source_branches = branches_of(service, from);
@@ -254,6 +262,8 @@ class Scheduler {
     return false;
   }
 
+  // Returns the task counts of the SpreadTree branches that contain the node, outermost first. Returns null
+  // if the service has no spread preferences or the node is unknown.
   const std::vector<size_t*>* branches_of(const Service& service, const std::string& node_id) {
     if (service.spec.task.placement.spread.empty()) return nullptr;
     const auto& leaves = spread_tree_of(service.meta.id, service.spec.task.placement.spread).leaves();
@@ -269,7 +279,8 @@ class Scheduler {
                            task.spec.reservations.generic);
   }
 
-  // Call cache_requirements() before asking the result which nodes are eligible.
+  // Returns how the task's `local` volumes affect its placement. Call cache_requirements() before asking the
+  // result which nodes are eligible.
   LocalVolumePlacement local_volumes_of(const ClusterTask& task) {
     return {draft_, task, [this, &task](const Node& node) { return failed_filter(task, node); }};
   }
@@ -284,6 +295,8 @@ class Scheduler {
     return volumes.explain_wait(*location, filter ? singular(describe_failure(*filter, task, *node)) : "");
   }
 
+  // Keeps the task pending, and has the planner try again when a node changes or, if the task reserves
+  // resources, when reservations change.
   void wait_for_node(ClusterTask task, const std::string& reason) {
     WaitCondition& condition = draft_.wait_condition(task.service_id);
     condition.needs_node = true;
@@ -365,8 +378,9 @@ class Scheduler {
     return unused ? unused : choose_used_node(task);
   }
 
-  // A node without tasks or failures of the service outranks all others, and the inventory has these in
-  // order.
+  // Returns the least loaded node that passes the filters and has no tasks or repeated failures of the
+  // service, or null. Such a node outranks all others, and the inventory has the nodes in order of their
+  // load.
   const Node* choose_unused_node(const ClusterTask& task) {
     const ServiceDistribution& distribution = distribution_of(task.service_id);
     for (const auto& [tasks, id] : draft_.inventory.nodes_by_load()) {
@@ -397,6 +411,8 @@ class Scheduler {
     return best;
   }
 
+  // Returns the service's cached tree. It is rebuilt if it was made for other spread preferences than
+  // `labels`.
   SpreadTree& spread_tree_of(const std::string& service_id, const std::vector<std::string>& labels) {
     auto it = spread_trees_.find(service_id);
     if (it != spread_trees_.end() && it->second.labels() != labels) it = spread_trees_.erase(it);
@@ -425,7 +441,7 @@ class Scheduler {
     return best ? best->node : nullptr;
   }
 
-  // Whether all nodes have rejected an identical task, and nothing has changed their answer since.
+  // Whether all nodes have rejected an identical task, and nothing has changed that result since.
   // The result for a task with a fixed node or a replica limit depends on its node or slot, and is not
   // reused.
   bool is_known_unschedulable(const ClusterTask& task) const {
@@ -433,6 +449,7 @@ class Scheduler {
            task.spec.placement.max_replicas == 0;
   }
 
+  // Says why `filter` rejects the node, as a detail for FilterReport::add().
   std::string describe_failure(SchedulingFilter filter, const ClusterTask& task, const Node& node) const {
     switch (filter) {
       case SchedulingFilter::kRelease:
@@ -461,6 +478,7 @@ class Scheduler {
     }
   }
 
+  // Returns the "no suitable node" error of the task, and caches it for identical tasks.
   std::string explain_no_node(const ClusterTask& task) {
     if (is_known_unschedulable(task)) return requirements_->no_node_message;
     FilterReport failures;

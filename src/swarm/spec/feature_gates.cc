@@ -40,7 +40,8 @@ static std::string release4_feature(const TaskSpec& task) {
   return {};
 }
 
-// A manager of 0.5.0 would schedule such a task without its resource.
+// Like release4_feature(), for release 0.6.0. A manager of 0.5.0 would schedule a task without its named
+// resource.
 static std::string release6_feature(const TaskSpec& task) {
   const auto is_named = [](const GenericResource& resource) { return !resource.name.empty(); };
   return std::ranges::any_of(task.reservations.generic, is_named) ? "reservations of named resources" : "";
@@ -65,6 +66,8 @@ static std::unexpected<Error> unsupported_error(const std::string& hostname, con
                                       feature + ": upgrade it first");
 }
 
+// Fails if a manager, or any node with `include_workers`, runs a release before `since`. An empty `feature`
+// means that none is used, and passes.
 static Result<> check_support(const Store& store, const std::string& feature, const Release& since,
                               bool include_workers) {
   if (feature.empty()) return {};

@@ -33,7 +33,8 @@ Result<> check_nodes_support(const Store& store, const std::string& feature, con
 
 // Fails if a node with this release cannot become a manager, because the swarm uses a feature that it lacks.
 Result<> check_manager_release(const Store& store, const std::string& hostname, const std::string& version);
-// Fails if a node with this release cannot be a member at all, not even as a worker.
+// Fails if a node with this release cannot be a member at all, not even as a worker, because the swarm uses
+// the WireGuard transport.
 Result<> check_node_release(const Store& store, const std::string& hostname, const std::string& version);
 
 }  // namespace panal

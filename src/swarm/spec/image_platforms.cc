@@ -45,6 +45,7 @@ bool runs_on(const std::vector<std::string>& platforms, const NodeDescription& n
   });
 }
 
+// Whether an entry of `listed` matches the platform. An empty field of an entry matches anything.
 static bool is_listed(const std::vector<Platform>& listed, const std::string& os,
                       const std::string& architecture) {
   return std::ranges::any_of(listed, [&](const Platform& platform) {

@@ -14,7 +14,8 @@ bool runs_on(const std::vector<std::string>& platforms, const NodeDescription& n
 // Checks both the platforms that the client has listed and those that the daemon has found.
 bool supports_platform(const Placement& placement, const NodeDescription& node);
 
-// Returns the value of Placement::image_platforms. It is empty if any image may run anywhere.
+// Returns the value of Placement::image_platforms for an image with these platforms. It is empty, which
+// allows every node, if a platform is invalid or there are too many.
 std::vector<std::string> platform_names(const std::vector<ImagePlatform>& platforms);
 // Sets the task's image and its platforms. Placement::platforms is replaced too if a client derived it from
 // the previous image, and is kept if a user wrote it to exclude platforms.

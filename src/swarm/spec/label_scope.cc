@@ -20,7 +20,8 @@ struct ScopeLabels {
 
 static constexpr const char* kRouteLabel = "panal.ingress";
 
-// Unlike the other labels of services, a route's label may also be on their containers.
+// Adds the route label to the labels of services. service_labels() omits it, because the labels in that list
+// are rejected on containers, where a route's label may also be.
 static std::vector<std::string> with_route_label(std::vector<std::string> labels) {
   labels.emplace_back(kRouteLabel);
   return labels;

@@ -44,7 +44,8 @@ VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec) {
       .value_or(affinity_in(store.cluster.labels).value_or(VolumeAffinity::kPreferred));
 }
 
-// Returns nullopt if the name depends on the task's ID or on its node.
+// Expands the template in a volume's name. Returns nullopt if the name depends on the task's ID or on its
+// node, which shows in two expansions with different placeholders.
 static std::optional<std::string> stable_name(const std::string& source, const ClusterTask& task) {
   if (!source.contains("{{")) return source;
   const auto expand_as = [&](const std::string& placeholder) {

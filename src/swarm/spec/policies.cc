@@ -251,6 +251,7 @@ Result<TaskDevices> requested_devices(const ServiceSpec& spec) {
   return devices;
 }
 
+// Rejects Panal's service labels on the containers, and misplaced or misspelled ones on the service.
 static Result<> check_label_names(const ServiceSpec& spec) {
   for (const auto& [label, value] : spec.task.container.labels)
     if (std::ranges::find(service_labels(), label) != service_labels().end())

@@ -34,7 +34,7 @@ static Result<std::string> string_argument(const Arguments& args, size_t index) 
   return fail(Code::kInvalid, "invalid arguments: expected strings");
 }
 
-// join SEPARATOR TEXT...
+// Implements the template function `join SEPARATOR TEXT...`.
 static Result<Json> join_strings(const Arguments& args) {
   TRY(const std::string separator, string_argument(args, 0));
   std::string out;
@@ -45,6 +45,7 @@ static Result<Json> join_strings(const Arguments& args) {
   return Json(std::string_view(out));
 }
 
+// Returns the template functions that a templated secret or config may call.
 static TemplateFunctions file_functions(const TemplateFiles& files) {
   const auto reader = [](const auto& get) {
     return [get](const Arguments& args) -> Result<Json> {

@@ -4,6 +4,7 @@
 
 namespace panal {
 
+// Unlike member_nodes(), this excludes retired nodes.
 static bool is_member(VolumeRole role) {
   return role == VolumeRole::kPrimary || role == VolumeRole::kReplica;
 }

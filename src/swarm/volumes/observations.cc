@@ -24,6 +24,7 @@ static void sanitize(std::string& text) {
   if (!text.empty()) text = escape_control_characters(to_utf8(text.substr(0, kMaxTextBytes)));
 }
 
+// Keeps the last `limit` elements.
 template <class T>
 static void truncate(std::vector<T>& list, size_t limit) {
   if (list.size() > limit) list = std::vector<T>(list.end() - static_cast<ptrdiff_t>(limit), list.end());
@@ -70,6 +71,8 @@ void VolumeObservations::end_term() {
   changes_ = {};
 }
 
+// A new epoch or failover mode restarts the lease timer, and a new operation or phase restarts the timer of
+// stalled_for().
 void VolumeObservations::on_volume_written(const std::string& volume_id, MonoTime now) {
   const ClusterVolume* volume = store_.volume(volume_id);
   if (!volume) {

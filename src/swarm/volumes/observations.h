@@ -29,8 +29,8 @@ class VolumeObservations {
   // Sets the time to which lease_remaining() and stalled_for() refer.
   void set_time(MonoTime now) { now_ = now; }
 
-  // Truncates the report, so that a node cannot exhaust the leader's memory. Returns whether the planner has
-  // new input.
+  // Replaces the node's previous report. It truncates the new one, so that a node cannot exhaust the leader's
+  // memory. Returns whether the planner has new input.
   bool record_report(const std::string& node_id, NodeVolumeReport report, MonoTime now);
   void on_disconnected(const std::string& node_id);
   // Call these two after each write or removal of such an object.
@@ -43,6 +43,7 @@ class VolumeObservations {
   // Both return null if the node has not reported it in this term.
   const NodeStorage* storage(const std::string& node_id) const;
   const VolumeReport* report(const ClusterVolume& volume, const std::string& node_id) const;
+  // Whether the node has sent a volume report in its current session.
   bool is_connected(const std::string& node_id) const;
   VolumeStatus status(const ClusterVolume& volume) const;
 

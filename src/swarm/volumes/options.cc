@@ -69,7 +69,8 @@ static Result<> parse_backup(const std::string& value, VolumeOptions& options) {
   return {};
 }
 
-// An empty `keep` or `backup` turns the schedule off, so that a stack file can take it from a variable.
+// Parses one option into `options`. check_option_name() has already rejected unknown keys. An empty `keep` or
+// `backup` turns the schedule off, so that a stack file can take it from a variable.
 static Result<> parse_option(const std::string& key, const std::string& value, VolumeOptions& options) {
   if (key == "replicas") {
     const auto replicas = parse_int(value);

@@ -19,13 +19,14 @@ enum class VolumeDemand {
   kStay,  // The task keeps running even on a drained node, because its volumes cannot follow it yet.
   kStop,
 };
+// Returns whether the task's cluster volumes require it to keep running or to stop.
 VolumeDemand volume_demand(const Draft& draft, const ClusterTask& task);
 
 // Whether one of the task's volumes has a new primary. The task then counts as lost, whatever its node's
 // state.
 bool is_fenced(const Draft& draft, const ClusterTask& task);
-// Whether the task outlasts its node's absence. Its lease pauses it, and it resumes unless a failover fences
-// it.
+// Whether the task should run and has a volume whose lease is enforced. Such a task is not replaced while its
+// node is down: the expired lease pauses it, and it resumes unless a failover fences it.
 bool is_guarded_by_lease(const Draft& draft, const ClusterTask& task);
 
 // Describes a move or a problem of a placed task's volumes. It is empty if there is none.

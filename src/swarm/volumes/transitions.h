@@ -8,7 +8,8 @@ namespace panal {
 // Makes `start.node_id` the primary. The previous primary becomes a replica, or is retired if the volume has
 // no data yet. Any operation must have been finished. The new epoch is at least `start.epoch`.
 void start_epoch(ClusterVolume& volume, EpochStart start);
-// Has `node_id` create or adopt a volume that has no data yet.
+// Starts the operation in which `node_id` creates or adopts a volume that has no data yet. The node becomes
+// the primary, and an operation in progress fails.
 void start_creation(ClusterVolume& volume, const std::string& node_id, VolumeOperationKind kind,
                     WallTime now);
 void start_move(ClusterVolume& volume, const std::string& target, WallTime now);

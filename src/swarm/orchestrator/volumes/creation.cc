@@ -51,7 +51,8 @@ static std::string suggest_empty_volume(const ClusterVolume& volume) {
   return "to start with an empty volume on another node, run: panal volume move " + volume.name;
 }
 
-// An older node can neither create the volume nor report whether it still has the local one.
+// Makes the volume wait, because a node with an older release may have a local volume of the same name. That
+// node can neither create the volume nor report whether it still has the local one.
 static void wait_for_upgrade(const VolumeGroup& group, ClusterVolume& volume, const Node& node) {
   volume.wait_reason = "a local volume named " + volume.name + " may have data on " + display_name(node) +
                        ", which runs Panal " + node.description.engine_version +

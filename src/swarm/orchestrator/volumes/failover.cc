@@ -37,6 +37,7 @@ static std::string find_newer_replica(const VolumeGroup& group, const ClusterVol
   return {};
 }
 
+// Makes the node the primary in a new epoch, and cancels any operation in progress.
 static void promote(const VolumeGroup& group, ClusterVolume& volume, const VolumeStatus& status,
                     const std::string& node_id) {
   EpochStart start{.node_id = node_id,
@@ -64,14 +65,15 @@ static std::string describe_primary_problem(const VolumeGroup& group, const Volu
   return report && !report->error.empty() ? "cannot use it: " + report->error : "";
 }
 
-// Returns what the failover is waiting for, or an empty string after it has taken place.
+// Promotes a replica if the failover may take place now, and then returns an empty string. Otherwise, it
+// returns what the failover is waiting for, or what the user can do.
 static std::string try_failover(const VolumeGroup& group, ClusterVolume& volume, const VolumeStatus& status) {
   const std::string replica = choose_replica(group, status);
   const bool is_requested = !volume.failover_target.empty();
   const bool is_auto = volume.options.failover == FailoverMode::kAuto;
   const bool is_removed = !group.draft.node(volume.primary);
   if (replica.empty()) {
-    // A new leader first has to hear from the replica.
+    // A user's request is dropped, unless its target is ready and has yet to report to this leader.
     if (group.observations.is_connected(volume.failover_target) || !group.is_ready(volume.failover_target))
       volume.failover_target.clear();
     return "no complete replica is reachable";

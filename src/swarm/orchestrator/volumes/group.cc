@@ -14,6 +14,7 @@ static constexpr size_t kMaxFailures = 16;
 // A copy must leave this much of the disk free, and at least a tenth of it.
 static constexpr uint64_t kMinFreeBytes = 2'000'000'000;
 
+// Whether the service has at least one replica or, for a job, an unfinished task that should run.
 static bool wants_task(const Draft& draft, const Service& service) {
   if (!is_job(service.spec.mode)) return desired_replicas(service) > 0;
   return std::ranges::any_of(draft.tasks_of(service.meta.id), [&](const std::string& id) {
@@ -51,7 +52,7 @@ bool VolumeGroup::is_ready(const std::string& node_id) const {
 
 bool VolumeGroup::is_eligible(const Node& node) const {
   if (node.spec.availability == Availability::kDrain || is_older(node, kRelease8)) return false;
-  // A stopped service or a finished job has a say only while nothing runs.
+  // The placement of a stopped service or a finished job counts only if no service is active.
   return std::ranges::all_of(
       active_services.empty() ? services : active_services,
       [&](const Service* service) { return satisfies_placement(service->spec.task, node); });
@@ -90,8 +91,8 @@ bool VolumeGroup::has_live_task(const ClusterVolume& volume) const {
 
 // ---- Reports
 
-// A connected node knows best. Otherwise, the other nodes may have heard from it more recently than the
-// leader.
+// A connected node's own report decides. For any other node, the members may have heard from it more recently
+// than the leader, so their reports count, too.
 SnapshotId VolumeGroup::snapshot_on(const ClusterVolume& volume, const std::string& node_id) const {
   const VolumeReport* own = observations.report(volume, node_id);
   SnapshotId snapshot = own ? own->snapshot : SnapshotId{};

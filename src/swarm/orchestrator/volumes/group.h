@@ -22,6 +22,7 @@ class VolumeGroup {
   void wake_after(Duration delay) const { draft.wake_at(subject(), draft.now + delay); }
   // Schedules another pass for when a node changes or a task releases resources.
   void wait_for_nodes() const;
+  // Returns the ID under which the planner keeps the group's wait conditions.
   const std::string& subject() const { return volumes.front().meta.id; }
 
   std::string name_of(const std::string& node_id) const { return node_name(draft.base, node_id); }
@@ -37,8 +38,9 @@ class VolumeGroup {
   SnapshotId snapshot_on(const ClusterVolume& volume, const std::string& node_id) const;
   // Returns the primary's progress with the volume's current operation, or null.
   const OperationProgress* progress_of(const ClusterVolume& volume) const;
-  // Both also return true for a node that has not reported its storage. The node itself refuses a copy that
-  // does not fit.
+  // These return whether the node can take snapshots, and whether its disk has room for a copy. Both also
+  // return true for a node that has not reported its storage. The node itself refuses a copy that does not
+  // fit.
   bool supports_snapshots(const std::string& node_id) const;
   bool has_room(const ClusterVolume& volume, const std::string& node_id) const;
 

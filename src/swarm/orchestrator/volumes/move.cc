@@ -54,7 +54,9 @@ static bool has_current_task(const VolumeGroup& group, const Service& service, c
   });
 }
 
-// As for other tasks, a running task stays on a paused or full node, but a new one does not start there.
+// Whether the group must move although no user has asked for it: its volumes are on different nodes, or its
+// primary cannot run its services. As for other tasks, a running task stays on a paused or full node, but a
+// new one does not start there.
 static bool needs_move(const VolumeGroup& group) {
   const Node& primary = *group.draft.node(group.volumes.front().primary);
   // The volumes of stopped services and of jobs leave a drained node, too, because it may be removed next.
@@ -88,7 +90,8 @@ static void explain_blocked_move(VolumeGroup& group) {
 
 // ---- Cancelling
 
-// Returns why the volume cannot be copied to its target, or an empty string.
+// Returns why the volume cannot be copied to its target, or an empty string. A transient error counts only
+// after the transfer has made no progress for the timeout of its phase.
 static std::string find_transfer_error(const VolumeGroup& group, const ClusterVolume& volume) {
   const OperationProgress* progress = group.progress_of(volume);
   const std::string error = progress ? progress->error : "";
@@ -105,7 +108,8 @@ static std::string find_transfer_error(const VolumeGroup& group, const ClusterVo
   return is_done ? "the node has not confirmed the transfer" : error;
 }
 
-// Returns why the group's move must be cancelled, or an empty string.
+// Returns why the group's move must be cancelled, or an empty string. A failed transfer is also recorded
+// against the target, which then backs off.
 static std::string find_cancel_reason(VolumeGroup& group, const VolumeOperation& move) {
   const Node* target = group.draft.node(move.target);
   if (!target || !group.is_ready(move.target)) return group.name_of(move.target) + " is not available";
@@ -127,6 +131,8 @@ static std::string find_cancel_reason(VolumeGroup& group, const VolumeOperation&
 
 // ---- Advancing
 
+// Copies the primary's progress and error into the volume's record, where task messages read them. The limits
+// at the top of this file keep these writes rare.
 static void record_progress(const VolumeGroup& group, ClusterVolume& volume) {
   const OperationProgress* progress = group.progress_of(volume);
   VolumeOperation& move = *volume.operation;
@@ -141,9 +147,9 @@ static void record_progress(const VolumeGroup& group, ClusterVolume& volume) {
   move.error = progress->error;
 }
 
-// A move copies the data while the tasks run (kPreparing), stops them (kStopping), and sends the rest
-// (kExecuting).
-// The tasks stop only when all volumes of the group have finished their initial copy.
+// Moves each volume to the next phase that is due. A move copies the data while the tasks run (kPreparing),
+// stops them (kStopping), and sends the rest (kExecuting). The tasks stop only when all volumes of the group
+// have finished their initial copy.
 static void advance_move(VolumeGroup& group) {
   const bool is_prepared = std::ranges::all_of(group.volumes, [&](const ClusterVolume& volume) {
     const OperationProgress* progress = group.progress_of(volume);

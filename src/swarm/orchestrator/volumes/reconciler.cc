@@ -45,8 +45,9 @@ void add_volume_subjects(const Store& store, std::set<std::string>& subjects) {
 
 // ---- Records
 
-// A service normally creates its volumes when it is written. They are missing after an automatic rollback to
-// a removed volume, or if a user removed one at the same time.
+// Creates the cluster volumes that the service mounts but the store lacks. A service normally creates its
+// volumes when it is written. They are missing after an automatic rollback to a removed volume, or if a user
+// removed one at the same time. `created` has the names that this pass has already created.
 static void create_missing_volumes(Draft& draft, const Service& service, std::set<std::string>& created) {
   for (const Mount& mount : service.spec.task.container.mounts) {
     if (!is_cluster_mount(draft.base, mount) || draft.base.volume_by_name(mount.source)) continue;
@@ -59,6 +60,7 @@ static void create_missing_volumes(Draft& draft, const Service& service, std::se
   }
 }
 
+// Collects the pre- and post-snapshot commands from the labels of the services that mount the volume.
 static std::vector<SnapshotHooks> find_hooks(const Store& store, const ClusterVolume& volume) {
   std::vector<SnapshotHooks> hooks;
   for (const Service* service : services_mounting(store, volume.name)) {
@@ -95,14 +97,15 @@ static void update_members(const VolumeGroup& group, ClusterVolume& volume) {
   });
 }
 
-// The last record is never deleted. It keeps managers before 0.8.0 out of the swarm, which could not decode
-// the writes of volumes that are still in the Raft log.
+// Whether the store has no other volume. The last record is never deleted. It keeps managers before 0.8.0 out
+// of the swarm, which could not decode the writes of volumes that are still in the Raft log.
 static bool is_last_record(const Draft& draft, const std::string& volume_id) {
   return std::ranges::none_of(draft.base.volumes, [&](const auto& entry) {
     return entry.first != volume_id && draft.volume(entry.first);
   });
 }
 
+// Deletes the record of a removed volume once it is no longer needed. Such a volume is alone in its group.
 static void reconcile_removal(VolumeGroup& group) {
   ClusterVolume& volume = group.volumes.front();
   update_members(group, volume);

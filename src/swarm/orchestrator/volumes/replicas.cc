@@ -43,7 +43,9 @@ static size_t count_siblings(const VolumeGroup& group, const ClusterVolume& volu
   }));
 }
 
-// Prefers the nodes of the group's other replicas, then a zone without a copy, then the most free space.
+// Returns the node for an additional replica, or null. It prefers nodes without a recent failure, then those
+// of the group's other replicas, then a zone without a copy, then the most free space. `useful` lists the
+// replicas for which is_useful() is true.
 static const Node* choose_replica_node(const VolumeGroup& group, const ClusterVolume& volume,
                                        const std::vector<std::string>& useful) {
   std::set<std::string> zones = {zone_of(*group.draft.node(volume.primary))};
@@ -77,7 +79,8 @@ static void retire_surplus(const VolumeGroup& group, ClusterVolume& volume, std:
   for (; useful.size() > desired; useful.pop_back()) retire_node(volume, useful.back());
 }
 
-// A complete replica is retired only when enough others are complete, because it may be all that is left.
+// Retires the replicas that are not in `useful`. One that may have a snapshot is retired only when enough
+// others are complete, because it may be all that is left.
 static void retire_replaced(const VolumeGroup& group, ClusterVolume& volume,
                             const std::vector<std::string>& useful, size_t desired) {
   const auto is_complete = [&](const std::string& id) {
