@@ -10,6 +10,7 @@
 
 namespace panal::client {
 
+// Returns 43 for the API version "1.43", or 0 if the text is malformed. Every version has the major number 1.
 static int64_t minor_number(std::string_view version) {
   return parse_int(version.substr(version.find('.') + 1)).value_or(0);
 }
@@ -51,8 +52,9 @@ class Client::ApiVersion {
   const bool is_fixed_;
 };
 
-// Without TLS, an ordinary request goes to the proxy with an absolute URL. Proxies do not forward upgrades,
-// so those connect directly. With TLS, dial() opens a tunnel for both kinds.
+// Returns the proxy to which the request is sent with an absolute URL, if any. This applies only to an
+// ordinary request without TLS. Proxies do not forward upgrades, so those connect directly. With TLS, dial()
+// opens a tunnel for both kinds.
 static Result<std::optional<Proxy>> find_forwarding_proxy(const Address& address, const HttpCall& request) {
   if (address.tls || !request.upgrade.empty()) return std::nullopt;
   return find_proxy(address);

@@ -52,14 +52,18 @@ class ClusterVolumeApi {
   explicit ClusterVolumeApi(const Client& client) : client_(client) {}
 
   Result<std::vector<ClusterVolumeInfo>> list() const;
+  // Makes `node` the volume's primary without losing data. The volume's services move with it.
   Result<ClusterVolumeInfo> move(const std::string& volume, const std::string& node, Wait wait) const;
+  // Promotes the replica on `node` while the primary is down.
   Result<ClusterVolumeInfo> fail_over(const std::string& volume, const std::string& node) const;
+  // Converts the local volume of this name on `node` to a cluster volume with these driver options.
   Result<> adopt(const std::string& volume, const std::string& node, const Json& options) const;
 
   Result<VolumeSnapshot> create_snapshot(const std::string& volume, const std::string& name) const;
   Result<std::vector<VolumeSnapshot>> list_snapshots(const std::string& volume) const;
   Result<> remove_snapshot(const std::string& volume, const std::string& name) const;
   Result<> back_up(const std::string& volume, const std::string& snapshot, const BodySink& sink) const;
+  // Compares each replica with the primary, which sends the differing files again.
   Result<std::vector<ReplicaVerification>> verify(const std::string& volume) const;
 
   // These return the name of the snapshot or local volume that keeps the replaced data.

@@ -104,7 +104,9 @@ std::string current_context(const Config& config, const ConnectionOptions& optio
   return from_config.empty() ? "default" : from_config;
 }
 
-// A file that no flag names defaults to the one in the certificate directory, if it exists there.
+// Sets the TLS files of `address`. A file that no flag names defaults to the one in the certificate
+// directory, if it exists there. With verification, ca.pem is set even if it is missing, so that the
+// connection fails.
 static void add_certificates(const Config& config, const ConnectionOptions& options, Address& address) {
   std::string dir = get_env("DOCKER_CERT_PATH");
   if (dir.empty()) dir = config.dir();

@@ -30,9 +30,11 @@ class Config {
   Json values_ = JsonObject{};
 };
 
+// Returns an empty string if the variable is not set.
 std::string get_env(const char* name);
 
-// Returns the proxy variables that config.json sets for containers and builds, in upper and lower case.
+// Returns the proxy variables that config.json sets for containers and builds, in upper and lower case. The
+// settings for the daemon at `host` take precedence over those under "default".
 std::map<std::string, std::string> proxy_variables(const Config& config, const std::string& host);
 
 // A stored context and the daemon address that it resolves to.

@@ -73,7 +73,8 @@ ContainerDetails ContainerDetails::decode(const Json& json) {
   return out;
 }
 
-// A sample contains the counters of the previous sample too. The system counter covers all CPUs.
+// Returns the CPU usage since the previous sample, where 100 is one CPU. A sample contains the counters of
+// the previous sample too. The system counter covers all CPUs.
 static double compute_cpu_percent(const Json& stats) {
   const Json* previous = find_at(stats, {"precpu_stats"});
   const Json* current = find_at(stats, {"cpu_stats"});
@@ -90,6 +91,7 @@ static double compute_cpu_percent(const Json& stats) {
   return std::max(0.0, delta({"cpu_usage", "total_usage"}) / system_delta * 100 * cpu_count);
 }
 
+// Returns the memory usage without the inactive page cache.
 static int64_t compute_memory_bytes(const Json& stats) {
   const int64_t usage = int_at(stats, {"memory_stats", "usage"});
   for (const char* field : {"total_inactive_file", "inactive_file"}) {  // cgroup v1 and v2

@@ -72,6 +72,7 @@ Credentials find_in_auths(const JsonObject& auths, const std::string& registry) 
   return {};
 }
 
+// Returns the "auths" object of DOCKER_AUTH_CONFIG, or an empty one if the variable is unset or invalid.
 JsonObject read_environment_auths() {
   const std::string text = get_env("DOCKER_AUTH_CONFIG");
   const auto json = text.empty() ? Result<Json>(Json()) : parse_json(text);

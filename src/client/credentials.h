@@ -17,6 +17,7 @@ inline constexpr std::string_view kDockerHub = "https://index.docker.io/v1/";
 std::string registry_for_image(std::string_view image);
 std::string registry_key(std::string_view server);
 
+// Returns empty credentials if none are stored for the registry.
 Result<Credentials> load_credentials(const Config& config, const std::string& registry);
 Result<> store_credentials(Config& config, const std::string& registry, const Credentials& credentials);
 Result<> erase_credentials(Config& config, const std::string& registry);
@@ -26,6 +27,7 @@ bool is_stored_unencrypted(const Config& config, const std::string& registry);
 // Returns the X-Registry-Auth header for an image, or no header if there are no credentials. A failing
 // credential helper causes only a warning.
 Headers auth_header_for_image(const Config& config, std::string_view image);
+// Returns the value of an X-Registry-Auth header, which is JSON in URL-safe base64.
 std::string encode_auth(const Credentials& credentials, const std::string& registry);
 // Returns all credentials, keyed by registry.
 JsonObject load_all_credentials(const Config& config);

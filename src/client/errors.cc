@@ -48,7 +48,7 @@ Code code_for_status(int status) {
   }
 }
 
-// Replaces the program in quoted commands, such as "docker swarm init".
+// Replaces "docker" with "panal" in the quoted commands that a message suggests, such as "docker swarm init".
 std::string suggest_panal_commands(std::string text) {
   constexpr std::string_view kProgram = "docker";
   for (const std::string_view command : {"docker swarm ", "docker login", "docker info"})

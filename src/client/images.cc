@@ -4,7 +4,8 @@ namespace panal::client {
 
 static Headers tar_content_type() { return {{"Content-Type", "application/x-tar"}}; }
 
-// Adds each platform as OCI JSON, and returns the target.
+// Adds each platform to the query as OCI JSON, and returns the request target, which is the path with its
+// query string.
 static std::string with_platforms(Query query, const PlatformList& platforms,
                                   std::string_view parameter = "platform") {
   for (const std::string& platform : platforms)

@@ -14,9 +14,11 @@ class IngressSettingsApi {
   Result<IngressSettings> get() const;
   // Returns the new settings.
   Result<IngressSettings> update(const IngressSettingsUpdate& update) const;
-  // Returns the roots of the internal CA in PEM.
+  // Returns the root certificates of the internal CA in PEM. The request is a POST, because it may create the
+  // CA.
   Result<std::string> internal_roots() const;
-  // Returns the source of the host's certificate, "internal" or "acme". An ACME order continues afterwards.
+  // Starts to renew the host's certificate, and returns its source, "internal" or "acme". An ACME order
+  // continues after the call has returned.
   Result<std::string> renew(const std::string& host) const;
 
  private:

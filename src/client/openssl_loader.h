@@ -8,7 +8,8 @@
 
 namespace panal::client {
 
-// Exits the process if the library is missing. The package depends on it.
+// Returns the address of a function in libssl or libcrypto. It exits the process if the library or the
+// function is missing. The Panal package depends on the library.
 void* load_openssl_function(const char* name);
 
 }  // namespace panal::client

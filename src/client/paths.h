@@ -1,4 +1,5 @@
-// The calls on the paths between a swarm's nodes. They are a Panal extension, so Docker and releases before
+// The calls on the paths between a swarm's nodes. A path is the network route that carries data from one node
+// to another, directly or through a relay. The calls are a Panal extension, so Docker and releases before
 // 0.7.0 fail them with kNotFound.
 #pragma once
 #include "client/client.h"

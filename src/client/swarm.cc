@@ -14,6 +14,8 @@ static Result<T> decode_response(const Result<Json>& response) {
   return T::decode(*response);
 }
 
+// Returns the query that updates an object. It names the version that was read, so that the daemon rejects
+// the update if the object has changed since.
 static Query update_query(std::string_view collection, const SwarmObject& object) {
   return Query(object_path(collection, object.id, "update")).add("version", object.version);
 }

@@ -17,6 +17,8 @@ namespace {
 using SslContextPtr = std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)>;
 using SslPtr = std::unique_ptr<SSL, void (*)(SSL*)>;
 
+// Returns the latest OpenSSL error of this thread, or "connection closed" if there is none, and clears the
+// error queue.
 std::string take_openssl_error() {
   char text[256] = "connection closed";
   if (const auto code = LATE(ERR_peek_last_error)()) LATE(ERR_error_string_n)(code, text, sizeof text);
@@ -70,6 +72,8 @@ class TlsRelay {
   }
 
  private:
+  // Copies all data that has arrived from the daemon to the local socket. The end of the TLS connection or an
+  // error on either side ends the relay.
   void receive() {
     char data[16384];
     size_t n = 0;
@@ -79,6 +83,7 @@ class TlsRelay {
     remote_closed_ |= ssl_error != SSL_ERROR_WANT_READ && ssl_error != SSL_ERROR_WANT_WRITE;
   }
 
+  // Sends at most one chunk from the local socket to the daemon, without blocking.
   void send() {
     if (outgoing_.empty() && !local_closed_) {
       outgoing_.resize(16384);

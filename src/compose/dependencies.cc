@@ -13,6 +13,7 @@ class DependencySearch {
     for (const YamlEntry& entry : services.entries) vertices_.emplace(entry.key, Vertex{&entry});
   }
 
+  // Appends the service to the order after everything that it depends on, unless it is already there.
   void visit(const std::string& name) {
     enter(name);
     while (!path_.empty()) {

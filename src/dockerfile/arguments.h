@@ -50,8 +50,11 @@ class StageArguments {
 
   StageArguments(BuildArguments& build, Dialect dialect) : build_(&build), dialect_(dialect) {}
 
+  // Returns the value that $name expands to in this stage, from ENV or ARG, or nullopt if it is not set.
   std::optional<std::string> lookup(const std::string& name, const std::vector<std::string>& env) const;
+  // Applies an ARG instruction.
   Result<> declare(const Instruction& instruction, char escape, const std::vector<std::string>& env);
+  // Records that ENV has set the variable, which then takes precedence over an earlier ARG.
   void on_env_assigned(const std::string& name) { overriding_env_.erase(name); }
 
   // Returns the arguments that RUN sees, as NAME=value. They are part of its cache key.

@@ -24,7 +24,8 @@ static std::string join_path(const std::string& base, const std::string& path) {
   return "/" + clean_path(path.starts_with('/') ? path : base + "/" + path);
 }
 
-// An empty path, such as an unset variable, leaves the directory as it is.
+// Returns the working directory after WORKDIR `path`. An empty path, such as an unset variable, leaves the
+// directory as it is.
 static std::string next_workdir(const ImageDraft& draft, const std::string& path) {
   std::string current = draft.config.working_dir.empty() ? "/" : draft.config.working_dir;
   if (path.empty()) return current;
@@ -93,7 +94,8 @@ static Result<> apply_healthcheck(ImageDraft& draft, const Instruction& instruct
   return {};
 }
 
-// A trigger includes its here-documents, because builds that use the image have only this text.
+// Returns the text that an ONBUILD instruction stores in the image's config. It includes the here-documents,
+// because builds that use the image have only this text.
 static std::string trigger_text(const Instruction& instruction) {
   std::string out = instruction.rest;
   for (const auto& heredoc : instruction.heredocs) out += "\n" + heredoc.content + heredoc.name;

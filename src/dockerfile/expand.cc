@@ -149,10 +149,12 @@ class Expander {
     }
     return fail(invalid("unexpected end of statement while looking for matching double-quote"));
   }
+  // Appends a variable's value. Outside double quotes, its whitespace separates words.
   void append_value(const std::string& text, bool quoted) {
     if (quoted) in_word_ = true;
     for (const char c : text) quoted ? append(c) : append_or_split(c);
   }
+  // Consumes a variable name, a number or a special parameter of the shell. Returns "" if none follows.
   std::string read_name() {
     size_t end = pos_;
     const auto digit = [&] {
@@ -168,7 +170,8 @@ class Expander {
     pos_ = end;
     return out;
   }
-  // Starts at "$".
+  // Expands $name or ${...}, starting at the "$". A "$" without a name is literal. `quoted` keeps the value
+  // in one word.
   Result<> read_variable(bool quoted) {
     ++pos_;
     if (pos_ < text_.size() && text_[pos_] == '{') return read_braced_variable(quoted);
@@ -216,7 +219,7 @@ class Expander {
     ++pos_;
     return {};
   }
-  // Starts at the "{" of "${name...}".
+  // Expands ${name} with its optional modifier, starting at the "{".
   Result<> read_braced_variable(bool quoted) {
     ++pos_;
     if (pos_ < text_.size() && text_[pos_] == '}') return fail(invalid("${}: bad substitution"));

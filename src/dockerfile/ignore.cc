@@ -59,7 +59,8 @@ static Result<> check_component(std::string_view pattern) {
   return {};
 }
 
-// `pattern` must have passed check_component().
+// Matches one name against a pattern with *, ?, character classes and escapes. `pattern` must have passed
+// check_component().
 template <class Char>
 static bool characters_match(std::basic_string_view<Char> pattern, std::basic_string_view<Char> name) {
   const auto is_star = [&](size_t p) { return pattern[p] == '*'; };

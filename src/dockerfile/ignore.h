@@ -16,6 +16,7 @@ class PathPatterns {
  public:
   // Parses up to 10,000 patterns, one on each line. Blank lines and lines that start with # are skipped.
   static Result<PathPatterns> parse(std::string_view text);
+  // Appends one pattern. An empty pattern, or one that names the root directory, is ignored.
   Result<> add(std::string pattern);
   // Returns true if the last pattern that matches `path` or one of its parents is not an exception. `path` is
   // relative, such as "a/b.txt".

@@ -53,6 +53,7 @@ static Result<> apply_mount_option(RunMount& mount, const std::string& key, cons
       if (mount.type == t) return {};
     return invalid("unexpected key '" + key + "' for this type of mount");
   };
+  // parse_run_mount() has already applied the type.
   if (key == "type") return {};
   if (key == "target" || key == "dst" || key == "destination") {
     mount.target = value;

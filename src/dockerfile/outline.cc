@@ -73,6 +73,8 @@ class OutlineBuilder {
       outline_.arguments.push_back({name, descriptions_.find(name, line), value.value_or(""), false, line});
   }
 
+  // Lists the arguments, secrets and SSH keys of a stage. It tracks ARG and ENV values, because mounts and
+  // later defaults can refer to them.
   Result<> add_stage(size_t index) {
     auto& variables = variables_[index];
     if (const auto base = plan_.stages[index].base_stage) variables = variables_[*base];

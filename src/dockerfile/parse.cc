@@ -158,6 +158,7 @@ Parsed parse_healthcheck(Instruction& instruction) {
 
 Result<Instruction> parse_instruction_text(const SourceLine& line, char escape);
 
+// Fails unless the trigger of an ONBUILD is a valid instruction that may be a trigger.
 Parsed check_onbuild(const Instruction& instruction, char escape) {
   std::string_view rest = instruction.rest;
   const std::string trigger = upper(next_word(rest));
@@ -252,6 +253,7 @@ std::string without_quotes(std::string_view word, char escape) {
   return out;
 }
 
+// Validates one "--name[=value]" against the flags of the instruction, and appends it to `instruction.flags`.
 Parsed parse_flag(Instruction& instruction, const InstructionSyntax& syntax, const std::string& flag) {
   static const std::set<std::string_view> kBoolFlags = {"link", "parents", "keep-git-dir", "unpack"};
   const size_t equals = flag.find('=');
@@ -293,6 +295,7 @@ Parsed parse_flags(Instruction& instruction, const InstructionSyntax& syntax, st
   return {};
 }
 
+// Fills `args` or `pairs` from `instruction.rest`, according to the form of the instruction.
 Parsed parse_arguments(Instruction& instruction, const InstructionSyntax& syntax, char escape) {
   const std::string keyword(syntax.name);
   switch (syntax.form) {

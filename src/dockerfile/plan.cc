@@ -142,6 +142,8 @@ static Result<> check_stage_order(const Dockerfile& file, const Instruction& ste
                                             "\", stage needs to be defined before current command");
 }
 
+// Expands and validates the base and the platform of a stage's FROM, and stores them in `plan`. A base that
+// names an earlier stage becomes a dependency.
 static Result<> plan_base(const Dockerfile& file, size_t stage_index, const Variables& globals,
                           StagePlan& plan) {
   const Stage& stage = file.stages[stage_index];

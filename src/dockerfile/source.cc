@@ -197,6 +197,8 @@ static SourceLine read_line(const std::vector<std::string_view>& raw_lines, size
   return line;
 }
 
+// Reads the content of each here-document that `line` opens, starting at line `i`, and advances `i` past
+// them.
 static Result<> read_heredocs(const std::vector<std::string_view>& raw_lines, size_t& i, char escape,
                               const SourceFile& source_file, SourceLine& line) {
   const auto words = split_heredoc_words(line.text, escape);

@@ -37,6 +37,8 @@ void check_kernel_modules(const HostFacts& facts, Problems& out) {
   }
 }
 
+// Describes an unavailable cgroup controller. The fix depends on whether the kernel command line disables it,
+// and on the cgroup version.
 Problem missing_controller(const KernelFacts& kernel, const std::string& name) {
   Problem problem{"cgroup", fmt::format("The cgroup controller {} is not available, so the container limits "
                                         "and statistics that need it do not work.",
@@ -171,6 +173,8 @@ void check_storage(const HostFacts& facts, Problems& out) {
        {"panal system df -v", "panal system prune -a"}});
 }
 
+// Reports a missing DNS server, and each server that does not respond and precedes the first one that does.
+// An offline host is not checked.
 void check_dns(const HostFacts& facts, Problems& out) {
   if (!facts.dns || facts.dns->is_offline) return;
   const DnsFacts& dns = *facts.dns;

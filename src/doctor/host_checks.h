@@ -98,6 +98,7 @@ struct HostFacts {
   MembershipFacts swarm;
 };
 
+// Runs all checks. NodeInspector (api/doctor/node_inspector.h) and daemon/host_facts.h collect the facts.
 std::vector<Problem> check_host(const HostFacts& facts);
 
 }  // namespace panal

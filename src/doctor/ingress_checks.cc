@@ -12,6 +12,7 @@ static constexpr const char* kIngressCheck = "ingress";
 // With more routes than this, the notes would hide the problems.
 static constexpr size_t kMaxRouteNotes = 10;
 
+// Returns the route's host and path, or the name of its label if it has no host.
 static std::string route_name(const RouteReport& route) {
   return route.host.empty() ? route.label : route.host + (route.path == "/" ? "" : route.path);
 }

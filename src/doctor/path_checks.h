@@ -6,7 +6,8 @@
 
 namespace panal {
 
-// `surveys` is by node ID, and empty on a worker. A pair that the survey has probed is skipped, because the
+// Adds a problem for each pair of nodes that cannot exchange packets. `surveys` is by node ID, and empty on a
+// worker; swarm_checks.h describes the survey. A pair that the survey has probed is skipped, because the
 // survey's result is newer.
 void check_paths(const SwarmPaths& paths, const std::map<std::string, NodeSurvey>& surveys,
                  DoctorReport& report);

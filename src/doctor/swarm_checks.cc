@@ -35,6 +35,8 @@ std::string list_nodes(const Store& store, const std::set<std::string>& ids) {
                      names.size() - kMaxNames);
 }
 
+// Reports a missing leader. With a leader, it reports a root CA that expires soon and an even number of
+// managers.
 void check_managers(const Store& store, const SwarmFacts& facts, Problems& out) {
   if (!facts.has_leader) {
     out.push_back(
@@ -87,7 +89,8 @@ Problem node_down(const Node& node) {
   return problem;
 }
 
-// Suggests commands for the node's own filters, or for a default nftables setup if the node was not checked.
+// Returns the problem of a blocked port, with the commands that open it. They are for the node's own filters,
+// or for a default nftables setup if the node was not checked.
 Problem closed_port(const NodeSurvey& survey, const PortRule& rule, std::string message) {
   Problem problem{"ports", std::move(message)};
   const std::string elsewhere = "any firewall between the nodes, such as a cloud security group";
@@ -104,6 +107,8 @@ Problem closed_port(const NodeSurvey& survey, const PortRule& rule, std::string 
   return problem;
 }
 
+// Reports the probes that did not reach `node`: closed TCP ports, a blocked data port, and full-size packets
+// that the path drops.
 void check_ports(const Store& store, const SwarmFacts& facts, const Node& node, const NodeSurvey& survey,
                  Problems& out) {
   for (const auto& [port, sources] : survey.closed_to) {
@@ -151,6 +156,8 @@ Duration reference_offset(const SwarmFacts& facts) {
   return std::chrono::abs(low) < std::chrono::abs(high) ? low : high;
 }
 
+// Returns the problems of one node, including those of its own host checks. `skew` is how far its clock is
+// ahead of reference_offset().
 Problems check_node(const Store& store, const SwarmFacts& facts, const Node& node, const NodeSurvey& survey,
                     Duration skew) {
   Problems out;
@@ -183,7 +190,8 @@ Problems check_node(const Store& store, const SwarmFacts& facts, const Node& nod
   return out;
 }
 
-// A service that is only starting has no error, and is not a problem.
+// Returns a problem if the service runs too few tasks, with the error of its newest task that is pending or
+// has failed. A service that is only starting has no such error, and is not a problem.
 std::optional<Problem> check_replicas(const Store& store, const Service& service, PendingReasons& reasons) {
   const auto replicas = count_replicas(store, service);
   if (replicas.running >= replicas.desired) return std::nullopt;

@@ -36,6 +36,7 @@ static Problem primary_is_down(const VolumeSummary& summary) {
   return problem;
 }
 
+// Reports a cluster volume that is unavailable or degraded, and each of its warnings.
 static void check_state(const VolumeSummary& summary, DoctorReport& report) {
   const std::string& name = summary.volume.name;
   const auto add = [&](std::string message, std::string fix) {
@@ -86,7 +87,8 @@ static std::string describe_volume(const VolumeSummary& summary) {
   return text + (summary.replicas.empty() ? ", and no replica." : ".");
 }
 
-// The scheduler sets `volume_warning` if a task's local volumes were last used on another node.
+// Reports the tasks that may run without their earlier data. The scheduler sets `volume_warning` if a task's
+// local volumes were last used on another node.
 static void check_local_volumes(const Store& store, DoctorReport& report) {
   for (const auto& [id, task] : store.tasks) {
     const Node* node = store.node(task.node_id);

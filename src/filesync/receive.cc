@@ -54,6 +54,8 @@ class FileReceiver {
   // Receives the chunks of a file in order, and an empty chunk at its end. The chunks of different files are
   // interleaved.
   using ChunkHandler = std::function<Task<Result<>>(uint32_t id, std::string data)>;
+  // Requests the files with these indexes in the list, passes their content to `on_chunk`, and then ends the
+  // transfer, even if `ids` is empty.
   Task<Result<>> request_files(std::vector<uint32_t> ids, ChunkHandler on_chunk) {
     Scope requests;
     // Requests are sent concurrently with reading, because the sender responds before it has read all of
@@ -132,6 +134,8 @@ timespec modification_time(const buildkit::Stat& info) {
   return {static_cast<time_t>(seconds.count()), static_cast<long>((time - seconds).count())};
 }
 
+// Appends a chunk to its file below `root`. The first chunk creates the file, and the last one sets its
+// extended attributes, mode and times.
 Result<> write_chunk(const std::string& root, const FileChunk& chunk) {
   const std::string path = root + "/" + chunk.stat->path();
   const int flags = O_WRONLY | O_CLOEXEC | O_NOFOLLOW | (chunk.first ? O_CREAT | O_EXCL : O_APPEND);
@@ -166,6 +170,7 @@ class BatchWriter {
     if (bytes_ < kBatchBytes && batch_.size() < kBatchFiles) co_return Result<>{};
     co_return co_await flush();
   }
+  // Starts to write the current batch, without waiting for it to finish. Returns the first error so far.
   Task<Result<>> flush() {
     // A batch that continues a file waits for the earlier batches, which may contain the start of that file.
     const bool is_independent = std::ranges::all_of(batch_, &FileChunk::first);
@@ -236,7 +241,7 @@ Result<> remove_conflicting_entry(const std::string& path, bool for_dir) {
 }
 
 // Removes deleted entries and creates those that have no content. Returns the indexes of the files to
-// request.
+// request. `known` is the previous file list, and `shared` means that others also write to the directory.
 Result<std::vector<uint32_t>> apply_metadata_changes(const std::string& root,
                                                      const std::vector<buildkit::Stat>& entries,
                                                      const std::vector<buildkit::Stat>& known, bool shared) {
@@ -317,6 +322,8 @@ struct TransferPlan {
   bool changed = false;
 };
 
+// Validates the sender's list, compares it with the `existing` one, and applies the changes to `root` that
+// need no file content.
 Result<TransferPlan> prepare_directory(const std::string& root, const EncodedFileList& list,
                                        const std::optional<EncodedFileList>& existing) {
   TransferPlan plan;

@@ -15,7 +15,8 @@ namespace panal {
 
 using ReceiveProgress = std::function<void(int64_t total)>;
 
-// Receives small files into memory and returns them by path.
+// Receives up to 16 MiB of files into memory and returns them by path. A symlink to one of these files gets
+// its content.
 Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& stream,
                                                                      ReceiveProgress on_progress);
 

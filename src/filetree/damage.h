@@ -1,4 +1,5 @@
-// Distinguishes a manifest or journal with invalid content from one that could not be read at the moment.
+// Defines the error reason that distinguishes a manifest or journal with invalid content from one that could
+// not be read at the moment.
 #pragma once
 #include "base/result.h"
 

@@ -55,6 +55,7 @@ class DataCursor {
  public:
   explicit DataCursor(int fd) : reader_(fd) {}
 
+  // Moves to `offset`. The cursor cannot move backwards.
   Result<> seek(int64_t offset) {
     offset_ = offset;
     while (extent_.end() <= offset || (extent_.flags & FIEMAP_EXTENT_UNWRITTEN) != 0) {
@@ -67,6 +68,8 @@ class DataCursor {
   // Returns where the current extent or hole ends.
   int64_t boundary() const { return in_hole() ? extent_.offset : extent_.end(); }
 
+  // Returns whether two cursors at the same offset are both in a hole or point to the same block. False means
+  // only that the data may differ.
   bool has_same_data(const DataCursor& other) const {
     if (in_hole() || other.in_hole()) return in_hole() && other.in_hole();
     const Extent& theirs = other.extent_;
@@ -114,6 +117,7 @@ void copy_no_cow_flag(int source_fd, int clone_fd) {
   (void)::ioctl(clone_fd, FS_IOC_SETFLAGS, &flags);  // The clone reports the failure.
 }
 
+// Resizes the clone to `size`, and clones the ranges in which it does not share blocks with the source.
 Result<> clone_changed_ranges(int source_fd, int clone_fd, int64_t size) {
   if (::ftruncate(clone_fd, size) != 0) return fail(sys_error(errno, "truncate"));
   // Unlike a listing of extents, a clone takes the inode's lock, and so it waits for writes in progress.

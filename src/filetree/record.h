@@ -29,12 +29,14 @@ class FieldWriter {
   std::string payload_;
 };
 
-// After the first malformed field, it returns zeros and empty strings, so a caller checks only once.
+// Reads the fields of one record in order. A field above the given maximum is malformed. After the first
+// malformed field, it returns zeros and empty strings, so a caller checks only once.
 class FieldReader {
  public:
   explicit FieldReader(std::string_view payload) : rest_(payload) {}
   uint64_t number(uint64_t max = UINT64_MAX);
   std::string_view bytes(size_t max_size = kMaxRecordBytes);
+  // Marks the payload as malformed, for a caller that finds an invalid value.
   void reject();
   bool has_failed() const { return failed_; }
   // Returns whether the fields were valid and filled the whole payload.

@@ -15,11 +15,13 @@ class RecordFileWriter {
   std::string buffer_;
 };
 
-// It does not use the descriptor's position, so several readers can share one.
+// Reads records from `offset` onwards. It does not use the descriptor's position, so several readers can
+// share one descriptor.
 class RecordFileReader {
  public:
   explicit RecordFileReader(int fd, int64_t offset = 0) : fd_(fd), read_offset_(offset) {}
-  // The record is valid until the next call. Every file has a final record, so the end is an error.
+  // The record is valid until the next call. Every file ends with a record that marks its end, so reaching
+  // the end of the file is an error.
   Result<Record> next();
   // Returns the offset of the record that next() will return.
   int64_t offset() const { return read_offset_ - static_cast<int64_t>(parser_.pending_bytes()); }

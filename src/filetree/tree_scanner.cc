@@ -52,6 +52,7 @@ class TreeScanner {
  public:
   TreeScanner(dev_t device, const EntryVisitor& visit) : device_(device), visit_(visit) {}
 
+  // Visits the entry `name` of `dir`, and then everything below it. `path` is its path from the root.
   Result<> scan(int dir, const std::string& name, const std::string& path, int depth) {
     struct stat info;
     if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)

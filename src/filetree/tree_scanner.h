@@ -9,8 +9,8 @@
 
 namespace panal {
 
-// Receives an entry without `xattrs` and `link_target`, which is `name` in the open directory `dir`. The name
-// of the root is ".". An error ends the walk.
+// Receives each entry, which is `name` in the open directory `dir`. The name of the root is ".". `xattrs` and
+// `link_target` are empty until read_entry_details() sets them. An error ends the walk.
 using EntryVisitor = std::function<Result<>(FileEntry& entry, int dir, const std::string& name)>;
 // Visits the entries in the order of manifests. It fails at a mount point.
 Result<> scan_tree(int root, const EntryVisitor& visit);

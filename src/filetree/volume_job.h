@@ -55,7 +55,7 @@ void fields(A& a, VolumeJob& j) {
 
 // The last report of a command has its result.
 struct VolumeJobReport {
-  // Asks the pool to grow. The command waits for one byte in response.
+  // Asks the daemon to grow the volume pool (io/volume_pool.h). The command waits for one byte in response.
   int64_t reserve_bytes = 0;
   int64_t done_bytes = 0, total_bytes = 0;
 

@@ -122,6 +122,8 @@ Result<std::string> reachable_daemon_host(const LabState& lab) {
   return lab.api_host(*node);
 }
 
+// Returns a client for the daemon that the global flags and the environment select. Fails if that is a node
+// of this lab, as it is in a node's shell.
 Result<ImageSource> host_image_source(const LabState& lab, const GlobalOptions& globals) {
   client::Config config = client::Config::load(globals.config_dir);
   TRY(const client::Address address, client::resolve_address(config, globals.connection));

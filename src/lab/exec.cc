@@ -24,7 +24,8 @@ static Result<std::string> make_tools_dir(const std::string& dir, const std::str
   return tools;
 }
 
-// Returns nullopt if the name is not that of the switch or of a site.
+// Returns the site at which a command for `name` runs as a client. Returns nullopt if the name is not that of
+// the switch or of a site.
 static std::optional<LabSite> find_client_site(const LabState& state, const std::string& name) {
   const auto site = state.find_site(name == kLabSwitch ? kLanSite : name);
   return site ? std::optional(*site) : std::nullopt;

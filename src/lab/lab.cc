@@ -23,6 +23,7 @@ static int first_free_number(const std::vector<T>& items) {
   return number;
 }
 
+// Validates the options, and returns the nodes of a new lab with their sites. The managers come first.
 static Result<std::vector<LabNode>> plan_nodes(const LabOptions& options) {
   const int count = options.managers + options.workers;
   if (options.managers < 1 || options.workers < 0 || count > static_cast<int>(Lab::kMaxNodes))

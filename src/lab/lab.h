@@ -54,10 +54,17 @@ class Lab {
  private:
   // Locks and reloads the lab, and fails if its network no longer exists.
   Result<Fd> begin_change();
+  // Carries out `up` for the stored nodes: it creates the network and the machines, forms the swarm and loads
+  // the demo images. It publishes each step for the web UI.
   Result<> create_nodes(const LabOptions& options);
   Result<> create_site(LabSite site);
+  // Starts a node that add() has stored, and clears its `is_unfinished`. The node joins the swarm, unless it
+  // is standalone or the lab has no swarm.
   Result<> create_added_node(LabNode& node);
+  // Destroys the node's machine, and removes the node from the swarm and from the stored state. The caller
+  // must demote it first.
   Result<> delete_node(const LabNode& node);
+  // Removes the whole lab, or what an earlier one has left. The caller must hold the lock for changes.
   Result<> destroy();
 
   LabState& state_;

@@ -56,10 +56,13 @@ class LabState {
   std::string log_path(const LabNode& node) const { return node_dir(node) + "/log"; }
   // Whether an API address is the socket of one of this lab's nodes.
   bool owns_api_host(const std::string& host) const { return host.starts_with("unix://" + dir_ + "/"); }
-  // Returns the path of the network namespace of a node or of the switch.
+  // Returns the path of one of the lab's network namespaces. `part` is "nodeN", "siteN" for a router, or
+  // "switch".
   std::string netns_path(const std::string& part) const;
   // Returns the namespace from which a client reaches the site's nodes: its router, or else the switch.
   std::string client_netns_path(const LabSite& site) const;
+  // Whether a path below kNetnsDir has the name of one of this lab's namespaces, even of a node or site that
+  // is no longer stored.
   bool owns_netns(const std::string& path) const;
 
   // Reads the stored state. If the lab does not exist, it fails and leaves the node list empty.
@@ -68,7 +71,8 @@ class LabState {
   Result<> create(std::vector<LabNode> nodes);
   // Reloads the nodes under a lock, applies `change` and saves them.
   Result<> update_nodes(const std::function<void(std::vector<LabNode>&)>& change);
-  // Changes the stored node, which keeps the changes of other commands, and copies the result to `node`.
+  // Applies `change` to the stored version of the node, so that the changes of other commands are kept, and
+  // copies the result to `node`. It changes nothing if the node has been removed.
   Result<> update_node(LabNode& node, const std::function<void(LabNode&)>& change);
   // The caller of these two must hold the lock of lock_changes().
   Result<> add_site(const LabSite& site);
@@ -101,6 +105,7 @@ class LabState {
   std::vector<LabSite> sites_;
 };
 
+// Whether the node's daemon is running.
 bool is_running(const LabNode& node);
 // Whether the node is running and connected to the switch.
 bool is_reachable(const LabNode& node);

@@ -38,6 +38,8 @@ class StartGate {
     TRY(auto pipe, make_pipe());
     return StartGate(std::move(pipe));
   }
+  // Runs in the child. It returns when the parent calls release(), and exits if the parent closes the pipe
+  // first.
   void wait_or_exit() {
     char byte = 0;
     pipe_.second.reset();
@@ -57,8 +59,8 @@ Result<> enter_namespace(const std::string& path, int type) {
   return {};
 }
 
-// A node's init process never calls exec, so it closes the inherited locks and pipes
-// itself.
+// The body of a node's init process, which runs until it is killed. It never calls exec, so it closes the
+// inherited locks and pipes itself.
 [[noreturn]] void run_init() {
   ::close_range(3, ~0U, 0);
   for (int fd = 0; fd < 3; ++fd) redirect_to_null(fd);
@@ -236,7 +238,8 @@ void LabMachines::kill_background_processes(const LabNode& node) {
   kill_by_name(node, "wireguard-go");
 }
 
-// The process is identified by its network namespace, because each node may run it with the same arguments.
+// Kills each process named `program` in the node's network namespace. The namespace identifies the process,
+// because each node may run it with the same arguments.
 void LabMachines::kill_by_name(const LabNode& node, const std::string& program) const {
   for (const std::string& name : list_dir("/proc")) {
     const auto pid = parse_int(name);

@@ -20,6 +20,7 @@ Result<> mount_tmpfs(const std::string& name, const std::string& target) {
   return fail(sys_error(errno, "mount", target));
 }
 
+// Bind-mounts recursively. A missing path is not an error.
 Result<> bind_mount(const std::string& source, const std::string& target) {
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0) return {};
   if (errno == ENOENT) return {};  // Entries of /run can vanish at any time.

@@ -16,7 +16,8 @@ class LabNetwork {
   Result<> create_switch() const;
   // Creates the site "public" and connects it to "lan", unless it exists. A lab gets it on first use.
   Result<> ensure_public_site() const;
-  // The public site must exist. This replaces what an interrupted call has left.
+  // Creates the site's bridge and its NAT router, and replaces what an interrupted call has left. The public
+  // site must exist.
   Result<> create_router(const LabSite& site) const;
   Result<> remove_router(const LabSite& site) const;
 
@@ -30,8 +31,12 @@ class LabNetwork {
 
  private:
   Result<> set_link(const LabNode& node, LinkState link) const;
+  // Creates the router's namespace and the site's bridge, and links the router to that bridge and to the
+  // public one.
   Result<> create_router_links(const LabSite& site) const;
+  // Sets the router's addresses, routes and nftables rules, and enables forwarding.
   Result<> configure_router(const LabSite& site) const;
+  // Brings up the node's interface with the address and routes of its site.
   Result<> configure_interface(const LabNode& node) const;
 
   const LabState& state_;

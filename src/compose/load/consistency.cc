@@ -11,8 +11,8 @@
 namespace panal::compose {
 namespace {
 
-// Very short names get no suggestion, because they are within a small edit distance of every other short
-// name.
+// Returns a "did you mean" hint for an undefined name, or "". Very short names get no suggestion, because
+// they are within a small edit distance of every other short name.
 std::string suggest_name(const std::string& name, const std::vector<std::string>& names) {
   return name.size() > 2 ? did_you_mean(name, names) : "";
 }
@@ -51,10 +51,11 @@ class ConsistencyChecker {
     return out;
   }
 
+  // Fails if the service has neither an image nor a build, or if its build has two Dockerfiles.
   Result<> check_image(const YamlEntry& entry) const {
     const YamlNode& service = entry.value;
-    // A service with a `provider` is run by an external program, so it needs no image.
     const std::string name = "service \"" + entry.key + "\" ";
+    // A service with a `provider` is run by an external program, so it needs no image.
     if (service.text_of("image").empty() && !service.find("build") && !service.find("provider"))
       return invalid(entry.mark, name + "has neither an image nor a build context specified");
     const YamlNode* build = service.find("build");
@@ -82,6 +83,7 @@ class ConsistencyChecker {
     return {};
   }
 
+  // Fails if a required dependency names a service that the files do not define.
   Result<> check_dependencies(const YamlEntry& entry, const YamlNode& services) const {
     const YamlNode* dependencies = entry.value.find("depends_on");
     if (!dependencies) return {};
@@ -97,6 +99,8 @@ class ConsistencyChecker {
     return {};
   }
 
+  // Fails unless the top-level `section` defines `name`, which the service `entry` refers to at `mark`.
+  // `kind` names the resource in the message, as in "network".
   Result<> check_reference(const YamlEntry& entry, const YamlMark& mark, std::string_view section,
                            const std::string& kind, const std::string& name) const {
     const YamlNode* definitions = model_.find(section);
@@ -105,6 +109,7 @@ class ConsistencyChecker {
                              suggest_name(name, keys_of(definitions)));
   }
 
+  // Fails if the service or its build uses an undefined secret or config.
   Result<> check_file_references(const YamlEntry& entry) const {
     const YamlNode* build = entry.value.find("build");
     const std::pair<const YamlNode*, std::string> lists[] = {
@@ -125,9 +130,9 @@ class ConsistencyChecker {
     const YamlNode* definitions = model_.find(section);
     if (!definitions) return {};
     for (const YamlEntry& entry : definitions->entries) {
-      // This is an extension, not a definition. Below, an empty `content` counts as a source, but an empty
-      // path or variable name does not.
+      // This is an extension, not a definition.
       if (entry.key.starts_with("x-") && !entry.value.is_map()) continue;
+      // An empty `content` counts as a source, but an empty path or variable name does not.
       const auto source_count = std::ranges::count_if(source_fields, [&](const std::string& field) {
         return field == "content" ? entry.value.find(field) != nullptr : !entry.value.text_of(field).empty();
       });

@@ -50,8 +50,7 @@ void name_resources(YamlNode& model, const std::string& project, const PathConte
   }
 }
 
-// A service implicitly depends on the services whose namespaces or volumes it shares, and on those it links
-// to. An explicit `depends_on` entry takes precedence.
+// Adds an implicit `service_started` dependency on `other`, unless `depends_on` already has an entry for it.
 void add_dependency(YamlNode& service, const std::string& other, bool restart) {
   YamlNode& dependencies = service.at("depends_on");
   if (dependencies.is_null()) dependencies = YamlNode::map(service.mark);
@@ -63,7 +62,8 @@ void add_dependency(YamlNode& service, const std::string& other, bool restart) {
   dependency.at("required") = YamlNode::boolean(true);
 }
 
-// Adds the implicit dependencies. The service restarts with each of them, except those from `volumes_from`.
+// Makes the service depend on those whose namespaces or volumes it shares, and on those that it links to. The
+// service restarts with each of them, except those from `volumes_from`.
 void add_dependencies(YamlNode& service) {
   for (const std::string_view name : {"network_mode", "ipc", "pid", "uts", "cgroup"}) {
     const std::string shared = service.text_of(name);
@@ -84,7 +84,8 @@ void add_dependencies(YamlNode& service) {
   }
 }
 
-// A legacy field and its counterpart in `deploy` must not have different values.
+// Fails if a legacy field and its counterpart in `deploy` have different values. It also copies `scale` to
+// `deploy.replicas` if the service has a `deploy` section.
 Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceFiles& sources) {
   static const std::pair<std::string_view, std::vector<std::string>> kLegacyFields[] = {
       {"scale", {"deploy", "replicas"}},

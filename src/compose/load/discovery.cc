@@ -62,6 +62,8 @@ class FileFinder {
     return add_env_files(out_.variables, out_.env_files, read_);
   }
 
+  // Selects the Compose files: those from -f or COMPOSE_FILE, or else the default files of the nearest
+  // directory that has one. The search moves up from --project-directory or the working directory.
   Result<> find_files() {
     std::vector<std::string> names = options_.files;
     if (names.empty() && !variable("COMPOSE_FILE").empty()) {

@@ -23,9 +23,11 @@ Result<> add_env_files(Variables& variables, const std::vector<std::string>& pat
 // directory.
 Result<> add_dot_env(Variables& variables, const std::string& directory, const ReadFile& read);
 
-// A name from -p or COMPOSE_PROJECT_NAME must already be valid. A name from the file or the directory is
-// normalized instead.
+// Returns `name` if it is a valid project name, and fails otherwise. This applies to a name from -p or
+// COMPOSE_PROJECT_NAME.
 Result<std::string> validate_project_name(const std::string& name);
+// Converts a name from the file or the directory to lower case, and drops the characters that a project name
+// cannot have. The result may be empty.
 std::string normalize_project_name(std::string_view name);
 
 // Reads a file as UTF-8 text with LF line endings.

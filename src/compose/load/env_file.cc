@@ -11,13 +11,15 @@ namespace {
 
 constexpr size_t kMaxTotalBytes = 32 << 20;  // all values of one file, after interpolation
 
-// Comments may have any encoding, but names and values are sent to the daemon as JSON.
+// Fails unless the entry on line `number` is valid UTF-8. Comments may have any encoding, but names and
+// values are sent to the daemon as JSON.
 Result<> check_encoding(const EnvEntry& entry, int number) {
   if (locate_invalid_utf8(entry.name).empty() && locate_invalid_utf8(entry.value).empty()) return {};
   return fail(Code::kInvalid, "line " + std::to_string(number) + ": the variable " + to_utf8(entry.name) +
                                   " is not valid UTF-8: save the file as UTF-8");
 }
 
+// Returns whether `text` starts with `length` octal digits.
 bool is_octal(std::string_view text, size_t length) {
   return text.size() >= length &&
          text.substr(0, length).find_first_not_of("01234567") == std::string_view::npos;
@@ -108,6 +110,7 @@ class EnvFileParser {
     text_.remove_prefix(end == std::string_view::npos ? text_.size() : end + 1);
   }
 
+  // Consumes a blank line, a comment or one "[export] NAME[=VALUE]" entry. A colon may replace the "=".
   Result<> parse_line() {
     text_ = skip_blanks(text_);
     if (text_.empty() || text_[0] == '\n' || text_[0] == '#') {

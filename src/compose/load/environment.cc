@@ -34,7 +34,8 @@ class EnvironmentResolver {
     return {};
   }
 
-  // The `label_file` field stays in the model, because Docker Compose includes it in the config hash.
+  // Merges the service's label files into `labels`, whose own entries take precedence. The `label_file` field
+  // stays in the model, because Docker Compose includes it in the config hash.
   Result<> resolve_labels(YamlNode& service) {
     const YamlNode* files = service.find("label_file");
     if (!files) return {};
@@ -50,8 +51,8 @@ class EnvironmentResolver {
     return {};
   }
 
-  // A name without a value takes the value from the client's environment; if that has none, the name unsets
-  // the image's variable. In a stack, an empty value is treated like none.
+  // Gives each name without a value the value from the client's environment. If that has none, the name stays
+  // without a value, which unsets the image's variable. In a stack, an empty value is treated like none.
   void inherit_values(YamlNode& pairs) const {
     for (YamlEntry& entry : pairs.entries) {
       const bool is_unset = entry.value.is_null() || (is_stack() && entry.value.text.empty());
@@ -110,6 +111,8 @@ class EnvironmentResolver {
     return add_entries(from_files, std::move(lines), path, file.mark);
   }
 
+  // Stores the parsed entries of the file at `path` in `out`, and counts them toward the project's memory
+  // limit. A parse error is reported at `mark`.
   Result<> add_entries(Variables& out, Result<std::vector<EnvEntry>> lines, const std::string& path,
                        const YamlMark& mark) {
     if (!lines) return sources_.invalid(mark, "failed to read " + path + ": " + lines.error().message);
@@ -120,6 +123,7 @@ class EnvironmentResolver {
     return {};
   }
 
+  // Reads an env file or a label file. A missing optional file counts as empty.
   Result<std::string> read_file(const std::string& written_path, const YamlMark& mark,
                                 Presence presence) const {
     const std::string path = resolve_path(context_.dir, written_path, home_dir_of(variables_));

@@ -66,6 +66,7 @@ class FileLoader {
  private:
   bool is_stack() const { return scope_.dialect == Dialect::kStack; }
 
+  // Merges a normalized document over `model`, by the rules of the scope's dialect.
   Result<> merge(YamlNode& model, YamlNode document) {
     if (!is_stack()) return merge_by_compose_rules(model, std::move(document), scope_.dir);
     // `docker stack deploy` resolves each file's environment before the merge, so a later `env_file`
@@ -85,8 +86,9 @@ class FileLoader {
     return normalize_object(model, kFileSchema, "", partial_context(dir), sources_);
   }
 
-  // Compose rewrites the paths of an extended or included file in `dir` before it looks for repeated items.
-  // Stacks do not, and neither did Panal up to 0.6.1, whose config hashes kPanal06 reproduces.
+  // Makes the written paths of an extended or included file in `dir` relative to the scope's directory; see
+  // normalize/spelling.h. Compose does this before it looks for repeated items. Stacks do not, and neither
+  // did Panal up to 0.6.1, whose config hashes kPanal06 reproduces.
   void rebase_written_paths(YamlNode& model, const std::string& dir) const {
     if (is_stack() || scope_.merge_rules == MergeRules::kPanal06) return;
     rebase_spellings(model, dir, scope_.dir, home_dir_of(scope_.variables));
@@ -103,6 +105,7 @@ class FileLoader {
             .is_partial = true};
   }
 
+  // Registers the file with `sources_` and returns its YAML documents, without the empty ones.
   Result<std::vector<YamlNode>> parse_file(const std::string& path) {
     auto text = read_utf8_text(read_, path);
     if (!text) {
@@ -121,6 +124,7 @@ class FileLoader {
     return documents;
   }
 
+  // Interpolates and normalizes one document whose relative paths start at `dir`, and removes its `version`.
   Result<> normalize_document(YamlNode& document, const std::string& dir) {
     VariableLookup lookup = make_lookup(scope_.variables, sources_);
     lookup.has_literal_defaults = is_stack();
@@ -203,6 +207,7 @@ class FileLoader {
     return resolve_extends(name, extended_files_.at(path), nullptr, path, chain);
   }
 
+  // Loads the `services` section of a file that `extends` names. Their own `extends` are not resolved yet.
   Result<YamlNode> load_services(const std::string& path) {
     extended_file_dirs_[path] = parent_dir(path);
     TRY(std::vector<YamlNode> documents, parse_file(path));
@@ -215,6 +220,7 @@ class FileLoader {
     return std::move(model.at("services"));
   }
 
+  // Loads the files in `include` and merges them into `document`, which was read from `path`.
   Result<> resolve_includes(YamlNode& document, const std::string& path) {
     const YamlNode* includes = document.find("include");
     if (!includes) return {};

@@ -17,8 +17,9 @@ struct EnvContext {
 // value takes it from `context.variables`.
 Result<> resolve_environment(YamlNode& model, const EnvContext& context, const ReadFile& read,
                              SourceFiles& sources);
-// `docker stack deploy` resolves the environment of each file before it merges the files, so a later
-// `env_file` overrides an earlier `environment`.
+// Reads `env_file` into `environment` for the services of one file that is not merged yet. `docker stack
+// deploy` resolves the environment of each file before it merges the files, so a later `env_file` overrides
+// an earlier `environment`.
 Result<> resolve_stack_environment(YamlNode& document, const EnvContext& context, const ReadFile& read,
                                    SourceFiles& sources);
 
@@ -39,6 +40,8 @@ Result<YamlNode> extract_disabled_services(YamlNode& model, const std::vector<st
 // deploy` ignores `depends_on`, so it accepts such files.
 void drop_unknown_dependencies(YamlNode& model, SourceFiles& sources);
 
+// Fails on contradictory fields, references to undefined resources and dependency cycles. `disabled` holds
+// the services from extract_disabled_services(), on which others may still depend.
 Result<> check_consistency(const YamlNode& model, const YamlNode& disabled, Dialect dialect,
                            const SourceFiles& sources);
 

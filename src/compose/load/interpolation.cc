@@ -10,6 +10,7 @@ constexpr int kMaxInterpolationDepth = 32;
 constexpr size_t kMaxGrowthBytes = 1 << 20;
 
 bool is_name_start(char c) { return isalpha(static_cast<unsigned char>(c)) || c == '_'; }
+// Returns the length of the variable name at the start of `text`, or 0 if there is none.
 size_t name_length(std::string_view text) {
   if (text.empty() || !is_name_start(text[0])) return 0;
   const auto end = std::ranges::find_if(

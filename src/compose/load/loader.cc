@@ -40,6 +40,8 @@ Result<std::string> find_declared_name(const ProjectFiles& files, const ReadFile
   return name;
 }
 
+// Returns the first name that is set: -p, COMPOSE_PROJECT_NAME, the `name` in the files, or the name of the
+// project directory.
 Result<std::string> resolve_project_name(const LoadOptions& options, const ProjectFiles& files,
                                          const ReadFile& read) {
   const auto variable = files.variables.find("COMPOSE_PROJECT_NAME");
@@ -55,8 +57,8 @@ Result<std::string> resolve_project_name(const LoadOptions& options, const Proje
   return name;
 }
 
-// Without a selection, the profile with the empty name is enabled, so `profiles: ["${P:-}"]` runs the
-// service.
+// Returns the profiles from --profile, or else from COMPOSE_PROFILES. Without a selection, the profile with
+// the empty name is enabled, so `profiles: ["${P:-}"]` runs the service.
 std::vector<std::string> enabled_profiles(const LoadOptions& options, const Variables& variables) {
   if (!options.profiles.empty()) return options.profiles;
   const auto listed = variables.find("COMPOSE_PROFILES");
@@ -88,7 +90,8 @@ std::set<std::string> find_awaited_services(const YamlNode& services) {
   return out;
 }
 
-// A read error is stored as the profile's result, and is reported only when a container needs the profile.
+// Reads the files that `security_opt` names into `project.seccomp_profiles`. A read error is stored as the
+// profile's result, and is reported only when a container needs the profile.
 void read_seccomp_profiles(Project& project, const PathContext& paths, const ReadFile& read) {
   for (const YamlEntry& service : project.section("services").entries) {
     const YamlNode* security_options = service.value.find("security_opt");

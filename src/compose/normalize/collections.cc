@@ -14,6 +14,7 @@ namespace {
 
 using Kind = YamlNode::Kind;
 
+// Turns a scalar into a list of one item, and moves the scalar's tag to the list. Fails for a map or a null.
 Result<> wrap_in_list(YamlNode& node, const FieldContext& ctx) {
   if (node.is_list()) return {};
   if (node.is_map() || node.is_null()) return ctx.invalid(node, "must be a list");
@@ -44,7 +45,8 @@ Result<> check_string_items(YamlNode& list, const FieldContext& ctx) {
   return {};
 }
 
-// In `tmpfs`, "/run:size=2m" replaces "/run:size=1m": Compose compares the text before the equals sign.
+// Keeps only the last of the equal items in a string set, at the position of the first. In `tmpfs`,
+// "/run:size=2m" replaces "/run:size=1m": Compose compares the text before the equals sign.
 void drop_duplicates(YamlNode& list, const FieldContext& ctx) {
   // Under Compose 5's rules, a file keeps its duplicates until the merge compares their spellings. In the
   // merged model, numbers become strings, so 1001 and "1001" would wrongly count as duplicates.

@@ -30,6 +30,8 @@ std::string identity(const YamlNode& node, const std::vector<std::string>& names
   return out;
 }
 
+// Appends the items of `overlay` to `base`. Without `allow_duplicates`, it skips those that `base` already
+// has.
 void merge_string_lists(YamlNode& base, YamlNode& overlay, bool allow_duplicates) {
   // Under Compose 5's rules, this drops the items that are written exactly like an earlier one, even where
   // duplicates are allowed. Under other rules, it does nothing.
@@ -57,7 +59,8 @@ void merge_subnets(YamlNode& base, YamlNode& overlay, const Field& field) {
   }
 }
 
-// A null option keeps the earlier value, but a null label or variable replaces it.
+// Returns whether a null entry in a later file leaves the earlier entry of this map unchanged. A null option
+// keeps the earlier value, but a null label or variable replaces it.
 bool ignores_null(const Field& field) {
   return field.type == FieldType::kObjectMap || field.name == "options" || field.name == "driver_opts" ||
          field.name == "storage_opt";

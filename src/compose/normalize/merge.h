@@ -20,7 +20,8 @@ void drop_replaced(std::vector<YamlNode>& items, const std::function<std::string
 void drop_replaced(std::vector<YamlNode>& items, const Field& field);
 // Identifies an item in a set of scalars. A number differs from the string with the same text.
 std::string scalar_identity(const YamlNode& item);
-// Compares two values, ignoring their tags and their positions in the files.
+// Compares two values, ignoring their tags and their positions in the files. The order of map entries
+// matters.
 bool has_same_content(const YamlNode& a, const YamlNode& b);
 // Removes the values that are tagged `!reset`, and clears all other tags.
 void drop_resets(YamlNode& node);

@@ -65,6 +65,7 @@ class Normalizer {
  private:
   bool is_stack() const { return paths_.dialect == Dialect::kStack; }
 
+  // Returns whether the entry is an untagged null in a field where null means that the field is not set.
   static bool is_absent(const YamlEntry& entry, Fields fields) {
     if (!entry.value.is_null() || !entry.value.tag.empty()) return false;
     const Field* field = find_field(fields, entry.key);
@@ -77,6 +78,8 @@ class Normalizer {
     node.erase(key);
   }
 
+  // In a stack, removes the unknown keys of an object with a warning if `docker stack deploy` tolerates them
+  // there.
   void ignore_unknown_keys(YamlNode& node, const Field& field, const std::string& path) {
     if (!is_stack() || !field.is_lenient_in_stacks) return;
     std::erase_if(node.entries, [&](const YamlEntry& entry) {
@@ -135,7 +138,8 @@ class Normalizer {
     }
   }
 
-  // The merged model is normalized again, which reports an invalid value unless a later file has replaced it.
+  // Returns `result`, but suppresses the error for a scalar in a file that is not merged yet. The merged
+  // model is normalized again, which reports an invalid value unless a later file has replaced it.
   Result<> unless_replaceable(const YamlNode& node, const Result<>& result) const {
     return paths_.is_partial && node.is_scalar() ? Result<>() : result;
   }
@@ -176,6 +180,8 @@ class Normalizer {
     return normalize_fields(node, ctx.field.fields, ctx.path);
   }
 
+  // Normalizes a list of objects, such as `ports` or `volumes`. It expands the short syntax, normalizes each
+  // item and fills in its defaults, and drops the items that a later one with the same merge key replaces.
   Result<> normalize_object_list(YamlNode& node, const FieldContext& ctx) {
     const Field& field = ctx.field;
     if (node.is_string() && field.short_syntax != ShortSyntax::kNone) {
@@ -262,13 +268,16 @@ class Normalizer {
     return {};
   }
 
-  // `docker stack deploy` substitutes the home directory without cleaning the path.
+  // Resolves the source path of a bind mount. `docker stack deploy` substitutes the home directory without
+  // cleaning the path.
   std::string bind_source(const std::string& path) const {
     if (path.empty()) return path;
     const bool is_in_home = path.starts_with("~/") && !paths_.skip_path_resolution;
     return is_stack() && is_in_home ? paths_.home_dir + path.substr(1) : paths_.resolve(path);
   }
 
+  // Normalizes a map of named objects, such as `services` or `depends_on`, and sorts it by name. If the field
+  // has a short syntax, a list of names is converted to such a map first.
   Result<> normalize_object_map(YamlNode& node, const FieldContext& ctx) {
     const Field& field = ctx.field;
     if (node.is_list() && field.short_syntax != ShortSyntax::kNone) {

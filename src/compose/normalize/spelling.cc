@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::string_view kSpellingKey = "x-panal-spelling";
 
+// Calls `visit` for each item of each list field in `object` and in its nested objects. It does not descend
+// into the items.
 void for_each_list_item(YamlNode& object, Fields fields,
                         const std::function<void(YamlNode& item, const Field& list)>& visit) {
   for (YamlEntry& entry : object.entries) {

@@ -45,6 +45,7 @@ std::string_view list_key(std::string_view field) {
   return field == "volumes" ? "target" : "";
 }
 
+// Sorts each of the named lists by its list_key(), and keeps only the last item with each key.
 void sort_keyed_lists(YamlNode& service, const std::vector<std::string>& fields) {
   for (const std::string& field : fields) {
     std::vector<YamlNode>& items = service.at(field).items;

@@ -38,6 +38,8 @@ bool is_restart_policy(const std::string& text) {
          (text.starts_with(kCounted) && parse_int(text.substr(kCounted.size())));
 }
 
+// Validates a string against the field's allowed values. A field that accepts numbers converts them to
+// strings.
 Result<> normalize_string(YamlNode& node, const FieldContext& ctx) {
   const Field& field = ctx.field;
   if (!node.is_string()) {

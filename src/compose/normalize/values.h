@@ -17,7 +17,9 @@ struct FieldContext {
 };
 
 Result<> normalize_scalar(YamlNode& node, const FieldContext& ctx);
+// Converts a field to a list of strings. This includes commands, health tests, extra hosts and SSH keys.
 Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx);
+// Converts a map or a list of "KEY=VALUE" to a map of strings that is sorted by key.
 Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx);
 
 }  // namespace panal::compose

@@ -50,6 +50,7 @@ JsonObject container_labels(const Project& project, const YamlNode& service, con
   return out;
 }
 
+// Returns the service's `environment`, followed by the project's default variables that it does not set.
 JsonArray container_env(const Project& project, const YamlNode& service) {
   const YamlNode* declared = service.find("environment");
   JsonArray out = to_env_list(declared);

@@ -7,6 +7,8 @@
 namespace panal::compose {
 namespace {
 
+// Returns whether the container must be recreated. Unless the policy forces the result, that is the case if
+// its image has changed or its config hash is none of those that describe the desired service.
 bool is_outdated(const ProjectContainer& container, const DesiredService& desired) {
   if (desired.recreate != RecreatePolicy::kIfChanged) return desired.recreate == RecreatePolicy::kAlways;
   // Compose 2 and Compose 5 hash the same service differently. Some distributions build Compose without a

@@ -39,6 +39,8 @@ struct ContainerChanges {
   std::vector<ProjectContainer> remove;
   std::vector<int> create;  // replica numbers
 };
+// When a service is scaled down, outdated containers are removed first, and then those with the highest
+// numbers. New containers are numbered after the highest existing one.
 ContainerChanges plan_container_changes(std::vector<ProjectContainer> existing,
                                         const DesiredService& desired);
 

@@ -72,7 +72,8 @@ Json convert_value(const YamlNode& node, ValueType type) {
   return nullptr;
 }
 
-// Docker Compose multiplies in single precision, so 2.1 CPUs are 2099999872 nanoseconds per second.
+// Returns `number` times `factor` as an integer. Docker Compose multiplies in single precision, so 2.1 CPUs
+// are 2099999872 nanoseconds per second.
 int64_t scale_as_float(const YamlNode& number, float factor) {
   const float product = std::strtof(number.text.c_str(), nullptr) * factor;
   // The bound keeps the conversion within int64_t.

@@ -62,8 +62,9 @@ class MountBuilder {
   JsonArray mounts;
 
  private:
-  // The daemon creates a missing source for "SOURCE:TARGET:OPTIONS", but not for a mount. Docker Compose also
-  // uses that notation for the long syntax without `bind`.
+  // Adds a bind mount to Binds if a missing source should be created, and otherwise to Mounts. The daemon
+  // creates a missing source for "SOURCE:TARGET:OPTIONS", but not for a mount. Docker Compose also uses that
+  // notation for the long syntax without `bind`.
   void add_bind(const YamlNode& mount) {
     const YamlNode* type_options = mount.find("bind");
     const std::string source = mount.text_of("source");

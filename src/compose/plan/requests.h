@@ -68,6 +68,8 @@ struct InjectedFile {
   uint32_t gid = 0;
   int64_t mtime = 0;  // seconds since the Unix epoch
 };
+// Returns the service's secrets and configs that come from `environment` or `content`. Fails if such a
+// variable is not set, or if there are such files and the service is `read_only`.
 Result<std::vector<InjectedFile>> injected_files(const Project& project, const YamlNode& service);
 
 }  // namespace panal::compose

@@ -82,8 +82,9 @@ class HashInputWriter {
   }
 
  private:
-  // Follows Go's encoding/json. kAlways is a field without `omitempty`, kIfSet is written even if it is zero,
-  // and any other field is omitted if it is zero, unless it is an object.
+  // Returns whether the field is part of the hash input. `member` is its value, or null if it is absent. As
+  // in Go's encoding/json, kAlways is a field without `omitempty`, kIfSet is written even if it is zero, and
+  // any other field is omitted if it is zero, unless it is an object.
   bool should_write(const YamlNode* member, const Field& field) const {
     // Compose 5 differs in two fields: it also hashes `ipam.options`, and it writes `create_host_path` when
     // it is false instead of when it is true.

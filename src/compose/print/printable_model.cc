@@ -16,7 +16,7 @@ void escape_dollars(YamlNode& node) {
   node.text = std::move(escaped);
 }
 
-// The model keeps `create_host_path: false` only for the hash of Compose 5.
+// Removes `create_host_path: false` from the mounts. The model keeps it only for the hash of Compose 5.
 void drop_default_bind_options(YamlNode& service) {
   YamlNode* mounts = service.find("volumes");
   if (!mounts) return;
@@ -32,7 +32,8 @@ void sort_keys(YamlNode& node) {
   for (YamlEntry& entry : node.entries) sort_keys(entry.value);
 }
 
-// Matches Compose's JSON output: Go's encoder writes the fields without `omitempty` even if they are absent
+// Adds the zero value of each absent Emit::kAlways field, and sorts the keys into the order of `fields`. This
+// matches Compose's JSON output: Go's encoder writes the fields without `omitempty` even if they are absent
 // from the file, and writes all keys in the order of the struct.
 void add_always_emitted_fields(YamlNode& node, Fields fields) {
   for (const Field& field : fields) {

@@ -1,4 +1,5 @@
-// Docker has two readers for the same file format, and they disagree about quoting, splitting and merging.
+// Selects the rules by which Compose files are loaded. Docker has two readers for the same file format, and
+// they disagree about quoting, splitting and merging.
 #pragma once
 #include <cstdint>
 

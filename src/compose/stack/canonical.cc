@@ -55,6 +55,7 @@ Json prune_empty(const Json& value, std::string_view name) {
   return out;
 }
 
+// Sorts a list by the JSON text of its items, without their empty members, so that its order does not count.
 void sort_items(JsonArray& list) {
   std::vector<std::pair<std::string, Json>> keyed;
   for (Json& item : list) {
@@ -80,6 +81,8 @@ void canonicalize_objects(JsonArray& list, const Change& transform) {
   sort_items(list);
 }
 
+// Rewrites a ContainerSpec in one notation: sorted lists, normalized capabilities, clean absolute paths, and
+// no default isolation.
 void normalize_container(JsonObject& container) {
   drop_default(container, "Isolation", "default");
   sort_items(ensure_array(container, "Env"));

@@ -1,5 +1,6 @@
-// Clients write the same service in different ways: lists in another order, `NET_ADMIN` or `CAP_NET_ADMIN`,
-// `/data` or `/data/`, a default spelled out or left out.
+// Compares service specs regardless of their notation. Clients write the same service in different ways:
+// lists in another order, `NET_ADMIN` or `CAP_NET_ADMIN`, `/data` or `/data/`, a default spelled out or left
+// out.
 #pragma once
 #include "base/json.h"
 

@@ -67,6 +67,8 @@ constexpr std::string_view kIgnoredInNetworks[] = {"gw_priority",  "interface_na
 
 constexpr size_t kMaxListedPorts = 10;  // per service, in the warning about host addresses
 
+// Returns whether `network_mode` has a value that a swarm service cannot have, such as "service:db". Only
+// "host" and "none" are supported.
 bool shares_network_namespace(const YamlNode& service) {
   const std::string mode = service.text_of("network_mode");
   return !mode.empty() && mode != "host" && mode != "none";
@@ -124,8 +126,6 @@ std::vector<std::string> rejected_stack_fields(const Project& project) {
   return out;
 }
 
-// `isolation: default` is passed on to the service, so only other values are reported. A swarm cannot bind a
-// port to one host address, so each such address is reported unless it is a wildcard.
 std::vector<std::string> ignored_stack_fields(const Project& project) {
   std::vector<std::string> out;
   for (const YamlEntry& service : project.section("services").entries) {
@@ -133,12 +133,15 @@ std::vector<std::string> ignored_stack_fields(const Project& project) {
       if (node.find(field)) out.push_back("services." + service.key + "." + path + std::string(field));
     };
     for (const std::string_view field : kIgnoredFields) report(service.value, field);
+    // `isolation: default` is passed on to the service, so only other values are reported.
     if (service.value.text_of("isolation") != "default") report(service.value, "isolation");
     const YamlNode* networks = service.value.find("networks");
     for (const YamlEntry& network : networks ? networks->entries : std::vector<YamlEntry>()) {
       for (const std::string_view field : kIgnoredInNetworks)
         report(network.value, field, "networks." + network.key + ".");
     }
+    // A swarm cannot bind a port to one host address, so each such address is reported unless it is a
+    // wildcard.
     const YamlNode* ports = service.value.find("ports");
     size_t bound_count = 0;
     for (const YamlNode& port : ports ? ports->items : std::vector<YamlNode>()) {

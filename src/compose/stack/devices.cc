@@ -126,6 +126,7 @@ class DevicePlanner {
     return fmt::format("services.{}.{}", name_, field.path);
   }
 
+  // Returns whether earlier releases ignored the field in the project's dialect; see devices.h.
   bool was_ignored(const DeviceField& field) const {
     return field.ignored_earlier == IgnoredEarlier::kAlways ||
            (field.ignored_earlier == IgnoredEarlier::kInStackFiles && project_.dialect == Dialect::kStack);

@@ -119,8 +119,9 @@ void collect_values(const Json& value, const std::string& path, ValuesByPath& ou
     collect_values(inner, (path.empty() ? "" : path + ".") + std::string(key), out);
 }
 
-// The first match in kSpecFields wins, so that table lists single labels before "Labels". A path without a
-// Compose field is returned as it is.
+// Returns the Compose field that a dotted path of the service spec comes from. The first match in kSpecFields
+// wins, so that table lists single labels before "Labels". A path without a Compose field is returned as it
+// is.
 std::string compose_field_of(const std::string& path) {
   if (path == "Mode.Replicated.Replicas") return "deploy.replicas";
   for (const SpecField& mapping : kSpecFields)

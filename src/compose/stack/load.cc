@@ -45,6 +45,8 @@ std::set<std::string> differing_variables(const YamlNode& a, const YamlNode& b) 
   return names;
 }
 
+// Appends to `paths` each field, such as "services.web.command", for which the two projects give different
+// service specs. Environment variables are listed by name.
 void compare_services(const Project& stack, const Project& other, std::vector<std::string>& paths) {
   const StackIds stack_ids = placeholder_ids(stack);
   const StackIds other_ids = placeholder_ids(other);

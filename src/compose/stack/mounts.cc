@@ -70,6 +70,7 @@ Result<JsonObject> convert_mount(const Project& project, const std::string& stac
     const int64_t mode = project.dialect == Dialect::kStack ? 0 : integer_field(*type_options, "mode");
     out["TmpfsOptions"] = JsonObject{{"SizeBytes", integer_field(*type_options, "size")}, {"Mode", mode}};
   }
+  // Only a named volume has a top-level definition, which provides its name and options.
   if (type != "volume" || !mount.find("source")) return out;
   if (const YamlNode* volume = find_sorted(project.section("volumes"), mount.text_of("source"))) {
     out["Source"] = volume->text_of("name");

@@ -20,6 +20,7 @@ std::set<std::string> capability_set(const JsonArray& names) {
   return out;
 }
 
+// Converts one entry of `security_opt` and adds it to the Privileges object `out`.
 Result<> add_option(JsonObject& out, const Project& project, const std::string& text) {
   const SecurityOption option(text);
   if (option.name == "no-new-privileges" && (option.value.empty() || parse_bool(option.value))) {

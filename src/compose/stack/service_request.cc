@@ -60,7 +60,8 @@ class ServiceSpecBuilder {
  private:
   bool is_stack() const { return project_.dialect == Dialect::kStack; }
 
-  // `docker stack deploy` ignores `oom_score_adj` and `security_opt`, so the stack dialect omits them.
+  // Builds the ContainerSpec of the task template. `docker stack deploy` ignores `oom_score_adj` and
+  // `security_opt`, so the stack dialect omits them.
   Result<JsonObject> container_spec(const std::string& image) {
     JsonObject labels = to_string_map(service_.find("labels"));
     labels[kStackLabel] = stack_;
@@ -116,6 +117,8 @@ class ServiceSpecBuilder {
     return out;
   }
 
+  // Returns the Secrets or Configs of the ContainerSpec. `section` is "secrets" or "configs", and `ids` has
+  // their IDs by their names in the swarm.
   Result<Json> file_references(std::string_view section,
                                const std::map<std::string, std::string>& ids) const {
     JsonArray out;

@@ -20,7 +20,8 @@ inline const std::string kStackImageLabel = "com.docker.stack.image";
 // rules give another value. Files that only Compose's rules accept are loaded by those.
 Result<Project> load_stack(LoadOptions options, const ReadFile& read);
 
-// Whether every node has this network, so that a stack neither creates it nor has aliases in it.
+// Whether this is one of the networks that every node has: host, bridge or none. A stack neither creates such
+// a network nor has aliases in it.
 bool is_node_network(std::string_view name);
 
 // Returns the name of a resource in the swarm, such as "shop_web".
@@ -36,7 +37,8 @@ std::vector<std::string> unsupported_stack_field_warnings(const Project& project
 
 Result<JsonObject> make_stack_network_request(const Project& project, const std::string& stack,
                                               const std::string& key);
-// `section` is "secrets" or "configs". `content` is the raw data; the function encodes it.
+// Returns the request body that creates a secret or a config. `section` is "secrets" or "configs". `content`
+// is the raw data; the function encodes it.
 JsonObject make_stack_file_request(const Project& project, const std::string& stack, std::string_view section,
                                    const std::string& key, std::string_view content);
 // Returns the body of POST /services/create, without the labels of devices.h.

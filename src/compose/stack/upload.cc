@@ -38,6 +38,7 @@ Result<> check_service_file_references(const YamlNode& services) {
   return {};
 }
 
+// Rejects the fields of the uploaded text that name other files, before the loader tries to read them.
 Result<> check_file_references(const std::string& text) {
   const auto documents = parse_yaml_tree(text);
   if (!documents) return {};  // load_stack() reports the error

@@ -52,6 +52,8 @@ class VariableCollector {
     return variable;
   }
 
+  // Records the variables that the strings below `node` interpolate, with their defaults and whether they are
+  // missing.
   void scan_references(const YamlNode& node) {
     for (const YamlEntry& entry : node.entries) scan_references(entry.value);
     for (const YamlNode& item : node.items) scan_references(item);

@@ -37,6 +37,7 @@ std::optional<Expanded> expand_with_names(const std::string& text, char escape, 
   return out;
 }
 
+// Warns if the --platform of FROM only repeats $TARGETPLATFORM, or if it is a constant.
 void check_platform(const Stage& stage, const Expanded& platform, const Variables& globals,
                     LintWarnings& warnings) {
   const int line = stage.from.line;
@@ -54,7 +55,8 @@ void check_platform(const Stage& stage, const Expanded& platform, const Variable
                "FROM --platform flag should not use constant value \"" + platform.text + "\"");
 }
 
-// Evaluates the ARGs before the first FROM. Returns nullopt if one of them cannot be expanded.
+// Evaluates the ARGs before the first FROM. `platforms` provides the predefined arguments, and `build_args`
+// may be empty. Returns nullopt if an ARG cannot be expanded.
 std::optional<Values> global_values(const Dockerfile& file, const Variables& platforms,
                                     const Variables& build_args) {
   Values out;
@@ -83,7 +85,7 @@ std::optional<std::string> host_platform_arg(const std::string& name) {
   return name.ends_with("VARIANT") ? host.variant : "";
 }
 
-// A base name that contains an argument should also be valid without --build-arg.
+// Warns if a base name that contains an argument is not a valid image reference without --build-arg.
 void check_defaults(const Dockerfile& file, const Variables& globals, LintWarnings& warnings) {
   const auto values = global_values(file, globals, {});
   if (!values) return;

@@ -14,6 +14,7 @@ std::string_view check_directive_value(std::string_view comment);
 class LintWarnings {
  public:
   LintWarnings(const DockerfileSource& source, const LintOptions& options);
+  // Records a warning, unless its rule is disabled. `rule` must be a name from the table in warnings.cc.
   // `line` is the instruction's first line, above which "# check=skip=..." may disable the rule. If
   // `reported_line` is set, the warning points there instead.
   void add(std::string_view rule, int line, std::string text, int reported_line = 0);

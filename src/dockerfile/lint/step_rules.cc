@@ -113,7 +113,8 @@ void StepChecks::check_image(const Stage& stage, const std::string& name, const 
           expected->text() + "\" for current build");
 }
 
-// An ONBUILD trigger of the base defines variables, but causes no warnings in this stage.
+// Applies an ONBUILD trigger of the base to the scope. It can define variables, but causes no warnings in
+// this stage.
 void StepChecks::apply_trigger(const SourceLine& line) {
   const auto instruction = parse_instruction(line, file_.escape, "ONBUILD");
   in_trigger_ = true;
@@ -121,6 +122,8 @@ void StepChecks::apply_trigger(const SourceLine& line) {
   in_trigger_ = false;
 }
 
+// Initializes the scope from a base image: its environment, its shell and its ONBUILD triggers. The scope
+// stays incomplete if the context does not describe the image.
 void StepChecks::enter_base_image(const Stage& stage, const std::string& base) {
   const auto image = context_.images.find(base);
   scope_.complete = base == "scratch" || image != context_.images.end();
@@ -138,6 +141,7 @@ void StepChecks::enter_base_image(const Stage& stage, const std::string& base) {
       for (const auto& line : source->lines) apply_trigger(line);
 }
 
+// Resets the scope to what the stage inherits from its base, which is an earlier stage or an image.
 void StepChecks::enter_stage(size_t stage_index) {
   const Stage& stage = file_.stages[stage_index];
   const std::string base = expand_word(stage.base, file_.escape, globals_).value_or("");
@@ -202,6 +206,7 @@ void StepChecks::check_instruction(const Instruction& instruction) {
   }
 }
 
+// Warns about the legacy form "ENV key value" of ENV and LABEL.
 void StepChecks::check_format(const Instruction& instruction) {
   const auto words = split_dockerfile_words(instruction.rest, file_.escape);
   if (words.empty() || words[0].contains('=')) return;
@@ -210,6 +215,7 @@ void StepChecks::check_format(const Instruction& instruction) {
       "\"" + keyword + " key=value\" should be used instead of legacy \"" + keyword + " key value\" format");
 }
 
+// Checks an ENV or LABEL instruction, and adds the variables of ENV to the scope.
 void StepChecks::check_key_values(const Instruction& instruction) {
   std::vector<std::pair<std::string, std::string>> values;  // all pairs see the earlier values
   for (const auto& [name, value] : instruction.pairs) {
@@ -227,6 +233,7 @@ void StepChecks::check_key_values(const Instruction& instruction) {
   }
 }
 
+// Checks an ARG instruction, and adds its arguments to the scope.
 void StepChecks::check_arguments(const Instruction& instruction) {
   for (size_t i = 0; i < instruction.pairs.size(); ++i) {
     const auto& [name, text] = instruction.pairs[i];
@@ -240,6 +247,8 @@ void StepChecks::check_arguments(const Instruction& instruction) {
   }
 }
 
+// Warns if CMD or ENTRYPOINT uses the shell form without a custom SHELL, and if a stage repeats CMD,
+// ENTRYPOINT or HEALTHCHECK.
 void StepChecks::check_command(const Instruction& instruction) {
   const std::string keyword = warnings_.written_keyword(instruction.line);
   if (instruction.keyword != Keyword::kHealthcheck && !instruction.exec_form && !scope_.has_shell)
@@ -256,6 +265,7 @@ void StepChecks::check_command(const Instruction& instruction) {
   earlier->second = instruction.line;
 }
 
+// Warns if the first WORKDIR of a stage and its base stages is relative.
 void StepChecks::check_workdir(const Instruction& instruction) {
   const std::string path = expand(instruction, instruction.rest);
   if (!scope_.has_workdir && !path.starts_with('/'))
@@ -284,9 +294,10 @@ void StepChecks::check_ports(const Instruction& instruction) {
   }
 }
 
+// Reports the undefined variables in COPY or ADD, and the sources that .dockerignore excludes.
 void StepChecks::check_copy(const Instruction& instruction) {
   for (const auto& [flag, value] : instruction.flags)
-    // --from does not expand variables. For the other text, expand() is called only to report undefined ones.
+    // --from does not expand variables.
     if (flag != "from") (void)expand(instruction, value);
   for (const auto& heredoc : instruction.heredocs)
     if (heredoc.expand) (void)expand(instruction, heredoc.content, true);
@@ -310,6 +321,7 @@ void StepChecks::read_ignore() {
   if (auto patterns = PathPatterns::parse(join(context_.ignore, "\n"))) ignore_ = std::move(*patterns);
 }
 
+// Warns if .dockerignore excludes a source of COPY or ADD. Remote sources are skipped.
 void StepChecks::check_source(const Instruction& instruction, const std::string& source) {
   if (ignore_.empty() || source.empty() || source.contains("://") || source.starts_with("git@")) return;
   const std::string path = clean_path(source);

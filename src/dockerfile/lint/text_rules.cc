@@ -16,6 +16,7 @@ std::vector<const Instruction*> written_steps(const Stage& stage) {
   return steps;
 }
 
+// Warns about each keyword that is not in the letter case of the majority. A tie counts as upper case.
 void check_casing(const Dockerfile& file, LintWarnings& warnings) {
   std::vector<int> lines;
   for (const auto& stage : file.stages) {
@@ -68,6 +69,7 @@ class DescriptionChecks {
     for (const auto& line : source.lines)
       if (!line.comments.empty()) comments_[line.line] = line.comments.back();
   }
+  // Warns if the last comment above the instruction starts with none of `names`.
   void check(const Instruction& instruction, const std::vector<std::string>& names) {
     const auto comment = comments_.find(instruction.line);
     if (comment == comments_.end() || names.empty()) return;

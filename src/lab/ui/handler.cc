@@ -93,6 +93,8 @@ void LabUiHandler::refresh() {
   changed_.notify(loop_);
 }
 
+// Keeps `state_line_` current until shutdown. The first reload finds the daemons to watch, and refresh()
+// reads the state again after the watch has started, so that no change is missed.
 Task<void> LabUiHandler::watch_state() {
   do {
     reload();
@@ -101,6 +103,8 @@ Task<void> LabUiHandler::watch_state() {
   } while (co_await watch_.wait_for_change());
 }
 
+// Handles GET /lab. It sends the lab's state as a line of JSON, and again after each change, until the
+// browser disconnects.
 Task<Result<>> LabUiHandler::stream_state(HttpExchange& http) {
   // Without root, the stream only reports why the lab is unavailable. Otherwise, the first stream starts the
   // watcher that all streams share.
@@ -148,8 +152,8 @@ Task<Result<>> LabUiHandler::start_command(HttpExchange& http, std::vector<std::
   co_return co_await reply_line(http, 202, "{}");
 }
 
-// `panal lab load` copies the image from the default daemon of the environment in which the web UI was
-// started.
+// Runs `panal lab load` and reports the outcome in `activity_`. The command copies the image from the default
+// daemon of the environment in which the web UI was started.
 Task<void> LabUiHandler::load_image(std::string image) {
   activity_.image = image;
   activity_.is_image_loaded = false;
@@ -162,6 +166,7 @@ Task<void> LabUiHandler::load_image(std::string image) {
   refresh();
 }
 
+// Handles POST /lab/images. It responds at once and loads the image in the background, one image at a time.
 Task<Result<>> LabUiHandler::accept_image(HttpExchange& http, const Json& json) {
   const std::string image = string_at(json, {"image"});
   if (image.empty()) co_return fail(Code::kInvalid, "\"image\" must be an image name");
@@ -172,6 +177,7 @@ Task<Result<>> LabUiHandler::accept_image(HttpExchange& http, const Json& json) 
   co_return co_await reply_line(http, 202, "{}");
 }
 
+// Returns the key in `terminals_` of the terminal that the request names.
 std::string terminal_name(const HttpRequest& request, const LabNode& node) {
   return node.name + "/" + request.param("terminal");
 }
@@ -195,6 +201,8 @@ Task<Result<>> LabUiHandler::open_terminal(HttpExchange& http, const LabNode& no
   co_return Result<>{};
 }
 
+// Stores an uploaded file on the node, in the working directory of the request's terminal, and responds with
+// that directory.
 Task<Result<>> LabUiHandler::accept_file(HttpExchange& http, const LabNode& node) {
   const HttpRequest& request = http.request();
   if (!is_running(node)) co_return fail(Code::kUnavailable, node.name + " is powered off; start it first");
@@ -214,7 +222,8 @@ std::vector<NodeTarget> LabUiHandler::reachable_targets() {
   return out;
 }
 
-// Probes the nodes in turn until the browser disconnects. The routing mesh publishes the port on all of them.
+// Sends an HTTP request to `port` on each reachable node in turn, and streams each result as a line of JSON
+// until the browser disconnects. The routing mesh publishes the port on all nodes.
 Task<Result<>> LabUiHandler::stream_probes(HttpExchange& http, uint16_t port) {
   // The exchange watches for a disconnect only once it has a callback, and is_closed() relies on that.
   http.on_close([] {});
@@ -271,6 +280,7 @@ Task<Result<>> LabUiHandler::move_node(HttpExchange& http, const LabNode& node) 
   co_return co_await start_command(http, {"move", node.name, site.name});
 }
 
+// Dispatches the requests under /lab/nodes/NODE. The route "engine/" is a proxy to that node's Docker API.
 Task<Result<>> LabUiHandler::handle_node(HttpExchange& http, const NodeRoute& route) {
   const HttpRequest& request = http.request();
   CO_TRY(const LabNode node, lab_.find(route.node));

@@ -6,9 +6,10 @@
 
 namespace panal {
 
-// `start` holds the first bytes of a connection. If they have a complete request head for an alias, this
-// replaces its host. It also asks the server to close the connection, because later requests on it would
-// keep the alias. Anything else is returned unchanged.
+// `start` holds the first bytes of a connection. If they contain a complete request head whose Host header
+// ends in ".lab.localhost", this returns them with that suffix and the port removed from the header. Except
+// for an upgrade, it also asks the server to close the connection, because later requests on it would keep
+// the alias. Anything else is returned unchanged.
 std::string resolve_host_alias(std::string start);
 
 }  // namespace panal

@@ -11,7 +11,8 @@
 
 namespace panal {
 
-// Blocks for up to 2 seconds.
+// Opens a TCP connection from the target's network namespace. This blocks for up to 2 seconds, and so does
+// each read or write on the socket.
 static Result<Fd> connect_to_target(const NodeTarget& target, uint16_t port) {
   const std::string& address = target.address;
   TRY(const auto inside, NamespaceGuard::enter(target.netns));
@@ -75,7 +76,8 @@ static Task<void> copy(Stream& from, Stream& to) {
   to.close_write();
 }
 
-// A browser writes the head of its request at once, so the first chunk has all of it.
+// Like copy(), but resolves a host alias in the first request; see host_alias.h. A browser writes the head of
+// its request at once, so the first chunk has all of it.
 static Task<void> copy_http_request(Stream& from, Stream& to) {
   std::string start(kForwardChunkBytes, '\0');
   const auto size = co_await from.read(start);

@@ -29,7 +29,8 @@ static Result<Fd> open_directory(const std::string& path) {
   return dir;
 }
 
-// Paths through /proc/PID resolve in the node's mount namespace.
+// Opens the directory that receives the upload, which is the working directory of the terminal's foreground
+// process. Paths through /proc/PID resolve in the node's mount namespace.
 static Result<Fd> open_upload_dir(const FileUpload& upload) {
   const auto group =
       upload.terminal_pid > 0 ? foreground_process_group(upload.terminal_pid) : fail(Code::kNotFound, "");
