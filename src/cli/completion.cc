@@ -16,6 +16,8 @@ namespace panal::cli {
 
 namespace {
 
+// Tells where to find the names that complete a placeholder such as "CONTAINER". `path` is the API endpoint
+// that lists the objects, and `field` is the JSON path of the name in each object.
 struct NameSource {
   std::string_view placeholder, path;
   std::vector<std::string_view> field;
@@ -61,6 +63,7 @@ void add_names(std::set<std::string>& out, const Json& object, const NameSource&
   }
 }
 
+// Adds the names of the daemon's objects that fit the placeholder. It adds nothing if the request fails.
 void add_object_names(std::set<std::string>& out, std::string_view placeholder, const Args& global) {
   const NameSource* source = find_name_source(placeholder);
   if (!source) return;

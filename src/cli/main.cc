@@ -115,7 +115,8 @@ static client::Client make_client(const Invocation& invocation, const client::Co
   return {std::move(address), config.headers(), client::get_env("DOCKER_API_VERSION")};
 }
 
-// Runs a command whose arguments are valid.
+// Loads the configuration, creates the session with its API client, and calls the command's handler. The
+// arguments are already validated.
 static Result<int> execute(const Invocation& invocation, const Command& command,
                            const std::string& command_path, Args args) {
   client::Config config = client::Config::load(invocation.global.get("config"));
@@ -137,7 +138,8 @@ static Result<int> execute(const Invocation& invocation, const Command& command,
   return command.run(session);
 }
 
-// As in the Docker CLI, an invalid flag exits with 125, and any other error with 1.
+// Parses and validates a command's arguments, runs the command, and returns the exit code. As in the Docker
+// CLI, an invalid flag exits with 125, and any other error with 1.
 static int run_command(const Invocation& invocation, const Command& command, const std::string& command_path,
                        std::span<const std::string> argv) {
   const auto usage_error = [&](const std::string& message, int code) {
@@ -189,8 +191,9 @@ static int show_group(const Invocation& invocation, const std::string& group,
   return 0;
 }
 
-// `args` starts with the name of the command. A built-in command takes precedence over a plugin, except that
-// buildx has more subcommands than the built-in ones.
+// Runs the command that `args` starts with, and returns its exit code. A built-in command takes precedence
+// over a CLI plugin. The exception is an installed buildx plugin, because it has more subcommands than the
+// built-in `buildx` aliases.
 static int dispatch(const Invocation& invocation, const std::vector<std::string>& args) {
   const std::string& name = args[0];
   const std::vector<std::string> rest(args.begin() + 1, args.end());
@@ -251,6 +254,8 @@ static std::string find_bin_dir() {
   return program.parent_path();
 }
 
+// The name of the executable selects the behavior. Under the name docker-compose, the arguments are rewritten
+// to those of `docker compose`.
 static Invocation read_invocation(int argc, char** argv) {
   const std::string invoked_as = std::filesystem::path(argc > 0 ? argv[0] : "panal").filename();
   const bool is_compose = invoked_as == "docker-compose";

@@ -64,7 +64,8 @@ std::string heading_link(const std::string& text, std::string heading) {
   return "[" + text + "](#" + heading + ")";
 }
 
-// Refers to an earlier command instead of repeating its options, if the two share most of a long list.
+// Returns the options table of a command. If the command shares most of a long list of options with an
+// earlier one, the text links to that command and lists only the differences.
 std::string format_options(const ReferenceEntry& entry, std::span<const ReferenceEntry> earlier) {
   constexpr size_t kMinShared = 10;
   const FlagList flags = visible_flags(entry.command.flags);
@@ -83,6 +84,7 @@ std::string format_options(const ReferenceEntry& entry, std::span<const Referenc
   return options_table(flags);
 }
 
+// Returns a sentence that lists the command's other names, or an empty string if it has none.
 std::string format_aliases(const ReferenceEntry& entry) {
   std::vector<std::string> names = split(entry.command.aliases, ',');
   names.insert(names.begin(), entry.name);

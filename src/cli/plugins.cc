@@ -78,8 +78,8 @@ class CancelSocket {
   Fd listener_;
 };
 
-// On a terminal, the kernel sends Ctrl-C to the plugin too. Elsewhere a signal for the client cancels the
-// plugin through the socket, and the third one kills it.
+// Runs the plugin and returns its exit code. On a terminal, the kernel sends Ctrl-C to the plugin too. Any
+// other SIGINT or SIGTERM for the client cancels the plugin through the socket, and the third one kills it.
 Result<int> run_until_exit(const std::string& program, std::vector<std::string> arguments) {
   CancelSocket socket;
   SignalPipe signals(SignalPipe::Set::kInterrupts);

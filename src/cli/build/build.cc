@@ -50,8 +50,8 @@ int report_failure(const Trace& trace, const BuildResult& build_result, bool ful
   return build_result.cancelled ? 130 : 1;
 }
 
-// The builder writes the blobs of `--output type=oci,tar=false`, and the client names the image in
-// index.json.
+// Names the image in the index.json of an `--output type=oci,tar=false` directory, because the builder writes
+// only the blobs. It does nothing if the build has no such output.
 Result<> tag_oci_layout(const BuildRequest& request, const BuildResult& build_result) {
   const auto directory = request.resources.content_stores.find("export");
   const auto descriptor = build_result.exported.find("containerimage.descriptor");

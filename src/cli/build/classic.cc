@@ -29,8 +29,8 @@ namespace panal::cli {
 
 namespace {
 
-// A build argument without a value takes it from the environment. If the variable is unset, null selects the
-// Dockerfile's default.
+// Returns the proxy variables of config.json and the --build-arg values. An argument without a value takes it
+// from the environment. If the variable is unset, null selects the Dockerfile's default.
 JsonObject collect_build_args(const Session& session) {
   JsonObject values;
   for (const auto& [name, value] : client::proxy_variables(session.config, session.client.address().host))
@@ -114,7 +114,8 @@ Result<std::string> save_stdin(const std::string& prefix = {}) {
   return file;
 }
 
-// A Dockerfile outside the context directory is added to the archive under a random name.
+// Finds the Dockerfile and the ignore patterns of a local context directory. A Dockerfile outside that
+// directory is added to the archive under a random name.
 Result<BuildContext> prepare_directory_context(const Session& session, const std::string& dir) {
   BuildContext out;
   std::error_code error;
@@ -166,6 +167,7 @@ Result<int> upload_context(Session& session, const std::string& query, int archi
   return 0;
 }
 
+// Archives the context and uploads it at the same time, prints the build output and returns the exit code.
 Result<int> upload_directory(Session& session, BuildContext& context, JsonProgressPrinter& progress) {
   TRY(const std::string query, build_query(session, context.dockerfile));
   if (context.ignore_patterns) {

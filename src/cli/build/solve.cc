@@ -131,6 +131,7 @@ class Solver {
     co_return out;
   }
 
+  // Calls Control.Solve, which returns when the build has finished, and stores the outcome in `result`.
   Task<void> solve() {
     const CallResult call_result = co_await call(std::string(kControlService) + "Solve",
                                                  request_.solve_request.SerializeAsString(), &solve_stream_);
@@ -168,8 +169,8 @@ class Solver {
     }
   }
 
-  // The builder waits until the client returns the frontend's result, so a frontend error must be returned
-  // too.
+  // Runs the Dockerfile frontend and passes its result back to the builder. The builder waits for that call,
+  // so a frontend error must be returned too.
   Task<void> run_frontend() {
     buildkit::FrontendRequest frontend_request;
     frontend_request.set_frontend("dockerfile.v0");

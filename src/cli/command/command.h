@@ -40,6 +40,8 @@ struct Flag {
 
 using Flags = std::span<const Flag>;
 
+// Holds the flags and positional arguments of one command line. Flags are looked up by their long name. has()
+// and get_list() see only the values that the user gave, whereas get() falls back to the default.
 class Args {
  public:
   bool has(std::string_view name) const { return values_.contains(name); }
@@ -47,7 +49,7 @@ class Args {
   // Returns the last given value, or the flag's default.
   std::string get(std::string_view name) const;
   const std::vector<std::string>& get_list(std::string_view name) const;
-  // Returns 0 if the flag has no value.
+  // Returns 0 if the flag has neither a value nor a default.
   int64_t get_int(std::string_view name) const;
   // Returns nullopt if the flag is not given.
   std::optional<int64_t> get_optional_int(std::string_view name) const {
@@ -75,6 +77,7 @@ inline std::unexpected<Error> invalid_flag_value(const std::string& flag, const 
 
 struct Session;
 
+// An entry of a command table. The flags are split into several sets, so that commands can share a set.
 struct Command {
   std::string_view name;       // such as "container ls"
   std::string_view aliases;    // such as "ps, container list"

@@ -105,6 +105,8 @@ std::string flag_description(const Flag& flag) {
          (flag.default_value.empty() ? "" : " (default " + std::string(flag.default_value) + ")");
 }
 
+// Returns the lines of the "Options" section. Flags without a shorthand are indented, so that the long names
+// line up.
 static std::string format_flags(std::span<const Flags> flag_sets) {
   const auto aligned = [](const Flag& flag) { return (flag.shorthand ? "" : "    ") + flag_syntax(flag); };
   const std::vector<const Flag*> flags = visible_flags(flag_sets);
@@ -124,7 +126,8 @@ std::string usage_line(const Command& command, const std::string& command_path) 
          (command.arguments.empty() ? "" : " " + std::string(command.arguments));
 }
 
-// Compose's table has the names without the prefix "compose".
+// Returns the name under which examples and notes are stored, such as "compose up". Compose's command table
+// has the names without the prefix "compose".
 static std::string full_name(const Command& command, const std::string& command_path) {
   return (command_path.contains(" compose ") ? "compose " : "") + std::string(command.name);
 }

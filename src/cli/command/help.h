@@ -26,7 +26,8 @@ std::string root_help(const std::string& program);
 std::string all_commands_help();
 
 // Returns the placeholder of the positional argument at `index`, such as "CONTAINER", without opening
-// brackets. A variadic placeholder covers all later arguments.
+// brackets. A variadic placeholder covers all later arguments. The result is empty if the command takes no
+// argument at `index`.
 std::string find_placeholder(const Command& command, size_t index);
 // Returns the long flags, such as "--all", without their old names.
 std::set<std::string> flag_names(std::span<const Flags> flag_sets);

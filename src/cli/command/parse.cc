@@ -104,6 +104,7 @@ class ArgParser {
   }
 
  private:
+  // Ends the parsing: all arguments from the current one on are positional, even if they look like flags.
   Args finish_with_positionals() {
     args_.positional.insert(args_.positional.end(), argv_.begin() + static_cast<long>(position_),
                             argv_.end());
@@ -139,8 +140,8 @@ class ArgParser {
                                     (suggestion.empty() ? "" : "\nDid you mean --" + suggestion + "?"));
   }
 
-  // Boolean shorthands can be combined. The first shorthand that takes a value consumes the rest of the
-  // argument.
+  // Parses an argument such as "-it" or "-p80:80". Boolean shorthands can be combined. The first shorthand
+  // that takes a value consumes the rest of the argument or, if nothing is left, the next argument.
   Result<> parse_shorthands(const std::string& arg) {
     for (size_t i = 1; i < arg.size(); ++i) {
       const char shorthand = arg[i];
@@ -160,6 +161,7 @@ class ArgParser {
     return {};
   }
 
+  // Validates and stores a value. A value given under an old flag name is stored under the current name.
   Result<> set_flag(const Flag& flag, std::string value) {
     if (const std::string value_error = check_flag_value(flag, value); !value_error.empty()) {
       const std::string name =

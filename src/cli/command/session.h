@@ -24,7 +24,8 @@ struct Session {
 void print_error(const std::string& message);
 // Prints the errors after all pending output. Returns exit code 1 if there are any, and 0 otherwise.
 int print_errors(const std::vector<std::string>& errors);
-// Prompts on stdout and returns true if the user enters "y" or "Y". End of input counts as no.
+// Prompts on stdout and returns true if the user enters "y" or "Y". End of input counts as no. SIGINT or
+// SIGTERM at the prompt exits the process with code 0.
 bool confirm(const std::string& question);
 // Calls `action` for each positional argument and prints the argument if it succeeds. Prints all errors at
 // the end, and returns exit code 1 if there were any.

@@ -7,7 +7,8 @@
 
 namespace panal::cli {
 
-// Returns an empty string if the arguments name no such command.
+// Returns the explanation for the command that `args` starts with, or an empty string if it is not one of the
+// unsupported commands.
 std::string_view explain_unsupported_command(const std::vector<std::string>& args);
 
 // `command` is a name such as "volume create", and `flag` has no dashes. Returns an empty string unless the

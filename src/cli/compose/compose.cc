@@ -74,6 +74,7 @@ std::string reference_text() {
   return out;
 }
 
+// Runs the subcommand for --dry-run, with a client that only simulates changes.
 static int run_dry(const Subcommand& subcommand, CommandContext& ctx) {
   if (std::ranges::find(kNoDryRunCommands, subcommand.name) != std::end(kNoDryRunCommands))
     return fail_with_message("--dry-run is not supported with " + std::string(subcommand.name));

@@ -40,8 +40,8 @@ static std::function<void(int)> make_signal_forwarder(Session& session, const st
   };
 }
 
-// The wait begins before the start. A container that is yet to start already counts as not running, so the
-// client waits for its next exit instead.
+// Returns the event that ends attach_and_wait(). The wait begins before the start, and a container that is
+// yet to start already counts as not running, so the client waits for its next exit instead.
 static client::WaitCondition wait_condition(const AttachOptions& options) {
   if (options.auto_remove) return client::WaitCondition::kRemoved;
   return options.start ? client::WaitCondition::kNextExit : client::WaitCondition::kNotRunning;

@@ -67,6 +67,8 @@ bool has_nonzero_health_flag(const Args& args) {
   return !args.get("health-cmd").empty() || args.get_int("health-retries") != 0;
 }
 
+// Sets the top-level fields of the request that describe the process: its image, command, user, environment,
+// labels and health check.
 Result<> add_process_config(const Session& session, JsonObject& body) {
   const Args& args = session.args;
   body["Image"] = args.positional[0];
@@ -122,8 +124,9 @@ Result<> validate_volume(const std::string& text) {
   return {};
 }
 
-// A source such as "./data" is relative to the working directory. A path without a source is an anonymous
-// volume.
+// Applies --volume, --tmpfs, --mount, --volumes-from and --volume-driver, and mounts the socket for
+// --use-api-socket. In --volume, a source such as "./data" is relative to the working directory, and a path
+// without a source is an anonymous volume.
 Result<> add_mounts(const Session& session, JsonObject& body, JsonObject& host) {
   const Args& args = session.args;
   JsonArray binds, mounts;
@@ -188,7 +191,8 @@ JsonObject make_endpoint_settings(const NetworkAttachmentOptions& attachment) {
   return out;
 }
 
-// Flags such as --ip and --network-alias apply to the first network.
+// Sets the network mode, the links and one endpoint for each --network. Flags such as --ip and
+// --network-alias apply to the first network.
 Result<> add_networks(const Args& args, JsonObject& body, JsonObject& host) {
   std::vector<NetworkAttachmentOptions> attachments;
   for (const auto& text : args.get_list("network")) {

@@ -27,8 +27,9 @@ static Result<JsonObject> make_exec_body(const Session& session) {
   return body;
 }
 
-// A hijacked connection has no end marker. If the process still runs after it closed, the output is
-// incomplete. Some daemons record the exit shortly after closing, so the client retries for two seconds.
+// Returns the exit code of an exec process whose connection has closed. A hijacked connection has no end
+// marker, so a process that still runs means that the output is incomplete. Some daemons record the exit
+// shortly after closing, so the client retries for two seconds.
 static Result<int> wait_for_exec_exit(const client::ExecApi& execs, const std::string& id) {
   for (int attempt = 0; attempt < 20; ++attempt) {
     TRY(const client::ExecDetails process, execs.inspect(id));

@@ -26,6 +26,8 @@ int exit_code_for_start_error(const Error& error) {
   return error.is(client::kCommandNotExecutable) ? 126 : 125;
 }
 
+// Prints the error with a pointer to --help, and returns `exit_code`. An invalid flag value also prints the
+// usage line.
 int report_run_error(const Session& session, const Error& error, int exit_code) {
   const std::string text = error.is(kInvalidFlagValue)
                                ? error.message + "\n\n" + usage_line(session.command, session.command_path)

@@ -63,6 +63,8 @@ const ListSpec& stats_list_spec() {
   return kListSpec;
 }
 
+// Returns the containers that the arguments name. Without arguments, it returns the IDs of the running
+// containers, or of all containers with --all.
 Result<std::vector<std::string>> select_containers(Session& session) {
   if (!session.args.positional.empty()) return session.args.positional;
   TRY(const auto containers, session.client.containers().list({.all = session.args.get_bool("all")}));
@@ -88,6 +90,7 @@ class StatsCollector {
       if (streaming_.insert(name).second) threads_.emplace_back([this, name] { stream_stats(name); });
   }
 
+  // Reports whether all streams have ended.
   bool is_done() {
     const std::lock_guard lock(mutex_);
     return streaming_.empty();
@@ -129,7 +132,8 @@ class StatsCollector {
   std::vector<std::thread> threads_;
 };
 
-// Returning an error would wait for the collector's threads, which read for as long as the containers run.
+// Returns the value, or prints the error and exits at once. Returning the error would wait for the
+// collector's threads, which read for as long as the containers run.
 template <class T>
 T value_or_exit(Result<T> result) {
   if (result) return std::move(*result);

@@ -64,7 +64,8 @@ Result<Json> read_meta(const client::Config& config, const std::string& name) {
   return parse_json(*text);
 }
 
-// Without its certificates, the new context would connect in plain text.
+// Copies the TLS files of the context `from` to the context `to`, which would otherwise connect in plain
+// text.
 Result<> copy_tls_files(const client::Config& config, const std::string& from, const std::string& to) {
   const std::string source = tls_dir(config, from), target = tls_dir(config, to);
   for (const std::string& file : list_dir(source)) {
@@ -75,7 +76,8 @@ Result<> copy_tls_files(const client::Config& config, const std::string& from, c
   return {};
 }
 
-// An empty configuration keeps the current context from replacing the default one's address.
+// Returns the address that the "default" context stands for. The empty configuration keeps the current
+// context from replacing that address.
 auto default_context_address(const Session& session) {
   return client::resolve_address(client::Config(), {.host = session.connection.host});
 }

@@ -43,6 +43,7 @@ class TarExtractor {
   }
 
  private:
+  // The metadata of a directory, which is applied after all entries are extracted.
   struct DeferredDirectory {
     std::string path;
     mode_t mode;
@@ -94,6 +95,8 @@ class TarExtractor {
     return {};
   }
 
+  // Creates the hard link, symlink, regular file or special file `name` in `dir`. `path` is for error
+  // messages.
   Result<> create_entry(archive* reader, archive_entry* entry, int dir, const std::string& name,
                         const std::string& path) {
     const mode_t type = archive_entry_filetype(entry);

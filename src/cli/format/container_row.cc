@@ -10,6 +10,7 @@ namespace panal::cli {
 
 namespace {
 
+// A range of consecutive port numbers. Both ends are inclusive.
 struct PortRun {
   int64_t first = 0;
   int64_t last = 0;

@@ -81,7 +81,8 @@ class RecordBuilder {
     add(fields);
   }
 
-  // Members that the schema lacks, such as Panal's extensions, follow the known fields.
+  // Returns the record. With `keep_unknown`, the members that the schema lacks, such as Panal's extensions,
+  // follow the known fields.
   Json finish(bool keep_unknown) {
     for (const auto& [key, item] : object_at(value_, {}))
       if (keep_unknown && !known_keys_.contains(std::string_view(key))) members_[key] = item;
@@ -91,6 +92,7 @@ class RecordBuilder {
   }
 
  private:
+  // Adds each field under its Go name, and records how `json` must rename or omit it.
   void add(const std::vector<GoField>& fields) {
     static const Json kNull;
     for (const GoField& field : fields) {
@@ -118,6 +120,7 @@ class RecordBuilder {
   std::set<std::string_view> known_keys_;
 };
 
+// Converts an API value to the template value of the Go type `type`, recursively.
 Json convert(const Json& value, std::string_view type) {
   // The syntax of `type` is described at GoField::type. A null value becomes Go's zero value of the type.
   if (type.starts_with('*')) return value.is_null() ? value : pointer_to(convert(value, type.substr(1)));
@@ -143,8 +146,9 @@ Json convert(const Json& value, std::string_view type) {
   return type == "number" ? Json(0) : type == "bool" ? Json(false) : Json("");
 }
 
-// API objects carry no type tag, and `inspect` accepts any of them, so a characteristic member identifies the
-// type. A config has the same fields as a secret.
+// Returns the name of the object's Go struct in the schema, or "Empty" if the type is unknown. API objects
+// carry no type tag, and `inspect` accepts any of them, so the first characteristic member in this list
+// identifies the type. A config has the same fields as a secret.
 std::string_view detect_type(const Json& object) {
   constexpr std::pair<std::string_view, std::string_view> kTypes[] = {
       {"HostConfig", "container.InspectResponse"},

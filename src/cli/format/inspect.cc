@@ -11,7 +11,8 @@ namespace panal::cli {
 
 namespace {
 
-// The Docker CLI's fallback decodes the JSON without types, so numbers print exactly as they were sent.
+// Replaces each number with its JSON text. The Docker CLI's fallback decodes the JSON without types, so
+// numbers print exactly as they were sent.
 Json stringify_numbers(const Json& value) {
   if (value.is_number()) return Json(std::string_view(dump(value)));
   if (value.is_array()) {

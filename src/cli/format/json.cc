@@ -20,7 +20,8 @@ static std::string escape_html_characters(std::string text) {
   return out;
 }
 
-// As in Go, a struct keeps the order of its fields, and a map is sorted by its keys.
+// Appends the value as JSON on one line. As in Go, a struct keeps the order of its fields, and a map is
+// sorted by its keys.
 static void append_compact(std::string& out, const Json& value) {
   if (value.is_array()) {
     out += '[';

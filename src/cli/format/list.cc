@@ -50,6 +50,7 @@ std::string expand_escapes(std::string text) {
   return text;
 }
 
+// Adds the prefix that the Docker CLI uses. Except in `ps`, it says "parsing" for execution errors too.
 Error template_error(const ListSpec& list_spec, Error error, bool is_execution_error) {
   if (!list_spec.uses_ps_errors) return wrap("template parsing error", std::move(error));
   return wrap(is_execution_error ? "failed to execute template" : "failed to parse template",

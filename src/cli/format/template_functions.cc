@@ -62,6 +62,7 @@ std::string title_function(const Arguments& args) {
   return text;
 }
 
+// Implements `pad TEXT BEFORE AFTER`, which surrounds the text with spaces. An empty text stays empty.
 Result<Json> pad_function(const Arguments& args) {
   if (args.size() != 3 || !args[0].is_string() || !args[1].is_int64() || !args[2].is_int64())
     return fail(Code::kInvalid,

@@ -9,7 +9,8 @@
 
 namespace panal::cli {
 
-// Formats the number as Go's %.Ng does, which uses an exponent if the integer part has more than N digits.
+// Scales the value to the largest unit that it reaches, and formats it with `digits` significant digits. Like
+// Go's %.Ng, the format uses an exponent if the integer part has more digits than that.
 static std::string format_with_units(double value, double base, const std::vector<std::string_view>& units,
                                      int digits) {
   size_t unit = 0;

@@ -1,4 +1,4 @@
-// `panal ingress ls`.
+// Implements `panal ingress ls`, which lists the HTTP routes. settings.cc has the other `ingress` commands.
 #include <algorithm>
 
 #include "base/terminal_text.h"

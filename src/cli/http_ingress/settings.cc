@@ -30,7 +30,7 @@ constexpr Flag kAcmeFlags[] = {
 
 void print_line(const std::string& text) { std::puts(escape_control_characters(text).c_str()); }
 
-// Returns nullopt if no flag is given.
+// Converts the flags of `ingress acme` to an update of the settings. Returns nullopt if no flag is given.
 Result<std::optional<AcmeSettingsUpdate>> read_acme_flags(const Args& args, const AcmeSettings& current) {
   const auto is_setting = [&args](const Flag& flag) { return flag.name != "off" && args.has(flag.name); };
   const bool has_settings = std::ranges::any_of(kAcmeFlags, is_setting);
@@ -85,6 +85,8 @@ Result<int> print_internal_ca(Session& session) {
   return 0;
 }
 
+// Implements `ingress trust`: the address ranges of the proxies whose forwarding headers are kept. The
+// argument "none" clears the list.
 Result<int> configure_trust(Session& session) {
   std::vector<std::string> ranges;
   for (const std::string& argument : session.args.positional)

@@ -17,6 +17,7 @@
 
 namespace panal::cli {
 
+// Returns the name that `pull` and `push` print at the end, such as "docker.io/library/alpine:latest".
 static std::string format_qualified_name(const client::ImageReference& name, bool all_tags) {
   const std::string tag = !name.digest.empty() ? "@" + name.digest
                           : all_tags           ? ""

@@ -31,7 +31,7 @@ std::array<std::string, 4> make_cells(std::string_view id, int64_t size, int64_t
           format_size(static_cast<double>(content), /*digits=*/3), is_used ? "U" : ""};
 }
 
-// Sorts the longest tag first. The last tag shares its row with the other columns.
+// Returns the image's tags, longest first. The last tag shares its row with the other columns.
 std::vector<std::string> sorted_tags(const client::ImageSummary& image) {
   std::vector<std::string> out = image.tags;
   std::erase(out, "<none>:<none>");

@@ -102,7 +102,8 @@ Result<JsonObject*> find_subnet(JsonArray& configs, const std::string& kind, con
   return fail(Code::kInvalid, "no matching subnet for " + kind + " " + address);
 }
 
-// A gateway, range or auxiliary address belongs to the subnet that contains it, in any order of the flags.
+// Returns one IPAM config for each --subnet. A gateway, range or auxiliary address belongs to the subnet that
+// contains it, in any order of the flags.
 Result<JsonArray> make_ipam_configs(const Args& args) {
   const auto& subnets = args.get_list("subnet");
   if (subnets.size() < args.get_list("ip-range").size() || subnets.size() < args.get_list("gateway").size())

@@ -9,6 +9,7 @@
 
 namespace panal::cli {
 
+// Appends a NAME=VALUE or NAME entry, and removes any earlier entry of that name.
 static void set_variable(std::vector<std::string>& values, const std::string& entry) {
   const std::string name = entry.substr(0, entry.find('='));
   std::erase_if(values, [&](const std::string& old) { return old.substr(0, old.find('=')) == name; });

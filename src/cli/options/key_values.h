@@ -5,9 +5,9 @@
 
 namespace panal::cli {
 
-// Reads --env-file first and then `flag`; a later value replaces an earlier one. A name without a value takes
-// it from the client's environment. If it is unset there, `keep_unset` passes the bare name, which unsets the
-// image's variable.
+// Returns the NAME=VALUE entries from --env-file and then from `flag`; a later value replaces an earlier one.
+// A name without a value takes it from the client's environment. If a name in `flag` is unset there,
+// `keep_unset` passes the bare name, which unsets the image's variable.
 Result<std::vector<std::string>> collect_env(const Args& args, std::string_view flag, bool keep_unset);
 // Collects KEY=VALUE pairs from the files that `file_flag` names, and then from `flag`.
 Result<JsonObject> collect_key_values(const Args& args, std::string_view flag,

@@ -17,6 +17,7 @@ struct MountField {
   bool has_value = false;
 };
 
+// Returns the nested object `name`, such as "VolumeOptions", and creates it if it is missing.
 JsonObject& option_group(JsonObject& mount, std::string_view name) {
   if (!mount.contains(name)) mount[name] = JsonObject{};
   return mount[name].get_object();

@@ -18,6 +18,8 @@ static Json make_port_config(int64_t target, int64_t published, const std::strin
   return out;
 }
 
+// Parses a value such as "published=80,target=80,mode=host". It allows no ranges, so the result has one
+// PortConfig.
 static Result<JsonArray> parse_long_syntax(const std::string& text) {
   std::string protocol = "tcp", mode = "ingress";
   PortRange target, published;

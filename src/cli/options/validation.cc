@@ -19,6 +19,7 @@ Result<> require(bool condition, const std::string& message) {
   return {};
 }
 
+// Turns a parser into a check by discarding the parsed value.
 template <auto kParse>
 Result<> check_parses(const std::string& value) {
   TRYV(kParse(value));
@@ -121,6 +122,7 @@ constexpr Rule kRules[] = {
      check_non_negative_duration},
 };
 
+// Returns a flag's name as error messages show it, such as "-e, --env".
 std::string display_name(const Command& command, const std::string& name) {
   for (const Flags& flag_set : command.flags)
     for (const Flag& flag : flag_set)

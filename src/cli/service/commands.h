@@ -13,7 +13,7 @@ Result<int> scale_services(Session& session);
 Result<int> remove_services(Session& session);
 // list.cc
 Result<int> list_services(Session& session);
-// The services must include their task counts.
+// Prints the list for `service ls` and `stack services`. The services must include their task counts.
 Result<int> print_services(Session& session, const std::vector<client::ServiceInfo>& services);
 // tasks.cc
 Result<int> list_service_tasks(Session& session);

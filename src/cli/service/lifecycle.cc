@@ -15,6 +15,8 @@ namespace panal::cli {
 
 namespace {
 
+// Returns the credentials header for the registry of the spec's image, or no header without
+// --with-registry-auth.
 client::Headers registry_auth(Session& session, const JsonObject& spec) {
   if (!session.args.get_bool("with-registry-auth")) return client::Headers{};
   const std::string image = string_at(spec, {"TaskTemplate", "ContainerSpec", "Image"});
@@ -37,7 +39,8 @@ Result<> set_initial_mode(const Args& args, JsonObject& spec) {
   return fail(Code::kInvalid, "Unknown mode: " + mode + ", only replicated and global supported");
 }
 
-// Docker drops the swap settings from a request with an earlier API version.
+// Switches the session to API version 1.52 if a swap flag is given. Docker drops the swap settings from a
+// request with an earlier version.
 Result<> raise_api_version_for_swap(Session& session) {
   for (const std::string flag : {"memory-swap", "memory-swappiness"}) {
     if (!session.args.has(flag)) continue;
@@ -101,7 +104,8 @@ Result<int> create_service(Session& session) {
   return wait_unless_detached(session, created.id);
 }
 
-// A rollback restores the previous spec, so any change to the spec would be lost.
+// Rejects --rollback together with a flag that changes the spec. A rollback restores the previous spec, so
+// the change would be lost.
 static Result<> check_rollback_flags(const Session& session) {
   constexpr std::string_view kAllowed[] = {"rollback",           "detach",           "quiet",    "wait",
                                            "with-registry-auth", "no-resolve-image", "rebalance"};

@@ -40,6 +40,7 @@ LogDetails parse_details(const std::string& text) {
   return out;
 }
 
+// Builds the line prefix of each task once, because it takes requests to look up the names.
 class PrefixCache {
  public:
   // `slots` is the highest slot number. Prefixes with shorter numbers are padded to its width.
@@ -84,6 +85,8 @@ class LogPrinter {
   const std::string& error() const { return error_; }
 
  private:
+  // Prints one frame, which has the form "[TIMESTAMP ]DETAILS MESSAGE". Returns false if the frame is an
+  // error from the daemon.
   bool print_line(client::StreamId stream, std::string text) {
     if (stream == client::StreamId::kSystemError) {
       error_ = text;
@@ -120,6 +123,7 @@ struct LogSource {
   int64_t highest_slot = 0;
 };
 
+// Looks the name up as a service first, and then as a task.
 Result<LogSource> find_log_source(const client::Client& client, const std::string& name) {
   const auto service = client.services().inspect(name);
   if (service)

@@ -42,7 +42,8 @@ struct ServiceProgress {
   bool is_complete() const { return is_job ? running >= desired : running == desired; }
 };
 
-// The bar grows with each state up to running.
+// Returns the task's error if it has one. Otherwise, it returns the state and a bar that grows with each
+// state up to running.
 std::string format_task_progress(const TaskInfo& task) {
   if (!task.error.empty()) return ellipsize(escape_control_characters(task.error), 75);
   const size_t filled = std::min(kBarWidth, static_cast<size_t>(task.state) * kBarWidth /
@@ -144,6 +145,7 @@ class ProgressPrinter {
   std::vector<std::string> last_lines_;
 };
 
+// Polls a service and prints its progress until it converges or fails, or the user interrupts the wait.
 class ServiceWaiter {
  public:
   ServiceWaiter(const client::Client& client, const std::string& id, const ServiceWaitOptions& options)
@@ -166,6 +168,7 @@ class ServiceWaiter {
   using ExitCode = std::optional<int>;  // nullopt continues the wait.
   using UpdateState = ServiceInfo::UpdateState;
 
+  // Reads the service once, prints its progress, and returns an exit code if the wait is over.
   Result<ExitCode> poll_service() {
     TRY(const ServiceInfo service, client_.services().inspect(id_));
     TRY(const std::vector<TaskInfo> tasks, client_.tasks().list_up_to_date(id_));
@@ -187,14 +190,16 @@ class ServiceWaiter {
     return ExitCode(0);
   }
 
-  // The orchestrator reacts to a change within moments, so an outcome counts only after it has held for a
-  // while.
+  // Returns the result of final_outcome() once kFinalPolls consecutive polls have seen one, and nullopt until
+  // then. The delay gives the orchestrator time to react to a change.
   std::optional<Result<>> stable_outcome(const ServiceInfo& service, const std::vector<TaskInfo>& tasks) {
     const auto outcome = final_outcome(service, tasks);
     final_polls_ = outcome ? final_polls_ + 1 : 0;
     return final_polls_ >= kFinalPolls ? outcome : std::nullopt;
   }
 
+  // Consumes a pending signal. For SIGINT or SIGTERM, it tells the user that the operation continues and
+  // returns true. The other possible signal is SIGWINCH.
   bool was_interrupted() {
     const int signal_number = signals_.next();
     if (signal_number != SIGINT && signal_number != SIGTERM) return false;
@@ -240,7 +245,9 @@ class ServiceWaiter {
     return ExitCode(0);
   }
 
-  // A stalled service is an error, except that a global service without an eligible node has converged.
+  // Prints the progress of a service that has not converged, and continues the wait unless there is a
+  // `stall_reason`. A stalled service is an error, except that a global service without an eligible node has
+  // converged.
   Result<ExitCode> report_incomplete(const ServiceProgress& progress, const std::string& stall_reason,
                                      std::vector<std::string> lines) {
     // All tasks were running at the previous poll, so one has failed during the monitor period.

@@ -32,6 +32,7 @@ Result<> remove_device(TaskDevices& devices, const std::string& text) {
   return {};
 }
 
+// Applies the device flags. Removals apply before additions, and --gpus replaces all earlier GPUs.
 Result<> edit_devices(const Args& args, TaskDevices& devices) {
   const auto for_each_value = [&](const std::string& flag, const auto& edit) -> Result<> {
     for (const std::string& text : args.get_list(flag))

@@ -4,7 +4,7 @@
 
 namespace panal::cli {
 
-// Call it after the label flags have been applied.
+// Call it after the label flags have been applied, because it reads and rewrites the device labels.
 Result<> apply_device_flags(const Session& session, JsonObject& spec);
 
 }  // namespace panal::cli

@@ -15,6 +15,7 @@ namespace panal::cli {
 
 namespace {
 
+// Returns the key that identifies a list entry, such as the target of a mount.
 using KeyFunction = std::function<std::string(const Json&)>;
 
 // Returns the values of a flag such as --env for `create`, or of --env-add for `update`.
@@ -170,6 +171,7 @@ Result<> update_ulimits(const Args& args, JsonObject& container) {
   return {};
 }
 
+// Applies the flags for placement constraints and placement preferences.
 Result<> update_placement(const Args& args, JsonObject& task) {
   for (const auto& text : values_to_add(args, "constraint"))
     if (text.find("==") == text.npos && text.find("!=") == text.npos)

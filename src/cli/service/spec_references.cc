@@ -63,6 +63,7 @@ Result<std::string> find_id(Session& session, const ReferenceKind& kind, const s
   return fail(Code::kNotFound, std::string(kind.noun) + " not found: " + name);
 }
 
+// Applies --secret, --secret-add and --secret-rm, or the same flags for configs, as `kind` selects.
 Result<> update_file_references(Session& session, const ReferenceKind& kind, JsonObject& container) {
   const std::string flag = kind.noun;
   const auto& to_add =

@@ -16,6 +16,8 @@ struct TaskSummary {
   bool has_starting_task = false;
 };
 
+// Collects the failed tasks, and classifies those that should run but have not reached their goal as
+// unschedulable or starting. The goal is to run or, for a job, to finish.
 TaskSummary summarize_tasks(const std::vector<client::TaskInfo>& tasks, bool is_job) {
   using State = client::TaskInfo::State;
   TaskSummary out;
@@ -37,7 +39,8 @@ TaskSummary summarize_tasks(const std::vector<client::TaskInfo>& tasks, bool is_
   return out;
 }
 
-// A replacement may wait for the old task to stop and for the monitor period of the previous batch.
+// Returns how long a service may make no progress before the wait gives up. A replacement may wait for the
+// old task to stop and for the monitor period of the previous batch.
 Duration stall_timeout(const client::ServiceInfo& service) {
   return service.update_monitor + service.stop_grace_period.value_or(kDefaultStopGracePeriod);
 }

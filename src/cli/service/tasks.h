@@ -12,7 +12,8 @@ class NameResolver {
   explicit NameResolver(const client::Client& client) : client_(client) {}
   std::string service_name(const std::string& id);
   std::string node_name(const std::string& id);
-  // Returns a name such as "web.1", or "web.NODEID" for a task of a global service.
+  // Returns a name such as "web.1", or "web.NODEID" for a task of a global service. Without `resolve`, the
+  // service's ID replaces its name.
   std::string task_name(const client::TaskInfo& task, bool resolve);
 
  private:

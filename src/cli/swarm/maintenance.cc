@@ -36,8 +36,9 @@ constexpr Flag kRestoreFlags[] = {
      "0.0.0.0:2377"},
 };
 
-// The backup itself shows whether autolock is on: it is a header line followed by the cluster's tables, which
-// contain the unlock key. A separate request could fail, or see another key than the one in the backup.
+// Returns the unlock key in a backup from the daemon, or an empty string if autolock is off. That backup is a
+// header line followed by the cluster's tables. A separate request for the key could fail, or see another key
+// than the one in the backup.
 Result<std::string> find_unlock_key(std::string_view backup) {
   const size_t header_end = std::min(backup.find('\n'), backup.size());
   const auto tables = parse_json(backup.substr(header_end));

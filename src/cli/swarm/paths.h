@@ -5,7 +5,8 @@
 namespace panal::cli {
 
 Result<int> list_node_paths(Session& session);
-// Prints nothing if the daemon does not report paths.
+// Prints the warnings about public addresses and NAT to stderr. It prints nothing if the daemon does not
+// report paths.
 void print_exposure_warnings(const Session& session);
 
 }  // namespace panal::cli

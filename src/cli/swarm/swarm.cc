@@ -86,6 +86,7 @@ constexpr Flag kCaFlags[] = {
     {"rotate", 0, FlagType::kBool, "Replace the root CA and reissue all node certificates"},
 };
 
+// Parses a value such as "protocol=cfssl,url=URL,cacert=FILE". Other keys become options of the CA.
 Result<Json> parse_external_ca(const std::string& text) {
   JsonObject out, options;
   TRY(const auto fields, split_csv_fields(text));
@@ -166,7 +167,8 @@ Result<std::string> fetch_unlock_key(const Session& session) {
   return key;
 }
 
-// The swarm has already changed, so a failure to read the warnings does not fail the command.
+// Prints the daemon's warnings about the swarm's transport (see --transport). The swarm has already changed,
+// so a failure to read them does not fail the command.
 void print_transport_warnings(const Session& session) {
   const auto info = session.client.system().info();
   if (!info) return;
@@ -306,6 +308,7 @@ Result<int> unlock_swarm(Session& session) {
   return 0;
 }
 
+// Implements `swarm ca`, which prints the root CA certificate. With --rotate, it replaces the root CA first.
 Result<int> show_ca(Session& session) {
   const Args& args = session.args;
   if (args.get_bool("rotate")) {

@@ -67,7 +67,7 @@ UsageSummary summarize_volumes(const client::DiskUsage& usage) {
   return out;
 }
 
-// The size of a shared record is already counted for an image.
+// A shared record adds no bytes, because its size is already counted for an image.
 UsageSummary summarize_build_cache(const client::DiskUsage& usage) {
   UsageSummary out{.has_percent = false};
   for (const auto& record : usage.build_cache)

@@ -42,6 +42,7 @@ std::string command_to_select_default(const Session& session) {
   return "systemctl start panal";
 }
 
+// Describes why the client could not reach the daemon, with the fix for the most likely cause.
 Problem connection_problem(const Session& session, const Error& error) {
   const std::string& host = session.client.address().host;
   if (error.code == Code::kForbidden)
@@ -82,7 +83,7 @@ Problem foreign_daemon_problem(Session& session) {
           {command_to_select_default(session)}};
 }
 
-// panald knows the settings and the checks, so it examines the host when no daemon runs.
+// Runs `panald --diagnose` to check the host while no daemon runs. panald knows the settings and the checks.
 Result<DoctorReport> diagnose_without_daemon(const Session& session) {
   client::ProcessOptions program{.argv = {session.bin_dir + "/panald", "--diagnose"},
                                  .stderr_fd = client::kNullStream};
@@ -92,6 +93,8 @@ Result<DoctorReport> diagnose_without_daemon(const Session& session) {
   return decode_json<DoctorReport>(run.output);
 }
 
+// Returns the daemon's report. If the daemon is unreachable or has no checks, the client builds a report that
+// says so.
 Result<DoctorReport> diagnose(Session& session) {
   const auto reachable = ping(session);
   const auto response =
@@ -115,7 +118,8 @@ Result<DoctorReport> diagnose(Session& session) {
   return report;
 }
 
-// Text from other nodes and from tasks must not be able to fake a line, such as a command.
+// Replaces newlines and escapes control characters, so that text from other nodes and from tasks cannot fake
+// a line, such as a command.
 std::string single_line(std::string text) {
   std::ranges::replace(text, '\n', ' ');
   return escape_control_characters(text);

@@ -66,7 +66,8 @@ Result<int> show_events(Session& session) {
   return 0;
 }
 
-// The end of stdin only half-closes the connection, because the daemon may still be responding.
+// Relays bytes between stdin and stdout and the daemon's socket until the daemon closes it. The end of stdin
+// only half-closes the connection, because the daemon may still be responding.
 Result<int> dial_stdio(Session& session) {
   TRY(const Fd connection, session.client.connect());
   std::string data(65536, '\0');

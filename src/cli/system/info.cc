@@ -27,6 +27,7 @@ void print_if_set(const Json& info, const std::string& name, Path path) {
   if (const std::string value = string_at(info, path); !value.empty()) print_line(" " + name + ": " + value);
 }
 
+// Prints the server version, the storage, logging and cgroup drivers, the plugins and the CDI directories.
 void print_storage(const Json& info) {
   print_line(" Server Version: " + string_at(info, {"ServerVersion"}));
   print_line(" Storage Driver: " + string_at(info, {"Driver"}));
@@ -97,6 +98,7 @@ void print_swarm(const Json& info) {
   for (const auto& manager : managers) print_line("   " + manager);
 }
 
+// Prints the OCI runtimes, the init binary, the component versions and the security options.
 void print_runtimes(const Json& info) {
   std::vector<std::string> names;
   for (const auto& [name, runtime] : object_at(info, {"Runtimes"})) names.emplace_back(name);

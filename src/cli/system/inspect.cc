@@ -7,6 +7,7 @@ namespace panal::cli {
 
 namespace {
 
+// An object type and its inspect endpoint, which is `path`, the object's name and `suffix`.
 struct ObjectKind {
   std::string_view type, path, suffix;
   bool needs_swarm;

@@ -47,6 +47,8 @@ class SwarmViewBuilder {
     size_t tasks = 0;
   };
 
+  // Adds a running task to the totals of its node and its service. Any other task goes to the "NOT RUNNING"
+  // section, until that section is full.
   void add_task(const TaskInfo& task) {
     if (task.state != TaskInfo::State::kRunning) {
       if (problems_.rows.size() < kMaxProblemTasks) add_problem(task);

@@ -15,6 +15,8 @@ class BrowserLauncher {
 
   // Whether a graphical session or $BROWSER is available.
   static bool can_open();
+  // Writes the login file for the UI server at `address`, and opens it. It does not check that a browser
+  // starts.
   Result<> open(const std::string& address, const std::string& key);
   // Call this once the key has been used or has expired.
   void remove_login_file();

@@ -57,8 +57,8 @@ Task<void> UiServer::proxy_to_daemon(HttpExchange& http) {
   co_await proxy_request(deps_.loop, http, deps_.daemon, target, std::move(auth_headers));
 }
 
-// The files come from this program, never from the daemon: the scripts hold the session token, which gives
-// access to the user's registry credentials and to the lab's terminals.
+// Serves a static file of the web UI. The files come from this program, never from the daemon: the scripts
+// hold the session token, which gives access to the user's registry credentials and to the lab's terminals.
 Task<void> UiServer::send_file(HttpExchange& http) {
   const HttpRequest& request = http.request();
   if (request.method != "GET" && request.method != "HEAD")
@@ -68,7 +68,8 @@ Task<void> UiServer::send_file(HttpExchange& http) {
   if (!sent) co_await reply_error(http, sent.error());
 }
 
-// Responds with 410 if the code has expired, because then even the correct code would fail.
+// Responds to a failed login with 403, or with 410 if the code has expired, because then even the correct
+// code would fail.
 static Task<void> reject_code(HttpExchange& http, const Authenticator& authenticator) {
   if (authenticator.has_code())
     co_return co_await reply_error(

@@ -34,6 +34,7 @@ class UiServer {
  private:
   Task<void> route_authenticated(HttpExchange& http);
   Task<void> proxy_to_daemon(HttpExchange& http);
+  // Handles POST /session, which exchanges the access code or the launcher's login key for a session token.
   Task<void> log_in(HttpExchange& http);
   Task<void> log_in_with_form(HttpExchange& http, const std::string& form);
   Task<void> send_file(HttpExchange& http);

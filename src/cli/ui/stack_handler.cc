@@ -61,6 +61,8 @@ JsonArray variables_json(const compose::UploadedFile& upload) {
   return out;
 }
 
+// Returns the response to POST /stacks/look: the file's variables, the warnings, and either the planned
+// changes ("plan") or the error ("fault").
 std::string preview_stack(const compose::Context& ctx, const StackRequest& stack_request) {
   JsonArray warnings;
   const auto warn = [&](const std::string& text) { warnings.push_back(Json(text)); };
@@ -99,6 +101,7 @@ struct StackHandler::Operation {
   bool is_finished = false;
 };
 
+// Runs `work` on a worker thread, and then emits the final "done" or "fault" line.
 Task<void> StackHandler::run_operation(std::shared_ptr<Operation> operation, Work work) {
   const std::function<Result<>()> run = [&] { return work(*operation); };
   const auto result = co_await blocking(loop_, run, Lane::kLong);
@@ -108,7 +111,8 @@ Task<void> StackHandler::run_operation(std::shared_ptr<Operation> operation, Wor
   operation->changed.notify(loop_);
 }
 
-// If the browser disconnects, waits are cancelled, but changes in progress run to completion.
+// Starts `work` and streams the lines that it emits to the browser. If the browser disconnects, waits are
+// cancelled, but changes in progress run to completion.
 Task<Result<>> StackHandler::stream_operation(HttpExchange& http, Work work) {
   const auto operation = std::make_shared<Operation>(loop_);
   http.on_close([operation] { operation->is_cancelled = true; });

@@ -24,7 +24,8 @@ class ChangeRecorder {
   JsonArray take_changes() { return std::move(changes_); }
 
  private:
-  // A path has the form /COLLECTION/create, /COLLECTION/ID or /COLLECTION/ID/update.
+  // Records one change and returns the simulated response body. The path has the form /COLLECTION/create,
+  // /COLLECTION/ID or /COLLECTION/ID/update.
   Result<std::string> record(const std::string& method, const std::string& path, const std::string& body) {
     const std::vector<std::string> parts = split(path.substr(0, path.find('?')), '/');
     if (parts.size() < 3)
@@ -50,6 +51,7 @@ class ChangeRecorder {
     return changes_.back().get_object();
   }
 
+  // Compares an update request with the current object, and records it as "keep", "update" or "stuck".
   Result<std::string> record_update(const std::string& collection, const std::string& kind,
                                     const std::string& id, const Json& request) {
     TRY(const Json current, daemon_.get("/" + collection + "/" + id));
@@ -74,6 +76,7 @@ class ChangeRecorder {
     return "{}";
   }
 
+  // Stores the network's name in `networks_`. A network that no longer exists keeps its ID as its name.
   Result<> look_up_network(const std::string& id) {
     if (networks_.contains(id)) return {};
     const auto network = daemon_.networks().inspect(id);

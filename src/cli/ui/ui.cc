@@ -38,7 +38,8 @@ Result<> check_daemon(const client::Client& daemon) {
                                       " does not support the web UI, which requires Panal 0.5.0 or later");
 }
 
-// Falls back to the lab's cluster if the user selected no daemon and the default one is not running.
+// Checks the session's daemon. If the user selected none and the default one is not running, it switches the
+// session to a daemon of the lab.
 Result<> select_daemon(Session& session) {
   auto found = check_daemon(session.client);
   const bool is_explicit = !session.connection.host.empty() || !client::get_env("DOCKER_HOST").empty() ||
@@ -87,7 +88,7 @@ class UiSession {
 
   void show_code() { print_status("Code:    " + server_.authenticator().new_code()); }
 
-  // The event loop may stop after this returns.
+  // Removes the login file and closes the lab's streams and terminals. The event loop may stop afterwards.
   Task<void> shut_down() {
     launcher_.remove_login_file();
     if (server_.lab()) co_await server_.lab()->shut_down();

@@ -4,7 +4,7 @@
 
 namespace panal::cli {
 
-// main() calls this before any command runs.
+// Gives `panal ui` access to the lab, which is a higher layer. main() calls this before any command runs.
 void register_lab(LabHandlerFactory factory, LabHostFinder finder);
 
 }  // namespace panal::cli

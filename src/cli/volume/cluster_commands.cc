@@ -162,7 +162,8 @@ Result<int> back_up_volume(Session& session) {
   return 0;
 }
 
-// Returns the name under which the replaced data is kept.
+// Restores the volume from a snapshot, a local volume or a backup, as the arguments select. Returns the name
+// under which the replaced data is kept.
 Result<std::string> restore_from_arguments(const Session& session) {
   const ClusterVolumeApi api(session.client);
   const Args& args = session.args;

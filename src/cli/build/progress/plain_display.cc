@@ -121,6 +121,8 @@ class PlainDisplay final : public BuildDisplay {
     }
   }
 
+  // Makes the step current and prints what is new since its last output, including its result if it has
+  // ended.
   void print_step(Step& step) {
     PrintState& state = print_states_[&step];
     step.is_dirty = false;

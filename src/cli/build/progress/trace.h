@@ -20,6 +20,7 @@ struct Transfer {
   bool is_dirty = false;
 };
 
+// One step of the build. BuildKit calls it a vertex.
 struct Step {
   std::string digest, name, error;
   bool cached = false;

@@ -99,7 +99,7 @@ Result<> add_ssh_agent(const std::string& text, BuildRequest& build) {
   return {};
 }
 
-// `source` has the form "DIRECTORY[:TAG][@DIGEST]".
+// Offers a local OCI layout as the named context `name`. `source` has the form "DIRECTORY[:TAG][@DIGEST]".
 Result<> add_layout_context(const std::string& name, std::string source, BuildRequest& build) {
   const auto split_suffix = [&source](size_t position) {
     if (position == source.npos) return std::string();

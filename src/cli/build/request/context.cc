@@ -79,8 +79,9 @@ static Result<> add_stdin_context(const std::string& file, BuildRequest& build) 
   return save_stdin_dockerfile(prefix, build);
 }
 
-// The builder keeps a copy of each directory under this key. The full paths of the context and of the named
-// contexts keep different directories from sharing a copy.
+// Returns the key under which the builder keeps its copy of the local directories between builds. The host
+// name and the full paths of the context and of the named contexts keep different directories from sharing a
+// copy.
 static std::string make_shared_key(const fs::path& context, const SessionResources& resources) {
   char host[256] = "";
   (void)::gethostname(host, sizeof host - 1);
@@ -91,7 +92,8 @@ static std::string make_shared_key(const fs::path& context, const SessionResourc
   return url_encode(context.filename().string()) + ":" + std::to_string(std::hash<std::string>{}(paths));
 }
 
-// `file` is the value of --file: empty for the context's own Dockerfile, or "-" for stdin.
+// Offers a local context directory and the Dockerfile's directory to the builder. `file` is the value of
+// --file: empty for the context's own Dockerfile, or "-" for stdin.
 static Result<> add_directory_context(const std::string& location, const std::string& file,
                                       BuildRequest& build) {
   std::error_code error;

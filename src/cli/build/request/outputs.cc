@@ -23,6 +23,7 @@ Result<Attributes> parse_attributes(const std::string& text) {
   return out;
 }
 
+// Removes the attribute and returns its value, or an empty string if it is absent.
 static std::string extract_attribute(Attributes& attributes, const std::string& name) {
   const auto node = attributes.extract(name);
   return node ? node.mapped() : "";
@@ -68,7 +69,8 @@ static Result<> validate_destination(const std::string& type, const std::string&
   return {};
 }
 
-// The "moby" exporter stores the image in the daemon. It also serves the type "docker" without a destination.
+// Adds the exporter and the local destination for one output. The "moby" exporter stores the image in the
+// daemon. It serves the types "image" and "registry", and "docker" without a destination.
 static Result<> add_output(Attributes output, const std::string& tags, const Attributes& annotations,
                            BuildRequest& build) {
   std::string type = extract_attribute(output, "type");

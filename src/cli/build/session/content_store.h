@@ -13,6 +13,7 @@ class ContentStore {
  public:
   explicit ContentStore(std::string dir) : dir_(std::move(dir)) {}
 
+  // These implement the Info, Read and Write methods of the content service, each for one blob.
   Task<Result<>> serve_info(RpcStream& stream) const;
   Task<Result<>> serve_read(RpcStream& stream) const;
   Task<Result<>> serve_write(RpcStream& stream) const;

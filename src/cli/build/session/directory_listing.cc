@@ -89,6 +89,8 @@ std::map<std::string, std::string> read_capability_xattr(const std::string& file
   return {{kCapabilities, std::string(value, static_cast<size_t>(size))}};
 }
 
+// Lists the files that match neither set of patterns: `unrequested` matches what the builder did not ask for,
+// and `excluded` what .dockerignore excludes.
 class DirectoryWalker {
  public:
   DirectoryWalker(std::string root, PathPatterns unrequested, PathPatterns excluded)

@@ -11,7 +11,8 @@ struct DirectoryFilter {
   std::vector<std::string> exclude_patterns;  // the lines of .dockerignore
 };
 
-// All entries belong to root, whatever their local owner is.
+// Returns the files below `root` that pass the filter, each after its parent directories. All entries belong
+// to the root user, whatever their local owner is.
 Result<FileList> list_directory(const std::string& root, const DirectoryFilter& filter);
 
 }  // namespace panal::cli

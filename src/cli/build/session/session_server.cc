@@ -21,6 +21,8 @@ namespace panal::cli {
 
 static constexpr size_t kMaxSecretBytes = 500'000;  // the same limit as in buildx
 
+// Maps gRPC method names to their handlers. It is a friend of SessionServer, because the handlers are
+// private.
 struct MethodTable {
   using Handler = Task<RpcStatus> (SessionServer::*)(IncomingCall&);
   static const std::map<std::string, Handler>& handlers() {

@@ -43,12 +43,14 @@ class SessionServer {
  private:
   friend struct MethodTable;
   Task<RpcStatus> serve_health(IncomingCall& call);
+  // Sends the requested files of a local directory, such as the build context.
   Task<RpcStatus> serve_directory(IncomingCall& call);
   Task<RpcStatus> serve_secret(IncomingCall& call);
   Task<RpcStatus> serve_credentials(IncomingCall& call);
   Task<RpcStatus> check_ssh_agent(IncomingCall& call);
   Task<RpcStatus> forward_ssh_agent(IncomingCall& call);
   Task<RpcStatus> serve_upload(IncomingCall& call);
+  // Writes the result of an exporter to its local destination, which is a file or a directory.
   Task<RpcStatus> receive_output(IncomingCall& call);
   Task<RpcStatus> serve_content(IncomingCall& call);
   Task<Result<>> receive_file(IncomingCall& call, const std::string& file);

@@ -72,7 +72,8 @@ void collect_variable_references(const YamlNode& node, std::map<std::string, Var
     out.insert_or_assign(reference.name, reference);
 }
 
-// An empty `format` selects a table.
+// Returns the output of --variables: the variables that the files refer to, with their defaults. An empty
+// `format` selects a table.
 Result<std::string> variable_report(const Project& project, const std::string& format) {
   const bool is_json = format == "json";
   if (!format.empty() && !is_json && format != "yaml")

@@ -95,7 +95,8 @@ static bool is_container_path(const std::string& path) {
   return path.contains(':') && !path.starts_with('/') && !path.starts_with('.');
 }
 
-// An upload goes to all containers of the service, and a download comes from one.
+// Returns the containers that `compose cp` works on. An upload goes to all containers of the service, and a
+// download comes from one.
 static Result<std::vector<ProjectContainer>> select_copy_targets(const CommandContext& ctx,
                                                                  const ProjectState& state,
                                                                  const std::string& service, bool is_upload) {

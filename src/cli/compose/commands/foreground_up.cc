@@ -37,8 +37,8 @@ std::set<std::string> attached_services(const Args& args, const Project& project
   return out;
 }
 
-// Services start on a second thread, so that logs, keys and signals work while
-// they wait for their dependencies.
+// Runs the main loop of a foreground `up`. Services start on a second thread, so that logs, keys and signals
+// work while the services wait for their dependencies.
 class ForegroundUp {
  public:
   ForegroundUp(const CommandContext& ctx, const Project& project, const Converger& converger)
@@ -85,7 +85,8 @@ class ForegroundUp {
     exit_process(code);
   }
 
-  // Returns the result of the startup once, when it is complete.
+  // Checks whether the startup thread has finished. The first call that finds it finished returns its error,
+  // or else starts --watch and shows the menu. All other calls succeed and do nothing.
   Result<> poll_startup() {
     if (has_started_ || startup_.wait_for(0s) != std::future_status::ready) return {};
     has_started_ = true;
@@ -100,6 +101,7 @@ class ForegroundUp {
     return {};
   }
 
+  // Returns the container exit that stops the project because of an --abort-on flag or --exit-code-from.
   // During startup only a failure aborts: a successful exit may be what another service is waiting for.
   std::optional<ContainerExit> aborting_exit() const {
     const Args& args = ctx_.args;
@@ -183,7 +185,8 @@ class ForegroundUp {
     });
   }
 
-  // `fallback` applies if the service never started.
+  // Returns the exit code of the service's first container, for --exit-code-from. `fallback` applies if that
+  // container never started.
   Result<int> exit_code_of(const std::string& service, int fallback) const {
     TRY(const std::vector<ProjectContainer> containers,
         list_service_containers(ctx_, project_.name, service));

@@ -21,7 +21,9 @@ namespace {
 
 enum class Orphans { kSkip, kInclude };
 
-// As in Compose, a command for the whole project leaves the containers of undefined services alone.
+// Returns the containers that a lifecycle command acts on. As in Compose, a command for the whole project
+// skips orphans, which are containers of services that the files no longer define, unless `orphans` includes
+// them.
 Result<std::vector<ProjectContainer>> select_targets(const CommandContext& ctx, const ProjectState& state,
                                                      Orphans orphans = Orphans::kSkip) {
   TRY(std::vector<ProjectContainer> containers, select_containers(ctx, state));
@@ -47,7 +49,8 @@ Result<int> apply_to_containers(const CommandContext& ctx, std::initializer_list
   return 0;
 }
 
-// `scope` is the value of --rmi. "local" keeps the images that a service names with `image`.
+// Removes the images of the project's services. `scope` is the value of --rmi, where "local" keeps the images
+// that a service names with `image`.
 Result<> remove_images(const Context& ctx, const Project& project, const std::string& scope) {
   for (const YamlEntry& service : project.section("services").entries) {
     if (scope == "local" && service.value.find("image")) continue;

@@ -21,7 +21,8 @@
 namespace panal::compose {
 namespace {
 
-// Formats ports as `docker ps` does, such as "0.0.0.0:8080->80/tcp".
+// Formats ports as in "0.0.0.0:8080->80/tcp". Unlike `docker ps`, it does not merge consecutive ports into
+// ranges.
 std::string format_ports(const std::vector<client::ContainerPort>& ports) {
   std::vector<std::string> out;
   for (const client::ContainerPort& port : ports) {

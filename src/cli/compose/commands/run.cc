@@ -67,7 +67,8 @@ Result<> add_env_from_file(YamlNode& service, const Project& project, const std:
   return {};
 }
 
-// A key without a value takes it from the project's variables, or is omitted.
+// Adds KEY=VALUE pairs to the service's map `field`. A key without a value takes it from the project's
+// variables, or is omitted.
 void add_key_values(YamlNode& service, std::string_view field, const std::vector<std::string>& pairs,
                     const Variables& variables) {
   for (const std::string& pair : pairs) {
@@ -89,6 +90,7 @@ void move_capabilities(YamlNode& service, std::string_view field, std::string_vi
   }
 }
 
+// Expands flag values such as "8080:80" to Compose's long syntax, and appends them to the list `field`.
 Result<> add_short_syntax(YamlNode& service, std::string_view field, ShortSyntax syntax,
                           const std::vector<std::string>& values) {
   for (const std::string& value : values) {
@@ -143,6 +145,8 @@ Result<> start_dependencies(const CommandContext& ctx, const Project& project, c
   return wait_for_dependencies(ctx, project, service);
 }
 
+// Starts the container. With --detach, it prints the ID. Otherwise, it attaches through `panal start
+// --attach` and returns that command's exit code.
 Result<int> start_one_off(const CommandContext& ctx, const std::string& id) {
   if (ctx.args.get_bool("detach")) {
     TRYV(ctx.client.containers().start(id));

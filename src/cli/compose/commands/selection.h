@@ -30,7 +30,7 @@ Result<std::vector<std::string>> select_services(const Project& project,
 // Returns the containers of the services on the command line, or of all services. One-off containers are
 // excluded.
 Result<std::vector<ProjectContainer>> select_containers(const CommandContext& ctx, const ProjectState& state);
-// Returns the container that --index selects, or else the running one with the lowest number.
+// Returns the service's container that --index selects, or else the running one with the lowest number.
 Result<ProjectContainer> select_one_container(const CommandContext& ctx, const ProjectState& state,
                                               const std::string& service);
 

@@ -54,6 +54,7 @@ constexpr RejectedFlag kRejectedSwarmFlags[] = {
     {"yes", "volumes on swarm nodes are never recreated; run `panal volume rm` on each node instead"},
 };
 
+// Fails for the first flag of `up` that a stack deployment cannot honor.
 Result<> check_swarm_flags(const Args& args) {
   const auto subcommand = std::ranges::find(subcommands(), "up", &Subcommand::name);
   for (const cli::Flags& table : flags_of(*subcommand)) {

@@ -110,6 +110,8 @@ Result<> Converger::list_containers() {
   return {};
 }
 
+// Converges the containers of the selected services in dependency order, and then those of the other services
+// that lost a shared namespace in the process.
 Result<> Converger::converge_all() {
   TRYV(list_containers());
   for (const std::string& name : selected_)
@@ -132,8 +134,8 @@ Result<> Converger::converge_all() {
   return {};
 }
 
-// A running container that joined a namespace of a replaced container cannot reach it any more, and it could
-// not start again, because it refers to the old container's ID.
+// Whether the service runs in the network, IPC or PID namespace of a recreated service. Such a container
+// cannot reach the replacement, and it could not start again, because it refers to the old container's ID.
 bool Converger::has_lost_namespace(const std::string& name) {
   const std::vector<ProjectContainer>& containers = containers_[name];
   if (std::ranges::find(containers, "running", &ProjectContainer::state) == containers.end()) return false;
@@ -205,8 +207,8 @@ Result<> Converger::converge_service(const std::string& name) {
   return {};
 }
 
-// Services with `depends_on.restart` stop before their dependency is replaced, and start() starts them again.
-// As in Docker Compose, this applies only to the selected services.
+// Stops the services that depend on `name` with `restart: true`, before its containers are replaced. start()
+// starts them again. As in Docker Compose, this applies only to the selected services.
 Result<> Converger::stop_dependents(const std::string& name) {
   const auto [first, last] = restarts_with_.equal_range(name);
   for (auto dependent = first; dependent != last; ++dependent) {
@@ -221,8 +223,9 @@ Result<> Converger::stop_dependents(const std::string& name) {
   return {};
 }
 
-// A replacement is created under a temporary name before the old container is removed. If the daemon rejects
-// the request, the old container keeps running.
+// Creates replica `number` of the service without starting it. If `replaced` is set, the new container has a
+// temporary name until the old one is stopped and removed, so the old one keeps running if the daemon rejects
+// the request.
 Result<ContainerRef> Converger::create_container(const std::string& name, int number,
                                                  const ProjectContainer* replaced) {
   ContainerParams params;

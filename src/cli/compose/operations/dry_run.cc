@@ -54,7 +54,8 @@ std::string DryRun::record_create(const std::string& path, const std::string& bo
   return dump(JsonObject{{"Id", id}});
 }
 
-// `action` is the last segment of the request path, such as "stop", or empty for a removal.
+// Records the container's simulated state or name after a request. `action` is the last segment of the
+// request path, such as "stop", or empty for a removal.
 void DryRun::record_change(const std::string& id, const std::string& action, const std::string& path) {
   if (action == "rename")
     names_[id] = name_parameter(path);
@@ -65,6 +66,8 @@ void DryRun::record_change(const std::string& id, const std::string& action, con
     states_[id] = state_after(action);
 }
 
+// Returns the daemon's container list with the simulated changes applied. Simulated containers are listed
+// whatever the request's filters are.
 Result<std::string> DryRun::list_containers(const std::string& path) {
   TRY(const Json actual, daemon_.get(path));
   const std::lock_guard lock(mutex_);

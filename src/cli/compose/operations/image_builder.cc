@@ -43,6 +43,7 @@ void add_limits(BuildArgv& argv, const YamlNode& build) {
   }
 }
 
+// Converts the fields of the `build` section that map directly to flags of `panal build`.
 void add_flags(BuildArgv& argv, const YamlNode& build) {
   const auto add_scalar = [&](std::string_view field, const std::string& flag) {
     if (const std::string text = build.text_of(field); !text.empty()) add_flag(argv, flag, text);
@@ -74,6 +75,8 @@ void add_flags(BuildArgv& argv, const YamlNode& build) {
 
 }  // namespace
 
+// Adds a --build-context for each entry of `additional_contexts`. "service:NAME" stands for that service's
+// image, which is built first if the service has a `build` section.
 Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& build, BuildArgv& argv) {
   const YamlNode* values = build.find("additional_contexts");
   if (!values) return {};

@@ -10,6 +10,7 @@
 namespace panal::compose {
 namespace {
 
+// Builds or pulls the images for one call of ensure_images(). The `name` parameters are service names.
 class ImageProvider {
  public:
   ImageProvider(const Context& ctx, const Project& project, const ImageOptions& options)
@@ -49,7 +50,7 @@ class ImageProvider {
     return {};
   }
 
-  // Returns "" if the image does not exist.
+  // Returns the ID of the service's image, or "" if the image does not exist.
   Result<std::string> id_of(const std::string& name) {
     const std::string image = service_image(project_, name);
     if (const auto cached = ids_.find(image); cached != ids_.end()) return cached->second;

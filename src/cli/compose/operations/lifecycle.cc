@@ -31,7 +31,8 @@ Result<> run_hook(const Context& ctx, const ProjectContainer& container, const Y
   return fail(Code::kInternal, "hook exited with status " + std::to_string(exec.exit_code));
 }
 
-// `field` is "post_start" or "pre_stop". An orphan has no service, and therefore no hooks.
+// Runs the service's hooks in `field`, which is "post_start" or "pre_stop", until one fails. An orphan has no
+// service, and therefore no hooks.
 static Result<> run_hooks(const Context& ctx, const Project& project, const ProjectContainer& container,
                           std::string_view field) {
   const YamlNode* service = project.find_service(container.service);

@@ -93,8 +93,9 @@ void LogFollower::start_reader(const std::string& id, TrackedContainer& containe
   std::thread([this, id, start] { read_log(id, start); }).detach();
 }
 
-// In follow mode, the request always includes timestamps. They determine where the next request continues,
-// whether or not the daemon ends a log stream when the container restarts.
+// Prints a container's log until the daemon ends the stream, and advances the container's cursor. In follow
+// mode, the request always includes timestamps. They determine where the next request continues, whether or
+// not the daemon ends a log stream when the container restarts.
 Result<> LogFollower::print_log(const std::string& id, const LogStart& start) {
   TRY(const client::ContainerDetails details, ctx_.client.containers().inspect(id));
   std::unique_lock lock(mutex_);
@@ -135,6 +136,7 @@ void LogFollower::read_log(const std::string& id, LogStart start) {
   }
 }
 
+// Prints and records the container's exit, if it has one that is not reported yet.
 void LogFollower::report_exit(TrackedContainer& container) {
   if (!container.exit_code) return;
   printer_.print_exit(container.name, *container.exit_code, false);
@@ -162,6 +164,7 @@ bool LogFollower::restarts_by_policy(const std::string& id, WallTime exited) con
          (container->status == "restarting" || (container->started > exited && container->restart_count > 0));
 }
 
+// Updates the tracked state of the event's container, and starts a log reader when the container starts.
 void LogFollower::on_event(const Json& event) {
   const auto attribute = [&](const std::string& name) {
     return string_at(event, {"Actor", "Attributes", name});

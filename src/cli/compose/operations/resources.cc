@@ -18,7 +18,8 @@ bool is_swarm_worker(const Context& ctx) {
   return node && node->state == "active" && !node->is_manager;
 }
 
-// Fails if the existing network was created for another key.
+// Whether the network's definition has changed since the existing network was created. Fails if that network
+// was created for another key of the `networks` section.
 Result<bool> is_network_outdated(const Project& project, const YamlEntry& network,
                                  const client::NetworkSummary& existing) {
   const std::string name = network.value.text_of("name");
@@ -33,7 +34,8 @@ Result<bool> is_network_outdated(const Project& project, const YamlEntry& networ
   return !hash.empty() && !is_current_network(project, network.key, hash, sha256_hex);
 }
 
-// Stops and disconnects the network's containers first, and returns their services.
+// Removes the network after stopping and disconnecting the project's containers that use it, and returns
+// their services.
 Result<std::set<std::string>> remove_network(const Context& ctx, const Project& project,
                                              const YamlEntry& network, const client::StopOptions& stop) {
   const std::string name = network.value.text_of("name");
@@ -52,7 +54,8 @@ Result<std::set<std::string>> remove_network(const Context& ctx, const Project& 
   return disconnected;
 }
 
-// Warns if the volume is kept although it belongs to another project or is outdated.
+// Whether the volume is outdated and `outdated` allows recreating it. It warns if the volume is kept although
+// it belongs to another project or is outdated.
 bool should_recreate_volume(const Project& project, const client::VolumeSummary& existing,
                             const JsonObject& request, OutdatedVolume outdated) {
   if (const std::string owner = label_value(existing.labels, label::kProject); owner != project.name) {

@@ -8,8 +8,9 @@
 
 namespace panal::compose {
 
-// Returns the services whose containers were disconnected because the network was replaced. The caller must
-// recreate them, since their addresses or aliases may have changed.
+// Creates or replaces the network, or only checks that an external one exists. Returns the services whose
+// containers a replacement has disconnected. The caller must recreate them, since their addresses or aliases
+// may have changed.
 Result<std::set<std::string>> ensure_network(const Context& ctx, const Project& project,
                                              const YamlEntry& network, const client::StopOptions& stop);
 

@@ -77,6 +77,7 @@ class StartupScheduler {
   }
 
  private:
+  // Creates the gates for the services' dependencies, and queues the services that have none to wait for.
   void build_graph() {
     for (const std::string& name : options_.services) pending_[name] = 0;
     for (const std::string& name : options_.services) {
@@ -135,7 +136,9 @@ class StartupScheduler {
     return false;
   }
 
-  // Returns true when the gate needs no further polls. After an error nothing is awaited any more.
+  // Checks the gate if its poll is due, and releases its waiters once the condition is met. A failed
+  // condition is an error for a required dependency, and only a warning for an optional one. Returns true
+  // when the gate needs no further polls.
   bool poll(Gate& gate) {
     if (Clock::now() < gate.next_poll) return false;
     const Result<bool> met = check(gate);
@@ -209,7 +212,8 @@ class StartupScheduler {
   std::vector<std::pair<std::string, Result<>>> finished_;  // guarded by mutex_
 };
 
-// `is_job`: another service waits for this one to complete, so running is not enough.
+// Checks one container for wait_until_ready(). `is_job` means that another service waits for this one to
+// complete, so merely running is not enough.
 Result<bool> is_ready(const Context& ctx, const ProjectContainer& container, bool is_job) {
   TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
   // A job may exit successfully at any moment, whether or not others wait for it.

@@ -59,6 +59,7 @@ Result<WatchFilter> make_watch_filter(const YamlNode& service, const YamlNode& r
   return out;
 }
 
+// One entry of a service's `develop.watch` list, with the state of its files at the last scan.
 class WatchRule {
  public:
   WatchRule(std::string service, const YamlNode& rule, WatchFilter filter)
@@ -98,7 +99,8 @@ class WatchRule {
   }
 
  private:
-  // If the rule's path is a regular file, its key is the empty string.
+  // Returns the stamps of all files that the rule watches. If the rule's path is a regular file, its key is
+  // the empty string.
   FileStamps scan() const {
     FileStamps out;
     std::error_code error;
@@ -124,7 +126,8 @@ class WatchRule {
     return out;
   }
 
-  // The .dockerignore patterns are relative to the build context. Returns an empty string outside it.
+  // Returns the path relative to the build context, as the .dockerignore patterns need it, or an empty string
+  // if the path is outside the context.
   std::string path_in_context(const fs::path& full_path) const {
     const std::string path =
         filter_.context.empty() ? "" : full_path.lexically_relative(filter_.context).string();
@@ -181,6 +184,7 @@ class WatchActions {
     return {};
   }
 
+  // Copies the changed files into the container, and deletes those that no longer exist locally.
   Result<> sync(const WatchRule& rule, const std::set<std::string>& changes,
                 const ProjectContainer& container) {
     std::vector<InjectedFile> files;

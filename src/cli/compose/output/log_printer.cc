@@ -126,7 +126,8 @@ size_t LogDecoder::timestamp_length(std::string_view text) {
   return keeps_timestamps_ ? 0 : kTimestampLength + 1;
 }
 
-// A long line arrives as several frames, each with a timestamp. A frame may also hold several lines.
+// Handles the payload of one frame, line by line, because each line can start with a timestamp. A long line
+// arrives as several frames, each with its own timestamp.
 void LogDecoder::feed_message(std::string_view text, bool is_stderr) {
   while (!text.empty()) {
     text.remove_prefix(timestamp_length(text));

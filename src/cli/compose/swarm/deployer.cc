@@ -49,6 +49,8 @@ class StackDeployer {
   }
 
  private:
+  // Fails unless the daemon is a manager and a swarm can run the file. It warns about the options that the
+  // deployment ignores.
   Result<> check_deployable() const {
     TRY(const client::LocalNodeInfo node, ctx_.client.swarm().local_node());
     if (!node.is_manager)
@@ -91,7 +93,8 @@ class StackDeployer {
     return out;
   }
 
-  // Pruning comes first, so that a renamed service can take over the ports of the old one.
+  // Removes the stack's services that the file no longer defines. This comes first, so that a renamed service
+  // can take over the ports of the old one.
   Result<> prune() const {
     TRY(ServicesByName obsolete, list_services());
     for (const YamlEntry& service : project_.section("services").entries)
@@ -128,7 +131,8 @@ class StackDeployer {
     return policy == options_.recreate.end() ? RecreatePolicy::kIfChanged : policy->second;
   }
 
-  // `current` is null if the service does not exist yet.
+  // Creates the service, or updates it unless its policy is kNever. `current` is null if the service does not
+  // exist yet.
   Result<> ensure_service(const std::string& service, const client::ServiceInfo* current) {
     if (current && recreate_policy(service) == RecreatePolicy::kNever) return {};
     TRYV(images_.prepare(service));

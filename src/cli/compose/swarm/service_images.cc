@@ -51,8 +51,9 @@ Result<> ServiceImages::prepare(const std::string& service) {
               "no such image: " + image + "; build it first, or run the command without --no-build");
 }
 
-// `docker stack deploy` ignores `build`. Building is a fallback for an image that the registry does not have.
-// If the build fails, the deployment continues, because the nodes may be able to pull the image.
+// Builds the image unless the registry has it. With ResolveImage::kNever, the registry is not asked. `docker
+// stack deploy` ignores `build`, so a failed build is only a warning: the nodes may be able to pull the
+// image.
 void ServiceImages::build_if_unavailable(const std::string& service, const std::string& image) {
   if (options_.resolve_image != ResolveImage::kNever &&
       ctx_.client.images().inspect_in_registry(image, client::auth_header_for_image(ctx_.config, image)))

@@ -47,6 +47,7 @@ Result<bool> ServiceWait::poll(Condition condition) {
   return is_done;
 }
 
+// Returns true if the service meets the condition, false if it still may, and an error if it cannot.
 Result<bool> ServiceWait::has_converged(const ServiceInfo& service, const Tasks& tasks, Condition condition) {
   TRY(const bool is_finished, has_finished(service, tasks));
   if (is_finished) return true;
@@ -77,8 +78,9 @@ Result<bool> ServiceWait::has_converged(const ServiceInfo& service, const Tasks&
   return false;
 }
 
-// Detects services that can make no more progress: a scheduled job that waits for its next run, or tasks that
-// have exited and will not be restarted.
+// Detects a service that has been unable to make progress for kFinalPolls polls. Returns true for a scheduled
+// job that waits for its next run and for tasks that have exited successfully, and an error for failed tasks
+// that will not be restarted.
 Result<bool> ServiceWait::has_finished(const ServiceInfo& service, const Tasks& tasks) {
   // The outcome is nullopt while progress is possible. Otherwise, it holds success or the task's error.
   const auto outcome = cli::final_outcome(service, tasks);
@@ -89,6 +91,7 @@ Result<bool> ServiceWait::has_finished(const ServiceInfo& service, const Tasks& 
   return fail(wrap("service " + name_ + " is not running", outcome->error()));
 }
 
+// Fails if the service's update is paused or was rolled back.
 Result<> ServiceWait::check_update(const ServiceInfo& service) const {
   const std::string update = "the update of service " + name_;
   switch (service.update_state) {
@@ -102,7 +105,8 @@ Result<> ServiceWait::check_update(const ServiceInfo& service) const {
   }
 }
 
-// Tasks that have failed repeatedly since the last change of the service will keep failing.
+// Fails once kMaxTaskFailures tasks have failed since the last change of the service, because further tasks
+// are expected to fail too.
 Result<> ServiceWait::check_failures(const ServiceInfo& service, const Tasks& tasks) const {
   int failures = 0;
   for (const TaskInfo& task : tasks) {
@@ -114,8 +118,8 @@ Result<> ServiceWait::check_failures(const ServiceInfo& service, const Tasks& ta
   return {};
 }
 
-// A pending task may still get a node. The reason is reported once, and the wait fails if the reason
-// persists.
+// Warns once about each reason why a task cannot be scheduled, and fails if a reason outlasts the timeout of
+// PlacementWait. Until then, the task may still get a node.
 Result<> ServiceWait::check_placement(const Tasks& tasks) {
   const TaskInfo* pending = nullptr;
   for (const TaskInfo& task : tasks)

@@ -69,7 +69,8 @@ class Tunnel {
   Tunnel(AsioLoop& loop, panal::Stream& client, panal::Stream& daemon, CloseMode close_mode, bool may_upgrade)
       : loop_(loop), client_(client), daemon_(daemon), close_mode_(close_mode), may_upgrade_(may_upgrade) {}
 
-  // `on_error` responds to the client if the daemon sends no acceptable response.
+  // Sends the request `head` to the daemon, and then copies in both directions. `response_headers` are added
+  // to the response. `on_error` responds to the client if the daemon sends no acceptable response.
   Task<void> run(std::string head, std::string response_headers, std::function<Task<void>(Error)> on_error) {
     Scope scope;
     scope.spawn(copy_to_daemon(std::move(head)));
@@ -87,8 +88,8 @@ class Tunnel {
   }
 
  private:
-  // After the daemon closes, further input is read and discarded, so that the client gets to read the
-  // response.
+  // Sends `head` and then the client's input. After the daemon closes, further input is read and discarded,
+  // so that the client gets to read the response.
   Task<void> copy_to_daemon(std::string head) {
     auto sent = co_await daemon_.write(head);
     std::string chunk(kProxyChunkBytes, '\0');
@@ -108,7 +109,8 @@ class Tunnel {
     daemon_.close();
   }
 
-  // Fails if the client has received nothing, because the daemon sent no acceptable response.
+  // Copies the daemon's response to the client. It fails only if the daemon sent no acceptable response head,
+  // and the client has then received nothing.
   Task<Result<>> copy_to_client(std::string response_headers) {
     CO_TRY(const std::string head, co_await read_response_head(response_headers));
     bool is_open = (co_await client_.write(head)).has_value();

@@ -37,7 +37,8 @@ std::string session_token(const HttpRequest& request) {
   return has_token ? std::string(trim(protocols[1])) : "";
 }
 
-// Prevents DNS rebinding: another name that resolves to this machine is not in `hosts`.
+// Rejects a Host header that is not in `hosts`. This prevents DNS rebinding, in which another website's name
+// resolves to this machine.
 static std::optional<Error> check_host(const HttpRequest& request, const std::vector<std::string>& hosts) {
   if (std::ranges::find(hosts, lower(request.header("host"))) != hosts.end()) return std::nullopt;
   return Error{Code::kForbidden, "invalid Host header: open the web UI at http://" + hosts.front()};

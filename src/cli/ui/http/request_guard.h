@@ -27,7 +27,8 @@ inline constexpr std::array<std::pair<const char*, const char*>, 5> kSecurityHea
 // Whether the path is under /engine, /lab or /stacks.
 bool needs_token(const HttpRequest& request);
 bool is_websocket(const HttpRequest& request);
-// The login key is posted as a form, and the access code as JSON.
+// Whether the body is an HTML form. The launcher posts its login key as a form, whereas the access code
+// arrives as JSON.
 bool is_form(const HttpRequest& request);
 // Returns the session token or viewer key of a request.
 std::string session_token(const HttpRequest& request);

@@ -17,7 +17,8 @@ bool wants_websocket_response(const HttpRequest& request);
 class WebSocketExchange final : public HttpExchange {
  public:
   WebSocketExchange(Loop& loop, HttpExchange& inner) : loop_(loop), inner_(inner) {}
-  // The caller must await this after the response is complete.
+  // Ends the response and closes the WebSocket, if one was opened. The caller must await this after the
+  // response is complete.
   Task<void> close();
 
   const HttpRequest& request() const override { return inner_.request(); }

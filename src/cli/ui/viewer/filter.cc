@@ -67,7 +67,8 @@ void hide_requirement(JsonObject& obstacle) {
 
 JsonObject keep_allowed(const JsonObject& object, std::span<const AllowedField> fields);
 
-// Returns null if no part of the value is allowed.
+// Returns the part of one field's value that the allowlist permits, or null if there is none. An array is
+// filtered element by element.
 Json keep_allowed(const Json& value, const AllowedField& field) {
   if (value.is_array()) {
     JsonArray out;

@@ -7,7 +7,8 @@
 
 namespace panal::cli {
 
-// Viewers may request the task stats of exactly one service or node, with no other parameters.
+// Returns the daemon's target for a request for task stats, or an empty string if the request is not allowed.
+// It must select exactly one service or node, and have no other parameters.
 static std::string stats_target(const HttpRequest& request) {
   const bool has_one_selector =
       request.query.size() == 1 && (request.query.contains("service") || request.query.contains("node"));

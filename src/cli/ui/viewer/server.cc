@@ -39,7 +39,8 @@ static std::string local_addresses() {
   return out;
 }
 
-// The address must be a specific IP address, because the server checks the Host header against it.
+// Parses the value of --show. It must be a specific IP address, because the server checks the Host header
+// against it.
 static Result<HostPort> parse_viewer_address(const std::string& text) {
   const auto address = parse_host_port(text, ViewerServer::kDefaultPort);
   if (address && is_ip(address->host) && !is_unspecified_ip(address->host)) return *address;
@@ -52,7 +53,8 @@ static Result<HostPort> parse_viewer_address(const std::string& text) {
 
 static constexpr size_t kKeyLength = 16;  // 80 bits
 
-// Creates the file with mode 0600 and a new key if it does not exist.
+// Returns the viewer key in the --show-key file. If the file does not exist, it is created with mode 0600 and
+// a new key.
 static Result<std::string> load_or_create_key(const std::string& path) {
   Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file) {
@@ -68,6 +70,7 @@ static Result<std::string> load_or_create_key(const std::string& path) {
                                   ": the file does not contain a key; name a new file to generate one");
 }
 
+// Returns index.html with the marker that puts the web UI into its read-only mode.
 static Result<std::string> read_only_index() {
   TRY(std::string html, read_ui_file("index.html"));
   constexpr std::string_view kViewerMarker = "<meta name=\"viewer\" content=\"";
