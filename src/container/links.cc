@@ -91,7 +91,9 @@ void rename_references(Container& c, const std::string& id, const std::string& o
   for (auto& text : c.host.links) {
     if (text.starts_with("/" + old_name + ":")) text = "/" + new_name + text.substr(old_name.size() + 1);
     // A link has the form "/TARGET:/OWNER/ALIAS". The line above renames the target, and this one the owner.
-    if (c.id == id) text = text.substr(0, text.find(':')) + ":/" + new_name + text.substr(text.rfind('/'));
+    // A link whose target did not exist keeps the form that the user gave it, without an owner.
+    if (c.id == id && text.contains(":/"))
+      text = text.substr(0, text.find(':')) + ":/" + new_name + text.substr(text.rfind('/'));
   }
   for (auto& [network, e] : c.networks)
     for (auto& text : e.links)

@@ -31,7 +31,6 @@ struct OciInputs {
   std::string shm_source;  // bound at /dev/shm; empty for a new tmpfs
   ResolvedUser user;
   std::vector<std::string> daemon_capabilities;  // a container cannot get others
-  uint64_t max_open_files = 1048576;             // the daemon's own hard limit
   // A namespace to join ("/proc/N/ns/..."), "host", or empty for a new one.
   std::string pid_ns, ipc_ns, uts_ns;
   bool cgroup_v2 = false;

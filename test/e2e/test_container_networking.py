@@ -59,6 +59,12 @@ class RequestTest(NamesCase):
         self.docker("create", "--name", "web", "--network", "mine", "--link", "web/db:db", "hostname").check()
         self.assertEqual(self.host.api("GET", "/containers/web/db/json").status, 404)
 
+    def test_rename_with_links_to_a_missing_container(self):
+        self.docker("create", "--name", "web", "--network", "mine", "--link", "missing:db", "--link", "absent", "hostname").check()
+        links = self.host.api("GET", "/containers/web/json").json["HostConfig"]["Links"]
+        self.docker("rename", "web", "site").check()
+        self.assertEqual(self.host.api("GET", "/containers/site/json").json["HostConfig"]["Links"], links)
+
     def test_unsupported_requests_are_rejected_by_name(self):
         self.host.api("POST", "/networks/create", {"Name": "other", "Driver": "overlay"}).expect(403)
         self.assertFails(self.docker("network", "create", "-d", "weave", "other"), "weave")
