@@ -29,6 +29,14 @@ UrlParts split_url(std::string_view url) {
   return parts;
 }
 
+// Resolves a location that has neither a scheme nor a host, and returns its absolute path with its query.
+std::string resolve_path(const UrlParts& base, const std::string& location) {
+  if (location.starts_with('/')) return location;
+  const std::string path = base.path.empty() ? "/" : std::string(base.path);
+  if (location.empty() || location.starts_with('?')) return path + location;
+  return path.substr(0, path.rfind('/') + 1) + location;
+}
+
 // Percent-encodes spaces, control characters and non-ASCII bytes. Servers put spaces and UTF-8 in a Location
 // header, and other clients accept that.
 std::string escape_location(std::string_view location) {
@@ -61,11 +69,8 @@ std::string origin_of(std::string_view url) {
 std::string resolve_location(const std::string& url, const std::string& location) {
   if (location.starts_with("https://") || location.starts_with("http://")) return location;
   if (location.starts_with("//")) return url.substr(0, url.find("://") + 1) + location;
-  const size_t path = url.find('/', url.find("://") + 3);
-  if (location.starts_with('/')) return url.substr(0, path) + location;
-  const size_t end = url.find_first_of("?#");
-  const std::string bare = url.substr(0, end);
-  return bare.substr(0, bare.rfind('/') + 1) + location;
+  const UrlParts base = split_url(url);
+  return std::string(base.scheme).append(base.userinfo).append(base.authority) + resolve_path(base, location);
 }
 
 std::string add_query(std::string url, const std::string& name, const std::string& value) {
@@ -100,12 +105,7 @@ Result<std::string> redirect_target(const std::string& url, std::string_view loc
   } else if (target.starts_with("//")) {
     target = std::string(base.scheme) + target.substr(2);
   } else {
-    const std::string path = base.path.empty() ? "/" : std::string(base.path);
-    if (target.empty() || target.starts_with('?'))
-      target.insert(0, path);
-    else if (!target.starts_with('/'))
-      target.insert(0, path.substr(0, path.rfind('/') + 1));
-    target.insert(0, std::string(base.scheme).append(base.authority));
+    target = std::string(base.scheme).append(base.authority) + resolve_path(base, target);
   }
 
   if ((!target.starts_with("http://") && !target.starts_with("https://")) || !endpoint_of(target))

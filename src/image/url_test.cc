@@ -23,6 +23,8 @@ TEST_CASE("upload locations are resolved against the request URL") {
   CHECK(resolve_location(url, "/v2/up?s=1") == "http://host:5000/v2/up?s=1");
   CHECK(resolve_location(url, "//other/x") == "http://other/x");
   CHECK(resolve_location(url, "id?s=1") == "http://host:5000/v2/a/blobs/uploads/id?s=1");
+  CHECK(resolve_location(url + "id?s=1", "?s=2") == "http://host:5000/v2/a/blobs/uploads/id?s=2");
+  CHECK(resolve_location("http://host:5000", "id") == "http://host:5000/id");
   CHECK(add_query("http://h/u?s=1", "digest", "sha256:a").starts_with("http://h/u?s=1&digest=sha256%3"));
   CHECK(origin_of("HTTPS://Host/x") == "https://host:443");
   CHECK(origin_of("http://u:p@host:81/x") == "http://host:81");
