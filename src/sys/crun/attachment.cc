@@ -94,7 +94,8 @@ Result<ConmonResponse> parse_conmon_line(const std::string& line) {
   return response;
 }
 
-// The Docker CLI derives the exit codes 126 and 127 of `docker run` from the text of this error.
+// Rewrites crun's message in runc's wording, with the suffix ": unknown" that Docker's messages have. The
+// Docker CLI derives the exit codes 126 and 127 of `docker run` from the text of this error.
 static Error translate_runtime_error(const std::string& text, const std::string& program) {
   const auto mentions = [&text](std::string_view phrase) { return text.find(phrase) != std::string::npos; };
   // These are the messages of crun 1.8 about the executable, mapped to runc's.

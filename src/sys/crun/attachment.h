@@ -44,6 +44,7 @@ struct ConmonResponse {
   int64_t data = -1;
   std::string message;
 };
+// Parses a line from conmon's sync pipe. An empty line means that conmon has exited, and is an error.
 Result<ConmonResponse> parse_conmon_line(const std::string& line);
 
 enum class RuntimeCall { kCreate, kExec };

@@ -19,6 +19,7 @@ uint64_t read_number(const std::string& path) {
   return std::strtoull(read_text(path).c_str(), nullptr, 10);
 }  // "max" is read as 0
 
+// Parses a cgroup file whose lines are "NAME VALUE". The result is empty if the file cannot be read.
 std::map<std::string, uint64_t> read_counters(const std::string& path) {
   std::map<std::string, uint64_t> out;
   for (const auto& line : split(read_text(path), '\n'))
@@ -32,7 +33,8 @@ uint64_t counter(const std::map<std::string, uint64_t>& all, const char* name) {
   return it == all.end() ? 0 : it->second;
 }
 
-// In cgroup v1, a line is "8:0 Read 4096".
+// Returns the block I/O counters of each device in cgroup v1. `kind` is the end of the file's name, and a
+// line of the file is "8:0 Read 4096".
 std::vector<BlkioCounter> device_counts(const std::string& dir, const char* kind) {
   // The file that has the counts depends on the I/O scheduler, so the first one with any I/O is used.
   for (const char* file : {"/blkio.bfq.", "/blkio.throttle.", "/blkio."}) {
@@ -52,7 +54,8 @@ std::vector<BlkioCounter> device_counts(const std::string& dir, const char* kind
   return {};
 }
 
-// In cgroup v2, a line is "8:0 rbytes=4096 wbytes=0 rios=1 wios=0".
+// Adds the block I/O counters of each device in cgroup v2 to `usage`. A line of io.stat is "8:0 rbytes=4096
+// wbytes=0 rios=1 wios=0".
 void read_io_stat(const std::string& path, CgroupStats& usage) {
   for (const auto& line : split(read_text(path), '\n')) {
     const auto fields = split(line, ' ');

@@ -71,8 +71,8 @@ Result<> remove_device_limits(const std::string& cgroup, const std::vector<Devic
   return {};
 }
 
-// `started` is the start time in field 22 of /proc/PID/stat. It differs for a process that has reused the
-// PID.
+// Returns whether the process still exists. `started` is its start time in field 22 of /proc/PID/stat, which
+// differs for a process that has reused the PID.
 static bool is_alive(int64_t pid, int64_t started) {
   const auto stat = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
   const size_t close = stat ? stat->rfind(')') : std::string::npos;
@@ -103,7 +103,8 @@ void remove_empty_cgroups(const std::string& cgroup, const std::string& cgroup_r
   for (const auto& name : list_dir(cgroup_root)) (void)remove_dir(cgroup_root + "/" + name + cgroup);
 }
 
-// The status file is deleted last, so that the next daemon can finish an interrupted removal.
+// Removes crun's state directory of a container, and returns true on success. The status file is deleted
+// last, so that the next daemon can finish an interrupted removal.
 static bool remove_state(const std::string& state) {
   for (const auto& name : list_dir(state))
     if (name != "status" && !remove_tree(state + "/" + name)) return false;

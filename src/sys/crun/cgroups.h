@@ -7,7 +7,8 @@
 
 namespace panal {
 
-// Blocks for about 10 ms, so that a container that starts meanwhile does not have to.
+// Speeds up the next move of a process into a cgroup by performing such a move now. It blocks for about 10
+// ms, so that a container that starts meanwhile does not have to.
 void prepare_cgroup_migration();
 
 // Removes limits from `cgroup` ("/panal/ID"). `cgroup_root` holds either the v1 hierarchies or the unified
@@ -15,6 +16,7 @@ void prepare_cgroup_migration();
 Result<> remove_limits(const std::string& cgroup, bool pids, bool cpu_quota,
                        const std::string& cgroup_root = "/sys/fs/cgroup");
 
+// Removes the block I/O weights and rate limits of single devices. It skips those whose file does not exist.
 Result<> remove_device_limits(const std::string& cgroup, const std::vector<DeviceLimit>& limits,
                               const std::string& cgroup_root = "/sys/fs/cgroup");
 

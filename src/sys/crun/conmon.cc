@@ -39,6 +39,8 @@ struct CrunRuntime::Launch {
   Event ready;
 };
 
+// The handle of a conmon that waits for its configuration. Destroying it before mark_used() abandons the
+// conmon. A deferred launch is one for a custom runtime, whose conmon create() starts only later.
 class CrunRuntime::PrestartedConmon final : public Conmon {
  public:
   PrestartedConmon(CrunRuntime& runtime, std::shared_ptr<Launch> launch)
@@ -116,8 +118,8 @@ SpawnOptions CrunRuntime::container_command(const ConmonOptions& spec) {
   return command;
 }
 
-// A custom runtime may read its configuration more than once or rewrite it, so it gets a file instead of a
-// pipe.
+// Records the container's custom runtime and starts its deferred conmon. A custom runtime may read its
+// configuration more than once or rewrite it, so it gets a file instead of a pipe.
 Task<Result<>> CrunRuntime::launch_with_custom_runtime(std::shared_ptr<Launch> pending, std::string config) {
   CO_TRYV(custom_runtimes_.assign(pending->id, *pending->deferred->program));
   CO_TRY(auto sync, make_pipe());
@@ -132,6 +134,7 @@ Task<Result<>> CrunRuntime::launch_with_custom_runtime(std::shared_ptr<Launch> p
   co_return Result<>{};
 }
 
+// Atomically replaces the bundle's config.json, which may be a symlink, with a regular file.
 static Result<> write_config(const std::string& bundle, const std::string& text) {
   const std::string file = bundle + "/config.json", temporary = file + ".new";
   TRYV(write_file(temporary, text, 0600));
@@ -139,7 +142,8 @@ static Result<> write_config(const std::string& bundle, const std::string& text)
   return {};
 }
 
-// Makes config.json a symlink to a memfd of the daemon until the container is created.
+// Keeps a configuration with secrets off the disk, by making config.json a symlink to a memfd of the daemon
+// until the container is created.
 Result<> CrunRuntime::serve_config_from_memory(Launch& pending, const std::string& text) {
   pending.config_memfd = Fd(::memfd_create("config.json", MFD_CLOEXEC));
   if (!pending.config_memfd) return fail(sys_error(errno, "memfd_create", "config.json"));
@@ -153,7 +157,9 @@ Result<> CrunRuntime::serve_config_from_memory(Launch& pending, const std::strin
   return {};
 }
 
-// The spawn runs on the thread pool, because the kernel blocks the caller until the program is loaded.
+// Prepares a container's bundle, spawns conmon, publishes the result in `pending` and reaps the spawned
+// process. `child_fds` keeps the descriptors of `command` open until the spawn. The spawn runs on the thread
+// pool, because the kernel blocks the caller until the program is loaded.
 Task<void> CrunRuntime::launch(std::shared_ptr<Launch> pending, SpawnOptions command,
                                std::vector<Fd> child_fds) {
   // An abandoned conmon of the same ID uses the same files, so it must exit first.
@@ -237,7 +243,8 @@ Task<void> CrunRuntime::wait_for_conmon_exit(std::string id) {
   co_await wait_for_conmon_pid_file(id);  // a late write would hit the next run or a directory being removed
 }
 
-// The pipe must hold the whole configuration, because the runtime may never read it.
+// Raises the pipe's capacity to at least `bytes`. The pipe must hold the whole configuration, because the
+// runtime may never read it.
 static Result<> grow_pipe(const Fd& pipe, size_t bytes) {
   if (::fcntl(pipe.get(), F_GETPIPE_SZ) < static_cast<int>(bytes) &&
       ::fcntl(pipe.get(), F_SETPIPE_SZ, static_cast<int>(bytes)) < 0)
@@ -245,7 +252,8 @@ static Result<> grow_pipe(const Fd& pipe, size_t bytes) {
   return {};
 }
 
-// A runtime that has already opened config.json reads the pipe. Any later open gets the file.
+// Passes the configuration to the waiting runtime, both through the pipe and as config.json. A runtime that
+// has already opened config.json reads the pipe. Any later open gets the file.
 Result<> CrunRuntime::send_config(Launch& pending, const std::string& text) {
   TRYV(grow_pipe(pending.config, text.size()));
   const auto written =
@@ -255,7 +263,8 @@ Result<> CrunRuntime::send_config(Launch& pending, const std::string& text) {
   return write_all(pipe.get(), text);
 }
 
-// conmon keeps the pipe open for as long as it runs, so unread data would stay in kernel memory.
+// Discards the part of the configuration that the runtime has not read. conmon keeps the pipe open for as
+// long as it runs, so unread data would stay in kernel memory.
 static void drain_pipe(const Fd& pipe) {
   int bytes = 0;
   if (::ioctl(pipe.get(), FIONREAD, &bytes) != 0) return;
@@ -317,6 +326,7 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
 
 namespace {
 
+// An exec that has started. conmon reports its exit code in a second line on the sync pipe.
 class ConmonExec final : public RunningExec {
  public:
   ConmonExec(AsioLoop& loop, Fd sync, std::string dir)
@@ -369,9 +379,10 @@ Result<std::unique_ptr<Conmon>> CrunRuntime::start_exec_conmon(const RuntimeExec
   return launch_conmon(std::move(pending), std::move(command));
 }
 
-// The runtime refuses a frozen container as soon as it starts, before it waits for the process spec. A conmon
-// that was launched before or during the pause of a snapshot may therefore have failed already. The caller
-// holds the freezer gate.
+// Returns the exec's idle conmon, or a new one if a volume snapshot may have frozen the container since its
+// launch. The runtime refuses a frozen container as soon as it starts, before it waits for the process spec.
+// A conmon that was launched before or during the pause of a snapshot may therefore have failed already. The
+// caller holds the freezer gate.
 Task<Result<std::unique_ptr<Conmon>>> CrunRuntime::replace_if_paused(std::unique_ptr<Conmon> idle_conmon,
                                                                      const RuntimeExecOptions& spec) {
   const auto launched_in = static_cast<PrestartedConmon&>(*idle_conmon).launch()->launched_in;

@@ -1,6 +1,7 @@
 // Implements Runtime with conmon 2.1 and crun. conmon is the parent of every container and exec: it holds the
 // standard streams and writes the log and the exit code, so containers outlive the daemon. The protocol
-// follows conmon(8) and conmon's source.
+// follows conmon(8) and conmon's source. conmon.cc creates containers and execs, cgroup_usage.cc reads their
+// resource usage, and pending_creates.cc waits for those that an earlier daemon was creating.
 #pragma once
 #include <map>
 #include <set>

@@ -36,8 +36,9 @@ Task<void> ExitWatcher::event_loop() {
   }
 }
 
-// The events are of three kinds: an exit file, a change of memory.events, and a new file in a bundle. The
-// last is either a rotated log or the file `oom`, which conmon creates after an OOM kill.
+// Calls the callbacks for a buffer of inotify events. The events are of three kinds: an exit file, a change
+// of memory.events, and a new file in a bundle. The last is either a rotated log or the file `oom`, which
+// conmon creates after an OOM kill.
 void ExitWatcher::read_events(std::string_view events) {
   std::set<std::string> exited, rotated;
   while (!events.empty()) {
@@ -112,10 +113,9 @@ Task<int> ExitWatcher::wait_for_exit_code(std::string id, std::string bundle) {
   co_return recorded_exit(id).value_or(137);
 }
 
-// With cgroup v2, conmon 2.1 stops watching at the first event that is not a kill, and a cgroup that reaches
-// its limit has such events. conmon would report a kill only at the exit, so the daemon watches memory.events
-// itself.
-// Returns the inotify watch, or -1 if the file cannot be watched, as with cgroup v1.
+// Watches the container's memory.events for OOM kills. Returns the inotify watch, or -1 if the file cannot be
+// watched, as with cgroup v1. With cgroup v2, conmon 2.1 stops watching at the first event that is not a
+// kill, and a cgroup that reaches its limit has such events, so conmon would report a kill only at the exit.
 int ExitWatcher::watch_memory(const std::string& id, int pid) {
   const std::string cgroup =
       unified_cgroup(read_file("/proc/" + std::to_string(pid) + "/cgroup").value_or(""));
@@ -127,13 +127,15 @@ int ExitWatcher::watch_memory(const std::string& id, int pid) {
   return watch;
 }
 
+// Calls on_oom if the watched cgroup has had any OOM kill, even one that an earlier call has reported.
 void ExitWatcher::report_oom_kills(int watch) {
   const auto cgroup = memory_watches_.find(watch);
   if (cgroup != memory_watches_.end() && oom_kill_count(cgroup->second.second) && on_oom)
     on_oom(cgroup->second.first);
 }
 
-// Unlike an ordinary directory, a removed cgroup does not release its watches.
+// Checks for OOM kills a last time and removes the watch. Unlike an ordinary directory, a removed cgroup does
+// not release its watches.
 void ExitWatcher::unwatch_memory(int watch) {
   report_oom_kills(watch);
   if (memory_watches_.erase(watch)) ::inotify_rm_watch(inotify_->get(), watch);

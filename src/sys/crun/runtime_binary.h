@@ -16,7 +16,7 @@ class RuntimeBinary {
  public:
   explicit RuntimeBinary(std::string path) : path_(std::move(path)) {}
   // Passes the mount to `command` as descriptor `fd_number`, and returns the path that the command must
-  // execute.
+  // execute. If the mount cannot be created, it returns the executable's ordinary path.
   std::string add_to(SpawnOptions& command, int fd_number);
 
  private:

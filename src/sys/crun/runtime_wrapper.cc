@@ -13,8 +13,8 @@ DaemonOomScore daemon_oom_score() {
   return score && trim(*score) == "0" ? DaemonOomScore::kDefault : DaemonOomScore::kAdjusted;
 }
 
-// Raising the score always succeeds. Lowering it can be forbidden, as in a user namespace, and the process
-// then keeps the higher one.
+// Returns shell code that sets the shell's own OOM score and ignores a failure. Raising the score always
+// succeeds. Lowering it can be forbidden, as in a user namespace, and the process then keeps the higher one.
 static std::string set_oom_score(int score) {
   return "{ echo " + std::to_string(score) + " > /proc/self/oom_score_adj; } 2> /dev/null; ";
 }

@@ -19,6 +19,7 @@ struct RuntimeWrapper {
 enum class DaemonOomScore { kDefault, kAdjusted };
 DaemonOomScore daemon_oom_score();
 
+// These return the shell code that a container or an exec needs. It is empty if the runtime can run directly.
 RuntimeWrapper make_runtime_wrapper(const ConmonOptions& spec,
                                     DaemonOomScore daemon = DaemonOomScore::kDefault);
 RuntimeWrapper make_runtime_wrapper(const RuntimeExecOptions& spec,

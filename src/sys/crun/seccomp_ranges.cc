@@ -30,6 +30,7 @@ struct BpfInstruction {
 
 using BpfProgram = std::vector<BpfInstruction>;
 
+// Returns nullopt if the last instruction is incomplete or a jump leads beyond the end.
 std::optional<BpfProgram> decode_bpf(std::string_view bytes) {
   if (bytes.size() % sizeof(sock_filter) != 0) return std::nullopt;
   BpfProgram program(bytes.size() / sizeof(sock_filter));
@@ -49,7 +50,8 @@ std::optional<BpfProgram> decode_bpf(std::string_view bytes) {
   return program;
 }
 
-// Drops the instructions that are marked as removed. No jump gets longer, so each offset still fits.
+// Encodes the program without the instructions that are marked as removed. No jump gets longer, so each
+// offset still fits.
 std::string encode_bpf(const BpfProgram& program, const std::vector<bool>& removed) {
   std::vector<size_t> new_index(program.size() + 1);
   for (size_t i = 0; i < program.size(); ++i) new_index[i + 1] = new_index[i] + (removed[i] ? 0 : 1);
@@ -108,6 +110,7 @@ size_t rewrite_as_ranges(BpfProgram& program, size_t begin, size_t end) {
     const uint32_t first = *it;
     uint32_t last = first;
     for (++it; it != values.end() && *it == last + 1; ++it) ++last;
+    // A range takes two tests: a value above `last` skips the second one, which checks the lower bound.
     if (first != last) {
       program[at] = {kJumpIfGreater, last, at + 2, at + 1};
       ++at;

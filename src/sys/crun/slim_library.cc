@@ -38,6 +38,7 @@ void SlimLibrary::add_to(SpawnOptions& command) {
   if (usable_) command.env.push_back("LD_PRELOAD=" + path_);
 }
 
+// Decides whether the library is usable, which requires that every program can load it.
 Task<void> SlimLibrary::probe_all() {
   probing_ = true;
   usable_ = false;
@@ -54,6 +55,7 @@ Task<void> SlimLibrary::probe_all() {
   probing_ = false;
 }
 
+// Runs `program --version` with the library. LD_BIND_NOW makes a missing symbol fail at startup.
 Task<bool> SlimLibrary::can_load(std::string program) {
   SpawnOptions command;
   command.argv = {std::move(program), "--version"};

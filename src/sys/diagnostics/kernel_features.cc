@@ -27,7 +27,8 @@ static int netlink_error(int protocol, const nlmsghdr* request) {
   return response.header.nlmsg_type == NLMSG_ERROR ? -response.error.error : 0;
 }
 
-// A known kind may reject the request because it has no parameters, but with another error.
+// Tries to create an interface of this kind, and returns true if the kernel does not know the kind. A known
+// kind may reject the request because it has no parameters, but with another error.
 static bool lacks_interface_kind(const std::string& kind) {
   netlink::Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
   message.body<ifinfomsg>();

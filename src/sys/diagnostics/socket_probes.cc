@@ -58,7 +58,8 @@ Result<size_t> full_payload_bytes(const SocketAddress& destination) {
   return static_cast<size_t>(std::min(mtu, kMaxProbeMtu)) - (ipv6 ? 40 : 20) - kUdpHeaderBytes;
 }
 
-// The kernel copies a packet to raw sockets after the input hook and before it looks for a UDP socket.
+// Collects the tags of arriving probes on a raw socket, so it also works on a port that VXLAN has bound. The
+// kernel copies a packet to raw sockets after the input hook and before it looks for a UDP socket.
 class RawListener final : public ProbeListener {
  public:
   RawListener(Fd fd, bool ipv6) : fd_(std::move(fd)), ipv6_(ipv6) {}

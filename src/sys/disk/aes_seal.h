@@ -15,13 +15,15 @@ struct VaultKey {
   std::string secret;  // 32 bytes.
 };
 VaultKey generate_vault_key();
-// Derives a key without stretching, so the text must have high entropy.
+// Derives an encryption key from an unlock key. It does no key stretching, so the text must have high
+// entropy.
 VaultKey derive_vault_key(std::string_view text);
 
+// Creates the seal for a new file, with a random salt. A seal encrypts and decrypts the records of one file.
 SealPtr create_seal(const VaultKey& key);
 // Returns the ID of the key that a seal needs, or nullopt if `name` is not the name of a seal.
 std::optional<std::string> key_id_of_seal(std::string_view name);
-// `key` must be the key whose ID is in `name`.
+// Recreates the seal of an existing file from its name. `key` must be the key whose ID is in `name`.
 SealPtr open_seal(const VaultKey& key, std::string_view name);
 
 }  // namespace panal

@@ -7,7 +7,8 @@
 
 namespace panal {
 
-// The paths are absolute and need not exist. It returns at once if inotify is unavailable.
+// Waits until at least one of the directories is not empty. The paths are absolute and need not exist. It
+// returns at once if inotify is unavailable.
 Task<void> wait_for_directory_entry(AsioLoop& loop, std::vector<std::string> dirs);
 
 }  // namespace panal

@@ -7,6 +7,8 @@ void FileRemover::add(std::string path) {
   remove_next();
 }
 
+// Deletes the oldest queued file on the thread pool and then continues with the next, unless a deletion is
+// already running.
 void FileRemover::remove_next() {
   if (busy_ || paths_.empty()) return;
   busy_ = true;

@@ -166,6 +166,7 @@ class FileVault final : public Vault {
     return {};
   }
 
+  // Replaces keys.json durably. If there is an unlock key, the content is encrypted with it.
   Result<> save() {
     KeysFile file;
     for (const auto& key : keys_) file.keys.push_back({key.id, base64_encode(key.secret)});
@@ -180,7 +181,8 @@ class FileVault final : public Vault {
     return replace_durably(*files_, path(), encode_json(file));
   }
 
-  // Returns false if a file could not be read.
+  // Appends the start of each file in `directory`, except keys.json, to `prefixes`. Returns false if a file
+  // could not be read.
   bool read_file_prefixes(const std::string& directory, std::string& prefixes) const {
     const auto names = files_->list(directory);
     if (!names) return directory != dir_;            // A worker has no raft directory.

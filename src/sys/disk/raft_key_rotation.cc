@@ -46,6 +46,8 @@ void RaftKeyRotation::reencrypt_loaded_snapshot(raft::Snapshot& snapshot) {
     log::warn("failed to encrypt the latest Raft snapshot", {{"error", copy.error().message}});
 }
 
+// Runs the steps that had to wait until no write to the log is in progress: the start of a rotation, and the
+// removal of old keys.
 void RaftKeyRotation::run_pending_steps() {
   if (std::exchange(start_pending_, false)) {
     remaining_segments_ = log_.switch_to_newest_key();
@@ -65,7 +67,8 @@ void RaftKeyRotation::reencrypt_next() {
   if (!start_reencrypting_snapshot()) remove_old_keys();
 }
 
-// Returns false if the segment already uses the newest key or cannot be read.
+// Starts to replace a segment with a copy under the newest key, and calls reencrypt_next() afterwards.
+// Returns false if the segment already uses that key or cannot be read.
 bool RaftKeyRotation::start_reencrypting_segment(raft::Index number) {
   const std::string path = log_.segment_path(number);
   const auto reader = files_->open_to_read(path);
@@ -93,7 +96,8 @@ bool RaftKeyRotation::start_reencrypting_segment(raft::Index number) {
   return true;
 }
 
-// Returns false if there is no snapshot, or if it already uses the newest key.
+// Starts to replace the snapshot with a copy under the newest key. Returns false if there is no readable
+// snapshot, or if it already uses that key.
 bool RaftKeyRotation::start_reencrypting_snapshot() {
   raft::Snapshot metadata;
   const auto old = snapshots_.open_current(metadata);

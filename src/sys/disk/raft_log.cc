@@ -141,8 +141,9 @@ void RaftLog::append(raft::Index from, const std::vector<raft::Entry>& entries, 
   for (auto& callback : callbacks) callback(written);
 }
 
-// After a failed write, the tail of the last segment is undefined, so the next segment records how many of
-// its bytes are valid. A segment that is still empty is recreated instead.
+// Creates the segment that receives the appends from index `from` on, and makes it the open file. After a
+// failed write, the tail of the last segment is undefined, so the next segment records how many of its bytes
+// are valid. A segment that is still empty is recreated instead.
 Result<> RaftLog::open_segment(raft::Index from) {
   // A segment is named after its first index, but the numbers must also ascend after a truncation.
   raft::Index number = segments_.empty() ? from : std::max(from, segments_.back() + 1);
@@ -209,7 +210,8 @@ void RaftLog::flush() {
       Lane::kRaftLog);
 }
 
-// The usual cause is a full disk. The data stays buffered until a retry succeeds.
+// Records a failed write and schedules another flush() in a second. If too much is buffered, it fails the
+// pending appends instead. The usual cause is a full disk. The data stays buffered until a retry succeeds.
 void RaftLog::retry_write(const Error& error) {
   if (!write_error_)
     log::warn("failed to write the Raft log; retrying every second", {{"error", error.message}});

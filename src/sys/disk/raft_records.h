@@ -11,6 +11,7 @@ namespace panal {
 
 constexpr size_t kRecordHeaderBytes = 8, kMaxRaftFileBytes = size_t{1} << 30;
 
+// Returns the body with the header that holds its length and checksum.
 std::string encode_record(std::string_view body);
 // Returns the body of the record at `offset` and advances `offset` past it. Returns nullopt if the record is
 // incomplete or corrupt.

@@ -4,7 +4,7 @@
 
 namespace panal {
 
-// All valid entries of older segments have an index below `number`.
+// Returns the path of the segment `number`. All valid entries of older segments have an index below it.
 std::string raft_segment_path(const std::string& dir, uint64_t number);
 std::unexpected<Error> corrupt_log_error(const std::string& path);
 // Returns how many bytes of the preceding segment are valid, if the segment at `path` records that.

@@ -45,6 +45,7 @@ class RaftSnapshotFile final : public raft::SnapshotFile {
   bool is_single_record_ = false;  // The format of releases up to 0.3.0.
 };
 
+// Writes all chunks of `from` to `to`, and returns the finished copy.
 Result<std::shared_ptr<const raft::SnapshotFile>> copy_snapshot(const raft::SnapshotFile& from,
                                                                 raft::SnapshotWriter& to);
 std::shared_ptr<raft::SnapshotWriter> create_snapshot_writer(std::shared_ptr<DurableFiles> files,

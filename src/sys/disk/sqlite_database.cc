@@ -41,6 +41,7 @@ class SqliteDatabase final : public Database {
     return fail(Code::kInternal, "local database: " + std::string(what) + ": " + sqlite3_errmsg(db_));
   }
 
+  // Runs put_ or erase_ for one row. `json` is null for erase_.
   Result<> step(sqlite3_stmt* statement, const std::string& kind, const std::string& id,
                 const std::string* json) {
     sqlite3_bind_text(statement, 1, kind.data(), static_cast<int>(kind.size()), SQLITE_STATIC);
@@ -106,6 +107,7 @@ class SqliteDatabase final : public Database {
   }
 
  private:
+  // Counts a durable write, and makes sure that a sync is requested within kSyncDelay.
   void schedule_sync() {
     ++written_;
     if (std::exchange(sync_scheduled_, true)) return;
@@ -115,7 +117,8 @@ class SqliteDatabase final : public Database {
     });
   }
 
-  // A sync in progress may have missed the last rows, so another one follows it.
+  // Makes all writes so far durable by syncing the write-ahead log on the thread pool. A sync in progress may
+  // have missed the last rows, so another one follows it.
   void sync() {
     // Another fdatasync cannot repair a failed one; see checkpoint().
     if (failure_) return finish_sync(written_, checkpoint());
@@ -129,14 +132,17 @@ class SqliteDatabase final : public Database {
     loop_.offload(work, on_done, Lane::kQuick);
   }
 
-  // After a failed fdatasync the kernel marks the pages clean, so a second call would succeed without writing
-  // them. A checkpoint copies the whole log into the database file and syncs that file instead.
+  // Makes the writes durable after a failed sync. After a failed fdatasync the kernel marks the pages clean,
+  // so a second call would succeed without writing them. A checkpoint copies the whole log into the database
+  // file and syncs that file instead.
   Result<> checkpoint() {
     if (sqlite3_wal_checkpoint_v2(db_, nullptr, SQLITE_CHECKPOINT_TRUNCATE, nullptr, nullptr) != SQLITE_OK)
       return error("checkpoint");
     return {};
   }
 
+  // Records the result of a sync that covered the writes up to `until`, and wakes the waiters. It starts
+  // another sync if later writes have requested one.
   void finish_sync(WriteSequence until, const Result<>& result) {
     syncing_ = false;
     attempted_ = until;
@@ -151,6 +157,7 @@ class SqliteDatabase final : public Database {
     sync_finished_.notify(loop_);
   }
 
+  // Allocates the file that erase() deletes to make room on a full disk. A failure is ignored.
   void create_reserve() {
     const Fd fd(::open(reserve_path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
     if (fd && ::posix_fallocate(fd.get(), 0, kReserveBytes) != 0) ::unlink(reserve_path_.c_str());

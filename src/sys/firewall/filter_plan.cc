@@ -60,7 +60,8 @@ size_t start_of_default(const FilterTable& table, const Rules& rules) {
   return index;
 }
 
-// ufw's stock rules accept forwarded pings, which the host did not forward before, so the drop precedes them.
+// Returns the index in `rules` at which the jump to PANAL-DROP belongs: before the default deny rule, and
+// before ufw's chains. ufw's stock rules accept forwarded pings, which the host did not forward before.
 size_t drop_slot(const FilterTable& table, const Rules& rules) {
   const size_t index = find_default_deny(table, rules);
   for (size_t i = 0; i < index; ++i)
@@ -126,6 +127,7 @@ std::set<std::pair<uint8_t, uint16_t>> accepted_ports(const FilterTable& table) 
   return out;
 }
 
+// Returns the rules of PANAL-INPUT, which accept the ports in `spec` and, if requested, ESP.
 Rules input_rules(const FilterTable& table, const FilterSpec& spec) {
   Rules out;
   const auto accepted = accepted_ports(table);
@@ -140,7 +142,8 @@ Rules input_rules(const FilterTable& table, const FilterSpec& spec) {
   return out;
 }
 
-// The edits from `current` to `desired`, in which the rules that stay have their IDs.
+// Appends the deletions and insertions that turn `current` into `desired`. In `desired`, a rule that stays
+// has its current ID, and a new rule has the ID 0.
 void add_edits(const std::string& chain, const Rules& current, const Rules& desired, Edits& edits) {
   std::set<uint64_t> kept;
   for (const auto& rule : desired) kept.insert(rule.id);
@@ -184,11 +187,12 @@ class Jumps {
   }
 
   const Rules& others() const { return others_; }
+  // Returns the slot of the first existing jump to `target`, or 0 if there is none.
   size_t current_slot(const std::string& target) const {
     const auto found = slots_.find(target);
     return found == slots_.end() ? 0 : found->second;
   }
-  // Jumps with the same slot keep the order of these calls.
+  // Requests a jump to `target` at `slot`. Jumps with the same slot keep the order of these calls.
   void place(const std::string& target, size_t slot) { desired_.emplace(slot, target); }
 
   // Adds the edits that leave only the jumps passed to place(). Without any, all of Panal's jumps are
@@ -222,6 +226,7 @@ size_t accept_slot(const FilterTable& table, const Jumps& jumps, const char* tar
   return is_blocked ? current : start_of_default(table, jumps.others());
 }
 
+// Adds the edits for PANAL-FORWARD, PANAL-DROP and DOCKER-USER, and for the jumps to them in FORWARD.
 void reconcile_forward(const FilterTable& table, const FilterSpec& spec, Edits& edits) {
   for (const char* chain : {"FORWARD", kUserChain})
     if (!table.contains(chain)) edits.push_back({Kind::kAddChain, chain});
@@ -244,6 +249,7 @@ void remove_chain(const FilterTable& table, const std::string& chain, Edits& edi
   edits.push_back({Kind::kRemoveChain, chain});
 }
 
+// Adds the edits that remove Panal's jumps from FORWARD, and the chains PANAL-FORWARD and DOCKER-USER.
 // DOCKER-USER stays if it has the administrator's rules, or if Docker uses it.
 void remove_forward(const FilterTable& table, Edits& edits) {
   const bool with_user_chain =

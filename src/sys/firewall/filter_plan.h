@@ -26,6 +26,7 @@ struct FilterSpec {
   bool hand_over_to_docker = false;
 };
 
+// Returns the edits that make `table` match `spec`, or none if it already does.
 std::vector<FilterEdit> reconcile_filter(const FilterTable& table, const FilterSpec& spec);
 
 // The position from 1 of a FORWARD rule that drops all packets before they reach Panal's chain, or 0.

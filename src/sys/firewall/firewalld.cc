@@ -73,7 +73,8 @@ Result<std::pair<uint64_t, uint64_t>> find_instance() {
   return out;
 }
 
-// Existing files are kept, because the administrator may have edited them.
+// Writes the files of the zone and the policies. Existing files are kept, because the administrator may have
+// edited them.
 Result<> write_config() {
   for (const auto& file : kConfigFiles) {
     const std::string path = file.path;
@@ -84,7 +85,7 @@ Result<> write_config() {
   return {};
 }
 
-// Returns whether there was anything to remove.
+// Deletes the files of the zone and the policies, and their ".old" backups. Returns whether any existed.
 Result<bool> remove_config() {
   bool removed = false;
   for (const auto& file : kConfigFiles) {
@@ -110,7 +111,8 @@ void add_command(std::vector<std::vector<std::string>>& commands, const std::str
 
 }  // namespace
 
-// kNotFound: firewalld has not loaded the zone or the policy.
+// Runs firewall-cmd. A change that was already made, or an interface that belongs to another zone, counts as
+// success. Fails with kNotFound if firewalld has not loaded the zone or the policy.
 Task<Result<>> Firewalld::run(std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(), "firewall-cmd");
   auto output = co_await run_program(loop_, std::move(arguments), "", kCommandTimeout);
@@ -123,6 +125,8 @@ Task<Result<>> Firewalld::run(std::vector<std::string> arguments) {
                  "firewall-cmd: " + std::string(trim(output->err.empty() ? output->out : output->err)));
 }
 
+// Adds the runtime settings of `spec` that firewalld may lack, and removes the others that an earlier call
+// may have added.
 Task<Result<>> Firewalld::apply(Spec spec) {
   std::vector<std::vector<std::string>> commands;
   const auto plan = [&](const std::string& scope, const std::string& noun,

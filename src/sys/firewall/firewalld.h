@@ -21,7 +21,8 @@ class Firewalld {
   };
 
   explicit Firewalld(AsioLoop& loop) : loop_(loop) {}
-  // Returns whether firewalld runs. After a failure, it repeats the error until the backoff has passed.
+  // Applies `spec` if firewalld runs, and returns whether it does. It installs the zone and the policies if
+  // they are missing. After a failure, it repeats the error until the backoff has passed.
   Task<Result<bool>> reconcile(Spec spec);
   // Removes the zone and the policies, if they exist.
   Task<Result<>> uninstall();

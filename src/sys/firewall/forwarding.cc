@@ -13,7 +13,8 @@ static std::vector<std::string> paths_of(IpVersion version) {
   return {"/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv4/conf/all/forwarding"};
 }
 
-// A host that forwards ignores router advertisements unless accept_ra is 2, and would lose its default route.
+// Changes accept_ra from 1 to 2 on all interfaces. A host that forwards ignores router advertisements unless
+// accept_ra is 2, and would lose its default route.
 static Result<> keep_router_advertisements() {
   const std::string directory = "/proc/sys/net/ipv6/conf/";
   for (const auto& name : list_dir(directory)) {

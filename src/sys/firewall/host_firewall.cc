@@ -123,6 +123,8 @@ bool HostFirewall::is_idle(const Reconciler& reconciler) const {
   return !stopped_ && !reconciler.needs_recheck && reconciler.reconciled == declared_;
 }
 
+// Reconciles iptables until stop(): after each declaration or recheck(), after a failure, and when the legacy
+// table has changed.
 Task<void> HostFirewall::run_iptables() {
   while (!stopped_) {
     const uint64_t declared = declared_;
@@ -142,6 +144,7 @@ Task<void> HostFirewall::run_iptables() {
   }
 }
 
+// Reconciles firewalld until stop(): after each declaration or recheck(), and after a failure.
 Task<void> HostFirewall::run_firewalld() {
   while (!stopped_) {
     const uint64_t declared = declared_;
@@ -182,7 +185,8 @@ Task<Result<>> HostFirewall::save() {
   co_return Result<>{};
 }
 
-// Forwarding is enabled last: only once that is recorded, and the rule that drops other traffic is in place.
+// Reconciles the iptables rules of one IP version, and enables IP forwarding if it is required. Forwarding is
+// enabled last: only once the state file records that, and the rule that drops other traffic is in place.
 Task<Result<>> HostFirewall::reconcile_version(IpVersion version, FirewallStatus& status) {
   // The setting is checked only once per daemon process, so a later change by the administrator stands.
   const bool must_check =
@@ -218,6 +222,8 @@ Task<Result<>> HostFirewall::reconcile_version(IpVersion version, FirewallStatus
   co_return Result<>{};
 }
 
+// Opens the declared interfaces and ports in firewalld. If the daemon's `iptables` option is off, it removes
+// Panal's zone and policies instead.
 Task<Result<>> HostFirewall::reconcile_firewalld(FirewallStatus& status) {
   if (!options_.iptables) co_return co_await firewalld_.uninstall();
   const FilterSpec filter = filter_spec(IpVersion::k4);

@@ -30,13 +30,14 @@ class HostFirewall {
   void set_discovery_ports(std::set<uint16_t> udp_ports);
   void set_vxlan_port(uint16_t port);
   void set_tunnel_port(uint16_t port);
+  // Opens the VXLAN port of an encrypted overlay network. ESP is accepted while there is any such port.
   void add_encrypted_port(uint16_t port);
   void remove_encrypted_port(uint16_t port);
   void require_forwarding(IpVersion version);
-  // Waits until everything declared so far has been applied, or has failed.
+  // Waits until everything declared so far has been applied or has failed, but for at most 30 seconds.
   Task<void> sync();
 
-  // Another program has changed its rules.
+  // Makes both reconcilers run again. Call it when another program has changed its rules.
   void recheck();
   FirewallStatus status() const;
 
@@ -53,7 +54,8 @@ class HostFirewall {
   bool is_idle(const Reconciler& reconciler) const;
   Task<void> run_iptables();
   Task<void> run_firewalld();
-  // Returns false if a step failed.
+  // Reconciles iptables and IP forwarding for both IP versions, and adds other programs' nftables chains that
+  // may drop container traffic to `status`. Returns false if a step failed.
   Task<bool> reconcile_filters(FirewallStatus& status);
   Task<Result<>> reconcile_version(IpVersion version, FirewallStatus& status);
   Task<Result<>> reconcile_firewalld(FirewallStatus& status);

@@ -66,7 +66,8 @@ Task<Result<>> apply_edits(AsioLoop& loop, IpVersion version, Backend backend,
   co_return Result<>{};
 }
 
-// Returns the table once it matches `spec`.
+// Edits one backend's filter table until it matches `spec`, and returns that table. Fails if it still differs
+// after kAttempts rounds of edits.
 Task<Result<FilterTable>> reconcile_backend(AsioLoop& loop, IpVersion version, Backend backend,
                                             FilterSpec spec) {
   const bool is_default = backend == default_backend();

@@ -95,6 +95,8 @@ class RuleReader {
                                                                             : Field::kOther;
   }
 
+  // Reads a "cmp" expression on the field that was loaded last. A test that FilterRule cannot express counts
+  // as another condition.
   void compare(Field field, const nlattr* content) {
     const nlattr* value = find_attribute(find_attribute(content, NFTA_CMP_DATA), NFTA_DATA_VALUE);
     const std::string_view bytes = payload_of(value);
@@ -168,6 +170,7 @@ class RuleWriter : public nft::Rule {
     equals(name.c_str(), name.size() + 1);
   }
 
+  // Writes a standard verdict, or else a jump to the chain named `target`.
   void verdict(const std::string& target) {
     static const std::map<std::string, int> codes{
         {"ACCEPT", NF_ACCEPT}, {"DROP", NF_DROP}, {"RETURN", NFT_RETURN}};
@@ -189,7 +192,8 @@ class RuleWriter : public nft::Rule {
 // NFTA_RULE_TABLE has the same number, so this also selects the table in a dump of rules.
 void put_table(nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); }
 
-// Only a new FORWARD chain is attached to a hook. Other chains are reached by jumps.
+// Writes the attributes of the chain that `edit` adds, changes or removes. Only a new FORWARD chain is
+// attached to a hook. Other chains are reached by jumps.
 void put_chain(nlmsghdr* h, const FilterEdit& edit) {
   mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);
   mnl_attr_put_strz(h, NFTA_CHAIN_NAME, edit.chain.c_str());
@@ -202,8 +206,9 @@ void put_chain(nlmsghdr* h, const FilterEdit& edit) {
   mnl_attr_nest_end(h, hook);
 }
 
-// A new chain also creates the table if that is missing. NLM_F_NONREC makes the kernel refuse to delete a
-// chain that still has rules, and NFT_MSG_NEWCHAIN without flags changes an existing chain.
+// Adds the netlink messages for one edit to `batch`. A new chain also creates the table if that is missing.
+// NLM_F_NONREC makes the kernel refuse to delete a chain that still has rules, and NFT_MSG_NEWCHAIN without
+// flags changes an existing chain.
 void add_edit(nft::Batch& batch, Family family, const FilterEdit& edit) {
   constexpr size_t kMaxAttributeBytes = 1024;
   const auto chain = [&edit](nlmsghdr* h) { put_chain(h, edit); };

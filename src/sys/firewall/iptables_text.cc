@@ -32,7 +32,8 @@ uint8_t protocol_number(std::string_view name) {
   return name == "esp" || name == "50" ? IPPROTO_ESP : 0;
 }
 
-// Returns false if the option is a condition that `rule` cannot express in full.
+// Stores one option of an iptables rule in `rule`. Returns false if the option is a condition that `rule`
+// cannot express in full.
 bool read_option(const std::string& option, const std::string& value, FilterRule& rule) {
   // These modules set no condition by themselves. Below, a trailing "+" makes an interface name a wildcard.
   if (option == "-m") return value == "tcp" || value == "udp" || value == "comment";

@@ -46,7 +46,7 @@ void OtherBridges::stop() {
   if (notifications_) notifications_->close();
 }
 
-// Returns whether the list may have changed.
+// Reads all pending link notifications, and returns whether the list of bridges may have changed.
 bool OtherBridges::read_notifications() {
   bool changed = false;
   alignas(8) std::array<char, 16384> buffer;

@@ -12,14 +12,16 @@
 namespace panal::firewall {
 namespace {
 
-// These programs found forwarding enabled when they started, and would have enabled it otherwise.
+// Returns whether the host has a bridge of Docker or of another container or VM manager. Such a program found
+// forwarding enabled when it started, and would have enabled it otherwise.
 Result<bool> others_need_forwarding() {
   TRY(const auto bridges, list_other_bridges());
   return std::ranges::any_of(
       bridges, [](const std::string& name) { return name.starts_with("docker") || is_managed_bridge(name); });
 }
 
-// Forwarding is disabled before the rule that drops other traffic is removed.
+// Implements remove_firewall_rules(). Forwarding is disabled before the rule that drops other traffic is
+// removed.
 Task<Result<>> uninstall(AsioLoop& loop, std::string exec_root) {
   CO_TRY(FirewallState state, load_state(exec_root));
   CO_TRY(const bool keep_forwarding, others_need_forwarding());

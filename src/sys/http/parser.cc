@@ -81,6 +81,8 @@ HttpParser::~HttpParser() = default;
 // arrived: a zero and two CRLFs.
 static bool is_partial_last_chunk(std::string_view data) { return data.size() < 5 && data.starts_with('0'); }
 
+// Passes `data` to Beast until the message ends or more input is needed, and returns the number of bytes
+// consumed. `needs_more` carries over to the next call whether the input ended inside an element.
 template <class P>
 static Result<size_t> feed_parser(P& parser, std::string_view data, bool& needs_more) {
   size_t consumed = 0;

@@ -108,6 +108,7 @@ class HijackedStream final : public Stream {
   bool* const wrote_;
 };
 
+// One request and its response on a connection. `buffer` holds the connection's unparsed input.
 class Exchange final : public HttpExchange {
  public:
   Exchange(Stream& stream, std::string& buffer, HttpParser& parser)
@@ -167,6 +168,7 @@ class Exchange final : public HttpExchange {
     extra_headers_ += name + ": " + value + "\r\n";
   }
 
+  // Returns the status line and the headers that all responses have, without the empty line that ends them.
   std::string response_head(int status) {
     std::string out = "HTTP/1.1 " + std::to_string(status) + " " + reason_of(status) +
                       "\r\nApi-Version: " + kMaxApiVersion + "\r\nOstype: linux\r\nServer: Docker/" +
@@ -236,6 +238,7 @@ class Exchange final : public HttpExchange {
     return switch_protocol(std::move(out));
   }
 
+  // Sends the response header `out`, and returns the connection as a raw stream.
   Task<Result<Stream*>> switch_protocol(std::string out) {
     CHECK(!started_);
     started_ = ended_ = hijacked_ = true;
@@ -344,7 +347,8 @@ static Task<bool> discard_body(Stream& stream, Exchange& exchange, HttpParser& p
   co_return ended;
 }
 
-// Only the header is parsed at first, so that a proxy can forward the body as it arrived.
+// Returns `buffer` up to the end of the request header, or all of it if the header is incomplete. Only the
+// header is parsed at first, so that a proxy can forward the body as it arrived.
 static std::string_view request_head_of(std::string_view buffer) {
   static constexpr std::string_view kEnd = "\r\n\r\n";
   const size_t end = buffer.find(kEnd);
@@ -473,6 +477,8 @@ Task<void> HttpServer::serve_tls_connection(Listener& listener, Fd fd, std::stri
   co_await serve(stream, listener.origin, std::move(peer));
 }
 
+// Serves requests on an established connection, and registers it so that stop() can close it. A remote
+// connection is closed if its next request header does not arrive within kHeaderTimeout.
 Task<void> HttpServer::serve(Stream& stream, Origin origin, std::string peer) {
   const auto position = connections_.insert(connections_.end(), &stream);
   std::optional<TimerId> timer;

@@ -14,7 +14,8 @@ struct Association {
 
 constexpr size_t kKeyBytes = 36;
 
-// The SPI encodes the network, the sender and the key number.
+// Returns the security parameter index (SPI) that identifies an association. It encodes the network, by its
+// VXLAN port, the index of the sending node, and the key number.
 uint32_t spi_of(uint16_t port, uint32_t sender, uint32_t key_number);
 // Returns the association for packets to the peer.
 Association outgoing_association(const OverlayEncryption& encryption, const OverlayEncryption::Peer& to);

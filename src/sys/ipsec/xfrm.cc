@@ -97,7 +97,8 @@ xfrm_lifetime_cfg unlimited_lifetime() {
 
 // ---- Associations
 
-// There is no replay window, because a restarted node resets its sequence numbers.
+// Installs an association for the network on `port`, and succeeds if it exists. There is no replay window,
+// because a restarted node resets its sequence numbers.
 Result<> add(Xfrm& xfrm, const Association& a, uint16_t port) {
   TRY(const auto from, netlink::parse_address(a.from));
   TRY(const auto to, netlink::parse_address(a.to));
@@ -161,6 +162,8 @@ struct Policy {
   auto operator<=>(const Policy&) const = default;
 };
 
+// Returns the selector for UDP packets to `port`. For a policy with a peer, it matches only those between
+// that peer and `self`, this node's address.
 Result<xfrm_selector> selector_of(const Policy& policy, const std::string& self, uint16_t port) {
   xfrm_selector out{};
   out.family = policy.family;
@@ -177,7 +180,8 @@ Result<xfrm_selector> selector_of(const Policy& policy, const std::string& self,
   return out;
 }
 
-// An `spi` of 0 allows any of the network's associations.
+// Adds or replaces a policy. One with a peer requires ESP, and one without blocks the packets. An `spi` of 0
+// allows any of the network's associations.
 Result<> update_policy(Xfrm& xfrm, const Policy& policy, const std::string& self, uint16_t port,
                        uint32_t spi) {
   netlink::Message message(XFRM_MSG_UPDPOLICY);

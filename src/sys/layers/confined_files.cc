@@ -22,7 +22,9 @@ static TreeJob job_of(const RootfsView& rootfs) {
   return job;
 }
 
-// Releases the lease when the process exits, even if the client is still sending or receiving.
+// Returns the `on_process` callback for run_unpack(). It lets the lease on the root filesystem kill the
+// running process, and releases the lease when the process exits, even if the client is still sending or
+// receiving.
 static std::function<void(int)> track_process(std::shared_ptr<RootfsLease> lease) {
   // run_unpack() passes the PID after the start, and 0 after the exit.
   return [lease = std::move(lease)](int pid) mutable {
@@ -134,7 +136,8 @@ static CopyJob copy_job(const CopyRequest& request) {
   return job;
 }
 
-// The job's root is an empty tmpfs with read-only mounts of the source trees and, if there is one, the base.
+// Returns the file tree that panal-unpack sees during a COPY or ADD: an empty tmpfs with read-only mounts of
+// the source trees and, if there is one, of `base`.
 static TreeJob trees_of(const CopyRequest& request, const std::string& base) {
   TreeJob job;
   job.read_only = true;

@@ -68,6 +68,7 @@ class DiskLayerStore final : public LayerStore {
   Task<int64_t> disk_usage(std::string dir) override;
 
  private:
+  // Runs panal-unpack to fill the directory of layer `number`, and removes that directory after a failure.
   // `args` are the panal-unpack command and the arguments that precede the layer's directory.
   Task<Result<StoredLayer>> unpack_into_layer(std::vector<std::string> args, int64_t number, Source source,
                                               std::function<void(int64_t)> progress);

@@ -9,6 +9,7 @@
 
 namespace panal {
 
+// Mounts `source` on `target` with the owners mapped as in the user namespace at the path `user_ns`.
 static Result<> mount_mapped(const std::string& source, const std::string& user_ns,
                              const std::string& target) {
   const Fd ns(::open(user_ns.c_str(), O_RDONLY | O_CLOEXEC));

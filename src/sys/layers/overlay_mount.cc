@@ -25,6 +25,8 @@ static bool is_mount_point(const std::string& path, const std::string& parent) {
          inside.st_dev != outside.st_dev;
 }
 
+// Creates the overlay's directories and mounts it, unless it is mounted. An overlay that need not be durable
+// is mounted as volatile if the kernel supports that.
 static Result<> mount_with_options(const OverlayMount& mount, const std::string& options) {
   for (const char* part : {"/diff", "/work", "/merged"}) TRYV(make_dirs(mount.dir + part, 0755));
   const std::string merged = mount.dir + "/merged";

@@ -17,6 +17,7 @@ struct MountOptions {
   std::string data;  // The filesystem-specific options.
 };
 
+// Splits options in the syntax of mount(8) into the flags and the data of mount(2).
 MountOptions parse_options(const std::string& text) {
   struct MountFlag {
     const char* name;
@@ -79,8 +80,9 @@ std::string without_password(std::string data) {
 
 }  // namespace
 
-// The kernel's network filesystems accept only a numeric "addr=", and the mount(8) helpers that resolve names
-// are not used. The error message is Docker's.
+// Replaces a host name in the "addr=" option of an NFS or CIFS mount with its first IP address. The kernel's
+// network filesystems accept only a numeric "addr=", and the mount(8) helpers that resolve names are not
+// used. The error message is Docker's.
 static Result<> resolve_address(const std::string& type, std::string& data) {
   if (!type.starts_with("nfs") && type != "cifs") return {};
   std::string out;

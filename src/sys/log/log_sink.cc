@@ -44,6 +44,7 @@ class SocketSink final : public LogSink {
   }
 
  private:
+  // Reads from the server until the received data contains `expected_ack`.
   Task<Result<>> read_ack(std::string_view expected_ack) {
     for (std::string received; received.find(expected_ack) == std::string::npos;) {
       char block[512];

@@ -13,6 +13,8 @@ namespace panal {
 class WriteNotifier {
  public:
   explicit WriteNotifier(AsioLoop& loop);
+  // Replaces a pending callback for the same file. If the file cannot be watched, `notify` is called after
+  // one second.
   void watch_once(const std::string& path, std::function<void()> notify);
 
  private:

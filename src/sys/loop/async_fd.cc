@@ -40,10 +40,10 @@ struct AsyncFd::Wait {
   Wait(std::shared_ptr<State> fd_state, short poll_events)
       : state(std::move(fd_state)), events(poll_events) {}
 
-  // Asio can report readiness that belongs to another descriptor. It queues the events of one epoll_wait()
-  // with pointers to pooled per-descriptor objects. If an earlier handler of that batch closes a descriptor
-  // and opens another, the new one reuses the object and receives the stale event. Each wakeup is therefore
-  // confirmed with poll().
+  // Starts the asynchronous wait, and repeats it after a false wakeup. Asio can report readiness that belongs
+  // to another descriptor. It queues the events of one epoll_wait() with pointers to pooled per-descriptor
+  // objects. If an earlier handler of that batch closes a descriptor and opens another, the new one reuses
+  // the object and receives the stale event. Each wakeup is therefore confirmed with poll().
   static void arm(const std::shared_ptr<Wait>& wait) {
     using Descriptor = asio::posix::stream_descriptor;
     const auto type = wait->events == POLLIN    ? Descriptor::wait_read
@@ -172,8 +172,8 @@ static sockaddr_un unix_address(const std::string& path) {
   return address;
 }
 
-// A socket path that does not fit in sun_path is reached through a descriptor of its directory in
-// /proc/self/fd.
+// Returns a path to the socket that fits in sun_path. A longer one is reached through a descriptor of its
+// directory in /proc/self/fd, which is returned too and must stay open while the path is used.
 static Result<std::pair<std::string, Fd>> short_path(const std::string& path) {
   if (path.size() < sizeof(sockaddr_un::sun_path)) return std::pair{path, Fd()};
   const size_t slash = path.rfind('/');

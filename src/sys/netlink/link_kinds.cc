@@ -99,6 +99,7 @@ Result<> add_vlan(Rtnl& rtnl, const std::string& name, const std::string& parent
   return rtnl.request(message.header, "create vlan link", name, {EEXIST});
 }
 
+// Writes the attributes that macvlan and ipvlan requests share. `parent` is an interface index.
 static void begin_on_parent(Message& message, const std::string& name, int parent, int ns, int mtu) {
   message.body<ifinfomsg>();
   mnl_attr_put_strz(message.header, IFLA_IFNAME, name.c_str());

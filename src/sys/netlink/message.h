@@ -51,7 +51,8 @@ inline std::string format_mac(const uint8_t* b) {
   return text;
 }
 
-// Returns the MAC address that belongs to an IPv4 address in the mesh.
+// Returns the MAC address of an IPv4 address in the routing mesh, which is 02:42 followed by the address's
+// four bytes.
 inline std::string mesh_mac(const std::string& address) {
   std::array<uint8_t, 6> bytes{0x02, 0x42};
   ::inet_pton(AF_INET, address.c_str(), &bytes[2]);
@@ -63,6 +64,7 @@ struct Address {
   std::array<uint8_t, 16> bytes{};
   size_t size() const { return family == AF_INET ? 4 : 16; }
 };
+// Parses an IPv4 or IPv6 address with an optional "/PREFIX". Without one, the prefix has the full length.
 inline Result<Address> parse_address(const std::string& text) {
   Address a;
   const size_t slash = text.find('/');

@@ -35,6 +35,7 @@ Result<> sysctl(const std::string& key, const std::string& value);
 // Sets net.ipv6.conf.INTERFACE.KEY. Does nothing if the kernel or the interface has no IPv6.
 Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const std::string& value);
 Result<> create_net_namespace(const std::string& path);
+// Unmounts and deletes the file, and succeeds if it is missing. It works for any kind of namespace.
 Result<> remove_net_namespace(const std::string& path);
 
 }  // namespace panal

@@ -10,8 +10,8 @@
 
 namespace panal::netlink {
 
-// With `is_fdb`, it changes the device's FDB, and `address` is the remote node. Otherwise it changes the
-// neighbor table.
+// Sets (RTM_NEWNEIGH) or removes (RTM_DELNEIGH) a permanent entry of the interface `name`. With `is_fdb`, the
+// entry is in the device's FDB, and `address` is the remote node. Otherwise it is in the neighbor table.
 static Result<> change_neighbor(Rtnl& rtnl, int type, int family, const std::string& name,
                                 const std::string& address, const std::string& mac, bool is_fdb) {
   Message message(type, type == RTM_NEWNEIGH ? NLM_F_CREATE | NLM_F_REPLACE : 0);

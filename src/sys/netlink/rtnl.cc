@@ -208,6 +208,7 @@ static void read_vxlan_option(const nlattr* option, LinkInfo& link) {
   if (type == IFLA_VXLAN_PORT) link.vxlan_port = ntohs(mnl_attr_get_u16(option));
 }
 
+// Reads the link's kind, its VXLAN options and its isolation as a bridge port from IFLA_LINKINFO.
 static void read_link_info(const nlattr* info, LinkInfo& link) {
   bool is_bridge_port = false;
   each_nested(info, [&](const nlattr* a) {

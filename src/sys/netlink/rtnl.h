@@ -76,6 +76,7 @@ class Rtnl {
   // Makes the kernel segment offloaded batches of packets before it sends them through the interface.
   Result<> disable_gso(const std::string& name);
   Result<> set_mac(const std::string& name, const std::string& mac);
+  // Keeps a bridge port from exchanging frames with other isolated ports.
   Result<> set_isolated(const std::string& name);
   // Lets frames leave through the bridge port on which they arrived.
   Result<> set_hairpin(const std::string& name);
@@ -87,14 +88,15 @@ class Rtnl {
   Result<> add_rule(const PolicyRule& rule);
   // Returns the destinations of the main table's IPv4 routes in CIDR form, without the default route.
   Result<std::vector<std::string>> routes();
-  // Like routes(), for one interface and address family. An empty `name` matches all interfaces.
+  // Like routes(), for one interface and address family. If `name` is empty or no interface has it, the
+  // routes of all interfaces match.
   Result<std::vector<std::string>> routes_through(const std::string& name, int family = AF_INET);
   Result<std::vector<std::string>> link_names(const std::string& prefix);
   Result<std::vector<LinkInfo>> list_links();
   Result<std::optional<LinkInfo>> find_link(const std::string& name);
   // Returns the kind of each link by name, as in LinkInfo::kind.
   Result<std::map<std::string, std::string>> link_kinds();
-  // Returns the IPv4 and IPv6 addresses in CIDR form, without link-local ones.
+  // Returns the interface's IPv4 and IPv6 addresses in CIDR form, without those of link or host scope.
   Result<std::vector<std::string>> addresses(const std::string& name);
 
   // Sends a request and waits for its acknowledgment. `what` and `object` describe it in an error.

@@ -13,6 +13,8 @@ namespace panal {
 // The kernel isolates two ports if both have the flag. A port without it relies on nft::isolation_table().
 enum class PortIsolation { kFlag, kRules };
 
+// Configures the bridge's end of a container's veth pair: hairpin mode if the container publishes ports, and
+// isolation if its network has icc=false.
 Result<> configure_bridge_port(Rtnl& rtnl, const AttachPlan& plan, PortIsolation isolation);
 
 // Adds the isolated ports of earlier releases to the group that the rules match. Returns whether any port

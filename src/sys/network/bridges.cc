@@ -16,8 +16,9 @@
 
 namespace panal {
 
-// Until its address is set explicitly, a bridge takes the lowest address among its ports, which changes as
-// containers come and go. The other containers would keep a stale ARP entry for their gateway.
+// Makes the bridge keep its current MAC address, or a random one if it has none. Until its address is set
+// explicitly, a bridge takes the lowest address among its ports, which changes as containers come and go. The
+// other containers would keep a stale ARP entry for their gateway.
 static Result<> pin_mac_address(Rtnl& rtnl, const std::string& bridge) {
   const Fd socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   ifreq request{};
@@ -33,6 +34,7 @@ static Result<> pin_mac_address(Rtnl& rtnl, const std::string& bridge) {
   return rtnl.set_mac(bridge, netlink::format_mac(mac.bytes.data()));
 }
 
+// Creates the bridge unless it exists, assigns its gateway addresses and brings it up.
 static Result<> configure_bridge(const BridgePlan& plan, bool has_ipv6_gateway) {
   TRY(auto rtnl, Rtnl::open());
   if (plan.is_external && rtnl.index(plan.name) != 0) {

@@ -48,13 +48,15 @@ static std::set<std::string> endpoints_of(const VipTable& table) {
   return out;
 }
 
+// Creates the VIP table if it is missing, and replaces its elements with those of `table`.
 static Result<> recreate_vips(const VipTable& table) {
   TRY(const bool created, nft::create_vip_table());
   return program_vips(table, created ? TableState::kNew : TableState::kUsed);
 }
 
-// This is on the path of a container's start, so it starts no process and skips an unchanged table. Each
-// removal of an element costs an RCU grace period.
+// Programs the virtual IPs of one namespace, and purges the conntrack entries of removed endpoints. This is
+// on the path of a container's start, so it starts no process and skips an unchanged table. Each removal of
+// an element costs an RCU grace period.
 Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) {
   auto& entry = vips_[ns_path];
   if (!entry) entry = std::make_shared<std::optional<VipTable>>();

@@ -4,9 +4,10 @@
 
 namespace panal {
 
-// Returns an empty string if no interface that is up has the address.
+// Returns an empty string if no interface that is up has the address. The loopback interface is ignored.
 Result<std::string> find_interface(const std::string& address);
-// Returns a device without a name if there is no such interface.
+// Describes the interface that has `address`, which is the source of this node's VXLAN packets. Returns a
+// device without a name if there is no such interface.
 Result<DataDevice> find_data_device(const std::string& address);
 
 }  // namespace panal

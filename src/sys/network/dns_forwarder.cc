@@ -13,6 +13,7 @@
 
 namespace panal {
 
+// Returns the socket address of port 53 at `server`, which may be an IPv6 address with a "%interface" zone.
 static Result<sockaddr_storage> server_address(const std::string& server, socklen_t& length) {
   sockaddr_storage out{};
   const size_t zone = server.find('%');
@@ -38,7 +39,8 @@ static bool is_response_to(std::string_view response, std::string_view query) {
   return response.size() >= 12 && response.substr(0, 2) == query.substr(0, 2) && (response[2] & 0x80);
 }
 
-// For TCP, the connection may still be in progress: the first write waits for it.
+// Opens a socket to the server in the namespace from which it is queried. For TCP, the connection may still
+// be in progress: the first write waits for it.
 static Task<Result<Fd>> connect_upstream(AsioLoop& loop, KernelNetwork::DnsUpstream server, int type) {
   auto open = [server, type]() -> Result<Fd> {
     TRY(auto ns, NamespaceGuard::enter(server.ns_path));

@@ -65,6 +65,8 @@ Result<DnsSockets> open_for_iptables() {
   return DnsSockets{std::move(udp.first), std::move(tcp.first)};
 }
 
+// Opens the resolver's sockets on free ports in a container's namespace, and redirects port 53 to them. If
+// the redirect fails, it binds port 53 itself. With kVisible, it also opens a second pair for iptables.
 Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetwork::DnsIptables iptables) {
   TRY(auto ns, NamespaceGuard::enter(ns_path));
   TRY(auto udp, bound_socket(SOCK_DGRAM, 0));
@@ -140,6 +142,7 @@ Task<void> DnsServers::serve_udp(std::shared_ptr<Listener> listener) {
   }
 }
 
+// Handles one query. `peer` holds the bytes of the client's sockaddr_in. An empty response is not sent.
 Task<void> DnsServers::respond_udp(std::shared_ptr<Listener> listener, std::string query, std::string peer) {
   ++listener->in_flight;
   const std::string response =
@@ -162,6 +165,7 @@ Task<void> DnsServers::serve_tcp(std::shared_ptr<Listener> listener) {
   }
 }
 
+// Responds to the queries of one TCP connection in order, and closes it after ten seconds at the latest.
 Task<void> DnsServers::serve_connection(std::shared_ptr<Listener> listener, Fd fd) {
   ++listener->in_flight;
   FdStream stream(loop_, std::move(fd));

@@ -34,7 +34,7 @@ static Result<> remove_alias(const std::string& bridge) {
   return rtnl.remove_altname(bridge, kDocker0);
 }
 
-// Returns false if another interface has the name.
+// Gives the bridge the alternative name docker0. Returns false if another interface has that name.
 static Result<bool> add_alias(const std::string& bridge) {
   TRY(auto rtnl, Rtnl::open());
   if (const int owner = rtnl.index(kDocker0); owner != 0) return owner == rtnl.index(bridge);

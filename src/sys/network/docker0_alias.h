@@ -1,6 +1,6 @@
 // Lets tools that look for the interface docker0 find the default bridge, through an alternative name.
 //
-// dockerd adopts any bridge that it finds under that name and would then assign the same addresses as we do.
+// dockerd adopts any bridge that it finds under that name and would then assign the same addresses as Panal.
 // The name is therefore removed as soon as dockerd is installed or started, and when this daemon stops.
 #pragma once
 #include <memory>

@@ -31,6 +31,7 @@ bool DriftMonitor::is_idle() const {
          !deps_.mesh.is_programmed() && !deps_.tunnel.is_open();
 }
 
+// Logs a repair that changed something or failed, at most once in ten seconds.
 void DriftMonitor::report(const std::string& where, const Result<bool>& repaired) {
   if ((repaired && !*repaired) || deps_.loop.now() < next_log_at_) return;
   next_log_at_ = deps_.loop.now() + 10s;

@@ -51,6 +51,7 @@ struct HostPorts::Connections {
   std::map<decltype(std::declval<Client>().key()), std::shared_ptr<Flow>> flows;
 };
 
+// The socket of a published port whose traffic the daemon itself copies to and from the container.
 struct HostPorts::Relay {
   Relay(AsioLoop& loop, Fd fd) : listener(loop, std::move(fd)) {}
   AsyncFd listener;
@@ -205,6 +206,8 @@ Task<void> HostPorts::accept_loop(std::shared_ptr<Relay> relay) {
   }
 }
 
+// Copies one direction of a connection until it ends, and then half-closes `to`. If a write fails, it also
+// closes `from`.
 static Task<void> pump(FdStream& from, FdStream& to) {
   std::vector<char> chunk(16384);
   for (;;) {
@@ -218,6 +221,7 @@ static Task<void> pump(FdStream& from, FdStream& to) {
   to.close_write();
 }
 
+// Connects an accepted client to the container's port, and copies data both ways until both have ended.
 Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd client) {
   ++relayed_count_;
   const int one = 1;
@@ -241,6 +245,7 @@ Task<void> HostPorts::relay_tcp(std::shared_ptr<Connections> connections, Fd cli
 
 // ---- UDP. A datagram that cannot be sent immediately is dropped.
 
+// Receives the clients' datagrams on the published port and forwards them, until the listener is closed.
 Task<void> HostPorts::relay_udp_requests(std::shared_ptr<Relay> relay) {
   const int fd = relay->listener.get();
   const int one = 1;
@@ -261,6 +266,8 @@ Task<void> HostPorts::relay_udp_requests(std::shared_ptr<Relay> relay) {
     }
 }
 
+// Sends a client's datagram to the container. The client's first datagram opens a flow, which is a socket of
+// its own that receives the responses. Beyond kMaxRelayed, the datagrams of new clients are dropped.
 void HostPorts::forward(const std::shared_ptr<Relay>& relay, const Client& client,
                         std::string_view datagram) {
   const auto connections = relay->connections;
@@ -282,6 +289,8 @@ void HostPorts::forward(const std::shared_ptr<Relay>& relay, const Client& clien
     if (::send(flow->upstream.get(), datagram.data(), datagram.size(), MSG_DONTWAIT) >= 0) return;
 }
 
+// Sends the container's datagrams back to the flow's client, from the address that the client used. It
+// removes the flow after kUdpFlowTimeout without traffic, or when the port is released.
 Task<void> HostPorts::relay_udp_responses(std::shared_ptr<Relay> relay,
                                           std::shared_ptr<Connections> connections,
                                           std::shared_ptr<Flow> flow) {

@@ -43,7 +43,8 @@ static std::vector<ElementName> element_names(const EngineElements& elements) {
   return out;
 }
 
-// Returns nothing if the table is missing, in which case its repair follows.
+// Lists the VXLAN port and peers that the kernel's table has. Returns nothing if the table is missing, in
+// which case its repair follows.
 static std::vector<ElementName> installed_vxlan_elements() {
   std::vector<ElementName> out;
   for (const char* set : kVxlanSets)
@@ -77,6 +78,7 @@ void HostRules::stop() {
   if (watch_) watch_->close();
 }
 
+// Replaces the table "inet engine", and adds all remembered elements to it again.
 Task<Result<>> HostRules::load_engine_rules() {
   CO_TRYV(co_await load(nft::engine_table()));
   auto work = [elements = elements_] { return add_elements(elements); };
@@ -115,8 +117,9 @@ Task<Result<>> HostRules::repair_tables() {
 
 // ---- Elements
 
-// Any removal makes the kernel wait for an RCU grace period of 10 to 20 ms. Removals therefore share one
-// transaction, and an addition is not preceded by one.
+// Removes and adds elements of the table "inet engine", in elements_ and in the kernel. If the kernel rejects
+// that, it reloads the whole table. Any removal makes the kernel wait for an RCU grace period of 10 to 20 ms.
+// Removals therefore share one transaction, and an addition is not preceded by one.
 Task<Result<>> HostRules::change_elements(EngineElements add, std::vector<ElementName> remove) {
   auto lock = co_await mutex_.lock(loop_);
   std::vector<ElementName> known, unknown;  // An earlier daemon may have added the unknown ones.

@@ -21,6 +21,7 @@ class HostRules {
   Task<Result<>> remove_bridge(std::string name);
   Task<Result<>> publish(std::vector<PublishedPort> ports);
   Task<Result<>> unpublish(std::vector<PublishedPort> ports);
+  // Opens the VXLAN port in the host's firewall, and lets only the listed nodes send to it.
   Task<Result<>> set_vxlan_peers(VxlanPeers peers);
   // Loads the rules for networks with icc=false. Returns false if the kernel cannot filter in bridges.
   Task<bool> ensure_isolation_rules();

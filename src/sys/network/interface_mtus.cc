@@ -45,6 +45,7 @@ ListedRoute parse_route(const nlmsghdr* message) {
   return route;
 }
 
+// Returns whether limit_routes() may set the route's MTU, which it does for configured unicast IP routes.
 // Link-local routes are left out, because each interface has one for the same destination, and a replacement
 // could hit another interface's.
 bool is_limitable(const ListedRoute& route) {
@@ -71,7 +72,8 @@ Result<> replace_route(Rtnl& rtnl, const ListedRoute& route, uint32_t mtu, const
   return rtnl.request(message.header, "set the MTU of a route through", device, {ENOENT, ENODEV});
 }
 
-// TCP connections that are already open adopt the new MTU with their next packet.
+// Sets `mtu` on the routes through `link`, or removes their limit if the link's own MTU is no larger. TCP
+// connections that are already open adopt the new MTU with their next packet.
 Result<> limit_routes(Rtnl& rtnl, const LinkInfo& link, int mtu) {
   std::vector<ListedRoute> routes;
   netlink::Message request(RTM_GETROUTE);

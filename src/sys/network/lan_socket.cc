@@ -30,8 +30,9 @@ bool is_container_bridge(const std::string& name) {
          firewall::is_managed_bridge(name);
 }
 
-// Each link has its interface's first address as the source. The result is empty if the addresses cannot be
-// listed.
+// Returns the links on which to multicast, which excludes point-to-point tunnels and the bridges of
+// containers. Each has its interface's first address as the source. The result is empty if the addresses
+// cannot be listed.
 std::vector<LanLink> list_lan_links(uint16_t port) {
   std::map<std::pair<unsigned, bool>, LanLink> links;  // By interface and IP version.
   for (const auto& entry : list_interface_addresses().value_or(std::vector<InterfaceAddress>{})) {
@@ -49,8 +50,9 @@ std::vector<LanLink> list_lan_links(uint16_t port) {
   return out;
 }
 
-// The packet information selects the interface and the source address. Without it, IPv6 would send from a
-// link-local address, which is of no use to the receiver.
+// Sends a datagram to `group` with `info` as a control message. The packet information selects the interface
+// and the source address. Without it, IPv6 would send from a link-local address, which is of no use to the
+// receiver.
 template <class PacketInfo>
 ssize_t send_with_info(int socket, SocketAddress group, std::string payload, int level, int type,
                        const PacketInfo& info) {

@@ -49,7 +49,8 @@ void LinuxHostNetwork::publish_ports() {
   on_ports_changed_(std::move(ports));
 }
 
-// An IPv4 interface keeps its addresses while it is down, but it gets its routes again when it comes up.
+// Subscribes once to changes of the host's addresses and IPv4 routes. The routes reveal that an interface has
+// come up, because it keeps its IPv4 addresses while it is down.
 void LinuxHostNetwork::subscribe() {
   if (notifications_) return;
   Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));

@@ -46,6 +46,7 @@ std::string LinuxProxyHost::find_haproxy() {
   return path.empty() ? "" : std::filesystem::canonical(path, error).string();
 }
 
+// Connects to the Unix socket at `path`, and fails if that is a symlink, which the proxy could have created.
 // Connecting through the descriptor also lifts the length limit of a socket's address.
 static Result<Fd> connect_without_symlink(const std::string& path) {
   const Fd file(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));

@@ -80,6 +80,8 @@ void LinuxTunnel::stop() {
 
 // ---- Restoring the device
 
+// Brings the sandbox, the filter and the device to the desired state, and creates whatever is missing. With
+// kAdopt, the peers of an existing device become the desired ones instead of being replaced.
 Task<Result<>> LinuxTunnel::restore(ExistingPeers existing_peers) {
   is_configured_ = false;
   stop_watching();
@@ -110,8 +112,8 @@ Task<Result<>> LinuxTunnel::restore(ExistingPeers existing_peers) {
   co_return Result<>{};
 }
 
-// The peers still use the sessions of the previous device, and would need 15 seconds to give up on them. The
-// keepalives start new handshakes at once.
+// Replaces the device with a new one that has the desired state. The peers still use the sessions of the
+// previous device, and would need 15 seconds to give up on them. The keepalives start new handshakes at once.
 Task<Result<>> LinuxTunnel::replace_device() {
   CO_TRYV(co_await device_->remove());
   CO_TRYV(co_await device_->create());
@@ -145,6 +147,7 @@ Task<Result<bool>> LinuxTunnel::repair() {
   co_return true;
 }
 
+// Restarts wireguard-go when `watch` reports its exit, unless stop_watching() was called first.
 Task<void> LinuxTunnel::repair_after_exit(std::shared_ptr<AsyncFd> watch) {
   if (co_await watch->readable() != AsyncFd::Ready::kYes) co_return;
   co_await loop_.sleep(kRestartDelay);
@@ -163,7 +166,8 @@ void LinuxTunnel::stop_watching() {
 
 // ---- Peers
 
-// `edits` lead to peers_. The filter never permits more than both the old and the new peers allow.
+// Applies `edits`, which change the device's peers into peers_, and updates the filter. The filter is
+// narrowed first, so it never permits more than both the old and the new peers allow.
 Task<Result<>> LinuxTunnel::edit_peers(TunnelPeerEdits edits) {
   CO_TRYV(co_await filter_.restrict_to(peers_));
   if (!edits.empty()) CO_TRYV(co_await device_->edit_peers(std::move(edits)));

@@ -16,7 +16,6 @@ static constexpr uint32_t kSteeringMark = 0x10000;
 static constexpr uint32_t kSteeringTable = 100;
 static constexpr uint32_t kReplyTable = 100;
 
-// Returns the mesh prefix followed by the IPv4 address, or an empty string if the address is invalid.
 std::string ipv6_of(const std::string& ipv4) {
   const auto address = netlink::parse_address(ipv4);
   auto out = netlink::parse_address(std::string(nft::kMeshPrefix));

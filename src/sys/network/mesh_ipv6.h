@@ -8,6 +8,7 @@ namespace panal::mesh6 {
 
 constexpr const char *kNodeSide = "fd70:616e:616c:1::1", *kSandboxSide = "fd70:616e:616c:1::2";
 
+// Returns the mesh prefix followed by the IPv4 address, or an empty string if the address is invalid.
 std::string ipv6_of(const std::string& ipv4);
 // Returns whether this namespace has IPv6.
 bool is_available();

@@ -150,7 +150,8 @@ Result<> delete_mesh(const std::string& sandbox) {
 
 // ---- Routes and elements
 
-// The kernel rejects overlapping ranges, and a removed network can briefly overlap its successor.
+// Adds the IPv4 subnets to the set `overlays4`, merged into disjoint ranges. The kernel rejects overlapping
+// ranges, and a removed network can briefly overlap its successor.
 static void add_overlay_subnets(Transaction& transaction, const std::vector<std::string>& subnets) {
   std::map<uint32_t, uint64_t> ranges;  // From the first address to the end.
   for (const auto& text : subnets) {
@@ -213,7 +214,9 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
   }
 }
 
-// There may be thousands of nodes, so only missing FDB and neighbor entries are added.
+// Programs the FDB and neighbor entries of the other nodes and the routes to their tasks, and removes stale
+// FDB entries and routes. Call it in the sandbox. There may be thousands of nodes, so only missing FDB and
+// neighbor entries are added.
 static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   TRY(auto fdb, netlink::list_fdb(rtnl, "mesh0"));
   TRY(const mesh6::NeighborTable known, netlink::list_neighbors(rtnl, "mesh0"));
@@ -244,7 +247,8 @@ static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   return mesh6::program_routes(rtnl, table, known);
 }
 
-// Returns whether everything that program_mesh_routes() adds is present.
+// Returns whether the FDB entries, IPv4 neighbors and IPv4 routes that program_mesh_routes() adds are
+// present.
 static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) {
   TRY(const auto fdb, netlink::list_fdb(rtnl, "mesh0"));
   TRY(const auto neighbors, netlink::list_neighbors(rtnl, "mesh0"));
@@ -275,6 +279,7 @@ static Result<> program_node_ports(const MeshTable& table) {
   return transaction.commit();
 }
 
+// Returns the published UDP ports that have at least one task.
 static std::set<uint16_t> udp_ports(const MeshTable& table) {
   std::set<uint16_t> out;
   for (const auto& port : table.ports)

@@ -15,7 +15,7 @@ constexpr const char* kMeshGatewayInterface = "panal-gw";
 inline const nft::TableName kMeshTable{nft::Family::kInet, "mesh"};
 inline const nft::TableName kMeshSteeringTable{nft::Family::kNetdev, "steer"};
 
-// These return input for nft.
+// These return input for nft: the host's table, the published ports in it, and the sandbox's tables.
 std::string mesh_host_ruleset(const MeshTable& table);
 std::string mesh_host_elements(const MeshTable& table);
 std::string mesh_sandbox_ruleset(const MeshTable& table);

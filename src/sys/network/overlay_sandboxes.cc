@@ -9,8 +9,9 @@
 
 namespace panal {
 
-// A bridge silently drops a frame that exceeds the MTU of its port, whereas VXLAN sends the sender the MTU of
-// the route. The device therefore accepts the frames of containers that started with a larger MTU.
+// Adds the VXLAN device to the bridge and brings it up. A bridge silently drops a frame that exceeds the MTU
+// of its port, whereas VXLAN sends the sender the MTU of the route. The device therefore accepts the frames
+// of containers that started with a larger MTU.
 static Result<> attach_vxlan(Rtnl& rtnl, int overlay_mtu) {
   TRY(const auto links, rtnl.list_links());
   int mtu = overlay_mtu;
@@ -21,7 +22,8 @@ static Result<> attach_vxlan(Rtnl& rtnl, int overlay_mtu) {
   return rtnl.set_up("vxlan0");
 }
 
-// Returns true if the overlay already existed.
+// Creates whichever of the sandbox, its bridge and its VXLAN device is missing. Returns true if the VXLAN
+// device was already current, up and on the bridge.
 static Result<bool> create_overlay(const OverlayPlan& plan) {
   if (!is_namespace(plan.sandbox)) TRYV(create_net_namespace(plan.sandbox));
   TRY(const bool existed, ensure_vxlan({.sandbox = plan.sandbox,
@@ -45,6 +47,7 @@ static Result<bool> create_overlay(const OverlayPlan& plan) {
   return false;
 }
 
+// Makes the VXLAN device's FDB and neighbor table equal to `peers`, without the peers on the other underlay.
 // Returns true if it changed anything.
 static Result<bool> program_peers(const OverlayPlan& plan, const std::vector<OverlayPeer>& peers) {
   const Underlay underlay = underlay_of(plan.underlay_address);

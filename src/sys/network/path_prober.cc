@@ -39,8 +39,9 @@ Result<> set_option(const Fd& socket, int level, int name, int value) {
   return fail(sys_error(errno, "setsockopt"));
 }
 
-// The socket forbids fragmentation and ignores the path MTUs that the kernel has learned. It may bind to an
-// address that the host has lost; its probes then fail like the VXLAN packets.
+// Opens the UDP socket that sends probes from the data address. The socket forbids fragmentation and ignores
+// the path MTUs that the kernel has learned. It may bind to an address that the host has lost; its probes
+// then fail like the VXLAN packets.
 Result<Fd> open_sender(const ProbePlan& plan) {
   TRY(const SocketAddress source, SocketAddress::parse({plan.data_address, 0}));
   Fd socket(::socket(source.family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -62,6 +63,7 @@ Result<Fd> open_sender(const ProbePlan& plan) {
   return socket;
 }
 
+// Opens a packet socket for the ARP frames on a VXLAN device, among which are the responses to probes.
 Result<Fd> open_receiver(const std::string& sandbox, const char* device) {
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   Fd socket(::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -103,7 +105,8 @@ Result<std::optional<PathProber::Frame>> read_frame(const Fd& socket) {
 
 // ---- The spare device
 
-// The device then responds to the source of each probe, so it needs no list of nodes.
+// Makes the spare device learn the nodes' addresses from incoming packets. It then responds to the source of
+// each probe, so it needs no list of nodes.
 Result<> enable_learning(Rtnl& rtnl) {
   netlink::Message message(RTM_NEWLINK);
   message.body<ifinfomsg>()->ifi_index = rtnl.index(kSpareDevice);
@@ -127,6 +130,7 @@ Result<> remove_spare_device(const std::string& sandbox) {
   return remove_net_namespace(sandbox);
 }
 
+// Creates the spare VXLAN device in its own sandbox, with the address for which it responds to probes.
 Result<> ensure_spare_device(const std::string& sandbox, const ProbePlan& plan) {
   if (!is_namespace(sandbox)) TRYV(create_net_namespace(sandbox));
   const VxlanDevice device{.sandbox = sandbox,
@@ -194,6 +198,7 @@ Task<Result<>> LinuxPathProber::open_underlay(ProbePlan plan) {
   co_return Result<>{};
 }
 
+// Creates or removes the spare device as the plan requires, and opens a receiver on each device in use.
 Task<Result<>> LinuxPathProber::open_receivers(ProbePlan plan) {
   auto work = [plan, mesh = mesh_sandbox(), spare = spare_sandbox()]() -> Result<std::vector<Fd>> {
     std::vector<Fd> receivers;

@@ -11,7 +11,8 @@
 
 namespace panal {
 
-// The host would send a packet for a tunnel address to its default gateway, in plain text.
+// Keeps only the nodes that use the same underlay as this one, either the host's network or the WireGuard
+// tunnel. The host would send a packet for a tunnel address to its default gateway, in plain text.
 static void remove_nodes_on_other_underlay(MeshTable& table) {
   const Underlay underlay = underlay_of(table.self.node_address);
   std::erase_if(table.nodes,

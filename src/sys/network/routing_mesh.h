@@ -20,11 +20,13 @@ class RoutingMesh {
   // Creates the sandbox and loads its rules. Returns true if both already existed, in which case they still
   // serve the table of an earlier daemon process.
   Task<Result<bool>> ensure(MeshTable table);
-  // Call ensure() first. Both replace the VXLAN device if the local address has changed.
+  // Programs the nodes, tasks and published ports of `table`. Call ensure() first. Both replace the VXLAN
+  // device if the local address has changed.
   Task<Result<>> set_table(MeshTable table);
   // Suspends the repair of the VXLAN device if it is on this underlay, so that the caller can remove it. The
   // next ensure() or set_table() recreates the device.
   Task<Result<>> stop_repairing(Underlay underlay);
+  // Connects a task's namespace to the sandbox with a veth pair. `host_name` names the sandbox's end.
   Task<Result<>> attach(std::string ns_path, std::string host_name, std::string name, std::string address);
   Task<Result<>> remove();
   // Stops watching the rules. The mesh keeps working.

@@ -45,6 +45,7 @@ Task<Result<>> RulesetWatch::load(std::string ruleset) {
   co_return loaded;
 }
 
+// Reads all pending notifications, and calls on_other_change if another program's rules have changed.
 nft::RulesetChanges RulesetWatch::read_changes() {
   const nft::RulesetChanges changes = nft::read_changes(socket_.get(), options_.tables);
   if (changes.other_chains_changed && options_.on_other_change) options_.on_other_change();
@@ -71,6 +72,7 @@ Task<bool> RulesetWatch::tables_exist() {
   co_return co_await blocking(loop_, check);
 }
 
+// Runs the repair whenever a watched table was changed or notifications were lost, until close().
 Task<void> RulesetWatch::watch_loop() {
   bool needs_repair = false;
   while (!socket_.is_closed()) {

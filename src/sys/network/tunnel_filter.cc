@@ -86,8 +86,8 @@ void TunnelFilter::reset() {
 
 // ---- Permitted nodes
 
-// A member is permitted only if its carrier, the node itself or the relay that decrypts its packets, is a
-// member too.
+// Returns the {VXLAN port, tunnel address} pairs that the filter should pass. A member is permitted only if
+// its carrier, the node itself or the relay that decrypts its packets, is a member too.
 TunnelFilter::Keys TunnelFilter::permitted_keys(const TunnelPeerTable& peers) const {
   Keys keys;
   for (const auto& [port, members] : networks_)
@@ -107,6 +107,8 @@ Task<Result<>> TunnelFilter::apply(const TunnelPeerTable& peers) {
   return program(permitted_keys(peers), Additions::kYes);
 }
 
+// Changes the set `permitted` to `wanted` for the known networks. With Additions::kNo, it only removes
+// elements.
 Task<Result<>> TunnelFilter::program(Keys wanted, Additions additions) {
   if (networks_.empty() || installed_ == wanted) co_return Result<>{};
   Keys port_keys;

@@ -22,7 +22,8 @@ class TunnelFilter {
   // Call it when the sandbox was removed.
   void reset();
 
-  // Call restrict_to() before the device's peers change, and apply() afterwards. Networks that only an
+  // restrict_to() only blocks the nodes that `peers` does not permit, and apply() also admits those that it
+  // does. Call restrict_to() before the device's peers change, and apply() afterwards. Networks that only an
   // earlier daemon process knew are not affected.
   Task<Result<>> restrict_to(const TunnelPeerTable& peers);
   Task<Result<>> apply(const TunnelPeerTable& peers);

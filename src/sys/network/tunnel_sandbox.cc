@@ -10,6 +10,7 @@ namespace panal {
 
 // ---- The namespace
 
+// Creates and configures the tunnel's namespace, or completes a setup that was interrupted.
 static Result<> create_sandbox(const std::string& namespaces_dir, const std::string& path) {
   if (!is_namespace(path)) {
     // These devices belong to an earlier sandbox that a socket has kept alive.
@@ -71,6 +72,7 @@ std::vector<LocalSubnet> local_subnets(const std::string& self) {
   return {{kTunnelSubnet, self}, {kLinkSubnet, link_address(tunnel_index(self).value_or(0))}};
 }
 
+// Adds a route with `mtu` to one node, or removes that route if the path is as wide as the device.
 Result<> program_path_mtu(Rtnl& rtnl, const std::string& self, const std::string& address, int mtu) {
   Route route{.destination = address + "/32", .device = kTunnelInterface};
   if (mtu >= kTunnelMtu) return rtnl.remove_route(route);
@@ -79,6 +81,7 @@ Result<> program_path_mtu(Rtnl& rtnl, const std::string& self, const std::string
   return rtnl.add_route(route);
 }
 
+// Brings the WireGuard device up with the addresses and routes of `routes`, and removes its other addresses.
 // The addresses have the length 32, because the last node's would otherwise be a broadcast address.
 Result<> program_device(const std::string& sandbox, const TunnelRoutes& routes) {
   TRY(auto ns, NamespaceGuard::enter(sandbox));
@@ -97,6 +100,7 @@ Result<> program_device(const std::string& sandbox, const TunnelRoutes& routes) 
   return {};
 }
 
+// Returns whether the routes that program_device() adds exist, which also shows that the device is intact.
 // The kernel deletes the routes together with their device or source address, and when the device goes down.
 Result<bool> has_routes(const std::string& sandbox, const TunnelRoutes& routes) {
   if (!is_namespace(sandbox)) return false;

@@ -23,7 +23,8 @@ class Underlays {
   };
   explicit Underlays(Deps deps) : deps_(deps) {}
 
-  // Call it before creating a VXLAN device with this local address.
+  // Readies the underlay for a VXLAN device with this local address. A tunnel address moves the node into the
+  // tunnel. Any other address is an error while the node is in the tunnel.
   Task<Result<>> prepare(std::string local_address);
   // See KernelNetwork for these.
   Task<Result<>> set_vxlan_peers(VxlanPeers peers);

@@ -33,7 +33,9 @@ static void put_family(nlmsghdr* h, Family family, uint16_t resource) {
   g->res_id = htons(resource);
 }
 
-// An unbound socket would get the PID as its port, or an arbitrary number if that is in use.
+// Binds the socket to a netlink port in the range of kOwnPortBase, so that parse_changes() can ignore the
+// resulting notifications. An unbound socket would get the PID as its port, or an arbitrary number if that is
+// in use.
 static void bind_own_port(int socket) {
   static std::atomic<uint32_t> next{0};
   for (int attempt = 0; attempt < 1024; ++attempt) {
@@ -89,6 +91,8 @@ std::expected<void, Batch::Failure> Batch::commit() {
   }
 }
 
+// Implements dump() and query(). It calls `visit` for each response until the dump ends or the kernel
+// acknowledges the request.
 static Result<> request(int subsystem, int type, uint16_t flags, Family family,
                         const std::function<void(const nlmsghdr*)>& visit,
                         const std::function<void(nlmsghdr*)>& fill = nullptr) {

@@ -76,6 +76,7 @@ Flow flow_of(const nlmsghdr* h) {
   return flow;
 }
 
+// Deletes the conntrack entries of `family` for which `predicate` returns true.
 template <class F>
 Result<> purge(Family family, F predicate) {
   std::vector<Flow> flows;

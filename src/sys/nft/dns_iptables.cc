@@ -51,6 +51,7 @@ class IptablesRule : public Rule {
     end();
   }
 
+  // Completes the rule as `-p PROTOCOL --dport 53 -j DNAT` to kIptablesDnsPort on 127.0.0.11.
   void redirect_port_53(uint8_t protocol) {
     load(NFT_PAYLOAD_NETWORK_HEADER, kProtocolOffset, 1).equals(&protocol, 1);
     if (protocol == IPPROTO_TCP)

@@ -60,6 +60,7 @@ class DnsRule : public Rule {
 
 }  // namespace
 
+// Creates the table that rewrites port 53 of 127.0.0.11 to the resolver's ports, and back in responses.
 // Without `replace`, the first message fails if the table exists. With it, the table is deleted and
 // recreated.
 static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_t tcp_port, bool replace) {

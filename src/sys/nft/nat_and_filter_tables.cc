@@ -23,8 +23,8 @@ void for_each_slot_count(const std::function<void(int slots)>& fn) {
   for (const int n : {256, 1024, 4096}) fn(n);
 }
 
-// The table's comment is a hash of its text, so that the daemon can replace another version's table at
-// startup.
+// Returns nft input that replaces `table` with `body`. The table's comment is a hash of its text, so that the
+// daemon can replace another version's table at startup.
 static std::string versioned(std::string_view table, const std::string& body) {
   uint64_t hash = 14695981039346656037ull;  // FNV-1a
   for (const char c : body) hash = (hash ^ static_cast<uint8_t>(c)) * 1099511628211ull;
@@ -136,7 +136,8 @@ std::string isolation_table() {
                                                 kIsolatedGroup));
 }
 
-// The kernel allows almost any character in an interface's name, so the rest of such a name is a wildcard.
+// Returns an interface name in a form that is safe in nft input. The kernel allows almost any character in a
+// name, so everything from the first unusual one on becomes a wildcard.
 static std::string interface_pattern(const std::string& name) {
   const auto is_plain = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
@@ -201,6 +202,7 @@ std::string mesh_node_table(const SandboxAddress& sandbox, const std::string& su
                                             sandbox.ipv4, sandbox.ipv6, subnet));
 }
 
+// Returns the rules of the chain "n<slots>", which picks the task for a new connection to a published port.
 // The chosen slot is stored in the packet mark and then in the connection mark, which identifies the endpoint
 // if it refuses.
 static std::string mesh_endpoint_rules(int slots) {

@@ -52,8 +52,9 @@ std::string mesh_steering_table();
 // nodes in `permitted`. A relay forwards only between tunnel addresses.
 std::string tunnel_table();
 // Returns the number of slots in the chain for `endpoints` endpoints: the exact count up to 64, and then 256,
-// 1024 or 4096.
+// 1024 or 4096. The load balancer picks a slot at random, and a map assigns an endpoint to each slot.
 int slots_for(size_t endpoints);
+// Calls `fn` with every slot count that has a chain.
 void for_each_slot_count(const std::function<void(int slots)>& fn);
 
 }  // namespace panal::nft

@@ -40,8 +40,9 @@ struct SlotRange {
   int slots, first = 0;
 };
 
-// With few endpoints, a random attempt is followed by one for each endpoint. With many, two random attempts
-// rarely both hit a refusing one.
+// Returns the attempts to find an endpoint that has not refused, one for each rule. A single endpoint needs
+// none. With few endpoints, a random attempt is followed by one for each endpoint. With many, two random
+// attempts rarely both hit a refusing one.
 std::vector<SlotRange> attempts_for(int slots) {
   constexpr int kMaxExhaustiveSlots = 6;
   std::vector<SlotRange> out;
@@ -67,6 +68,7 @@ class RefusalRule : public Rule {
       u32(NFTA_PAYLOAD_LEN, size);
     });
   }
+  // Puts a random slot of `range` into the second word of register 1.
   void choose_slot(SlotRange range) {
     expression("numgen", [&] {
       u32(NFTA_NG_DREG, kSecondWord);
@@ -83,6 +85,7 @@ class RefusalRule : public Rule {
       u32(NFTA_LOOKUP_DREG, NFT_REG_1);
     });
   }
+  // Matches if the {address, port} pair in register 1 is not in the set of recent refusals.
   void unless_refusing() {
     expression("lookup", [&] {
       text(NFTA_LOOKUP_SET, kRefusing);
@@ -120,6 +123,7 @@ class RefusalRule : public Rule {
     });
     equals(&kReply, 1);
   }
+  // Adds the packet's source address and port to the set of recent refusals, or renews their timeout.
   void record_sender() {
     load_word(kFirstWord, NFT_PAYLOAD_NETWORK_HEADER, kSourceAddressOffset, 4);
     load_word(kSecondWord, NFT_PAYLOAD_TRANSPORT_HEADER, kSourcePortOffset, 2);

@@ -121,9 +121,9 @@ struct RuleEffect {
   int accepted = 0;        // The directions in which it accepts Panal's bridges.
 };
 
-// A rule matches an interface group either with iptables' devgroup extension, or with a "meta" expression
-// that loads the group of one `side` and a "cmp" that compares it. Counters and logs do not affect the
-// verdict.
+// Returns whether a rule drops all packets, and in which directions it accepts those of Panal's bridges. A
+// rule matches an interface group either with iptables' devgroup extension, or with a "meta" expression that
+// loads the group of one `side` and a "cmp" that compares it. Counters and logs do not affect the verdict.
 RuleEffect effect_of(const nlattr* expressions) {
   RuleEffect out;
   bool conditions = false, stops = false, accepts = false;

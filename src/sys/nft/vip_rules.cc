@@ -26,6 +26,7 @@ class VipRule : public Rule {
     load(NFT_PAYLOAD_NETWORK_HEADER, kDestinationAddressOffset, 4);
   }
 
+  // Picks one of the first `slots` slots at random, and translates the virtual IP to that slot's endpoint.
   void dnat_to_endpoint(uint32_t slots) {
     expression("numgen", [&] {
       u32(NFTA_NG_DREG, kAfterAddress);
@@ -41,6 +42,7 @@ class VipRule : public Rule {
     });
   }
   void goto_service_chain() { lookup(kVipServices, NFT_REG_VERDICT); }
+  // Matches a virtual IP that has no endpoints.
   VipRule& match_down() {
     lookup(kVipDown, std::nullopt);
     return *this;

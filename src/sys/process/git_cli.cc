@@ -6,8 +6,9 @@
 
 namespace panal {
 
-// The header is in a file so that no command line shows it, and it is sent to this repository only.
-// Returns the path of git's global configuration file, which is /dev/null without credentials.
+// Writes the Authorization header to a file for use as git's global configuration, and returns its path, or
+// /dev/null without credentials. A file keeps the header off the command line, and git sends it to this
+// repository only.
 static Result<std::string> write_credentials(const GitCheckoutOptions& options) {
   if (options.authorization.empty()) return "/dev/null";
   const auto quoted = [](const std::string& text) {
@@ -27,6 +28,7 @@ static Result<std::string> write_credentials(const GitCheckoutOptions& options) 
   return file;
 }
 
+// Returns the variables that disable git's prompts and the host's configuration, and pass the credentials.
 static Result<std::vector<std::string>> git_environment(const GitCheckoutOptions& options) {
   TRY(const std::string config, write_credentials(options));
   std::vector<std::string> out = {"GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_NOSYSTEM=1",
@@ -44,6 +46,8 @@ static Result<std::vector<std::string>> git_environment(const GitCheckoutOptions
   return out;
 }
 
+// Runs git in `dir` without hooks and without the "file" and "ext" transports, and returns its trimmed
+// output.
 static Task<Result<std::string>> run_git(AsioLoop& loop, std::vector<std::string> environment,
                                          std::string dir, std::vector<std::string> args) {
   std::vector<std::string> argv = {"git",

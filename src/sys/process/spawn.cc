@@ -17,9 +17,9 @@ extern char** environ;
 
 namespace panal {
 
-// Child processes create mount points and files that containers see, so they need the usual umask instead of
-// the daemon's restrictive one. The umask is per process, except in a thread that has called
-// unshare(CLONE_FS).
+// Calls posix_spawnp() with the umask 022, and returns 0 or an errno. Child processes create mount points and
+// files that containers see, so they need the usual umask instead of the daemon's restrictive one. The umask
+// is per process, except in a thread that has called unshare(CLONE_FS).
 static int start_program(pid_t& pid, const posix_spawn_file_actions_t& actions,
                          const posix_spawnattr_t& attributes, char* const* argv, char* const* env) {
   int error = 0;

@@ -21,16 +21,17 @@ struct SpawnOptions {
 // Returns the child's PID. The caller must reap it with wait_status(). `argv` must not be empty, each entry
 // of `env` must have the form NAME=VALUE, and the child's descriptor numbers must be below 100.
 Result<int> spawn(const SpawnOptions& options);
-// Reaps a child and returns its exit code, or 128 plus the signal number. It kills the child if `timeout`
-// expires.
+// Reaps a child and returns its exit code, or 128 plus the signal number. If `timeout` expires, it kills the
+// child and fails with kTimeout.
 Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> timeout = std::nullopt);
 
 struct ProgramOutput {
   int status = 0;
   std::string out, err;
 };
-// Runs a program with `input` as its standard input, and kills it if `timeout` expires. Each output is
-// limited to 16 MiB.
+// Runs a program with `input` as its standard input. A nonzero exit status is not an error. If `timeout`
+// expires, it kills the program's process group and fails. Output beyond about 16 MiB per stream is
+// discarded.
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input = {},
                                         Duration timeout = 60s);
 

@@ -39,6 +39,7 @@ static Task<void> collect_stderr(AsioLoop& loop, Fd fd, std::string& output) {
   }
 }
 
+// Passes the program's output to `sink` until it ends or the sink fails. `sent` receives the sink's error.
 static Task<void> drain_stdout(AsioLoop& loop, Fd fd, Sink sink, Result<>& sent,
                                std::function<void()> on_end) {
   FdStream stream(loop, std::move(fd));

@@ -13,8 +13,9 @@ namespace panal {
 
 namespace {
 
-// Runs in the fork of a multithreaded process, so it may only make system calls. After each step it sends an
-// errno to the parent and waits for one byte.
+// Joins the user namespace `joined`, or creates one if that is negative, and then optionally creates a
+// network namespace. Runs in the fork of a multithreaded process, so it may only make system calls. After
+// each step it sends an errno to the parent and waits for one byte.
 [[noreturn]] void run_namespace_child(int parent, int joined, bool with_net) {
   const auto report = [parent](int result) {
     const int error = result == 0 ? 0 : errno;
@@ -49,6 +50,8 @@ class NamespaceChild {
     ::kill(pid_, SIGKILL);
     ::waitpid(pid_, nullptr, 0);
   }
+  // Waits until the child has finished its next step, and returns its error. `step` describes it in that
+  // error.
   Result<> wait_for_step(const char* step) {
     int error = 0;
     if (::read(socket_.get(), &error, sizeof error) != sizeof error)
@@ -65,6 +68,7 @@ class NamespaceChild {
   Fd socket_;
 };
 
+// Bind-mounts the namespace file `ns` on `path`, so that the namespace outlives its process.
 Result<> pin_namespace(const std::string& ns, const std::string& path) {
   const Fd file(::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0444));
   if (!file) return fail(sys_error(errno, "open", path));

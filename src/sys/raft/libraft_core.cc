@@ -145,12 +145,14 @@ class LibraftCore final : public Core {
   }
 
  private:
-  // Data from another manager or from the disk is untrusted.
+  // Logs that a message has an invalid configuration, and returns the error.
   static std::unexpected<Error> reject(const Message& m, const Error& reason) {
     log::warn("rejected a Raft message from another manager",
               {{"raft_id", m.from}, {"error", reason.message}});
     return fail(Code::kInvalid, reason.message);
   }
+  // Fails if an entry holds a malformed configuration. Data from another manager or from the disk is
+  // untrusted.
   Result<> check_changes(const std::vector<Entry>& entries) const {
     for (const auto& e : entries)
       if (e.type == EntryType::kChange) TRYV(decode(e.data));
@@ -170,8 +172,9 @@ class LibraftCore final : public Core {
     return out;
   }
 
-  // libraft's decoder does not check bounds. The format is a version byte of 1, a 64-bit little-endian count,
-  // and for each server a 64-bit ID, a NUL-terminated address and a role byte (0 is standby, 1 is voter).
+  // Returns whether an encoded configuration is safe to decode. libraft's decoder does not check bounds. The
+  // format is a version byte of 1, a 64-bit little-endian count, and for each server a 64-bit ID, a
+  // NUL-terminated address and a role byte (0 is standby, 1 is voter).
   static bool is_well_formed(const std::string& bytes) {
     if (bytes.size() < 9 || bytes[0] != 1) return false;
     uint64_t remaining = 0;
@@ -190,6 +193,7 @@ class LibraftCore final : public Core {
       if (bytes[offset] != 0) return false;
     return true;
   }
+  // Converts entries to the shim's C type. The result points into `entries`.
   static std::vector<praft_entry> flatten(const std::vector<Entry>& entries) {
     std::vector<praft_entry> out;
     out.reserve(entries.size());
@@ -206,6 +210,7 @@ class LibraftCore final : public Core {
   }
 
   static void on_term(void* self) { static_cast<LibraftCore*>(self)->out_->term_or_vote = true; }
+  // Records the entries that the replica must write to its log, which replace those from index `from` on.
   static void on_entries(void* self, uint64_t from, const praft_entry* entries, unsigned n) {
     Effects& out = *static_cast<LibraftCore*>(self)->out_;
     out.truncate_from = from;

@@ -60,6 +60,7 @@ void enable_keepalive(int fd) {
   set_keepalive_idle(fd, 5s);
 }
 
+// Returns the function with which a call changes the keepalive idle time of its connection.
 std::function<void(Duration)> keepalive_setter(const std::shared_ptr<TlsStream>& stream) {
   return [weak = std::weak_ptr(stream)](Duration idle_time) {
     const auto s = weak.lock();
@@ -72,9 +73,10 @@ H2Limits limits_of(const Peer& peer) {
   return peer.role == "manager" ? kManagerLimits : kWorkerLimits;
 }
 
-// Joins, sessions and Raft must work before any path MTU is known, even if the path drops large packets
-// without an ICMP error. Their segments therefore fit into 1280 bytes, in both directions. Image transfers on
-// the peer port keep the full size.
+// Connects to an IP address from the host's namespace, and fails with kInvalid for a host name. Joins,
+// sessions and Raft must work before any path MTU is known, even if the path drops large packets without an
+// ICMP error. Their segments therefore fit into 1280 bytes, in both directions. Image transfers on the peer
+// port keep the full size.
 Task<Result<Fd>> dial_ip(AsioLoop& loop, std::string ip, uint16_t port) {
   constexpr int kSafeSegmentBytes = 1220;
   Fd socket;
@@ -218,7 +220,8 @@ void GrpcTransport::disconnect(const std::string& ip) {
   for (const std::string& address : dials) abort_dial(address);
 }
 
-// The callers fail at once. run_dial_attempt() discards its result later.
+// Fails the dial to `address`, if one is in progress. The callers fail at once. run_dial_attempt() discards
+// its result later.
 void GrpcTransport::abort_dial(const std::string& address) {
   const auto attempt = connecting_.extract(address);
   if (!attempt) return;
@@ -227,7 +230,8 @@ void GrpcTransport::abort_dial(const std::string& address) {
   attempt.mapped()->finished.notify(loop_);
 }
 
-// While the connection runs, disconnect() can find it by the address of either end.
+// Runs a connection until it closes. While the connection runs, disconnect() can find it by the address of
+// either end.
 Task<void> GrpcTransport::run_connection(std::shared_ptr<H2Connection> connection, int socket) {
   const auto local = open_by_ip_.emplace(SocketAddress::local_end(socket).host_port().host, connection.get());
   const auto remote =
@@ -237,7 +241,8 @@ Task<void> GrpcTransport::run_connection(std::shared_ptr<H2Connection> connectio
   open_by_ip_.erase(remote);
 }
 
-// The connection still uses TLS, so that the server side identifies and authorizes it like any other.
+// Connects to this node's own server through a socket pair, and returns the client's end. The connection
+// still uses TLS, so that the server side identifies and authorizes it like any other.
 Result<Fd> GrpcTransport::dial_self() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0)
@@ -260,6 +265,8 @@ Task<void> GrpcTransport::accept_loop(std::shared_ptr<AsyncFd> listener) {
   }
 }
 
+// Performs the TLS handshake on an incoming connection from the IP `address`, and serves its calls within the
+// limits of the peer's role until it closes.
 Task<void> GrpcTransport::serve_connection(Fd fd, std::string address) {
   enable_keepalive(fd.get());
   auto stream = std::make_shared<TlsStream>(loop_, std::move(fd), context_, TlsStream::Side::kServer);
@@ -307,7 +314,8 @@ Task<void> GrpcTransport::serve_call(std::shared_ptr<H2Connection> connection,
   connection->reply(*stream, result);
 }
 
-// A non-empty `pin` is the fingerprint of the CA that must have issued the server's manager certificate.
+// Opens a new TLS connection and starts to run it, without adding it to connections_. A non-empty `pin` is
+// the fingerprint of the CA that must have issued the server's manager certificate.
 Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string address, TlsContext context,
                                                                    std::string pin) {
   Result<Fd> dialed = fail(Code::kUnavailable, "this node has no swarm certificate yet");
@@ -331,6 +339,8 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string a
   co_return connection;
 }
 
+// Connects to `address` for all callers that wait in connection_to(), and stores the connection for reuse. It
+// discards the connection if the attempt was aborted or this node's certificate has changed meanwhile.
 Task<void> GrpcTransport::run_dial_attempt(std::string address, std::shared_ptr<DialAttempt> result) {
   const TlsContext context = context_;
   auto connected = co_await connect(address, context, "");
@@ -349,8 +359,8 @@ Task<void> GrpcTransport::run_dial_attempt(std::string address, std::shared_ptr<
   result->finished.notify(loop_);
 }
 
-// Concurrent callers share one dial attempt and its result, so that they do not wait for an unreachable host
-// one after the other.
+// Returns the open connection to `address`, or dials one. Concurrent callers share one dial attempt and its
+// result, so that they do not wait for an unreachable host one after the other.
 Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connection_to(std::string address,
                                                                          Duration timeout) {
   if (auto it = connections_.find(address); it != connections_.end() && !it->second->is_closed())

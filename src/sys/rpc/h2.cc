@@ -33,9 +33,10 @@ static void clear_buffer(std::string& buffer) {
     buffer.clear();
 }
 
-// nghttp2 allocates a buffer for a full frame in each session. DATA frames bypass it (see send_data), so only
-// its first bytes are normally used. The heap may return pages that are already resident, and this function
-// gives them back to the kernel until nghttp2 writes to them.
+// Works like malloc(), but a large block occupies memory only where it is written. nghttp2 allocates a buffer
+// for a full frame in each session. DATA frames bypass it (see send_data), so only its first bytes are
+// normally used. The heap may return pages that are already resident, and this function gives them back to
+// the kernel until nghttp2 writes to them.
 static void* allocate_on_demand(size_t size) {
   void* block = std::malloc(size);
   if (!block || size < kMaxFramePayloadBytes) return block;
@@ -121,6 +122,7 @@ struct Callbacks {
     return name.starts_with(':') || name == "content-type" || name == "te" || name == "grpc-status" ||
            name == "grpc-message";
   }
+  // Stores one header or trailer in its stream. A grpc-status that is not a number counts as UNKNOWN (2).
   static int on_header(nghttp2_session*, const nghttp2_frame* frame, const uint8_t* n, size_t nlen,
                        const uint8_t* v, size_t vlen, uint8_t, void* user_data) {
     auto stream = find(self(user_data), frame->hd.stream_id);
@@ -138,6 +140,7 @@ struct Callbacks {
     if (name == "grpc-message") stream->grpc_message = url_decode(value);
     return 0;
   }
+  // Handles a complete frame: it notes the peer's end of the stream, and announces a new request.
   static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
     auto& connection = self(user_data);
     auto stream = find(connection, frame->hd.stream_id);
@@ -151,6 +154,8 @@ struct Callbacks {
     stream->event.notify(connection.loop_);
     return 0;
   }
+  // Splits the payload of DATA frames into gRPC messages for the stream's inbox. It resets a stream that
+  // exceeds the limits or sends a compressed message.
   static int on_data(nghttp2_session* session, uint8_t, int32_t id, const uint8_t* data, size_t size,
                      void* user_data) {
     auto& connection = self(user_data);
@@ -407,8 +412,9 @@ void H2Connection::start_response(H2Stream& stream) {
   flush();
 }
 
-// On a server, the connection's window bounds the memory that a peer can occupy. A client returns the
-// connection's credit on arrival instead, so that a stream that it reads later does not block the others.
+// Lets the peer send `bytes` more on the stream. On a server, the connection's window bounds the memory that
+// a peer can occupy. A client returns the connection's credit on arrival instead, so that a stream that it
+// reads later does not block the others.
 void H2Connection::return_flow_credit(H2Stream& stream, size_t bytes) {
   stream.unconsumed -= bytes;
   if (side_ == Side::kServer)
@@ -417,6 +423,7 @@ void H2Connection::return_flow_credit(H2Stream& stream, size_t bytes) {
     nghttp2_session_consume_stream(session_, stream.id, bytes);
 }
 
+// Stops counting `bytes` of the stream's received data against H2Limits::buffered_bytes.
 void H2Connection::release_buffered(H2Stream& stream, size_t bytes) {
   bytes = std::min(bytes, stream.buffered);
   stream.buffered -= bytes;

@@ -67,10 +67,12 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
   void close();
   bool is_closed() const { return closed_; }
 
+  // Starts a call on a client. `path` is the gRPC method.
   Result<std::shared_ptr<H2Stream>> open(const std::string& authority, const std::string& path,
                                          const std::multimap<std::string, std::string>& headers = {});
   // Returns the next message, or nullopt once the peer has finished without an error.
   Task<Result<std::optional<std::string>>> read(std::shared_ptr<H2Stream> stream);
+  // Queues a message. It first waits while the stream has too much unsent data.
   Task<Result<>> write(std::shared_ptr<H2Stream> stream, std::string message);
   void finish(H2Stream& stream);                         // Half-closes a client's stream.
   void reply(H2Stream& stream, const Result<>& result);  // Sends a server's trailers.
@@ -78,6 +80,7 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
   void cancel(H2Stream& stream);
   void stop_reading(H2Stream& stream);
   Task<void> wait_closed(std::shared_ptr<H2Stream> stream);
+  // Sends a server's response headers. Call it before write() or reply().
   void start_response(H2Stream& stream);
 
  private:

@@ -23,6 +23,7 @@ using BigNumber = std::unique_ptr<BIGNUM, Free<BIGNUM, BN_free>>;
 
 unsigned char* writable_bytes(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
 
+// Returns a P-256 number as 32 big-endian bytes.
 std::string coordinate_bytes(const BIGNUM* number) {
   std::string out(kCoordinateBytes, '\0');
   BN_bn2binpad(number, writable_bytes(out), kCoordinateBytes);
@@ -41,6 +42,7 @@ Cert new_certificate(EVP_PKEY* key, WallTime not_before, WallTime not_after) {
   return certificate;
 }
 
+// Returns the subjectAltName value for `host`, and fails if it has characters that a DNS name cannot have.
 // The host becomes part of a value in OpenSSL's configuration syntax, in which a comma adds a name.
 Result<std::string> alternative_name(const std::string& host) {
   if (host.empty() || host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.*") != std::string::npos)

@@ -28,8 +28,9 @@ std::unexpected<Error> invalid_bundle(std::string reason) {
   return fail(Code::kInvalid, std::move(reason));
 }
 
-// Blocks need not start on a line of their own: concatenating files without a final newline joins two
-// boundaries. Indentation and empty lines come from pasting.
+// Returns the PEM blocks of `input` in a normalized form, and fails if there are none. Blocks need not start
+// on a line of their own: concatenating files without a final newline joins two boundaries. Indentation and
+// empty lines come from pasting.
 Result<std::vector<PemBlock>> split_pem_blocks(const std::string& input) {
   constexpr std::string_view kBegin = "-----BEGIN ", kDashes = "-----";
   const std::string text = sanitize_pem(input);
@@ -65,6 +66,8 @@ Result<std::vector<Cert>> read_certificate_blocks(const std::vector<PemBlock>& b
   return certificates;
 }
 
+// Returns the only private key among the blocks. Identical copies count as one, and an encrypted key is an
+// error.
 Result<Key> read_key_block(const std::vector<PemBlock>& blocks) {
   const PemBlock* found = nullptr;
   for (const PemBlock& block : blocks) {
@@ -104,6 +107,7 @@ std::vector<X509*> build_chain(const std::vector<Cert>& certificates, EVP_PKEY* 
   return chain;
 }
 
+// Fails unless a DNS name in the subjectAltName matches `host`, exactly or as a wildcard for its first label.
 // Like browsers, this ignores the common name.
 Result<> check_covers_host(X509* certificate, const std::string& host) {
   const std::unique_ptr<GENERAL_NAMES, Free<GENERAL_NAMES, GENERAL_NAMES_free>> entries(
@@ -125,6 +129,7 @@ Result<> check_covers_host(X509* certificate, const std::string& host) {
   return invalid_bundle("the certificate is for " + join(names, ", ") + ", not for " + host);
 }
 
+// Loads the chain and its key into a TLS context with HAProxy's security level, and fails if OpenSSL refuses.
 // One certificate that HAProxy cannot load would make it reject its whole configuration.
 Result<> check_server_accepts(const std::vector<X509*>& chain, EVP_PKEY* key) {
   ERR_clear_error();

@@ -22,6 +22,7 @@ static Error tls_error(const char* what) {
 
 static constexpr unsigned char kAlpn[] = {2, 'h', '2'};
 
+// Returns a context with the settings that all connections between nodes share: TLS 1.3 and HTTP/2.
 static TlsContext new_context() {
   TlsContext context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION);
@@ -216,16 +217,17 @@ static std::string verification_error(long verify_result, const std::string& hos
   return "tls: failed to verify certificate: x509: " + reason;
 }
 
-// Returns false if the connection has ended. As a plain function, it keeps its buffer out of the coroutine
-// frames that live as long as a connection.
+// Reads and discards pending input, and returns false if the connection has ended. As a plain function, it
+// keeps its buffer out of the coroutine frames that live as long as a connection.
 static bool discard_input(int fd) {
   std::array<char, 4096> discarded{};
   const ssize_t size = ::recv(fd, discarded.data(), discarded.size(), MSG_DONTWAIT);
   return size > 0 || (size < 0 && errno == EAGAIN);
 }
 
-// Data that arrives at a closed socket resets the connection, and the client then reports the reset instead
-// of the reason for its rejection.
+// After a failed handshake, discards input for up to a second until the client closes the connection. Data
+// that arrives at a closed socket resets the connection, and the client then reports the reset instead of the
+// reason for its rejection.
 static Task<void> wait_for_peer_to_close(Loop& loop, AsyncFd& fd) {
   ::shutdown(fd.get(), SHUT_WR);
   const MonoTime deadline = loop.now() + 1s;

@@ -35,6 +35,7 @@ static Result<Fd> open_ping_socket() {
   return socket;
 }
 
+// Returns an echo request that is padded so that its IP packet has `packet_bytes`, up to the tunnel's MTU.
 static std::string make_request(uint64_t token, int packet_bytes) {
   const EchoMessage message{.token = token};
   const int icmp_bytes = std::min(packet_bytes, kTunnelMtu) - int{sizeof(iphdr)};

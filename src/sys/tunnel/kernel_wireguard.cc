@@ -92,7 +92,8 @@ Result<> put_prefixes(nlmsghdr* message, std::span<const std::string> prefixes) 
   return {};
 }
 
-// `prefixes` is the part of the edit's prefixes that this message carries.
+// Writes the edit of one peer into a WG_CMD_SET_DEVICE message. `prefixes` is the part of the edit's prefixes
+// that this message carries.
 Result<> put_peer(nlmsghdr* message, const TunnelPeerEdit& edit, std::span<const std::string> prefixes) {
   nlattr* list = mnl_attr_nest_start(message, WGDEVICE_A_PEERS);
   nlattr* item = mnl_attr_nest_start(message, 0);
@@ -166,7 +167,8 @@ TunnelPeerStatus read_peer(const nlattr* item, WallTime now) {
   return peer;
 }
 
-// A peer whose prefixes do not fit one message continues in the next one.
+// Appends a peer from a dump, or merges it into the last one if it has the same key. A peer whose prefixes do
+// not fit one message continues in the next one.
 void add_peer(std::vector<TunnelPeerStatus>& peers, TunnelPeerStatus peer) {
   if (!peers.empty() && peers.back().public_key == peer.public_key)
     std::ranges::move(peer.allowed, std::back_inserter(peers.back().allowed));

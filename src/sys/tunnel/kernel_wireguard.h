@@ -9,7 +9,7 @@ class KernelWireguard final : public WireguardDevice {
  public:
   KernelWireguard(Loop& loop, std::string sandbox) : loop_(loop), sandbox_(std::move(sandbox)) {}
 
-  // Makes the kernel load the module if it has one.
+  // Returns whether the kernel supports WireGuard. The check makes the kernel load the module if it has one.
   Task<bool> is_available();
 
   Task<Result<>> create() override;

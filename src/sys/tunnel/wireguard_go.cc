@@ -35,9 +35,9 @@ bool WireguardGo::is_available() { return !find_program(kProgram).empty(); }
 
 // ---- The process
 
-// The program returns once it has created the device and the socket, and leaves a child running. The empty
-// environment keeps LOG_LEVEL from it, with which the child would hold the output pipes open. The one
-// variable distinguishes the processes of several nodes.
+// Starts wireguard-go in the host's namespace. The program returns once it has created the device and the
+// socket, and leaves a child running. The empty environment keeps LOG_LEVEL from it, with which the child
+// would hold the output pipes open. The one variable distinguishes the processes of several nodes.
 Task<Result<>> WireguardGo::start_process() {
   std::vector<std::string> argv = {"env",
                                    "--ignore-environment",
@@ -134,6 +134,7 @@ static Task<Result<std::string>> send_and_receive(FdStream& stream, std::string 
   co_return response;
 }
 
+// Sends one request on a new connection to the control socket, and returns the parsed response.
 Task<Result<WireguardState>> WireguardGo::exchange(std::string request) {
   auto connection = connect_unix(socket_path_, SOCK_STREAM | SOCK_NONBLOCK);
   if (!connection) co_return fail(wrap(kProgram, connection.error()));

@@ -69,8 +69,9 @@ Task<Result<VolumeJobReport>> ConfinedVolumeStreams::run(std::string command, Vo
   co_return fail(report.is_disk_full ? with_reason(kPoolFull, std::move(error)) : std::move(error));
 }
 
-// A failed read becomes the end of the command's input, because a receiver that has committed must still
-// finish. If the command then fails, the stream's error is the cause.
+// Runs `send` or `receive` with `stream` as the command's input and output, and closes the stream. A failed
+// read becomes the end of the command's input, because a receiver that has committed must still finish. If
+// the command then fails, the stream's error is the cause.
 Task<Result<VolumeJobReport>> ConfinedVolumeStreams::run_transfer(std::string command, VolumeJob job,
                                                                   Stream& stream, Connections connections) {
   std::optional<Error> read_error;

@@ -38,7 +38,7 @@ class ConfinedVolumeStreams final : public VolumeStreams {
     bool may_grow_pool = true;
   };
   VolumeJob job_for(const std::string& id) const;
-  // Returns the command's last report.
+  // Runs `panal-unpack volume COMMAND` and returns its last report. Cancelling kills the process.
   Task<Result<VolumeJobReport>> run(std::string command, VolumeJob job, Connections connections);
   Task<Result<VolumeJobReport>> run_transfer(std::string command, VolumeJob job, Stream& stream,
                                              Connections connections);

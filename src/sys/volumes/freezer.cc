@@ -27,6 +27,7 @@ bool Freezer::is_frozen() const {
   return state->contains(unified_ ? "frozen 1" : "FROZEN");
 }
 
+// Writes the state for the host's cgroup version. It succeeds if the cgroup does not exist.
 Result<> Freezer::write(const char* v1_state, const char* v2_state) const {
   const std::string path = dir_ + (unified_ ? "/cgroup.freeze" : "/freezer.state");
   const Fd file(::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));

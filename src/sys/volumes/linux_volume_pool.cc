@@ -20,12 +20,15 @@ static Result<> check_file_name(const std::string& name) {
   return {};
 }
 
+// Renames with the `flags` of renameat2(), and syncs the destination's directory.
 static Result<> rename_path(const std::string& from, const std::string& to, unsigned flags = 0) {
   if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), flags) != 0)
     return fail(sys_error(errno, "rename", from));
   return sync_directory(to.substr(0, to.rfind('/')));
 }
 
+// Gives an internal error without a reason the reason kPoolFull if the pool is nearly full. It returns any
+// other error unchanged.
 Error LinuxVolumePool::explain_full_pool(Error error) const {
   if (error.code != Code::kInternal || error.reason ||
       file_system_space(file_system_.root()).free_bytes >= kNearlyFullBytes)
@@ -33,7 +36,8 @@ Error LinuxVolumePool::explain_full_pool(Error error) const {
   return with_reason(kPoolFull, wrap("the volume pool is full", std::move(error)));
 }
 
-// What cannot be removed only takes space, until the next daemon tries again.
+// Removes the unfinished volumes and staged directories that an earlier daemon left behind. What cannot be
+// removed only takes space, until the next daemon tries again.
 void LinuxVolumePool::remove_leftovers() const {
   for (const auto& name : list_dir(file_system_.root()))
     (void)remove_tree(name.starts_with(kUnfinishedPrefix) ? dir(name) : staged_path(name));
@@ -76,6 +80,7 @@ Task<Result<std::vector<std::string>>> LinuxVolumePool::list() {
   co_return file_system_.list_volumes();
 }
 
+// Replaces whatever is at `path` with an empty directory that belongs to the containers' root user.
 Result<> LinuxVolumePool::create_data_directory(const std::string& path) const {
   TRYV(remove_tree(path));
   TRYV(make_dirs(path, 0755));

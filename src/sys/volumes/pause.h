@@ -14,7 +14,8 @@ class Pause {
   Pause& operator=(const Pause&) = delete;
   ~Pause() { end(); }
 
-  // Returns false if the processes did not stop within a fifth of the limit, or 200 ms if that is longer.
+  // Starts the watchdog and freezes the containers. Returns false if the processes did not stop in time. They
+  // have a fifth of the limit or 200 ms, whichever is longer, but never more than the limit.
   Result<bool> begin(const StartWatchdog& start_watchdog);
   // Returns true if all containers are still frozen and the time limit has not passed. The limit is ignored
   // if all of them were frozen before begin().

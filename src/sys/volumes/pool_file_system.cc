@@ -27,7 +27,8 @@ static constexpr Duration kResizeRetryDelay = 2s;
 static constexpr Duration kShrinkDelay = 5min;
 static constexpr Duration kHoleCheckInterval = 1min;
 
-// Other file systems lack either reflinks or a listing of the shared extents.
+// Returns whether the directory is on btrfs, or on XFS with reflinks enabled. Other file systems lack either
+// reflinks or a listing of the shared extents.
 static bool has_reflinks(const std::string& dir) {
   struct statfs info{};
   if (::statfs(dir.c_str(), &info) != 0) return false;
@@ -84,6 +85,8 @@ Task<Result<>> PoolFileSystem::open() {
   co_return co_await open_locked();
 }
 
+// Mounts the existing image, or else finds out which kind of storage holds the existing volumes. The caller
+// holds the mutex.
 Task<Result<>> PoolFileSystem::open_locked() {
   if (is_open()) co_return Result<>{};
   if (image_.exists()) {
@@ -119,6 +122,8 @@ Task<Result<>> PoolFileSystem::create_image(int64_t size_bytes) {
   co_return co_await mount_image();
 }
 
+// Creates a new pool on the first kind of storage that works: the data root, an XFS image or plain
+// directories.
 Task<Result<>> PoolFileSystem::choose_storage() {
   CO_TRYV(make_dirs(root_, 0711));
   CO_TRYV(sync_directory(data_root_));
@@ -172,6 +177,8 @@ Task<void> PoolFileSystem::destroy_if_empty() {
   fallback_reason_.clear();
 }
 
+// Returns by how many bytes the image should grow, or shrink if negative. It never shrinks before
+// shrink_after_.
 int64_t PoolFileSystem::plan_resize(int64_t expected_bytes) const {
   if (kind_ != PoolKind::kImage || !image_.is_mounted()) return 0;
   const int64_t change = plan_pool_resize(image_.space(), expected_bytes);
@@ -202,6 +209,8 @@ Task<Result<>> PoolFileSystem::reserve(int64_t bytes) {
   co_return fail(with_reason(kPoolFull, wrap("grow the volume pool", resized.error())));
 }
 
+// Resizes the image ahead of the current rate of writes and checks it for holes, until stop() or until the
+// image is destroyed.
 Task<void> PoolFileSystem::monitor_size() {
   int64_t last_used_bytes = image_.space().used_bytes;
   MonoTime next_hole_check = loop_.now();

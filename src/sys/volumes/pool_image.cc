@@ -59,6 +59,8 @@ static Result<> allocate_around_balloon(const Fd& image, const Fd& balloon, int6
   return {};
 }
 
+// Returns `bytes` of the image's free space to the host: it extends the balloon file, and punches the
+// balloon's blocks out of the image.
 static Result<> inflate_balloon(const Fd& image, const Fd& balloon, int64_t bytes) {
   const int64_t old_size = size_of(balloon);
   if (auto allocated = allocate_range(balloon, old_size, bytes); !allocated) {

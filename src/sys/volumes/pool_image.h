@@ -38,6 +38,7 @@ class PoolImage {
   Result<> destroy() const;
   // Grows or shrinks the free space. Zero only allocates the holes that fstrim or a sparse copy has made.
   Result<> resize(int64_t change_bytes) const;
+  // Returns whether more of the image is unallocated than the balloon accounts for.
   bool has_unexpected_holes() const;
 
  private:

@@ -26,7 +26,8 @@ FileTime read_clock(clockid_t clock) {
   return {now.tv_sec, static_cast<uint32_t>(now.tv_nsec)};
 }
 
-// Afterwards, the ctimes of all earlier writes can be recorded.
+// Waits until the coarse clock, from which the kernel takes ctimes, has passed the current time. Afterwards,
+// the ctimes of all earlier writes can be recorded.
 void wait_for_clock_tick() {
   timespec tick{};
   ::clock_getres(CLOCK_REALTIME_COARSE, &tick);
@@ -81,6 +82,8 @@ void SnapshotBuilder::count(const FileEntry& entry) {
   if (!entry.is_directory()) ++usage_.file_count;
 }
 
+// Fills index_ from the previous snapshot's manifest. If that is missing or damaged, every file counts as
+// changed.
 void SnapshotBuilder::index_previous_snapshot() {
   ManifestIndex index;
   const auto read = for_each_entry(manifest_, [&](const FileEntry& entry) -> Result<> {
@@ -108,6 +111,7 @@ Result<bool> SnapshotBuilder::is_unchanged() {
   return scanned && entry_count == index_.size();
 }
 
+// Creates the generation, which is the directory for this snapshot's new clones.
 Result<> SnapshotBuilder::create_generation(const std::string& manifest_id) {
   generation_ = manifest_id.substr(0, kGenerationNameLength);
   const std::string path = store_.clones_dir() + "/" + generation_;
@@ -122,7 +126,8 @@ void SnapshotBuilder::discard() const {
   if (!generation_.empty()) (void)remove_tree(store_.clones_dir() + "/" + generation_);
 }
 
-// Returns false if the file changed meanwhile, in which case the clone may be incomplete.
+// Reflinks a file into the generation, and stores the clone's path in `entry`. Returns false if the file
+// changed meanwhile, in which case the clone may be incomplete.
 Result<bool> SnapshotBuilder::clone_file(FileEntry& entry, int dir, const std::string& name) {
   TRY(const Fd source, open_scanned_file(entry, dir, name));
   const std::string inode = std::to_string(entry.inode);

@@ -60,7 +60,8 @@ static Result<> append_clone_hashes(const std::string& manifest_path, std::vecto
   }
 }
 
-// Hashes take a fraction of the memory of the paths. A collision only keeps a clone for longer.
+// Returns the sorted hashes of the paths of all clones that a snapshot refers to. Hashes take a fraction of
+// the memory of the paths. A collision only keeps a clone for longer.
 Result<std::vector<size_t>> SnapshotStore::hash_referenced_clones() const {
   std::vector<size_t> hashes;
   std::error_code error;

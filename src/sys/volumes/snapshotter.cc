@@ -12,6 +12,8 @@ static std::vector<VolumeUser> current_users(const SnapshotOptions& options) {
   return options.users ? options.users() : std::vector<VolumeUser>{};
 }
 
+// Freezes `users` for at most `limit` and captures the last changes. The attempt is consistent if they stayed
+// frozen and no file changed while it was cloned. It blocks.
 Result<Snapshotter::Attempt> Snapshotter::run_frozen_pass(SnapshotBuilder& builder,
                                                           const std::vector<VolumeUser>& users,
                                                           Duration limit) const {
@@ -56,8 +58,9 @@ Task<Result<Snapshotter::Attempt>> Snapshotter::attempt_pause(SnapshotBuilder& b
   co_return attempt;
 }
 
-// The first pass clones all changes since the previous snapshot, which may take long. While containers use
-// the volume, another pass before each pause catches up with their writes, so that the pause is short.
+// Clones the volume and writes the manifest of a consistent state, with up to kPauseAttempts pauses. The
+// first pass clones all changes since the previous snapshot, which may take long. While containers use the
+// volume, another pass before each pause catches up with their writes, so that the pause is short.
 Task<Result<Snapshotter::Attempt>> Snapshotter::build(SnapshotBuilder& builder,
                                                       const SnapshotOptions& options) {
   const auto pass = [&builder] { return builder.run_pass(); };
