@@ -29,7 +29,8 @@ struct Agent::Session {
   MonoTime deadline() const { return last_received + kLeaderTimeout * view.heartbeat_factor(); }
 };
 
-// Tables are acknowledged only once the ingress proxy sends no more requests to the tasks that they remove.
+// Returns the index of the newest tables that the agent may acknowledge. Applied tables qualify only once the
+// ingress proxy sends no more requests to the tasks that they remove.
 static uint64_t ackable_index(const Executor& executor, uint64_t applied_index) {
   return executor.ingress ? std::min(applied_index, executor.ingress->ack_limit()) : applied_index;
 }
@@ -114,6 +115,7 @@ void Agent::retry_now() {
 
 // ---- Finding the leader
 
+// Keeps a session with the leader until shutdown(), with a backoff between the rounds of attempts.
 Task<void> Agent::run() {
   backoff_ = kMinReconnectBackoff;
   while (!stopping_) {
@@ -177,6 +179,8 @@ Task<void> Agent::try_managers() {
 
 // ---- The session
 
+// Opens a session with one manager and serves it until it ends. A success only means that the stream reported
+// no error; `connected_` shows whether assignments have arrived.
 Task<Result<>> Agent::run_session(std::string address) {
   CO_TRY(const auto stream, co_await deps_.transport.open(address, kSessionMethod));
   const uint64_t version = description_version_;
@@ -246,6 +250,8 @@ void Agent::handle_assignments(const Assignments& assignments) {
   if (deps_.volumes) on_volumes_changed();
 }
 
+// Sends whatever is pending, or else heartbeats, until the stream ends, the agent stops or the manager has
+// been silent for too long.
 Task<void> Agent::send_loop(Session& session) {
   Loop& loop = deps_.loop;
   while (!session.ended && !stopping_ && loop.now() < session.deadline()) {
@@ -271,6 +277,8 @@ Task<void> Agent::send_loop(Session& session) {
   }
 }
 
+// Returns a message with the statuses, the acknowledgement and the reports that are due, and records them as
+// sent.
 AgentMessage Agent::next_message() {
   AgentMessage message;
   // A manager that rejects the session would drop the statuses, so they wait for the first assignments.
@@ -305,14 +313,17 @@ void Agent::on_volumes_changed() {
   if (changed_volume_report()) wake_.notify(deps_.loop);
 }
 
-// All agents learn a new scale at the same time. Each uses an offset derived from its node ID, so that their
-// heartbeats are spread out. Usage is sent with heartbeats, so an agent that reports it ignores the scale.
+// `scale` is the factor by which the leader has lengthened the heartbeat interval. All agents learn a new
+// scale at the same time. Each uses an offset derived from its node ID, so that their heartbeats are spread
+// out. Usage is sent with heartbeats, so an agent that reports it ignores the scale.
 Duration Agent::time_to_next_heartbeat(uint32_t scale) const {
   const Duration period = kHeartbeatInterval * (reports_usage_ ? 1 : scale);
   const Duration offset = period / 100 * (std::hash<std::string>{}(deps_.node_id) % 100);
   return period - (deps_.loop.now().time_since_epoch() + offset) % period;
 }
 
+// Cancels the stream. If only the daemon is stopping, it first tells the leader that the containers keep
+// running.
 Task<void> Agent::close_session(Session& session) {
   if (announce_restart_ && !session.ended) {
     AgentMessage last;

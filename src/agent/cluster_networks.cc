@@ -78,7 +78,8 @@ Task<void> ClusterNetworks::remove_idle_networks(const Assignments& assigned) {
                 [this](const auto& entry) { return !overlays_.ids().contains(entry.first); });
 }
 
-// Keeps the last table of a removed network while local containers are still attached to it.
+// Makes `next` the current assignments. A network that `next` lacks keeps its last table, and is marked as
+// outdated, while local containers are still attached to it.
 void ClusterNetworks::replace_assignments(Assignments next) {
   const auto is_assigned = [&](const std::string& id) {
     return std::ranges::any_of(next.networks, [&](const auto& table) { return table.network.meta.id == id; });
@@ -155,6 +156,7 @@ Task<void> ClusterNetworks::remove_all() {
 
 // ---- Starting containers
 
+// Returns true if the tables have all secrets, configs and networks that the task uses.
 static bool has_dependencies(const NodeTables& tables, const ClusterTask& task) {
   const auto has_all = [](const std::vector<NamedReference>& references,
                           const std::vector<SecretObject>& objects) {
@@ -216,8 +218,9 @@ Task<Result<>> ClusterNetworks::prepare_connectivity(const Container& container)
   co_return co_await vips_.apply(container.id);
 }
 
-// Tables that list the container are at least as new as its address, so they contain every endpoint that was
-// serving when it was scheduled.
+// Returns true if a starting container need not wait for tables, because the applied table of each of its
+// overlay networks lists it. Tables that list the container are at least as new as its address, so they
+// contain every endpoint that was serving when it was scheduled.
 bool ClusterNetworks::is_in_tables(const Container& container) const {
   const std::string task_id = task_id_of(container);
   const auto is_this_task = [&](const ClusterTask& task) { return task.meta.id == task_id; };

@@ -61,6 +61,8 @@ Task<Result<ClusterAttachment>> ContainerAttachments::attach(const Container& co
   co_return attachment;
 }
 
+// Asks the leader for an address on the network, and creates that network on this node. `request` is an
+// encoded AttachRequest.
 Task<Result<ClusterAttachment>> ContainerAttachments::request_attachment(std::string attachment_id,
                                                                          std::string request) {
   CO_TRY(const std::string body, co_await deps_.call_leader(kAttachMethod, std::move(request)));

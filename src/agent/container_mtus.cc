@@ -6,13 +6,13 @@
 
 namespace panal {
 
-// Returns nullopt for a node-local network. Any node may receive a connection to a published port, so all
-// paths limit the tasks of the mesh. Their links stay as they are, and the kernel ignores a route MTU that is
-// not below the link's.
+// Returns the MTUs for the containers' interfaces on this network, or nullopt for a node-local network.
 std::optional<ContainerMtus::Plan> ContainerMtus::make_plan(const NetworkTable& table) const {
   if (!spans_nodes(table.network)) return std::nullopt;
   const Network& network = table.network.network;
   int path_mtu = tables_.device_mtu;
+  // Any node may receive a connection to a published port, so all paths limit the tasks of the mesh. Their
+  // links stay as they are, and the kernel ignores a route MTU that is not below the link's.
   if (network.ingress) {
     for (const auto& [id, mtu] : tables_.path_mtus) path_mtu = std::min(path_mtu, mtu);
     const OverlayMtu mtu = mesh_mtu(tables_.assignments.mesh_mtu, tables_.vxlan_source(), path_mtu);

@@ -14,8 +14,9 @@ class ContainerMtus {
   ContainerMtus(Loop& loop, Networks& networks, InterfaceMtus& kernel, const NodeTables& tables)
       : loop_(loop), networks_(networks), kernel_(kernel), tables_(tables) {}
 
-  // Does nothing until the paths have been measured, so that containers keep the limits of an earlier daemon.
-  // Both functions log a failure, because a container may have changed its own interfaces.
+  // Updates all containers. It does nothing until the paths have been measured, so that containers keep the
+  // limits of an earlier daemon. This function and apply() only log a failure, because a container may have
+  // changed its own interfaces.
   Task<void> apply_all();
   // For a container that is starting.
   Task<void> apply(std::string container_id);

@@ -45,6 +45,8 @@ void EngineVolumes::connect(VolumeAccess& access) {
   };
 }
 
+// Reports a possible change of users for each watched volume that the container mounts, and wakes
+// stop_users().
 void EngineVolumes::on_container_changed(const Container& container) {
   for (const std::string& id : watched_) {
     if (!mounts_path(container, deps_.pool.data_path(id))) continue;
@@ -57,6 +59,8 @@ void EngineVolumes::on_container_changed(const Container& container) {
 
 // ---- Containers
 
+// Returns the containers that use the volume with this ID: those that run with it, and those that mount() has
+// admitted and that are still starting.
 std::vector<LivePtr> EngineVolumes::containers_of(const std::string& id) const {
   const std::string path = deps_.pool.data_path(id);
   const auto mounted = mounted_.find(id);

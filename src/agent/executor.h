@@ -24,6 +24,8 @@ class Executor {
     std::string error;  // Replaces the default message for a non-zero exit code.
   };
   enum class Stage { kNotStarted, kRunning, kExited };
+  // kPending means that the attachment has been requested, but that no running container is connected through
+  // it.
   enum class AttachmentState { kNone, kPending, kRunning };
   using LeaderCall = std::function<Task<Result<std::string>>(std::string method, std::string request)>;
 

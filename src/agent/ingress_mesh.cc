@@ -39,7 +39,8 @@ Task<void> IngressMesh::remove() {
     log::warn("failed to remove the routing mesh", {{"error", removed.error().message}});
 }
 
-// Ignores an address that is left over from an earlier ingress network.
+// Returns the ingress network's subnet and this node's address in it, or nullopt if the node has none. An
+// address that is left over from an earlier ingress network does not count.
 std::optional<IngressMesh::Placement> IngressMesh::find_placement(const Assignments& assignments) const {
   const auto subnet = parse_cidr(assignments.mesh_subnet);
   for (const auto& node : assignments.mesh_nodes) {
@@ -50,6 +51,8 @@ std::optional<IngressMesh::Placement> IngressMesh::find_placement(const Assignme
   return std::nullopt;
 }
 
+// Returns the mesh's nodes, tasks and subnets, without the ports. `self` stays empty until the leader has
+// allocated this node's mesh index and address.
 MeshTable IngressMesh::make_table(const Assignments& assignments) const {
   MeshTable table;
   table.subnet = assignments.mesh_subnet;
@@ -77,7 +80,8 @@ MeshTable IngressMesh::make_table(const Assignments& assignments) const {
   return table;
 }
 
-// Reserves the published ports on the host, and skips those that a process or a container already uses.
+// Adds the services' virtual IPs and published ports to the table, each port with its serving endpoints. It
+// reserves the ports on the host, and skips those that a process or a container already uses.
 void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable& table) {
   const auto is_published = [](const PortConfig& port) {
     return port.mode == PublishMode::kIngress && port.published != 0;

@@ -33,11 +33,13 @@ struct NodeTables {
     return it == path_mtus.end() ? device_mtu : it->second;
   }
 
-  // Returns true until a manager has responded. Saved tables may be older than the kernel's state, so they
-  // are applied only to what the kernel does not have, for example after a reboot.
+  // Returns true until a manager has responded. Until then, the node has at most the tables that SavedTables
+  // has loaded from disk. They may be older than the kernel's state, so they are applied only to what the
+  // kernel does not have, for example after a reboot.
   bool is_saved_copy() const { return assignments.index == 0; }
-  // Saved tables do replace the kernel's load balancing once a node fails, because it may be the only
-  // manager.
+  // Returns true while the load balancing that an earlier daemon left in the kernel must stay as it is,
+  // because the node has only saved tables. That ends once a serving node is unreachable, because that node
+  // may be the only manager.
   bool keeps_kernel_routes() const { return is_saved_copy() && !has_skipped_nodes; }
 
   // Returns null if the network is not assigned to this node.

@@ -37,7 +37,8 @@ Task<Result<>> OverlayNetworks::ensure(ClusterNetwork network) {
   co_return Result<>{};
 }
 
-// The settings come from the swarm or from a local config-only network.
+// Creates a node-local network with swarm scope, unless it exists. The settings come from the swarm or from a
+// local config-only network.
 Task<Result<>> OverlayNetworks::ensure_local_network(ClusterNetwork network) {
   if (networks_.all().contains(network.meta.id)) co_return Result<>{};
   co_await remove_idle_local_networks(tables_.assignments);  // A removed network may have had the same name.
@@ -82,7 +83,8 @@ OverlayPlan OverlayNetworks::make_plan(const ClusterNetwork& network) const {
 
 // ---- Encryption
 
-// The peers are all nodes that have an endpoint on the network.
+// Returns the IPsec state that this node needs for the network. The peers are all nodes that have an endpoint
+// on the network.
 OverlayEncryption OverlayNetworks::make_encryption(const NetworkTable& table) const {
   const EncryptionKeys& keys = table.network.encryption;
   OverlayEncryption encryption{.port = keys.port, .keys = keys.keys, .key_number = keys.key_number};
@@ -97,6 +99,8 @@ OverlayEncryption OverlayNetworks::make_encryption(const NetworkTable& table) co
   return encryption;
 }
 
+// Gives the kernel the current IPsec keys and peers of an encrypted network. Fails with kUnavailable until
+// this node has its mesh index and all keys.
 Task<Result<>> OverlayNetworks::ensure_encryption(std::string network_id) {
   const NetworkTable* table = tables_.find(network_id);
   // A port of 0 means that the network is not encrypted.

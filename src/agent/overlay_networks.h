@@ -11,7 +11,8 @@ class OverlayNetworks {
  public:
   OverlayNetworks(Networks& networks, const NodeTables& tables) : networks_(networks), tables_(tables) {}
 
-  // Does nothing for the ingress network, which belongs to IngressMesh.
+  // Creates the network on this node unless it exists, and updates its encryption. It does nothing for the
+  // ingress network, which belongs to IngressMesh.
   Task<Result<>> ensure(ClusterNetwork network);
   // Creates an overlay if necessary, and updates its peers.
   Task<Result<>> apply(NetworkTable table);

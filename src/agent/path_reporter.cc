@@ -38,6 +38,8 @@ std::vector<std::string> PathReporter::choose_nodes() const {
   return chosen;
 }
 
+// Describes the path to one node from the results of the probes. With a tunnel, it adds the endpoint or the
+// relay that is in use.
 NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* tunnel, MonoTime now) const {
   const NeighborMonitor::Status& status = rounds_.neighbors().status(node_id);
   NodePath path{.node_id = node_id, .address = rounds_.targets().nodes.at(node_id).data_address};
@@ -66,7 +68,8 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
   return path;
 }
 
-// A host with several addresses may reach the leader from any of them, which is not NAT.
+// Returns the address from which the leader sees this node connect if the node is behind NAT, or else an
+// empty string. The result is cached until that address changes.
 const std::string& PathReporter::nat_address() {
   const std::string& observed = tables_.assignments.observed_address;
   if (std::exchange(observed_address_, observed) == observed) return nat_address_;
@@ -75,6 +78,7 @@ const std::string& PathReporter::nat_address() {
   const auto own = kernel_.host_addresses();
   if (!ip || !own || is_tunnel_address(observed)) return nat_address_;
   const bool is_loopback = observed.starts_with("127.") || observed == "::1";
+  // A host with several addresses may reach the leader from any of them, which is not NAT.
   const auto is_observed = [&](const auto& entry) { return parse_ip(entry.second) == ip; };
   if (!is_loopback && std::ranges::none_of(*own, is_observed)) nat_address_ = observed;
   return nat_address_;

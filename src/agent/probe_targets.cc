@@ -17,7 +17,8 @@ static std::set<std::string> serving_nodes(const Assignments& assignments) {
   return nodes;
 }
 
-// Ignores an address that is left over from an earlier ingress network.
+// Returns the node's address in the ingress network, or nullopt if it has none or only one that is left over
+// from an earlier ingress network.
 static std::optional<Ip4> mesh_address(const Node& node, const std::optional<Cidr>& subnet) {
   const auto address = parse_ip4(node.mesh_address);
   return address && subnet && subnet->contains(*address) ? address : std::nullopt;
@@ -29,7 +30,8 @@ static bool has_spare_device(const Node& node) {
   return !node.description.engine_version.empty() && !is_older(node, kRelease7);
 }
 
-// All nodes are probed without traffic if they are few, and otherwise the serving ones if those are few.
+// Chooses the nodes that are probed without traffic, and updates their policies. These are all nodes if they
+// are few, otherwise the serving ones if those are few, and otherwise none.
 static void choose_idle_targets(ProbeTargets& targets, Trust idle_trust) {
   const bool is_small = targets.nodes.size() <= kMaxIdleTargets;
   for (const auto& [id, target] : targets.nodes) {

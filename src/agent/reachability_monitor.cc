@@ -43,7 +43,8 @@ void ReachabilityMonitor::set_tunnel(Tunnel* tunnel, TunnelPaths* paths) {
   tunnel_paths_ = paths;
 }
 
-// The tunnel is also open while a swarm switches its transport.
+// Returns null unless this node's overlay traffic uses the tunnel. An open tunnel does not imply that,
+// because it is also open while a swarm switches its transport.
 TunnelPaths* ReachabilityMonitor::active_tunnel() const {
   return is_tunnel_address(tables_.data_address) ? tunnel_paths_ : nullptr;
 }
@@ -55,6 +56,8 @@ bool ReachabilityMonitor::has_serving_node(const std::set<std::string>& nodes) c
 
 // ---- Probing
 
+// Each iteration reads the responses, sends one round of probes, and updates the routes, the MTUs and the
+// report.
 Task<void> ReachabilityMonitor::run() {
   // Until there are tables, the state of an earlier daemon must keep responding to probes.
   while (targets_version_ == 0) (void)co_await tables_.changed.wait(loop_);
@@ -107,7 +110,8 @@ Task<void> ReachabilityMonitor::poll() {
   rounds_.set_traffic(destinations, loop_.now());
 }
 
-// A node's first response takes effect at once, because it gets no connections until then.
+// Waits for one probe interval, and polls for the responses of nodes that have not responded yet. A node's
+// first response takes effect at once, because it gets no connections until then.
 Task<void> ReachabilityMonitor::wait_for_responses() {
   const MonoTime deadline = loop_.now() + NeighborMonitor::kProbeInterval;
   while (!rounds_.neighbors().unconfirmed().empty() && loop_.now() + kFirstResponsePollInterval < deadline) {
@@ -118,6 +122,7 @@ Task<void> ReachabilityMonitor::wait_for_responses() {
   if (loop_.now() < deadline) co_await loop_.sleep(deadline - loop_.now());
 }
 
+// Sleeps after a round without probes, until a probe or a poll is due or the tables change.
 Task<void> ReachabilityMonitor::wait_for_next_round() {
   // New targets are probed at once.
   if (configured_version_ != targets_version_) co_return;
@@ -163,7 +168,8 @@ Task<void> ReachabilityMonitor::before_routing() {
   update_unreachable_nodes();
 }
 
-// Returns true if connections must be routed differently.
+// Recomputes NodeTables::unreachable_nodes from the results of the probes. Returns true if connections must
+// be routed differently.
 bool ReachabilityMonitor::update_unreachable_nodes() {
   const NeighborMonitor& neighbors = rounds_.neighbors();
   std::set<std::string> unreachable = neighbors.silent();
@@ -186,9 +192,10 @@ bool ReachabilityMonitor::update_unreachable_nodes() {
   return has_serving_node(changed);
 }
 
-// A node that is still joining misses its first probes, which deserves no warning.
+// Logs the nodes that have become silent or have recovered since the last call.
 void ReachabilityMonitor::log_changes() {
   std::set<std::string> silent = rounds_.neighbors().silent();
+  // A node that is still joining misses its first probes, which deserves no warning.
   std::erase_if(silent, [this](const auto& id) {
     return !rounds_.neighbors().status(id).has_responded && !rounds_.targets().nodes.at(id).is_serving;
   });
@@ -208,8 +215,9 @@ void ReachabilityMonitor::log_changes() {
   logged_silent_ = silent;
 }
 
-// The first results are applied together, because an unmeasured path would lift an earlier daemon's limit. So
-// would a path whose limit only the other node measures, until that node has announced it.
+// Copies the measured MTUs to NodeTables, and applies them if they have changed. The first results are
+// applied together, because an unmeasured path would lift an earlier daemon's limit. So would a path whose
+// limit only the other node measures, until that node has announced it.
 Task<void> ReachabilityMonitor::update_mtus() {
   if (awaits_first_verdicts_) co_return;
   const PathMtuMonitor& mtus = rounds_.mtus();
@@ -230,7 +238,8 @@ Task<void> ReachabilityMonitor::update_mtus() {
   }
 }
 
-// Each measured path is set once, even to the full size, because an earlier daemon may have limited it.
+// Gives the tunnel's route to each probed node the MTU of its path. Each measured path is set once, even to
+// the full size, because an earlier daemon may have limited it.
 Task<void> ReachabilityMonitor::update_tunnel_routes() {
   if (!active_tunnel()) co_return tunnel_mtus_.clear();
   std::map<std::string, int> changed;

@@ -14,7 +14,8 @@ class ReachabilityMonitor {
   ReachabilityMonitor(Loop& loop, KernelNetwork& kernel, PathProber& prober, NodeTables& tables,
                       ClusterNetworks& networks);
 
-  // Call it whenever the agent starts.
+  // Starts probing if it is not running yet, and makes the next tables wait for the first results. Call it
+  // whenever the agent starts.
   void start();
   // Both are null while the node has no tunnel.
   void set_tunnel(Tunnel* tunnel, TunnelPaths* paths);

@@ -152,6 +152,7 @@ TaskContainer make_task_container(const ClusterTask& task, const std::string& no
   return out;
 }
 
+// Returns the error of the first Go template in the container's fields that cannot be expanded.
 static Result<> check_templates(TaskContainer container, const TemplateScope& scope) {
   Result<> outcome;
   for_each_template(container, [&](std::string& text) {

@@ -133,7 +133,8 @@ Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
   co_return co_await apply_routed_tables(routed, self ? self->address : tunnel_address(kUnallocatedIndex));
 }
 
-// The addresses in `assignments`, and `data_address`, are those of the transport that is in use.
+// Passes the tables on to the image sharing and the networks. The addresses in `assignments`, and
+// `data_address`, are those of the transport that is in use.
 Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments, std::string data_address) {
   tables_.data_address = std::move(data_address);
   // These are the nodes from which this one may fetch images.
@@ -180,7 +181,8 @@ Task<Result<std::string>> TaskExecutor::create_container(const ClusterTask& task
   co_return created.id;
 }
 
-// The spec may name a network by its ID or by its name.
+// Returns an endpoint that has only the driver options from the task's spec for this network. The spec may
+// name a network by its ID or by its name.
 static Endpoint make_endpoint(const ClusterTask& task, const std::string& id, const std::string& name) {
   Endpoint endpoint;
   for (const auto& attachment : task.spec.networks)
@@ -188,7 +190,8 @@ static Endpoint make_endpoint(const ClusterTask& task, const std::string& id, co
   return endpoint;
 }
 
-// Also adds the task's host-mode ports to `host`.
+// Returns the endpoints of the task's container by network name, including the egress bridge if the task
+// needs it. It also adds the task's host-mode ports to `host`.
 Task<Result<std::map<std::string, Endpoint>>> TaskExecutor::make_endpoints(const ClusterTask& task,
                                                                            HostConfig& host) {
   std::map<std::string, Endpoint> endpoints;
@@ -241,6 +244,8 @@ Task<Result<>> TaskExecutor::start(std::string container_id) {
 
 static std::string describe_exit_code(int code) { return "non-zero exit (" + std::to_string(code) + ")"; }
 
+// Returns the container's exit code, with an error text if a manual restart or the OOM killer caused the
+// exit.
 static Executor::Exit exit_of(const Container& container) {
   const int code = container.state.exit_code;
   // After `docker restart`, the leader starts a new task instead.
@@ -251,6 +256,8 @@ static Executor::Exit exit_of(const Container& container) {
   return {code, ""};
 }
 
+// Returns the exit of a container that was stopped because it was unhealthy. Managers recognize the end of
+// the text; see task_messages.h.
 static Executor::Exit unhealthy_exit(int code) {
   const std::string prefix = code == 0 ? "" : describe_exit_code(code) + ": ";
   return {code, "task: " + prefix + "dockerexec: " + kTaskUnhealthySuffix};
@@ -301,6 +308,7 @@ Task<Result<>> TaskExecutor::stop(std::string container_id) {
   co_return **result;
 }
 
+// Stops the container in the background, stores the outcome in `result`, and wakes stop().
 Task<void> TaskExecutor::run_stop(LivePtr live, std::shared_ptr<std::optional<Result<>>> result) {
   // Without a timeout and a signal, the container's own settings apply.
   *result = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");

@@ -70,6 +70,7 @@ class TaskExecutor final : public Executor {
   Task<void> run_stop(LivePtr live, std::shared_ptr<std::optional<Result<>>> result);
 
   Deps deps_;
+  // An outer address is one of the host itself, as opposed to the node's address inside the WireGuard tunnel.
   std::string outer_data_address_;
   NodeTables tables_;  // Has tunnel addresses instead of outer ones while the swarm uses the tunnel.
   ClusterNetworks cluster_networks_;

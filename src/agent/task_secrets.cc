@@ -94,6 +94,7 @@ Result<> TaskSecrets::write(const ClusterTask& task, const TemplateScope& scope,
   return {};
 }
 
+// Writes a file with the owner and the mode that `reference` requests. `kind` is used only in errors.
 Result<> TaskSecrets::write_file_as(const std::string& path, const std::string& content,
                                     const NamedReference& reference, const std::string& kind) const {
   TRYV(write_file(path, content, static_cast<int>(reference.mode & 0777)));

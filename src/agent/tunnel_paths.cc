@@ -24,6 +24,7 @@ static std::string address_of(Destination destination) {
                                                : tunnel_address(destination.node);
 }
 
+// The inverse of address_of(). Returns nullopt for an address that is neither a link nor a tunnel address.
 static std::optional<Destination> find_source(const std::string& address) {
   if (const auto node = link_index(address)) return Destination{*node, Channel::kLink};
   if (const auto node = tunnel_index(address)) return Destination{*node, Channel::kPath};
@@ -86,7 +87,8 @@ void TunnelPaths::request_step() {
   wakeup_.notify(loop_);
 }
 
-// Only this coroutine reads and updates the device, so a read never overlaps with an update.
+// Runs a step of the selector whenever one is due or requested. Only this coroutine reads and updates the
+// device, so a read never overlaps with an update.
 Task<void> TunnelPaths::run() {
   while (is_running_) {
     if (is_device_in_doubt_ || loop_.now() >= selector_->next_device_read()) co_await read_device();
@@ -112,6 +114,8 @@ Task<void> TunnelPaths::read_device() {
     log::warn("failed to read the WireGuard peers", {{"error", device.error().message}});
 }
 
+// Asks the selector for its next actions and performs them: it configures the device, and sends the messages
+// and the probes.
 Task<void> TunnelPaths::step() {
   has_events_ = false;
   wireguard::Actions actions = selector_->step(loop_.now());
@@ -160,7 +164,8 @@ Task<void> TunnelPaths::receive_messages() {
   }
 }
 
-// The selector infers a failure from the lack of a response, so errors need no handling.
+// Sends one echo request, and passes its round-trip time to the selector. The selector infers a failure from
+// the lack of a response, so errors need no handling.
 Task<void> TunnelPaths::probe(Destination destination) {
   const MonoTime sent_at = loop_.now();
   std::vector<EchoRequest> requests{{.address = address_of(destination)}};
@@ -201,6 +206,8 @@ void TunnelPaths::add_address_hint(const std::string& node_id, const std::string
   request_step();
 }
 
+// Passes the pending address hints to the selector. Those for nodes that are not in the topology stay
+// pending.
 void TunnelPaths::apply_hints() {
   std::erase_if(pending_hints_, [this](const auto& hint) {
     const wireguard::Member* member = selector_->membership().find(hint.first);

@@ -90,6 +90,8 @@ void Worker::assign(const std::vector<ClusterTask>& tasks) {
       if (!assigned.contains(task_id)) scope_.spawn(remove_container(task_id, container_id));
 }
 
+// Starts to track a task, and runs it unless it has finished. `container_id` is empty unless the task already
+// has a container, as after a restart of the daemon.
 Worker::TaskPtr Worker::add_task(const ClusterTask& task, std::string container_id) {
   log::debug("task assigned", {{"task", task.meta.id}, {"service", task.service_name}});
   auto local = std::make_shared<LocalTask>();
@@ -132,6 +134,8 @@ void Worker::unassign_task(const TaskPtr& local) {
 
 // ---- The life of a task
 
+// Takes a task to a terminal state, and then removes its container if the task is no longer assigned. If the
+// agent stops first, it returns without reporting one.
 Task<void> Worker::run_task(TaskPtr local) {
   // After a restart of the daemon, the container may already be running or have exited.
   const auto has_started = [&] { return stage_of(*local) != Executor::Stage::kNotStarted; };
@@ -182,6 +186,8 @@ Task<void> Worker::wait_for_devices(TaskPtr local) {
     (void)co_await local->changed.wait(loop_, kDevicePollInterval);
 }
 
+// Waits until the task's cluster volumes are usable on this node, or until the task or the agent stops. After
+// kVolumeWaitNoticeDelay, the task's status shows the reason as its error.
 Task<void> Worker::wait_for_volumes(TaskPtr local) {
   if (local->task.volumes.empty()) co_return;
   // The leader does not wait for the task of a removed service, or for one on a node that was down.
@@ -218,6 +224,8 @@ Task<void> Worker::wait_for_exit(TaskPtr local) {
   co_await stopper.join();
 }
 
+// Records the container's health, PID and ports, and reports them once the task counts as running. The
+// executor may call it repeatedly with the same health.
 void Worker::on_health(LocalTask& local, bool healthy, int pid) {
   TaskStatus& status = local.status;
   const bool is_running = status.state == TaskState::kRunning;
@@ -252,6 +260,7 @@ void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
     set_status(local, TaskState::kComplete, "finished");
 }
 
+// Runs beside wait_for_exit(), and stops the container once the leader no longer wants the task to run.
 Task<void> Worker::stop_when_requested(TaskPtr local) {
   const auto is_over = [&] { return stopping_ || is_terminal(local->status.state); };
   while (local->should_run && !is_over()) (void)co_await local->changed.wait(loop_);
@@ -299,7 +308,8 @@ void Worker::set_status(LocalTask& local, TaskState state, std::string message, 
 
 // ---- Attachments of standalone containers
 
-// The engine runs these containers, so the worker only mirrors their state into the attachments' tasks.
+// Tracks the attachments among `tasks`, and forgets all others. The engine runs these containers, so the
+// worker only mirrors their state into the attachments' tasks.
 void Worker::assign_attachments(const std::vector<ClusterTask>& tasks) {
   const auto previous = std::exchange(attachments_, {});
   for (const ClusterTask& task : tasks) {
@@ -311,6 +321,8 @@ void Worker::assign_attachments(const std::vector<ClusterTask>& tasks) {
   report_attachments();
 }
 
+// Reports each attachment as running once its container is connected, and as shut down once the engine no
+// longer has it.
 void Worker::report_attachments() {
   for (auto& [id, status] : attachments_) {
     const Executor::AttachmentState attachment = executor_.attachment_state(id);

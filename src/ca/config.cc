@@ -74,7 +74,8 @@ std::vector<std::string> external_ca_urls(const std::vector<ExternalCa>& externa
   return out;
 }
 
-// If two roots share a key, some verifiers accept a chain and others reject it.
+// Fails if another trusted root has the key of `certificate`. If two roots share a key, some verifiers accept
+// a chain and others reject it.
 static Result<> check_key_is_new(Crypto& crypto, const std::string& certificate,
                                  const ClusterSettings& settings) {
   TRY(const auto next, crypto.issuer_info(certificate));

@@ -67,6 +67,8 @@ Task<Result<HttpResponse>> ExternalCaClient::send(HttpClientRequest request) {
   co_return response;
 }
 
+// Returns the certificate in the response if `root` has issued it, it has the expected subject, and it has
+// not expired.
 Result<std::string> ExternalCaClient::verify(const HttpResponse& response, const Crypto::Subject& expected,
                                              const std::string& root) const {
   TRY(std::string certificate, parse_cfssl_response(response));

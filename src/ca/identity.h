@@ -4,6 +4,9 @@
 //   identity.json    The Membership. The node belongs to a swarm exactly if this file exists.
 //   certificate.pem  The certificate and its private key, which the vault encrypts.
 //   ca.pem           The trusted roots, with the one that signs first.
+//
+// The vault holds the keys that encrypt the files in the swarm directory. Autolock protects those keys with
+// the unlock key.
 #pragma once
 #include <functional>
 
@@ -80,7 +83,8 @@ class NodeIdentity {
 
   // Loads identity.json, if it exists, and opens the vault.
   Result<> load_membership();
-  // The vault must be unlocked.
+  // Loads and uses the certificate and the trusted roots, and corrects the membership's role from the
+  // certificate. The vault must be unlocked.
   Result<> load_credentials();
   // Uses the credentials for new connections, without saving them.
   Result<> use_credentials(NodeCredentials credentials);

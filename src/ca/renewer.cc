@@ -39,6 +39,8 @@ void CertificateRenewer::stop() {
   cancel();
 }
 
+// Sets a timer that starts the renewal if it is due and the identity lock is free, and that otherwise sets
+// itself again.
 void CertificateRenewer::check_after(Duration delay) {
   if (stopping_) return;
   cancel();
@@ -102,7 +104,8 @@ Task<Result<>> CertificateRenewer::renew(NodeRole role) {
   co_return Result<>{};
 }
 
-// A manager signs its own certificate, even after the old one has expired. So does a demoted manager that is
+// Returns true if this node can issue its own certificate for `role` instead of asking another manager. A
+// manager signs its own certificate, even after the old one has expired. So does a demoted manager that is
 // still a Raft member, because its removal may need its vote. The store may predate a root rotation, so it
 // must match the trust bundle from the leader.
 bool CertificateRenewer::can_self_sign(NodeRole role) const {
@@ -122,6 +125,7 @@ Task<Result<CertificateRenewer::Issued>> CertificateRenewer::self_sign(KeyPair c
   co_return Issued{role, {certificate, csr.key, identity.credentials().ca_bundle}};
 }
 
+// Asks the managers in turn for a certificate, until one issues it for `role`.
 Task<Result<CertificateRenewer::Issued>> CertificateRenewer::request_renewal(KeyPair csr, NodeRole role) {
   const std::string request = encode_json(JoinRequest{.csr = csr.certificate});
   Error last_error{Code::kUnavailable, "no manager responded"};
@@ -139,6 +143,7 @@ Task<Result<CertificateRenewer::Issued>> CertificateRenewer::request_renewal(Key
   co_return fail(last_error);
 }
 
+// Obtains a new certificate for the current key, and fails unless the current certificate has expired.
 // Managers reject an expired certificate for TLS, so the node connects without one and proves its identity
 // with a CSR for the same key.
 Task<Result<CertificateRenewer::Issued>> CertificateRenewer::renew_expired() {

@@ -69,6 +69,8 @@ bool RootRotation::is_bundle_outdated() const {
   return !desired_bundle_.empty() && desired_bundle_ != deps_.identity.credentials().ca_bundle;
 }
 
+// Runs this node's next steps of a rotation: it adopts the leader's bundle, renews a certificate from an old
+// root, and on the leader starts the next phase.
 Task<void> RootRotation::reconcile() {
   const bool can_change_identity = !deps_.identity.lock().is_held();
   if (can_change_identity && is_bundle_outdated()) {
@@ -100,13 +102,15 @@ Result<> RootRotation::update_bundle() {
   return {};
 }
 
-// The first root of the bundle is the one that signs.
+// Returns true if a trusted root other than the one that signs has issued this node's certificate. The first
+// root of the bundle is the one that signs.
 bool RootRotation::needs_new_certificate() const {
   const NodeCredentials& credentials = deps_.identity.credentials();
   const auto issuer = deps_.crypto.find_issuer(credentials.certificate, credentials.ca_bundle);
   return issuer && !credentials.ca_bundle.starts_with(*issuer);
 }
 
+// Commits the next phase of the rotation if all nodes are ready for it. This node must be the leader.
 Task<Result<>> RootRotation::advance() {
   CO_TRY(auto next, next_rotation_phase(*deps_.cluster.local_store(), deps_.crypto));
   if (!next) co_return Result<>{};

@@ -15,8 +15,8 @@ struct SealedKey {
   std::string certificate, name, key;
 };
 
-// The key is the last block in the file. Anything before it belongs to the certificate, even if it looks like
-// a key.
+// Splits the file into its parts, or returns nullopt if it has no encrypted key. The key is the last block in
+// the file. Anything before it belongs to the certificate, even if it looks like a key.
 static std::optional<SealedKey> find_sealed(const std::string& text) {
   const size_t begin = text.rfind(kSealedKeyBegin), end = text.rfind(kSealedKeyEnd);
   if (begin == std::string::npos || end == std::string::npos || end < begin) return std::nullopt;

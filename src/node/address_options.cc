@@ -30,7 +30,8 @@ static bool is_host_name(const std::string& text) {
          std::isalpha(static_cast<unsigned char>(text[last_label]));
 }
 
-// `option` is the interface, IP address or host name from which `ip` was chosen, or empty if it was detected.
+// Returns how an address was chosen, which decides whether the node may replace it later. `option` is the
+// interface, IP address or host name from which `ip` was chosen, or empty if it was detected.
 static AddressSource source_of(const NetworkFacts& facts, const std::string& option, const std::string& ip) {
   if (is_interface(facts, option)) return {Kind::kInterface, option};
   if (!option.empty() && !is_ip(option)) return {Kind::kHostName, option};

@@ -55,7 +55,7 @@ static const InterfaceAddress* best_address(const Host& host, const std::string&
   return best;
 }
 
-// Keeps `current` if the interface still has it.
+// Returns `current` if the interface still has it, otherwise its best replacement on that interface, or null.
 static const InterfaceAddress* address_on(const Host& host, const std::string& interface,
                                           const std::string& current) {
   if (const auto* kept = find_address(host, current); kept && kept->interface == interface) return kept;
@@ -71,9 +71,9 @@ static const InterfaceAddress* address_on_only_interface(const Host& host, const
   return best && !best_address(host, current, is_on_another) ? best : nullptr;
 }
 
-// The node uses another interface than its original one, `home`, only while that has no address. It then
-// prefers the LAN interface that routes to the other nodes, then its current address, and then the only LAN
-// interface. Returns null if there is none of these.
+// Returns the address that replaces a detected one. The node uses another interface than its original one,
+// `home`, only while that has no address. It then prefers the LAN interface that routes to the other nodes,
+// then its current address, and then the only LAN interface. Returns null if there is none of these.
 static const InterfaceAddress* detect_address(const NetworkFacts& facts, const std::string& home,
                                               const std::string& current) {
   if (const auto* at_home = address_on(facts.host, home, current)) return at_home;

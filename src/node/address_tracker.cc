@@ -51,6 +51,7 @@ void AddressTracker::recheck() {
   wake_.notify(deps_.loop);
 }
 
+// Reconciles the addresses after each notification or poll interval, until stop() changes the generation.
 Task<void> AddressTracker::run(uint64_t generation) {
   while (generation == generation_) {
     if (!needs_check_) (void)co_await wake_.wait(deps_.loop, poll_interval());
@@ -123,7 +124,8 @@ void AddressTracker::reconcile() {
   if (has_host_changed) deps_.on_host_changed();
 }
 
-// Connections survive if their address returns, so they are closed only once the host has a different one.
+// Records the host's new addresses, and closes the connections of those that it has lost. Connections survive
+// if their address returns, so they are closed only once the host has a different one.
 void AddressTracker::update_host(std::vector<InterfaceAddress> host) {
   last_host_change_ = deps_.loop.now();
   for (const InterfaceAddress& entry : host_)
@@ -137,7 +139,9 @@ void AddressTracker::update_host(std::vector<InterfaceAddress> host) {
     for (const std::string& ip : std::exchange(removed_, {})) deps_.transport.disconnect(ip);
 }
 
-// `next` differs from the membership only in its addresses and their sources.
+// Makes `next` the membership, and tells the local manager and the owner about an address that has changed.
+// finish_changes() later moves the listeners and saves it. `next` differs from the membership only in its
+// addresses and their sources.
 void AddressTracker::apply(Membership next) {
   Membership& membership = deps_.identity.membership();
   const bool has_moved = next.manager_address() != membership.manager_address();
@@ -177,9 +181,9 @@ void AddressTracker::update_error(std::string error) {
   if (running_) deps_.on_changed();
 }
 
-// The nodes cannot reach a leader that has lost its address, and that is no reason to replace their tasks.
-// In the tunnel, a swarm keeps working without the leader's literal address, so it must still detect
-// failures.
+// Keeps this manager from marking other nodes as down while it lacks its own address. The nodes cannot reach
+// a leader that has lost its address, and that is no reason to replace their tasks. In the tunnel, a swarm
+// keeps working without the leader's literal address, so it must still detect failures.
 void AddressTracker::protect_nodes() {
   const ManagerPtr& manager = deps_.host.manager();
   if (!manager) return;

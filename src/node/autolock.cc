@@ -23,6 +23,8 @@ Task<void> Autolock::retry() {
   retrying_ = false;
 }
 
+// Gives the vault the unlock key in `settings` if that is newer, and encrypts the node's private key again.
+// An empty key turns autolock off.
 Result<> Autolock::apply(const ClusterSettings& settings) {
   Vault& vault = deps_.vault;
   // A restarted manager replays older settings, whose keys must not replace the current one.

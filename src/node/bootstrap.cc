@@ -4,7 +4,7 @@
 
 namespace panal {
 
-// The subnet avoids the routes of the first node.
+// Returns the ingress network of a new swarm. Its subnet avoids the routes of the first node, `self`.
 static Result<ClusterNetwork> make_ingress(const ClusterSettings& settings, const Node& self, std::string id,
                                            WallTime now) {
   ClusterNetwork ingress;
@@ -29,8 +29,9 @@ static Node as_worker(Node node) {
   return node;
 }
 
-// A node's mesh index determines its tunnel address, and 0 means that it has none. The restored leader gives
-// the lowest free indices to such nodes, so this skips those.
+// Returns a mesh index for the node that restores a backup. A node's mesh index determines its tunnel
+// address, and 0 means that it has none. The restored leader gives the lowest free indices to such nodes, so
+// this skips those.
 static uint32_t unused_mesh_index(const Store& store) {
   std::multiset<uint32_t> used;
   for (const auto& [id, node] : store.nodes) used.insert(node.mesh_index);
@@ -157,7 +158,8 @@ Task<Result<>> SwarmBootstrap::begin_membership(const InitOptions& options, std:
   co_return Result<>{};
 }
 
-// A single voter becomes the leader as soon as it has written one entry.
+// Returns false if this node's manager is not the leader after at most 10 seconds. A single voter becomes the
+// leader as soon as it has written one entry.
 Task<bool> SwarmBootstrap::wait_for_leadership() {
   const ManagerPtr manager = deps_.host.manager();
   for (int attempt = 0; !manager->is_leader() && attempt < 100; ++attempt)

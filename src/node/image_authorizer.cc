@@ -67,7 +67,8 @@ ImageAuthorizer::ImageAuthorizer(Transport& transport, const ManagerHost& host, 
                    [this](Peer, std::string node_id) { return on_node_platform(std::move(node_id)); });
 }
 
-// This manager may apply a new task later than the node that runs it, so it catches up before it rejects.
+// Serves kNeedsImageMethod, and fails with kNotFound unless the node needs the image. This manager may apply
+// a new task later than the node that runs it, so it catches up before it rejects.
 Task<Result<std::string>> ImageAuthorizer::on_needs_image(std::string request) {
   CO_TRY(const ManagerPtr manager, host_.require_manager());
   CO_TRY(const auto need, decode_json<ImageNeed>(request));

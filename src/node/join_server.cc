@@ -38,7 +38,8 @@ void JoinServer::serve(Transport& transport) {
                   [this](Peer peer, std::string) { return on_leave(std::move(peer)); });
 }
 
-// A new node presents a join token, and a member whose certificate has expired presents that certificate.
+// Serves kJoinMethod. A new node presents a join token, and a member whose certificate has expired presents
+// that certificate.
 Task<Result<std::string>> JoinServer::on_join(Peer peer, std::string bytes) {
   CO_TRY(const ManagerPtr manager, deps_.host.require_manager());
   CO_TRY(const auto request, decode_json<JoinRequest>(bytes));
@@ -49,6 +50,7 @@ Task<Result<std::string>> JoinServer::on_join(Peer peer, std::string bytes) {
   co_return co_await reissue_certificate(manager, node_id, request.csr);
 }
 
+// Checks a new node's token and release, creates its node object, and responds with its ID and certificate.
 Task<Result<std::string>> JoinServer::admit_node(ManagerPtr manager, Peer peer, JoinRequest request) {
   const Store& store = manager->store();
   CO_TRY(const NodeRole role, CaServer::authenticate_secret(store.cluster, request.secret));
@@ -103,6 +105,7 @@ Task<Result<std::string>> JoinServer::reissue_certificate(ManagerPtr manager, st
   co_return encode_json(make_join_response(store, node_id, role, std::move(certificate)));
 }
 
+// Adds the calling node to the Raft group or removes it. Only the leader serves this.
 Task<Result<std::string>> JoinServer::on_member_request(Peer peer, std::string bytes) {
   CO_TRY(const ManagerPtr manager, deps_.host.require_manager());
   if (!manager->is_leader()) co_return redirect_to_leader(manager->leader_address());

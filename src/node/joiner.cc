@@ -67,6 +67,8 @@ Result<Joiner::AttemptPtr> Joiner::make_attempt(JoinOptions options) const {
   return attempt;
 }
 
+// Repeats the join request until it succeeds, fails permanently or is cancelled. It then completes the join,
+// and stores the result in the attempt.
 Task<void> Joiner::run(AttemptPtr attempt) {
   Result<JoinResponse> response = co_await request_admission(attempt);
   while (!response && attempt_ == attempt && is_retryable_join_error(response.error(), attempt->detached)) {
@@ -89,6 +91,8 @@ Task<void> Joiner::run(AttemptPtr attempt) {
   attempt->finished.notify(deps_.loop);
 }
 
+// Sends a CSR and the token's secret to each remote in turn, and checks that the responding manager's root CA
+// matches the token.
 Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
   CO_TRY(attempt->network, co_await resolve_advertised_name(deps_.network, attempt->options.advertise));
   CO_TRYV(check_address_options(address_options(attempt->options), attempt->network));
@@ -131,6 +135,8 @@ static std::vector<std::string> join_hosts(std::vector<std::string> remotes) {
   return remotes;
 }
 
+// Builds the membership from the manager's response, chooses this node's addresses, and passes the result to
+// `on_admitted`.
 Task<Result<>> Joiner::complete(AttemptPtr attempt, JoinResponse response) {
   const JoinOptions& options = attempt->options;
   Membership membership{.node_id = response.node_id,

@@ -57,7 +57,8 @@ Task<void> LanDiscovery::receive_loop(std::shared_ptr<MulticastSocket> socket) {
   }
 }
 
-// The response to a replayed query is useless to the sender, and about as large as the query.
+// Responds to the query of an authenticated node, unless the owner wants to stay silent. The response to a
+// replayed query is useless to the sender, and about as large as the query.
 void LanDiscovery::handle_query(const DiscoveryPacket& query, const HostPort& source) {
   auto payload = deps_.make_response();
   if (!payload || !authenticate(query)) return;
@@ -77,7 +78,7 @@ void LanDiscovery::handle_response(const DiscoveryPacket& response, const HostPo
 }
 
 // Returns the sender if it is another node of this swarm. An expired certificate is accepted, because the
-// node must find a manager to renew it.
+// node must find a manager to renew it. Datagrams beyond kMaxVerificationsPerSecond are rejected unchecked.
 std::optional<Crypto::Subject> LanDiscovery::authenticate(const DiscoveryPacket& packet) {
   if (deps_.loop.now() - rate_period_start_ >= 1s) {
     rate_period_start_ = deps_.loop.now();

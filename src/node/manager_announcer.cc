@@ -89,7 +89,8 @@ std::vector<std::string> ManagerAnnouncer::next_targets() {
   return targets;
 }
 
-// Several of these coroutines consume the same list.
+// Sends this manager's location to the targets until none is left, and records the locations that they
+// return. Several of these coroutines consume the same list.
 Task<void> ManagerAnnouncer::announce_to_each(std::vector<std::string>& targets) {
   while (!targets.empty() && has_work()) {
     const auto location = deps_.locator.own_location();

@@ -70,7 +70,9 @@ std::string ManagerHost::address_of(const Peer& peer) const {
   return HostPort{peer.address, kManagementPort}.text();
 }
 
-// The store is the first to know a new member, but it is empty or outdated until there is a leader.
+// Returns the address and port of a Raft member inside the tunnel, or an empty string if it is unknown or the
+// swarm does not use the tunnel. The store is the first to know a new member, but it is empty or outdated
+// until there is a leader.
 std::string ManagerHost::tunnel_address_of(raft::Id id) const {
   const PeerDirectory& directory = deps_.directory;
   if (!directory.settings().uses_tunnel()) return "";

@@ -87,7 +87,8 @@ bool ManagerLocator::should_search() const {
   return running_ && enabled_ && !deps_.identity.is_sealed() && !deps_.is_connected();
 }
 
-// Raft may have found a manager first, while the agent still waits for it at its old address.
+// Returns the locations of the managers that currently respond to this one's Raft node. Raft may have found a
+// manager first, while the agent still waits for it at its old address.
 static std::vector<ManagerLocation> raft_peers_in_contact(const ManagerPtr& manager) {
   std::vector<ManagerLocation> locations;
   if (!manager) return locations;
@@ -100,6 +101,8 @@ static std::vector<ManagerLocation> raft_peers_in_contact(const ManagerPtr& mana
   return locations;
 }
 
+// Asks Raft, the LAN and the known addresses for the managers, at growing intervals, until should_search() is
+// false.
 Task<void> ManagerLocator::search() {
   for (Duration interval = kSearchDelay;; interval = std::min(interval * 2, kMaxSearchInterval)) {
     (void)co_await wake_.wait(deps_.loop, interval + search_spread(deps_.entropy, node_count_));
@@ -161,7 +164,8 @@ Task<std::vector<std::string>> ManagerLocator::resolve_join_hosts() {
   co_return addresses;
 }
 
-// The agent tries one address at a time and waits seconds for each that is gone, so this asks all at once.
+// Asks the known managers and the join hosts for their locations. The agent tries one address at a time and
+// waits seconds for each that is gone, so this asks all at once.
 Task<void> ManagerLocator::ask_managers() {
   responsive_.clear();
   Scope calls;
@@ -179,6 +183,7 @@ Task<void> ManagerLocator::ask_managers() {
   asking_managers_ = false;
 }
 
+// Asks one address for its manager's location. If it responds, the agent tries that address first.
 Task<void> ManagerLocator::ask_manager(std::string address) {
   const auto response = co_await deps_.transport.call(address, kLocationMethod, "", kLocationTimeout);
   // Release 0.6.2 and earlier ones do not have the method.
@@ -202,7 +207,8 @@ void ManagerLocator::on_lan_response(const LanDiscovery::Response& response) {
 
 // ---- Serving other nodes
 
-// Managers that have all moved find each other through a node that has not.
+// Records the location that a manager has announced, and responds with those that other managers have
+// announced recently. Managers that have all moved find each other through a node that has not.
 Task<Result<std::string>> ManagerLocator::on_announce(Peer peer, std::string request) {
   CO_TRY(const auto locations, decode_manager_locations(request));
   if (locations.size() != 1 || locations.front().node_id != peer.node_id)
@@ -237,12 +243,15 @@ void ManagerLocator::learn_unless_in_contact(const ManagerLocation& location) {
   record_location({location.node_id, location.raft_id, is_in_contact ? *reported : location.address});
 }
 
-// A removed manager still has a valid certificate, with which it could respond on the LAN in another's place.
+// Returns true if the store has the location's Raft ID only for other nodes. A removed manager still has a
+// valid certificate, with which it could respond on the LAN in another's place.
 static bool claims_raft_id_of_another_node(const Store& store, const ManagerLocation& location) {
   const auto& owners = store.indexes.nodes_by_raft_id(std::to_string(location.raft_id));
   return !owners.empty() && std::ranges::find(owners, location.node_id) == owners.end();
 }
 
+// Gives Raft the manager's address, and updates and saves the membership's list if it has that manager at
+// another one.
 void ManagerLocator::record_location(const ManagerLocation& location) {
   Membership& membership = deps_.identity.membership();
   if (!running_ || location.node_id == membership.node_id) return;

@@ -47,6 +47,8 @@ void PeerListener::update_roster(const Assignments& assignments) {
   if (roster_->update(assignments)) schedule_recheck(kFirstRecheckDelay, kRecheckCount);
 }
 
+// Makes the transport check its open connections against the roster `remaining` times, the first after
+// `delay`.
 void PeerListener::schedule_recheck(Duration delay, int remaining) {
   if (stopping_) return;
   if (recheck_timer_) loop_.cancel(*recheck_timer_);

@@ -12,6 +12,8 @@ PrefetchServer::PrefetchServer(Loop& loop, Transport& transport, ImagePeers* ima
                   [this](Peer, std::string bytes) { return on_prefetch(std::move(bytes)); });
 }
 
+// Starts the pull unless it is running, and waits briefly for it. Responds with kStillFetching if the leader
+// must poll again.
 Task<Result<std::string>> PrefetchServer::on_prefetch(std::string bytes) {
   CO_TRY(const auto prefetch, decode_json<PrefetchRequest>(bytes));
   if (!images_) co_return std::string("{}");

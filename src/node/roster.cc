@@ -28,8 +28,9 @@ static bool has_known_leader(const Manager& manager, raft::Id leader) {
   return !manager.store().indexes.nodes_by_raft_id(std::to_string(leader)).empty();
 }
 
-// The Raft configuration can be ahead of the store. A node that was promoted again votes before this manager
-// applies the promotion, and its vote may be needed to commit it.
+// Returns true if the peer may be a member of the newest Raft configuration, judging by its address. The Raft
+// configuration can be ahead of the store. A node that was promoted again votes before this manager applies
+// the promotion, and its vote may be needed to commit it.
 static bool is_raft_peer(Manager& manager, const Peer& peer) {
   return std::ranges::any_of(manager.replica().newest_configuration(), [&](const raft::Server& server) {
     // The configuration has outer addresses, so a caller in the tunnel may be any member that the store

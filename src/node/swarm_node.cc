@@ -277,7 +277,8 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
   co_return node_id();
 }
 
-// A failure leaves the membership in place, so that the user can try again.
+// Implements `docker swarm init --force-new-cluster`, and returns this node's ID. A failure leaves the
+// membership in place, so that the user can try again.
 Task<Result<std::string>> SwarmNode::recover_quorum(AddressOptions addresses) {
   joiner_.clear_error();
   if (identity_.is_sealed()) co_return fail(swarm_locked_error());
@@ -327,6 +328,8 @@ Task<Result<>> SwarmNode::complete_join(Admission admission) {
   co_return co_await finish_entering(std::move(started));
 }
 
+// Saves the identity from an admission, enters the tunnel if the swarm has one, and listens. A manager also
+// joins the Raft group.
 Task<Result<>> SwarmNode::start_as_new_member(Admission admission) {
   identity_.membership() = std::move(admission.membership);
   const bool is_manager = role() == NodeRole::kManager;
@@ -370,6 +373,7 @@ Task<Result<>> SwarmNode::update_addresses(AddressOptions options) {
   co_return co_await addresses_.update(std::move(options));
 }
 
+// Passes the node's current addresses on to the executor and the agent, and starts or stops the announcer.
 void SwarmNode::on_addresses_changed() {
   const Membership& membership = identity_.membership();
   deps_.executor.set_data_address(membership.data_address.empty() ? membership.address
@@ -384,6 +388,8 @@ void SwarmNode::on_addresses_changed() {
     announcer_.start();
 }
 
+// Updates the LAN searches and the executor after a change of the tunnel or the transport settings. If
+// traffic has moved into or out of the tunnel, the agent starts a new session.
 void SwarmNode::on_transport_changed() {
   // The locator's LAN search and WireGuard use the same UDP port, 7946.
   locator_.set_enabled(!transport_.holds_port());
@@ -481,7 +487,8 @@ Result<> SwarmNode::erase_membership() {
 
 // ---- The agent
 
-// A follower that hears from the leader need not wait for the other managers, which may have moved.
+// Returns the addresses at which the agent looks for the leader. A follower that hears from the leader need
+// not wait for the other managers, which may have moved.
 static std::vector<std::string> session_addresses(const ManagerPtr& manager, const ManagerClient& client) {
   const raft::Id leader = manager ? manager->replica().leader_id() : 0;
   if (leader != 0 && !manager->replica().is_leader() && manager->is_responsive(leader))
@@ -489,6 +496,8 @@ static std::vector<std::string> session_addresses(const ManagerPtr& manager, con
   return client.manager_addresses();
 }
 
+// Creates and starts the agent with the saved tables. It also starts what runs beside it: the transport, the
+// cluster volumes, and the tracking of this node's and the managers' addresses.
 void SwarmNode::start_agent() {
   const Membership& membership = identity_.membership();
   deps_.executor.set_node(membership.node_id,

@@ -9,7 +9,8 @@ namespace panal {
 
 static constexpr size_t kMaxNodeWarnings = 5;
 
-// A manager's store is ahead of what its node has applied.
+// Returns the newest transport settings that this node has. A manager's store is ahead of what its node has
+// applied.
 static const TransportSettings& current_settings(const SwarmNode& swarm) {
   const ManagerPtr& manager = swarm.manager();
   const bool has_store = manager && !manager->store().cluster.meta.id.empty();

@@ -4,6 +4,7 @@
 
 namespace panal {
 
+// Creates the cluster volume with this node as its primary, unless a volume of that name exists.
 static Task<Result<>> claim_volume(ManagerPtr manager, Loop& loop, Entropy& entropy,
                                    control::VolumeRequest request) {
   if (!manager) co_return fail(Code::kUnavailable, "this node is no longer a manager");

@@ -36,8 +36,8 @@ std::string unit_of(const DeviceNode& node) {
 }
 std::string directory_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
 
-// Some vendors list a control node, such as /dev/kfd, in each device of a kind. It does not identify any of
-// them, unless a device has no other node.
+// Removes the units that all devices of one CDI kind have in common. Some vendors list a control node, such
+// as /dev/kfd, in each device of a kind. It does not identify any of them, unless a device has no other node.
 void remove_common_units(UnitsByName& devices) {
   if (devices.empty()) return;
   Units common = devices.begin()->second;
@@ -87,6 +87,8 @@ class DeviceScan {
     }
   }
 
+  // Returns one entry for each allowed name. Of several names for the same GPU, only the first counts as a
+  // GPU.
   std::vector<NamedDevice> devices() const {
     std::vector<NamedDevice> devices;
     Units gpu_units;  // of the GPUs so far
@@ -143,6 +145,7 @@ class DeviceScan {
     return true;
   }
 
+  // Allows the device nodes at `path`, and offers each under `path`, its own path and its real path.
   void allow_path(const std::string& path, Sharing sharing) {
     // Otherwise, a user who may write to a directory could make any device match a wildcard.
     if (!is_trusted_path(path)) return;
@@ -164,6 +167,7 @@ class DeviceScan {
     }
   }
 
+  // Reads the CDI specs on first use, and watches their directories.
   const CdiDevices& cdi_specs() {
     if (cdi_specs_) return *cdi_specs_;
     for (const std::string& directory : cdi_dirs_)

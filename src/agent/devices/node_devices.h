@@ -1,6 +1,8 @@
 // Owns the node's offer of devices, and keeps it current as devices, CDI specs and the settings change. It
 // also enforces the offer: whatever a manager assigns, a task's container starts only with devices that this
 // node allows. It lives as long as the daemon.
+//
+// The offer is the DeviceOffer in the node's description, from which the scheduler learns what tasks may use.
 #pragma once
 #include <set>
 

@@ -13,7 +13,8 @@ static std::string compose_label(const Container& container, const std::string& 
   return label == container.config.labels.end() ? "" : label->second;
 }
 
-// Names stay the same when a container is recreated, so its routes do too, and the proxy needs no reload.
+// Returns PROJECT/SERVICE for a Compose container, and otherwise the container's name. Names stay the same
+// when a container is recreated, so its routes do too, and the proxy needs no reload.
 static std::string source_name_of(const Container& container) {
   const std::string project = compose_label(container, "project");
   const std::string service = compose_label(container, "service");
@@ -26,7 +27,8 @@ static std::string source_id_of(const Container& container) {
   return "container/" + source_name_of(container);
 }
 
-// The container of `compose run` has the labels of its service, but is no replica.
+// Returns true for a user's standalone container that is not being removed. The container of `compose run` is
+// excluded, because it has the labels of its service but is no replica.
 static bool can_have_routes(const Container& container) {
   return !container.managed_by_swarm && !container.is_build_step && !container.is_ingress_proxy &&
          compose_label(container, "oneoff") != "True" && container.state.phase != Phase::kRemoving &&
@@ -42,8 +44,8 @@ static bool accepts_requests(const Container& container) {
   return container.state.phase == Phase::kRunning && is_healthy;
 }
 
-// A swarm network exists on a worker only while one of its containers runs. Until then, its name stands in
-// for its ID.
+// Returns the container's networks that the proxy can join in order to reach it. A swarm network exists on a
+// worker only while one of its containers runs. Until then, its name stands in for its ID.
 static std::vector<RouteNetwork> joinable_networks(const Container& container, const Networks& networks) {
   std::vector<RouteNetwork> joinable;
   for (const std::string& name : networks.registry().gateway_order(container)) {

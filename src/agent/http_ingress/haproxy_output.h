@@ -25,6 +25,7 @@ Result<ProxyProcesses> parse_proxy_processes(const std::string& text);
 // One WebSocket keeps an old worker alive, with its copy of all certificates.
 constexpr int kMaxOldWorkers = 20;
 // Returns the HaproxyOptions::max_worker_reloads with which the next reload leaves at most kMaxOldWorkers.
+// The result is 0 if no limit is needed.
 int max_worker_reloads(const ProxyProcesses& processes);
 
 // The counters of a backend since its worker started.

@@ -62,6 +62,8 @@ Result<> NodeIngress::start() {
   return {};
 }
 
+// Loads the swarm routes that the previous daemon saved. If that fails, keeps_configuration() becomes true
+// for an intact proxy.
 void NodeIngress::restore_routes() {
   auto saved = saved_routes_.load();
   lacks_routes_ = !saved;
@@ -123,6 +125,7 @@ bool NodeIngress::keeps_configuration() const {
   return lacks_routes_ && proxy_.container().is_intact() && deps_.networks.is_in_swarm();
 }
 
+// Runs one pass, which starts, updates or removes the proxies so that they serve the current routes.
 Task<Result<>> NodeIngress::reconcile() {
   if (keeps_configuration()) co_return Result<>{};
   lacks_routes_ = false;
@@ -158,7 +161,8 @@ Task<Result<>> NodeIngress::reconcile() {
   co_return updated;
 }
 
-// `index` is that of the tables from which the routes are derived.
+// Gives the proxies and the packet filter the servers of the current routes. `index` is that of the tables
+// from which the routes are derived.
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
   auto refreshed = co_await filter_.install();
   if (refreshed) refreshed = co_await proxy_.refresh_servers();
@@ -187,7 +191,8 @@ bool NodeIngress::is_draining() const {
       running_proxies(), [](const ProxyInstance* proxy) { return proxy->servers().tracker().is_draining(); });
 }
 
-// Leaving a network cuts the connections on it, including those of a route that has just been removed.
+// Tells ProxyNetworks which networks the proxy must join, and which it must not leave yet. Leaving a network
+// cuts the connections on it, including those of a route that has just been removed.
 void NodeIngress::update_networks() {
   std::set<std::string> kept = occupied_networks(routes_.endpoints());
   if (is_draining()) {
@@ -197,6 +202,8 @@ void NodeIngress::update_networks() {
   networks_.reconcile(routes_.networks(), std::move(kept));
 }
 
+// Replaces the primary proxy's container, and removes the secondary one. It waits if the last attempt was too
+// recent.
 Task<Result<>> NodeIngress::start_proxy() {
   if (const LivePtr& live = proxy_.container().live(); live && status_.is_serving)
     log::warn("the ingress proxy has exited or was modified; starting a new one",
@@ -219,6 +226,7 @@ void NodeIngress::reset_proxy_state() {
   started_at_ = deps_.loop.now();
 }
 
+// Gives both proxies their configuration. The primary one stays unchanged until the secondary one is ready.
 Task<Result<>> NodeIngress::configure_proxy() {
   co_await secondary_.configure(targets_.servers);
   if (!secondary_.is_ready()) co_return Result<>{};
@@ -228,7 +236,7 @@ Task<Result<>> NodeIngress::configure_proxy() {
   co_return co_await proxy_.configure(targets_.servers, /*may_reload=*/!awaits_servers);
 }
 
-// Returns nullopt if only an input can cause work.
+// Returns the delay after a successful pass, or nullopt if no pass is needed until wake() is called.
 std::optional<Duration> NodeIngress::time_to_next_pass() const {
   if (!proxy_.container().live() || keeps_configuration()) return std::nullopt;
   if (is_draining() || proxy_.config().needs_reload() || !secondary_.is_ready()) return kDrainPollInterval;
@@ -237,6 +245,7 @@ std::optional<Duration> NodeIngress::time_to_next_pass() const {
 
 // ---- Reporting
 
+// Rebuilds status() from the result of a pass and the problems of the routes, and logs each new error.
 void NodeIngress::update_status(const Result<>& result) {
   IngressStatus status{.is_serving = proxy_.container().is_running() && proxy_.config().is_listening()};
   if (!result) status.error = result.error().message;

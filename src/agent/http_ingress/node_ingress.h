@@ -3,6 +3,10 @@
 // acknowledge, so that no task is stopped while the proxy sends requests to it.
 //
 // It lives as long as the daemon. Call start() once the containers are adopted and the swarm has resumed.
+//
+// This directory uses HAProxy's terms. A worker is the HAProxy process that serves requests, and a reload
+// replaces it. A backend serves one route, and its servers are the route's tasks or containers. A pass is one
+// run of reconcile().
 #pragma once
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_filter.h"
@@ -46,7 +50,8 @@ class NodeIngress {
   // Returns the highest index of tables that the node may acknowledge.
   uint64_t ack_limit() const;
   bool may_forward_to(const std::string& task_id) const;
-  // Returns for how long the leader should wait for an acknowledgement beyond its usual timeout.
+  // Returns for how long the leader should wait for an acknowledgement beyond its usual timeout. Such a drain
+  // hold follows a reload, because the old worker may still send requests to removed tasks.
   Duration drain_hold() const;
   // Changes whenever status() has changed or a drain_hold() has begun.
   uint64_t report_version() const { return report_version_; }

@@ -28,7 +28,9 @@ bool NodeRoutes::on_container_changed(const Container& container) {
   return matters;
 }
 
-// Each source has only the labels that count under its own settings, which may be the swarm's or the node's.
+// Returns the settings for parsing the labels of all sources together. They enable Traefik labels if the
+// swarm or the node does. That is safe, because each source has only the labels that count under its own
+// settings.
 IngressSettings NodeRoutes::label_settings() const {
   IngressSettings settings = local_store_.settings();
   settings.traefik_labels |= swarm_.table && swarm_.table->settings.traefik_labels;
@@ -62,7 +64,7 @@ void NodeRoutes::update() {
   update_certificates();
 }
 
-// The proxy leaves the network of stopped containers, so that the user can remove it.
+// Recomputes networks(). The proxy leaves the network of stopped containers, so that the user can remove it.
 void NodeRoutes::update_networks() {
   std::set<std::string> needed;
   for (const HttpRoute& route : routes_)
@@ -79,7 +81,8 @@ static CertificateSource as_certificate_source(RouteTls tls) {
   return tls == RouteTls::kAcme ? CertificateSource::kAcme : CertificateSource::kInternal;
 }
 
-// If a service and a container share a host, the swarm's certificate serves both.
+// Requests the certificates of the standalone containers from the local store, and merges those that exist
+// with the swarm's. If a service and a container share a host, the swarm's certificate serves both.
 void NodeRoutes::update_certificates() {
   certificates_ = swarm_.table ? swarm_.table->certificates : std::vector<ServedCertificate>{};
   std::vector<HttpRoute> local_routes;

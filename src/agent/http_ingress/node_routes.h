@@ -22,6 +22,7 @@ class NodeRoutes {
   void expire_secret_files() { is_stale_ |= reads_secret_files_; }
   void mark_stale() { is_stale_ = true; }
   bool is_stale() const { return is_stale_; }
+  // Derives the routes, endpoints, networks and certificates again if they are stale.
   void update();
 
   // Unlike the other results, this changes with the tables.

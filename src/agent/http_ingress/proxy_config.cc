@@ -46,7 +46,8 @@ bool ProxyConfig::set_desired(Desired desired) {
   return true;
 }
 
-// An excluded route responds with 503. If it were left out, another route could receive its requests.
+// Derives the routes and certificates for HAProxy from `desired_` and from what HAProxy has rejected. An
+// excluded route responds with 503. If it were left out, another route could receive its requests.
 void ProxyConfig::apply_exclusions() {
   routes_ = desired_->routes;
   for (HttpRoute& route : routes_)
@@ -70,6 +71,9 @@ void ProxyConfig::apply_exclusions() {
   plan_map_changes();
 }
 
+// Computes the map changes that give the running worker `routes_`, and leaves `map_changes_` unset if that
+// needs a reload. If many certificates would make the reload slow, it tries to divert the affected sites to
+// the secondary proxy instead.
 void ProxyConfig::plan_map_changes() {
   worker_.assign_spares(routes_);
   std::vector<HttpRoute> routes = routes_;
@@ -115,7 +119,8 @@ HaproxyOptions ProxyConfig::options(const std::string& dir) const {
           .is_secondary = proxy_.is_secondary()};
 }
 
-// Also removes the files that the configuration no longer has, which may hold private keys.
+// Writes `contents` and the certificates to `dir`, which is relative to the configuration directory. It also
+// removes the files that the configuration no longer has, which may hold private keys.
 Result<> ProxyConfig::write_files(const std::string& dir, std::map<std::string, std::string> contents,
                                   std::span<const ServedCertificate> certificates) {
   for (const ServedCertificate& certificate : certificates)
@@ -140,7 +145,8 @@ Task<void> ProxyConfig::update_worker() {
   request_reload();
 }
 
-// The files of the maps stay as they are, because only a reload reads them, and it writes them first.
+// Sends the planned map changes to the running worker. The files of the maps stay as they are, because only a
+// reload reads them, and it writes them first.
 Task<Result<>> ProxyConfig::apply_map_changes() {
   const std::vector<MapChange> changes = map_changes_.value_or(std::vector<MapChange>{});
   if (changes.empty()) co_return Result<>{};
@@ -157,7 +163,8 @@ Task<Result<>> ProxyConfig::apply_map_changes() {
   co_return proxy_.write_file(kLoadedFile, worker_.encode());
 }
 
-// Each file changes after HAProxy has, so a daemon that crashes in between repeats the step.
+// Adds, replaces and deletes certificates in the running worker until it has `certificates_`. Each file
+// changes after HAProxy has, so a daemon that crashes in between repeats the step.
 Task<Result<>> ProxyConfig::apply_certificates() {
   const std::string list = path_in_proxy(kHaproxyCertificateList);
   for (const ServedCertificate& certificate : certificates_) {
@@ -223,6 +230,7 @@ Task<Result<>> ProxyConfig::reload(RouteServers servers) {
   co_return Result<>{};
 }
 
+// Finds the routes and certificates that made HAProxy reject a reload, and excludes them from the next one.
 // Fails if there is nothing new to exclude.
 Task<Result<>> ProxyConfig::exclude_offenders() {
   const auto count_exclusions = [this] { return rejected_routes_.size() + rejected_certificates_.size(); };
@@ -240,7 +248,8 @@ Task<Result<>> ProxyConfig::exclude_offenders() {
   co_return Result<>{};
 }
 
-// Bisects whichever of the two lists is not empty.
+// Records each route or certificate that HAProxy rejects on its own. It bisects whichever of the two lists is
+// not empty.
 Task<Result<>> ProxyConfig::find_offenders(std::span<const HttpRoute> routes,
                                            std::span<const ServedCertificate> certificates) {
   if (routes.empty() && certificates.empty()) co_return Result<>{};

@@ -20,7 +20,8 @@ class ProxyConfig {
   };
   ProxyConfig(ProxyContainer& proxy, HaproxyClient& haproxy) : proxy_(proxy), haproxy_(haproxy) {}
 
-  // Call this for each container, whether it is new or adopted, and then set_desired().
+  // Reads from the container's files what its worker has loaded, and forgets the desired state. Call this for
+  // each container, whether it is new or adopted, and then set_desired().
   void reset();
   // Returns whether anything has changed. Must not be called while one of the coroutines runs.
   bool set_desired(Desired desired);
@@ -29,6 +30,8 @@ class ProxyConfig {
   bool is_listening() const { return is_listening_; }
   bool needs_reload() const { return is_reload_requested_ || !map_changes_; }
   void request_reload() { is_reload_requested_ = true; }
+  // Returns whether the worker needs neither a reload nor a map change. is_current() also checks the
+  // certificates.
   bool has_current_routes() const { return !is_reload_requested_ && map_changes_ && map_changes_->empty(); }
   bool is_current() const { return has_current_routes() && loaded_certificates_ == pem_files_; }
   // Returns whether the worker forwards to the secondary proxy, or will after update_worker().
@@ -42,7 +45,8 @@ class ProxyConfig {
 
   // Changes the maps and the certificates of the running worker, or else requests a reload.
   Task<void> update_worker();
-  // Fails with kProxyConfigRejected if it has excluded something, so that another attempt can succeed.
+  // Writes all files and reloads HAProxy. Fails with kProxyConfigRejected if it has excluded something, so
+  // that another attempt can succeed.
   Task<Result<>> reload(RouteServers servers);
 
  private:

@@ -63,7 +63,8 @@ static bool is_port_free(Networks& networks, uint16_t port) {
   return true;
 }
 
-// A port must be free twice in a row after a conflict, so that a server that restarts gets it back.
+// Fails unless the ports 80 and 443 are free on the host. A port must be free twice in a row after a
+// conflict, so that a server that restarts gets it back.
 Result<> ProxyContainer::check_ports() {
   const auto previous = std::exchange(port_conflict_, std::nullopt);
   for (const uint16_t port : kProxyPorts) {
@@ -90,6 +91,7 @@ Result<> ProxyContainer::write_file(const std::string& name, std::string_view co
   return files().chown(path, 0, kProxyUser);
 }
 
+// Replaces the proxy's directories with new ones that have only the initial configuration.
 Result<> ProxyContainer::create_directories() {
   if (files().exists(deps_.dir)) TRYV(files().remove_tree(deps_.dir));
   TRYV(files().make_dirs(deps_.dir + "/run", 0700));
@@ -98,7 +100,8 @@ Result<> ProxyContainer::create_directories() {
   return write_file(kHaproxyConfigFile, kInitialProxyConfig);
 }
 
-// Without an IPv6 address in the container, the daemon would relay IPv6 clients and hide their addresses.
+// Creates kProxyBridge unless it exists, with IPv6 if possible. Without an IPv6 address in the container, the
+// daemon would relay IPv6 clients and hide their addresses.
 Task<Result<>> ProxyContainer::ensure_bridge() {
   if (deps_.networks.find(kProxyBridge)) co_return Result<>{};
   Network network;

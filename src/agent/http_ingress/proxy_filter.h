@@ -13,7 +13,7 @@ class ProxyFilter {
 
   // Call this for each container, whether it is new or adopted.
   void reset();
-  // Does nothing if it has succeeded since reset().
+  // Installs the filter, unless that has succeeded since reset().
   Task<Result<>> install();
   // Allows the servers in `desired`, and those in `in_use` that are allowed already.
   Task<Result<>> update(const ServersByBackend& desired, std::set<ProxyServer> in_use);

@@ -69,6 +69,8 @@ Task<Result<>> ProxyInstance::configure(const ServersByBackend& by_route, bool m
   co_return reload_result_;
 }
 
+// Reloads HAProxy with these servers. It records that the old worker is draining, and carries its request
+// counters over.
 Task<Result<>> ProxyInstance::reload(const ServersByBackend& by_route) {
   CO_TRYV(co_await servers_.retire_worker());
   // The leader must learn of the drain hold now, because a slow reload delays acknowledgements, too.

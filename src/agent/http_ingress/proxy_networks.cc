@@ -27,7 +27,7 @@ std::string ProxyNetworks::error(const std::string& network_id) const {
   return failure == failures_.end() ? "" : failure->second.error;
 }
 
-// Returns the network's name.
+// Returns the name of a network that the proxy is on and no longer needs, if there is one.
 std::optional<std::string> ProxyNetworks::next_to_disconnect() const {
   for (const auto& [name, endpoint] : proxy_.live()->record.networks)
     if (name != kProxyBridge && !desired_.contains(endpoint.network_id) &&
@@ -36,7 +36,8 @@ std::optional<std::string> ProxyNetworks::next_to_disconnect() const {
   return std::nullopt;
 }
 
-// Returns the network's ID. First attempts precede retries, so that a failing network starves no other.
+// Returns the ID of the next desired network to join, if one is due. First attempts precede retries, so that
+// a failing network starves no other.
 std::optional<std::string> ProxyNetworks::next_to_connect() const {
   const std::set<std::string> current = connected();
   std::optional<std::string> retry;
@@ -49,7 +50,8 @@ std::optional<std::string> ProxyNetworks::next_to_connect() const {
   return retry;
 }
 
-// Disconnecting comes first, because a new network may have the name of a removed one.
+// Disconnects and connects one network at a time until nothing is due. Disconnecting comes first, because a
+// new network may have the name of a removed one.
 Task<void> ProxyNetworks::run() {
   while (!stopping_ && proxy_.is_running()) {
     if (const auto name = next_to_disconnect()) {
@@ -75,7 +77,8 @@ Task<void> ProxyNetworks::run() {
   }
 }
 
-// The engine connects by name, and a worker may have a local network with the name of a swarm network.
+// Connects the proxy to the network with this ID. The engine connects by name, and a worker may have a local
+// network with the name of a swarm network.
 Task<Result<>> ProxyNetworks::connect(std::string id, std::string name) {
   const Network* local = networks_.find(name).value_or(nullptr);
   if (local && local->name == name && local->id != id && local->driver != "overlay")

@@ -29,7 +29,8 @@ Task<Result<>> ProxyServers::reconcile(const ServersByBackend& desired, uint64_t
   co_return Result<>{};
 }
 
-// An earlier daemon may have reloaded a moment ago, so old workers count as retired just now.
+// Reads the servers and the old workers of a container for the first time. An earlier daemon may have
+// reloaded a moment ago, so old workers count as retired just now.
 Task<Result<>> ProxyServers::adopt() {
   CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
   CO_TRYV(co_await read_servers());
@@ -73,6 +74,7 @@ Task<Result<>> ProxyServers::apply(ServerChange change) {
   co_return Result<>{};
 }
 
+// Asks HAProxy which disabled servers still have requests in flight, and which old workers still run.
 Task<Result<>> ProxyServers::poll_drains() {
   for (const std::string& backend : tracker_.busy_backends()) {
     CO_TRY(const auto stats, co_await haproxy_.server_stats(backend));

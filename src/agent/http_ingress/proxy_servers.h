@@ -17,9 +17,10 @@ class ProxyServers {
   void reset();
   // Reads the servers from HAProxy, unless the tracker has them already.
   Task<Result<>> refresh();
-  // Call refresh() first. `index` is that of the tables from which `desired` is derived.
+  // Adds, enables, disables and deletes servers until the worker has `desired`, and checks which removed ones
+  // have drained. Call refresh() first. `index` is that of the tables from which `desired` is derived.
   Task<Result<>> reconcile(const ServersByBackend& desired, uint64_t index);
-  // Call this right before a reload.
+  // Records that the current worker keeps its servers while it drains. Call this right before a reload.
   Task<Result<>> retire_worker();
   // Restarts the drain time of the retired worker, which has accepted connections until the reload ended.
   void on_reloaded() { tracker_.retire_worker(retired_pid_, loop_.now()); }

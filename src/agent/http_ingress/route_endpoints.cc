@@ -41,6 +41,8 @@ class TargetFinder {
     for (const ProxyServer& server : in_use) in_use_.emplace(server.task_id, server.target.address);
   }
 
+  // Chooses the route's servers: the serving endpoints on its own network if the proxy is on it, and those on
+  // the networks that the route used before.
   void add_route(const HttpRoute& route) {
     const std::set<ProxyServer>& servers = targets_.servers[route.id];
     const auto source = endpoints_.by_source.find(route.source_id);
@@ -72,8 +74,9 @@ class TargetFinder {
     return in_use_.contains({endpoint.task_id, endpoint.address});
   }
 
-  // Only a network that already carries the source's requests counts, because the route's own network may be
-  // the only encrypted one.
+  // Returns the source's endpoints on the networks from which the route has moved away. Only a network that
+  // already carries the source's requests counts, because the route's own network may be the only encrypted
+  // one.
   std::vector<const RouteEndpoint*> on_previous_networks(const HttpRoute& route,
                                                          const RouteEndpoints::ByNetwork& by_network) const {
     std::vector<const RouteEndpoint*> found;

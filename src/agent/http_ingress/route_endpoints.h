@@ -35,7 +35,8 @@ struct RouteEndpoints {
   bool operator==(const RouteEndpoints&) const = default;
 };
 
-// Leaves out the tasks on unreachable nodes, unless a service has no other serving task.
+// Returns the tasks of the services in `sources`, by network. It leaves out the tasks on unreachable nodes,
+// unless a service has no other serving task.
 RouteEndpoints collect_task_endpoints(const RouteTables& tables, std::span<const RouteSource> sources);
 
 struct RouteTargets {

@@ -57,7 +57,8 @@ Task<void> SecondaryProxy::configure(const ServersByBackend& by_route) {
   if (!configured) co_await on_error(configured.error());
 }
 
-// An old worker of the primary proxy may still forward requests, or carry a WebSocket.
+// Returns true once the primary proxy no longer needs this one and has no old workers. An old worker may
+// still forward requests, or carry a WebSocket.
 Task<bool> SecondaryProxy::is_unused() {
   if (primary_.config().needs_secondary() || primary_.config().needs_reload()) co_return false;
   const auto processes = co_await primary_.processes();
@@ -82,8 +83,9 @@ Task<Result<>> SecondaryProxy::remove() {
   co_return Result<>{};
 }
 
-// A container that still runs keeps serving until the primary proxy has taken over. It then goes even if it
-// has connections, because servers that it fails to drain would delay the node's acknowledgements.
+// Makes the primary proxy reload, so that it takes over all routes, and removes this one afterwards. A
+// container that still runs keeps serving until the primary proxy has taken over. It then goes even if it has
+// connections, because servers that it fails to drain would delay the node's acknowledgements.
 Task<void> SecondaryProxy::on_error(Error error) {
   if (!std::exchange(has_failed_, true))
     log::warn("the secondary ingress proxy has failed", {{"error", error.message}});

@@ -110,6 +110,8 @@ uint64_t ServerTracker::drained_index() const {
   return index;
 }
 
+// Returns the current worker's enabled servers, and the busy ones that were disabled less than
+// kRequestDrainTimeout ago.
 std::set<ProxyServer> ServerTracker::current_worker_servers(MonoTime now) const {
   std::set<ProxyServer> in_use;
   for (const auto& [backend, servers] : backends_)

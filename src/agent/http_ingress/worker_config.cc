@@ -25,8 +25,9 @@ static HttpRoute rules_of(const HttpRoute& route) {
   return {.plain_http = route.plain_http, .middlewares = route.middlewares};
 }
 
-// Routes with the same rules are of one kind, and can take the same spares. If two kinds had the same hash,
-// plan_changes() would notice the different rules and ask for a reload.
+// Returns a name for the route's rules. Routes with the same rules are of one kind, and can take the same
+// spares. If two kinds had the same hash, plan_changes() would notice the different rules and ask for a
+// reload.
 static std::string spare_kind(const HttpRoute& route) {
   if (route.middlewares.empty()) return route.plain_http == PlainHttp::kRedirect ? "redirect" : "serve";
   const std::array rules = {rules_of(route)};
@@ -155,7 +156,7 @@ std::vector<std::string> WorkerConfig::backends() const {
 
 // ---- Maps
 
-// HAProxy's control protocol has no quoting.
+// Returns whether the change can be sent through the socket. HAProxy's control protocol has no quoting.
 static bool fits_in_command(const MapChange& change) {
   return is_alphanumeric_or(change.key + change.value, "/-._~@:+=!$&*?");
 }
@@ -206,7 +207,7 @@ static auto site_entries(const std::map<std::string, std::string>& map, const st
   return std::ranges::subrange(map.lower_bound(site + '/'), map.lower_bound(site + kAfterSlash));
 }
 
-// Compares the rules that do not belong to any route.
+// Returns whether this worker has the rules of `desired` that do not belong to any route.
 bool WorkerConfig::has_common_rules_of(const WorkerConfig& desired) const {
   const auto before_routing = [](const std::string& body) {
     return body.substr(0, body.find(kFirstRoutingLine));
@@ -222,6 +223,7 @@ bool WorkerConfig::has_common_rules_of(const WorkerConfig& desired) const {
   });
 }
 
+// Returns whether this worker has the backend that a map entry names, with the same rules as in `desired`.
 // `map_value` has the form BACKEND or BACKEND:ZONE.
 bool WorkerConfig::has_backend_of(const WorkerConfig& desired, const std::string& map_value) const {
   const std::string header = std::string(kBackendHeader) + map_value.substr(0, map_value.find(':'));
@@ -229,7 +231,8 @@ bool WorkerConfig::has_backend_of(const WorkerConfig& desired, const std::string
   return loaded != sections_.end() && loaded->second == desired.sections_.at(header);
 }
 
-// The frontend has only the groups of rules that were needed at the last reload.
+// Returns whether map changes alone can make this worker serve the site as `desired` does. The frontend has
+// only the groups of rules that were needed at the last reload.
 bool WorkerConfig::can_serve(const WorkerConfig& desired, const std::string& site) const {
   const std::string& frontend = sections_.at(kFrontendHeader);
   const std::string host = site.substr(site.find(':') + 1);

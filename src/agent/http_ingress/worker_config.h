@@ -1,6 +1,8 @@
 // Describes what an HAProxy worker has loaded, and decides whether it can serve other routes without a
 // reload. A reload parses every certificate again and leaves an old worker behind. Each worker therefore has
 // spare backends, which new routes take, and its maps change through the socket. This code does no I/O.
+//
+// RouteMaps describes the maps, and defines their sites, paths and zones.
 #pragma once
 #include "agent/http_ingress/server_tracker.h"
 #include "base/result.h"

@@ -62,6 +62,8 @@ bool VolumeAccess::owns(const std::string& name) const {
   return context_.swarm.volume_names.contains(name) || context_.copies.find_by_name(name);
 }
 
+// Returns the error for using a cluster volume on a node that is not its primary. It names the primary if
+// this node knows it.
 Error VolumeAccess::not_here_error(const std::string& name) const {
   const CopyPtr copy = context_.copies.find_by_name(name);
   const Store* store = context_.swarm.store();
@@ -140,7 +142,6 @@ Task<Result<CopyPtr>> VolumeAccess::ensure(std::string name, Labels labels, Labe
   co_return co_await find_primary(name);
 }
 
-// Converts the `local` volume of this name to the `panal` driver. Fails on a node that is in a swarm.
 Task<Result<>> VolumeAccess::adopt(std::string name, Labels labels, Labels options) {
   if (!context_.swarm.node_id.empty())
     co_return fail(Code::kUnavailable, "this node is in a swarm: run the command on a manager");
@@ -150,6 +151,8 @@ Task<Result<>> VolumeAccess::adopt(std::string name, Labels labels, Labels optio
   co_return Result<>{};
 }
 
+// Creates a volume that no swarm manages, and waits until its data is ready. `kind` is kCreate for an empty
+// volume, or kAdopt to convert the `local` volume of the same name.
 Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels labels, Labels options,
                                                       VolumeOperationKind kind) {
   if (!is_valid_name(name))

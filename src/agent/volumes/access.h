@@ -35,6 +35,7 @@ class VolumeAccess {
 
   // Returns the copy of that name. Outside a swarm it creates the volume, and on a manager it claims it.
   Task<Result<CopyPtr>> ensure(std::string name, Labels labels, Labels options);
+  // Converts the `local` volume of this name to the `panal` driver. Fails on a node that is in a swarm.
   Task<Result<>> adopt(std::string name, Labels labels, Labels options);
   // Removes a copy that no swarm manages.
   Task<Result<>> remove(std::string name);

@@ -46,7 +46,8 @@ void fields(A& a, CommandOutput& o) {
   a.opt("SavedAs", o.saved_as);
 }
 
-// An empty message ends the data, so that a broken call cannot pass for a complete archive.
+// Returns the next chunk of an archive, or an empty string once it has ended. An empty message ends the data,
+// so that a broken call cannot pass for a complete archive.
 static Task<Result<std::string>> read_chunk(VolumeCall& call, bool& has_ended) {
   if (has_ended) co_return std::string();
   CO_TRY(std::string chunk, co_await call.read_message());
@@ -145,7 +146,8 @@ std::optional<VolumeStatus> CommandRouter::local_status(const std::string& volum
   return status;
 }
 
-// Returns this node's own ID, which may be empty, for a volume that no swarm manages.
+// Returns the ID of the node that must run the volume's commands. For a volume that no swarm manages, that is
+// this node's own ID, which may be empty.
 Result<std::string> CommandRouter::find_primary_node(const std::string& name) const {
   const Store* store = context_.swarm.store();
   const ClusterVolume* volume = store ? store->volume_by_name(name) : nullptr;
@@ -199,7 +201,8 @@ Task<Result<CommandOutput>> CommandRouter::forward(std::string node_id, VolumeCo
   co_return decode_json<CommandOutput>(response);
 }
 
-// A replica already has the data, so it may read it. Only a manager may change anything else.
+// Fails unless the peer may run the command. A manager may run all of them. A replica already has the data,
+// so it may take and list snapshots, back up and verify.
 Result<> CommandRouter::authorize(const Peer& peer, const VolumeCommand& command) const {
   if (peer.role == "manager") return {};
   const CopyPtr copy = context_.copies.find_by_name(command.volume);
@@ -213,6 +216,7 @@ Result<> CommandRouter::authorize(const Peer& peer, const VolumeCommand& command
               "a worker may not run this command on volume " + command.volume + ": run it on a manager");
 }
 
+// Serves a command that another node has forwarded. See kVolumeCommandMethod for the messages.
 Task<Result<>> CommandRouter::on_call(Peer peer, RpcStream& stream) {
   VolumeCall call(context_.loop, stream, std::make_shared<CancelToken>(), kCommandRequestTimeout);
   CO_TRY(const std::string request, co_await call.read_message());

@@ -14,7 +14,7 @@ static constexpr Duration kReplicaWait = 30s;
 // The pool's volume that holds the temporary files of an export.
 static constexpr const char* kExportVolumeId = "export";
 
-// Returns the name in the pool.
+// Returns the name that the named snapshot has in the pool.
 static Result<std::string> find_named_tree(const VolumeCopy& copy, const std::string& name) {
   const auto it = std::ranges::find(copy.record.named, name, &KeptSnapshot::name);
   if (it != copy.record.named.end()) return tree_name(*it);
@@ -26,6 +26,8 @@ static std::string unused_snapshot_name(const VolumeCopy& copy, const std::strin
                      [&copy](const std::string& other) { return find_named_tree(copy, other).has_value(); });
 }
 
+// Fails unless the copy is a ready primary that no move and no other command needs to itself. It does not
+// check for containers.
 static Result<> check_exclusive_use(const VolumeCopy& copy) {
   if (!copy.is_primary()) return not_primary_error(copy);
   if (!copy.is_sealed() && copy.busy_reason.empty()) return {};
@@ -69,6 +71,8 @@ Task<Result<CommandOutput>> VolumeCommands::run(CopyPtr copy, VolumeCommand comm
   co_return result;
 }
 
+// Takes a named snapshot, and waits a while for each replica to receive it. An empty name is derived from the
+// time.
 Task<Result<NamedSnapshot>> VolumeCommands::snapshot(CopyPtr copy, std::string name) {
   if (!name.empty() && !is_valid_snapshot_name(name))
     co_return fail(Code::kInvalid, "invalid snapshot name \"" + name +
@@ -88,6 +92,7 @@ Task<Result<NamedSnapshot>> VolumeCommands::snapshot(CopyPtr copy, std::string n
   co_return NamedSnapshot{kept.name, kept.time};
 }
 
+// Writes an archive of the named snapshot, or of the current data if `name` is empty.
 Task<Result<>> VolumeCommands::back_up(CopyPtr copy, std::string name, Sink output) {
   const std::string& id = copy->id();
   // Without snapshots, the backup reads the data directory itself, so nothing may write to it meanwhile.
@@ -146,6 +151,8 @@ Task<Result<std::string>> VolumeCommands::restore(CopyPtr copy, VolumeCommand co
   co_return saved_as;
 }
 
+// Fills the volume's staging directory from the source of a restore: an archive, a named snapshot or a
+// `local` volume.
 Task<Result<>> VolumeCommands::fill_staged(CopyPtr copy, VolumeCommand command, Source input, Term term) {
   const std::string& id = copy->id();
   VolumeStreams& streams = context_.streams;
@@ -169,7 +176,9 @@ Task<Result<>> VolumeCommands::fill_staged(CopyPtr copy, VolumeCommand command, 
   co_return copied;
 }
 
-// The leader replaces the stopped tasks at once, and the new ones wait until the volume is no longer busy.
+// Stops the volume's containers, saves the current data, replaces it with the staged data, and restarts the
+// standalone containers. Returns the name under which the previous data is saved. The leader replaces the
+// stopped tasks at once, and the new ones wait until the volume is no longer busy.
 Task<Result<std::string>> VolumeCommands::replace_data(CopyPtr copy, Term term) {
   const auto lock = co_await copy->mutex.lock(context_.loop);
   if (term->is_cancelled()) co_return not_primary_error(*copy);
@@ -197,7 +206,8 @@ Task<Result<std::string>> VolumeCommands::replace_data(CopyPtr copy, Term term) 
   co_return saved_as;
 }
 
-// Returns the name of the snapshot that keeps the data, or without snapshots that of a `local` volume.
+// Stops the volume's containers and preserves its data before a restore. Returns the name of the snapshot
+// that keeps the data, or without snapshots that of a `local` volume.
 Task<Result<std::string>> VolumeCommands::save_current_data(CopyPtr copy) {
   CO_TRYV(co_await context_.host.stop_users(copy->id()));
   const std::string name = "before-restore-" + minute_stamp(context_.loop.wall_now());

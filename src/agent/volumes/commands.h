@@ -41,6 +41,7 @@ class VolumeCommands {
 
   // `copy` is a ready primary. Only kRestoreBackup reads `input`, and only kBackup writes to `output`.
   Task<Result<CommandOutput>> run(CopyPtr copy, VolumeCommand command, Source input, Sink output);
+  // Writes a backup archive of the `local` volume of this name, which stays locked meanwhile.
   Task<Result<>> export_local(std::string name, Sink output);
 
  private:

@@ -1,5 +1,9 @@
 // This node's copy of one `panal` volume: the record that survives a reboot, and the state in memory that the
 // components of this directory share. docs/internals/volume-copies.md describes its life.
+//
+// A volume has one primary, whose copy containers use, and may have replicas. An epoch is the number under
+// which the leader has made a node the primary. A term is the time for which a copy keeps one role in one
+// epoch. A tree is the directory tree of one snapshot in the node's storage pool.
 #pragma once
 #include <set>
 
@@ -86,6 +90,7 @@ struct VolumeCopy {
   bool is_primary() const { return is_ready && role() == VolumeRole::kPrimary; }
   // Whether the data directory is that of a primary whose epoch has ended.
   bool is_deposed() const;
+  // Whether containers may write only under a lease from the leader, as on a primary with automatic failover.
   bool needs_lease() const;
   // Returns the current move, or null.
   const VolumeOperation* move() const;

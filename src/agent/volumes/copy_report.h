@@ -5,7 +5,8 @@
 
 namespace panal {
 
-// The report names a snapshot only if the copy could be promoted with it.
+// Returns the copy's state for the leader. The report names a snapshot only if the copy could be promoted
+// with it.
 VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host);
 // Returns why the pool cannot take snapshots, or an empty string if it can or does not exist yet.
 std::string snapshot_error(const PoolStatus& status);

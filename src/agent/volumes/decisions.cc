@@ -9,7 +9,8 @@ namespace panal {
 
 static constexpr size_t kMaxSnapshotNameLength = 128;
 
-// An operation passes through its phases in order, and then disappears.
+// Returns a value that orders the states of a volume by the progress of its operations. An operation passes
+// through its phases in order, and then disappears.
 static auto position_of(const ClusterVolume& volume) {
   const int ended = static_cast<int>(VolumeOperationPhase::kExecuting) + 1;
   const int phase = volume.operation ? static_cast<int>(volume.operation->phase) : ended;

@@ -11,7 +11,10 @@ class VolumeDivergence {
  public:
   explicit VolumeDivergence(const VolumeContext& context) : context_(context) {}
 
+  // Ends the role of a former primary. If it has writes that the new primary lacks, this saves its data and
+  // tries to roll it back to a snapshot that both share.
   Task<Result<>> demote(CopyPtr copy);
+  // Saves the data of a replica that is ahead of the new primary, and leaves the replica without a version.
   Task<Result<>> reset_replica(CopyPtr copy);
 
   // Copies the data directory into a new `local` volume, which is removed again after a failure.

@@ -75,7 +75,8 @@ void LeaseGuard::reconcile() {
   if (client_) client_->assign(leased);
 }
 
-// The users are the current ones and those that `lease` lists.
+// Gives the watchdog the lease's deadline and the containers to guard, and records the lease. The containers
+// are the volume's current users and those that `lease` lists.
 Result<> LeaseGuard::arm(const std::string& id, Lease lease) {
   for (VolumeUser& user : context_.host.users(id))
     if (std::ranges::count(lease.users, user.container_id, &VolumeUser::container_id) == 0)
@@ -91,6 +92,8 @@ void LeaseGuard::on_users_changed(const std::string& id) {
   log_failure(id, arm(id, {it->second.epoch, it->second.deadline, {}}));
 }
 
+// Passes the deadline of a lease that the leader has granted on to the watchdog, and wakes whatever waits for
+// that lease.
 Result<> LeaseGuard::on_granted(const std::string& id, uint64_t epoch, BootTime deadline) {
   const CopyPtr copy = context_.copies.find(id);
   if (!copy || !copy->needs_lease() || copy->volume.epoch != epoch)

@@ -19,6 +19,7 @@ class LeaseGuard {
   void start_renewing();
   void stop_renewing();
   Task<void> join();
+  // Asks the leader for leases that outlast a restart of the daemon, if a container uses a leased volume.
   Task<void> extend_for_restart();
 
   // Call it after any copy's assignment has changed.

@@ -103,13 +103,16 @@ Task<Result<>> VolumeMover::copy_ahead(CopyPtr copy, const VolumeOperation& move
   co_return co_await check_room_for_seal(copy);
 }
 
-// The tasks must not stop for a move that cannot finish. The pool and the record may be on different disks.
+// Fails unless there is room for the final snapshot and for the record that seals the volume. The tasks must
+// not stop for a move that cannot finish. The pool and the record may be on different disks.
 Task<Result<>> VolumeMover::check_room_for_seal(CopyPtr copy) {
   if (copy->operation.state == OperationState::kPrepared) co_return Result<>{};
   CO_TRYV(co_await context_.pool.reserve(kSealReserveBytes));
   co_return co_await context_.copies.rewrite(copy);
 }
 
+// Runs the final copy of a move: stops the remaining containers, seals the volume, and sends the final
+// version to the target.
 Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
                                       std::function<bool()> has_ended) {
   if (copy->record.sealed_by != move.id) {
@@ -126,6 +129,7 @@ Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
   co_return Result<>{};
 }
 
+// Makes the sender update the move's target, and waits for the result of that attempt.
 Task<Result<>> VolumeMover::send_latest(CopyPtr copy, const VolumeOperation& move,
                                         std::function<bool()> has_ended) {
   // The sender creates the link when it sees the same assignment.
@@ -159,6 +163,7 @@ Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
   co_return Result<>{};
 }
 
+// Permits writes again after a cancelled move.
 Task<Result<>> VolumeMover::unseal(CopyPtr copy) {
   const bool has_snapshot = snapshots_.check_supported().has_value();
   CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {

@@ -94,6 +94,7 @@ void NodeVolumes::leave_swarm() {
   leases_.reconcile();
 }
 
+// Records the names of all cluster volumes, and the addresses of the nodes that share a volume with this one.
 void NodeVolumes::set_peers(const Assignments& assignments) {
   swarm_.volume_names.clear();
   for (const auto& [id, name] : assignments.volume_names) swarm_.volume_names.insert(name);
@@ -118,6 +119,8 @@ void NodeVolumes::assign(const Assignments& assignments) {
   receives_.reconsider();
 }
 
+// Creates or updates this node's copy from one assigned volume, and ignores an outdated assignment. It ends
+// the copy's term if the reconciler must look at its role again.
 void NodeVolumes::assign_volume(const ClusterVolume& volume) {
   const CopyPtr copy = copies_.find(volume.meta.id);
   if (!copy) return run_copy(copies_.add(volume, Ownership::kAssigned, swarm_.node_id));
@@ -149,7 +152,8 @@ void NodeVolumes::orphan_copies(const std::function<bool(const VolumeCopy&)>& is
   }
 }
 
-// Every step that depends on a durable assignment writes the record itself.
+// Writes the copy's latest assignment to its record. A failure is only logged, because every step that
+// depends on a durable assignment writes the record itself.
 Task<void> NodeVolumes::save_assignment(CopyPtr copy) {
   // The reconciler writes a copy's first record.
   if (copy->saved_text.empty()) co_return;
@@ -181,6 +185,8 @@ std::optional<NodeVolumeReport> NodeVolumes::report() {
 
 void NodeVolumes::run_copy(CopyPtr copy) { scope_.spawn(follow_roles(std::move(copy))); }
 
+// Runs for as long as the copy exists. In each term, it reconciles the data with the role, with retries, and
+// then does the work of that role until the term ends.
 Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
   Loop& loop = deps_.loop;
   co_await loop.yield();  // The caller is still applying the assignments.
@@ -211,6 +217,7 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
   }
 }
 
+// Runs the replication, the moves and the schedules of a primary until the term ends.
 Task<void> NodeVolumes::act_as_primary(CopyPtr copy, Term term) {
   // The next role must not wait for a backup to a file server that hangs.
   scope_.spawn(schedules_.run_calendar(copy, term));

@@ -27,7 +27,8 @@ class NodeVolumes {
   };
   explicit NodeVolumes(Deps deps);
 
-  // The engine must have adopted its containers.
+  // Starts the coroutines of the saved copies, and opens the volumes to requests. The engine must have
+  // adopted its containers.
   void start();
   // Stops all work. The containers keep running, under the leases that they have.
   void shutdown();
@@ -43,7 +44,8 @@ class NodeVolumes {
   Task<void> disconnect();
   // Keeps all data, as orphaned copies.
   void leave_swarm();
-  // Call it before the worker sees the tasks of the same assignments.
+  // Gives each copy its assignment, creates the new copies, and orphans those that are no longer listed. Call
+  // it before the worker sees the tasks of the same assignments.
   void assign(const Assignments& assignments);
   // Returns nullopt until the node knows the state of all its copies.
   std::optional<NodeVolumeReport> report();

@@ -13,7 +13,7 @@ static constexpr Duration kAnnounceTimeout = 5s;
 static constexpr Duration kMinAnnounceDelay = 1s;
 static constexpr Duration kMaxAnnounceDelay = 1min;
 
-// The names become file names on this node.
+// Validates the named snapshots of an offer, because their names become file names on this node.
 static Result<> check_names(const std::vector<KeptSnapshot>& named) {
   const auto is_valid = [](const KeptSnapshot& snapshot) {
     return is_valid_snapshot_name(snapshot.name) && snapshot.id.is_set();
@@ -56,7 +56,8 @@ Task<void> VolumeReceiver::announce(CopyPtr copy, Term term) {
   }
 }
 
-// The primary may have received its assignment first, so this waits for a moment.
+// Returns the copy that the offer is for, if it is a ready replica and the peer is its primary in the offer's
+// epoch. The primary may have received its assignment first, so this waits for up to kOfferWait.
 Task<Result<CopyPtr>> VolumeReceiver::authorize(Peer peer, const TransferOffer& offer) {
   const MonoTime deadline = context_.loop.now() + kOfferWait;
   for (;;) {
@@ -76,6 +77,7 @@ Task<Result<CopyPtr>> VolumeReceiver::authorize(Peer peer, const TransferOffer& 
   }
 }
 
+// Serves one offer of a primary. See kReceiveVolumeMethod for the messages.
 Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
   const auto reception = std::make_shared<CancelToken>();
   Result<std::string> request;
@@ -109,6 +111,8 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
   co_return result;
 }
 
+// Waits for a transfer slot, tells the primary what this replica has, and receives a version if the primary
+// sends one. `reception` is cancelled by a newer offer and by the end of the term.
 Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& offer, RpcStream& stream,
                                            Term reception) {
   const auto priority = [&] {
@@ -135,6 +139,7 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   co_return co_await receive(copy, call, reception);
 }
 
+// Creates the directory of a new replica. Fails with kPoolFull if the offered data would not fit.
 Task<Result<>> VolumeReceiver::prepare_directory(CopyPtr copy, const TransferOffer& offer) {
   if (copy->has_directory) co_return Result<>{};
   const auto free_bytes = static_cast<uint64_t>(context_.pool.status().free_bytes);

@@ -94,6 +94,8 @@ Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
   co_return Result<>{};
 }
 
+// Does what the copy's role requires after any diverged data has been saved. It marks a primary, a replica or
+// a copy without a role as ready, and deletes a retired copy, which the leader no longer wants on this node.
 Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
   switch (copy->role()) {
     case VolumeRole::kRetired:
@@ -124,6 +126,8 @@ Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
   co_return Result<>{};
 }
 
+// Records this node as the primary of the current epoch, and makes the volume known to the engine. Fails if
+// the data is missing or too old, or if another volume has its name.
 Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
   if (!copy->has_directory)
     co_return fail(Code::kConflict, "the data is missing from this node's storage pool");
@@ -172,6 +176,8 @@ Task<Result<>> CopyReconciler::run_creation(CopyPtr copy, Term term) {
   co_return Result<>{};
 }
 
+// Creates the volume's directory in the pool, and for an adoption copies the source into it. The data gets
+// the snapshot number 0 of the current epoch.
 Task<Result<>> CopyReconciler::create_data(CopyPtr copy, VolumeOperationKind kind, Term term) {
   const std::string& id = copy->id();
   const bool is_adoption = kind == VolumeOperationKind::kAdopt;
@@ -201,8 +207,9 @@ Task<Result<>> CopyReconciler::create_data(CopyPtr copy, VolumeOperationKind kin
   co_return Result<>{};
 }
 
-// The source is a `local` volume, or a `panal` volume from before the node entered this swarm. The latter
-// cannot be mounted while a cluster volume has its name.
+// Returns the directory from which an adoption copies. The source is a `local` volume, which this locks, or a
+// `panal` volume from before the node entered this swarm. The latter needs no lock, because it cannot be
+// mounted while a cluster volume has its name.
 Result<std::string> CopyReconciler::lock_adoption_source(const VolumeCopy& copy) {
   const CopyPtr source = context_.copies.find_namesake(copy);
   if (!source) return context_.host.lock_local(adoption_lock(copy));
@@ -213,15 +220,17 @@ Result<std::string> CopyReconciler::lock_adoption_source(const VolumeCopy& copy)
   return context_.pool.data_path(source->id());
 }
 
-// The node has left its swarm, or the swarm has dropped the volume, before the source was removed. Nothing
-// has written to the copy or the source, so the copy is deleted and the source becomes usable again.
+// Returns true if the node has left its swarm, or the swarm has dropped the volume, before the adoption's
+// source was removed. Nothing has written to the copy or the source, so the copy is deleted and the source
+// becomes usable again.
 bool CopyReconciler::is_abandoned_adoption(const VolumeCopy& copy) const {
   return copy.record.is_adopting && copy.ownership == Ownership::kOrphaned &&
          (context_.host.has_other_volume(copy.volume.name) || context_.copies.find_namesake(copy));
 }
 
-// The leader does not retire a node whose adoption has failed. A partial copy would therefore keep its space,
-// and be taken for the source of the next attempt.
+// Unlocks the source of a failed adoption, and removes the partial copy. The leader does not retire a node
+// whose adoption has failed. A partial copy would therefore keep its space, and be taken for the source of
+// the next attempt.
 Task<void> CopyReconciler::abandon_adoption(CopyPtr copy) {
   // The leader may have recorded an attempt that succeeded before the daemon restarted.
   if (!copy->record.is_adopting) context_.host.unlock_local(adoption_lock(*copy));
@@ -249,7 +258,8 @@ Task<Result<>> CopyReconciler::finish_adoption(CopyPtr copy) {
   co_return co_await context_.copies.update(copy, [](CopyRecord& record) { record.is_adopting = false; });
 }
 
-// A copy from an earlier swarm, or from no swarm, gives up its name to the cluster volume and keeps its data.
+// Renames a copy from an earlier swarm, or from no swarm, that has the name of this cluster volume. That copy
+// keeps its data.
 Task<Result<>> CopyReconciler::rename_namesake(CopyPtr copy) {
   const CopyPtr namesake = context_.copies.find_namesake(*copy);
   if (!namesake || copy->ownership != Ownership::kAssigned) co_return Result<>{};

@@ -50,8 +50,9 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
   }
 }
 
-// The recovery point objective is one interval and one transfer, which may take half an interval. A replica
-// that has missed a whole snapshot is beyond that.
+// Warns about each replica that has missed the recovery point objective. The recovery point objective is one
+// interval and one transfer, which may take half an interval. A replica that has missed a whole snapshot is
+// beyond that.
 void VolumeSchedules::check_lag(VolumeCopy& copy) {
   const Duration limit = effective_interval(copy) * 3 / 2;
   for (const auto& [node_id, link] : copy.links) {
@@ -115,6 +116,7 @@ Task<void> VolumeSchedules::run_calendar(CopyPtr copy, Term term) {
   }
 }
 
+// Takes the rule's named snapshot for the current period unless it exists, and removes the expired ones.
 Task<Result<>> VolumeSchedules::keep_snapshot(CopyPtr copy, RetentionRule rule) {
   const std::string name =
       rule.name + "-" + minute_stamp(period_start(context_.loop.wall_now(), rule.period));
@@ -131,7 +133,8 @@ Task<Result<>> VolumeSchedules::keep_snapshot(CopyPtr copy, RetentionRule rule) 
       copy, expired_snapshots(copy->record.named, copy->volume.options.keep));
 }
 
-// The file names show which backups exist, so that a new primary continues on a shared directory.
+// Writes the rule's backup for the current period unless it exists, and removes the expired ones. The file
+// names show which backups exist, so that a new primary continues on a shared directory.
 Task<Result<>> VolumeSchedules::back_up(CopyPtr copy, RetentionRule rule, Term term) {
   Loop& loop = context_.loop;
   const std::string dir = copy->volume.options.backup_directory;
@@ -157,7 +160,8 @@ Task<Result<>> VolumeSchedules::back_up(CopyPtr copy, RetentionRule rule, Term t
   co_return Result<>{};
 }
 
-// The first transfer of an epoch compares all files, so the period starts again with each primary.
+// Verifies the replicas if kVerificationPeriod has passed since the last verification. The first transfer of
+// an epoch compares all files, so the period starts again with each primary.
 Task<Result<>> VolumeSchedules::verify_if_due(CopyPtr copy) {
   const EpochStart* start = find_epoch(copy->volume, copy->volume.epoch);
   const WallTime last = std::max(copy->record.last_verified, start ? start->time : WallTime{});

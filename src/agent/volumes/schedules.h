@@ -12,7 +12,9 @@ class VolumeSchedules {
   VolumeSchedules(const VolumeContext& context, VolumeSnapshots& snapshots, VolumeSender& sender)
       : context_(context), snapshots_(snapshots), sender_(sender) {}
 
-  // Both run until the term ends. They are separate so that a long backup does not delay the replicas.
+  // run_interval() takes the snapshots for the replicas, and run_calendar() runs the named snapshots, backups
+  // and verifications. Both run until the term ends. They are separate so that a long backup does not delay
+  // the replicas.
   Task<void> run_interval(CopyPtr copy, Term term);
   Task<void> run_calendar(CopyPtr copy, Term term);
 

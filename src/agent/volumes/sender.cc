@@ -50,7 +50,7 @@ VolumeSender::VolumeSender(const VolumeContext& context, VolumeSnapshots& snapsh
                            std::bind_front(&VolumeSender::on_sync_request, this));
 }
 
-// A link that does not exist yet makes an offer when it is created.
+// Serves a replica's request for an offer. A link that does not exist yet makes an offer when it is created.
 Task<Result<std::string>> VolumeSender::on_sync_request(Peer peer, std::string volume_id) {
   if (const CopyPtr copy = context_.copies.find(volume_id); copy && copy->links.contains(peer.node_id)) {
     copy->links.at(peer.node_id)->request();
@@ -84,6 +84,8 @@ Task<void> VolumeSender::run(CopyPtr copy, Term term) {
   co_await links.join();
 }
 
+// Brings one replica up to date whenever its link has an open request, until the link is closed. It retries a
+// failed attempt with a backoff.
 Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
   Loop& loop = context_.loop;
   Duration retry_delay = kMinRetryDelay;
@@ -167,6 +169,7 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   co_return has_new_name || needs_verification ? Progress::kMoreToSend : Progress::kCurrent;
 }
 
+// Returns what to send next: a snapshot, the data directory, or the latest snapshot for a verification.
 // Returns nullopt if the replica needs nothing.
 std::optional<VolumeSender::Transfer> VolumeSender::choose_transfer(const VolumeCopy& copy,
                                                                     const ReplicaLink& link,
@@ -186,6 +189,8 @@ std::optional<VolumeSender::Transfer> VolumeSender::choose_transfer(const Volume
   return Transfer{latest, tree, SendOptions::Mode::kVerify};
 }
 
+// Streams one version to the replica, and records the result in the link. `base` is the snapshot that the
+// replica has, and serves as the base of an incremental transfer if this node still has its tree.
 Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, Transfer transfer,
                                   SnapshotId base) {
   Loop& loop = context_.loop;
@@ -235,6 +240,7 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
   co_return Result<>{};
 }
 
+// Marks the link's verification as finished, and reports the files that it has repaired, if any.
 void VolumeSender::report_damage(const VolumeCopy& copy, ReplicaLink& link, const SendResult& result) {
   link.needs_verification = false;
   link.repaired_files = result.damaged_count;

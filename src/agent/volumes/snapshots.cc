@@ -14,6 +14,8 @@ Result<> VolumeSnapshots::check_supported() const {
               "this node cannot take snapshots: " + status.fallback_reason);
 }
 
+// Runs each service's command for before or after a snapshot. It runs all of them even if one fails, and
+// returns the first error.
 Task<Result<>> VolumeSnapshots::run_hooks(CopyPtr copy, Hook hook) {
   Result<> outcome;
   const std::vector<SnapshotHooks> all_hooks = copy->volume.hooks;

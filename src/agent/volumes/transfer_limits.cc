@@ -7,6 +7,8 @@ namespace panal {
 // A transfer may catch up this much, so that its own pauses do not keep it below the rate.
 static constexpr Duration kMaxBurst = 100ms;
 
+// Returns true if the waiter may start now: it is a final copy, or a slot is free and no waiter is more
+// urgent.
 bool TransferLimits::is_next(Waiters::iterator waiter) const {
   if ((*waiter)().urgency == Urgency::kFinalCopy) return true;
   return running_ < kMaxTransfers &&

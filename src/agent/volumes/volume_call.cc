@@ -32,6 +32,7 @@ void VolumeCall::set_timeout(Duration timeout) {
   timer_ = loop_.call_after(timeout, [this] { check_progress(); });
 }
 
+// Cancels the call if it has made no progress for `timeout_`, and otherwise schedules the next check.
 void VolumeCall::check_progress() {
   timer_.reset();
   if (loop_.now() >= last_progress_ + timeout_)

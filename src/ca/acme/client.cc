@@ -35,6 +35,8 @@ static Result<std::string> location_of(const HttpResponse& response) {
 
 static bool is_success(const HttpResponse& response) { return response.status / 100 == 2; }
 
+// Converts a failed response to an error. A rate limit, a transient failure and an unknown account each have
+// their own reason, and any other rejection has the code kForbidden.
 static std::unexpected<Error> error_of(const HttpResponse& response) {
   const Problem problem = parse_problem(response.status, response.body);
   std::string message = "the CA responded: " + problem.text();
@@ -77,7 +79,8 @@ Task<Result<HttpResponse>> Client::get(std::string url) {
   co_return response;
 }
 
-// An empty payload makes it a POST-as-GET request (RFC 8555, section 6.3).
+// Sends a signed request, and repeats it with a fresh nonce if the CA rejects the nonce. An empty payload
+// makes it a POST-as-GET request (RFC 8555, section 6.3).
 Task<Result<HttpResponse>> Client::post(std::string url, std::string payload) {
   for (int attempt = 1;; ++attempt) {
     if (nonce_.empty()) {

@@ -25,7 +25,8 @@ void Issuer::stop() {
   if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
 }
 
-// The last do_next() has not suspended, so no change of the store is missed.
+// Works until nothing is due, and then sets the timer for the earliest wake_at(). The last do_next() has not
+// suspended, so no change of the store is missed.
 Task<void> Issuer::run() {
   if (timer_) deps_.loop.cancel(*std::exchange(timer_, std::nullopt));
   for (Duration delay = kInterruptedDelay; deps_.store.is_active();) {
@@ -50,6 +51,7 @@ Task<void> Issuer::run() {
   });
 }
 
+// Asks run() to start again at `time` at the latest. It does not set the timer itself.
 void Issuer::wake_at(WallTime time) { wake_at_ = std::min(wake_at_.value_or(time), time); }
 
 Task<Result<bool>> Issuer::do_next() {
@@ -140,8 +142,9 @@ Task<Result<>> Issuer::connect(Client& client) {
   co_return stored;
 }
 
-// The Retry-After of an overloaded CA delays the whole account. That of a rate limit, which may concern one
-// domain and last for days, delays only these hosts. So does that of an order that is still being processed.
+// Stores the error and the backoff of each host. The Retry-After of an overloaded CA delays the whole
+// account. That of a rate limit, which may concern one domain and last for days, delays only these hosts. So
+// does that of an order that is still being processed.
 Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, Error error,
                                      std::optional<Duration> retry_after) {
   const WallTime now = deps_.loop.wall_now();
@@ -162,8 +165,9 @@ Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, Error error
 
 // ---- Renewal times that the CA suggests
 
-// The times of the checks are not stored, so that an idle swarm writes nothing. A new leader checks each
-// certificate once.
+// Returns a host for which the CA should now be asked for a renewal time, and calls wake_at() for the checks
+// that are not due. The times of the checks are not stored, so that an idle swarm writes nothing. A new
+// leader checks each certificate once.
 std::optional<std::string> Issuer::next_renewal_check() {
   const WallTime now = deps_.loop.wall_now();
   const AcmeAccount& account = deps_.store.issuer()->account;
@@ -183,7 +187,8 @@ std::optional<std::string> Issuer::next_renewal_check() {
   return std::nullopt;
 }
 
-// A check that fails changes nothing: the stored renewal time remains a good one.
+// Asks the CA when to renew the host's certificate, and stores a time in that window. A check that fails
+// changes nothing: the stored renewal time remains a good one.
 Task<Result<>> Issuer::check_renewal(std::string host) {
   const IssuedCertificate certificate = deps_.store.find_host(host)->acme.certificate;
   Client client = make_client();

@@ -18,7 +18,8 @@ class Issuer {
 
  private:
   Task<void> run();
-  // Returns false if there was nothing to do.
+  // Does the most urgent step: it stores why hosts must wait, cleans up an order, runs one, or checks a
+  // renewal time. Returns false if there was nothing to do.
   Task<Result<bool>> do_next();
   Task<Result<>> clean_up(std::string host);
   Task<Result<>> order(std::vector<std::string> due);

@@ -53,7 +53,8 @@ Result<AcmeOrder> OrderRunner::current_order() const {
   return host->acme.order.value_or(AcmeOrder{});
 }
 
-// `edit` may rely on the host having an order.
+// Commits a change to the host's state, and fails with kInterrupted if this daemon should no longer work on
+// the order. `edit` may rely on the host having an order.
 Task<Result<>> OrderRunner::edit(StateEdit edit) {
   CO_TRYV(current_host());
   const StateEdit with_order = [&edit](HostCertificate& host, AcmeAccount& account) {
@@ -98,6 +99,8 @@ Task<Result<>> OrderRunner::run() {
   }
 }
 
+// Reads the order's status from the CA and does what that status requires, or creates the order if there is
+// none. Returns kWaiting if the caller must poll again later.
 Task<Result<OrderRunner::Progress>> OrderRunner::step() {
   CO_TRY(const AcmeOrder stored, current_order());
   if (stored.url.empty()) {
@@ -124,7 +127,8 @@ Task<Result<OrderRunner::Progress>> OrderRunner::step() {
   co_return fail(co_await explain_failure(order));
 }
 
-// Every attempt is charged, because the CA may have created an order whose response was lost.
+// Creates the order at the CA, and stores its private key and its URL. It charges the rate limits for every
+// attempt, because the CA may have created an order whose response was lost.
 Task<Result<>> OrderRunner::create_order() {
   CO_TRY(const HostCertificate* current, current_host());
   const AcmeAccount& current_account = deps_.store.issuer()->account;
@@ -143,6 +147,7 @@ Task<Result<>> OrderRunner::create_order() {
   co_return co_await edit([&url](HostCertificate& host, AcmeAccount&) { host.acme.order->url = url; });
 }
 
+// Prepares the host's challenge and asks the CA to validate it, unless the validation has already begun.
 Task<Result<OrderRunner::Progress>> OrderRunner::authorize(std::string url) {
   CO_TRY(const Authorization authorization, co_await client_.get_authorization(std::move(url)));
   const auto is_started = [](const Challenge& challenge) { return challenge.status != Status::kPending; };
@@ -165,8 +170,9 @@ Task<Result<OrderRunner::Progress>> OrderRunner::authorize(std::string url) {
   co_return Progress::kWaiting;
 }
 
-// The proxies need nothing but the route, which may be only moments old. After the timeout the CA tries
-// anyway, and its error is more specific than ours could be.
+// Waits until the proxies can answer an HTTP-01 challenge. The proxies need nothing but the route, which may
+// be only moments old. After the timeout the CA tries anyway, and its error is more specific than ours could
+// be.
 Task<Result<>> OrderRunner::prepare_http_challenge() {
   for (Duration waited{}; waited < kProxyTimeout; waited += kMinPollInterval) {
     if (deps_.store.are_proxies_ready()) break;
@@ -175,7 +181,8 @@ Task<Result<>> OrderRunner::prepare_http_challenge() {
   co_return co_await pause(kProxySettleTime);
 }
 
-// After the timeout the CA tries anyway, because a private network may have its own view of the zone.
+// Creates the TXT record of a DNS-01 challenge, and waits until the name servers return it. After the timeout
+// the CA tries anyway, because a private network may have its own view of the zone.
 Task<Result<>> OrderRunner::prepare_dns_challenge(std::string token) {
   CO_TRY(const AcmeOrder stored, current_order());
   const std::string key_authorization = token + "." + deps_.store.issuer()->account.thumbprint;
@@ -196,7 +203,8 @@ Task<Result<>> OrderRunner::prepare_dns_challenge(std::string token) {
   co_return Result<>{};
 }
 
-// The record is stored first, so that it is removed even if the order is abandoned while the job runs.
+// Runs the user's DNS job to create the record. The record is stored first, so that it is removed even if the
+// order is abandoned while the job runs.
 Task<Result<>> OrderRunner::create_dns_record(DnsRecord record) {
   const StateEdit store_record = [&record](HostCertificate& host, AcmeAccount&) {
     host.acme.order->dns_name = record.name;
@@ -211,6 +219,7 @@ Task<Result<>> OrderRunner::create_dns_record(DnsRecord record) {
   co_return created;
 }
 
+// Sends the CSR, which makes the CA issue the certificate. The rate limits are charged first.
 Task<Result<>> OrderRunner::finalize(std::string url) {
   CO_TRY(const AcmeOrder stored, current_order());
   CO_TRY(std::string csr, deps_.crypto.create_csr(stored.key, host_));
@@ -224,6 +233,7 @@ Task<Result<>> OrderRunner::finalize(std::string url) {
   co_return finalized;
 }
 
+// Takes back the order's charge against the rate limits on certificates, if it has one.
 Task<Result<>> OrderRunner::refund() {
   const WallTime now = deps_.loop.wall_now();
   co_return co_await edit(

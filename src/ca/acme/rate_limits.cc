@@ -53,6 +53,7 @@ std::vector<Bucket> order_buckets(const HostCertificate& host) {
   return {{kAccountOrders, ""}, {kHostOrders, name.starts_with("*.") ? name.substr(2) : name}};
 }
 
+// Returns the buckets that a certificate for the host is charged to. Only Let's Encrypt has any.
 std::vector<Bucket> certificate_buckets(const AcmeAccount& account, const HostCertificate& host) {
   const auto ca = endpoint_of(account.settings.directory);
   if (!ca || ca->host != kLetsEncryptHost) return {};
@@ -73,6 +74,8 @@ WallTime full_at(const AcmeAccount& account, const Bucket& bucket, WallTime now)
   return is_ahead(time, now) ? time : now;
 }
 
+// Takes one token from each bucket. A bucket is stored as the time at which it is full again, so this also
+// drops the entries of full ones.
 void charge(AcmeAccount& account, const std::vector<Bucket>& buckets, WallTime now) {
   std::erase_if(account.budgets,
                 [now](const auto& entry) { return !is_ahead(WallTime(Duration(entry.second)), now); });
@@ -86,6 +89,8 @@ bool is_charged(const AcmeAccount& account, const HostCertificate& host, WallTim
   return full_at(account, {kChargedOrder, host.meta.id}, now) > now;
 }
 
+// Returns the delay from a Retry-After that the CA has sent for the host or for the whole account, if one
+// still applies.
 std::optional<Delay> requested_delay(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
   WallTime until = full_at(account, {kHostRetryAfter, host.meta.id}, now);
   if (is_ahead(account.retry_at, now)) until = std::max(until, account.retry_at);

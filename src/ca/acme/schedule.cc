@@ -38,8 +38,8 @@ static WallTime due_time(const AcmeAccount& account, const HostCertificate& host
   return is_ahead(state.retry_at, now) ? std::max(needed_at, state.retry_at) : needed_at;
 }
 
-// Orders in progress come first. Hosts that keep failing come last, so that they cannot use up the orders
-// that renewals need.
+// Returns a sort key that is lowest for the most urgent host. Orders in progress come first. Hosts that keep
+// failing come last, so that they cannot use up the orders that renewals need.
 static auto urgency(const HostCertificate* host) {
   const AcmeState& state = host->acme;
   return std::tuple(!state.order, state.failures, state.certificate.empty(), state.certificate.not_after);

@@ -98,6 +98,7 @@ bool HostReconciler::Plan::is_due(WallTime time, WallTime now) {
   return time <= now;
 }
 
+// Runs one pass over the hosts and returns the changes to commit. The pass ends early if the plan is full.
 Result<HostReconciler::Plan> HostReconciler::reconcile(WallTime now) {
   Plan plan;
   const std::vector<CertificateRequest> requests = store_.requests();
@@ -132,6 +133,8 @@ Result<HostReconciler::Plan> HostReconciler::reconcile(WallTime now) {
   return plan;
 }
 
+// Adds the changes for a host that a route serves to the plan, and issues its internal certificate if one is
+// due.
 Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, const CertificateIssuer& issuer,
                                           WallTime now, Plan& plan) {
   const HostCertificate* stored = store_.find_host(request.host);
@@ -152,7 +155,8 @@ Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, con
   return {};
 }
 
-// If the secret is unusable, the certificate of the last usable one stays.
+// Sets the host's certificate from the request's secret, or records why that secret is unusable. If the
+// secret is unusable, the certificate of the last usable one stays.
 void HostReconciler::read_secret(const CertificateRequest& request, HostCertificate& host, WallTime now,
                                  Plan& plan) {
   host.secret = request.secret;
@@ -183,7 +187,8 @@ void HostReconciler::read_secret(const CertificateRequest& request, HostCertific
         "the certificate in secret " + request.secret + " expired on " + rfc3339(certificate->not_after);
 }
 
-// Only the ACME state is worth keeping, for as long as it can save a request to the CA.
+// Plans to strip or remove the object of a host that no route serves any more. Only the ACME state is worth
+// keeping, for as long as it can save a request to the CA.
 void HostReconciler::reconcile_unrouted(const HostCertificate& stored, WallTime now, Plan& plan) const {
   const AcmeState& acme = stored.acme;
   const WallTime useful_until = std::max(acme.certificate.not_after, acme.retry_at + kFailureMemory);
@@ -196,7 +201,8 @@ void HostReconciler::reconcile_unrouted(const HostCertificate& stored, WallTime 
   if (!has_same_content(host, stored)) plan.changes.hosts.push_back(std::move(host));
 }
 
-// New ACME settings may be the remedy for a failure, so they end the backoff. The rate limits still apply.
+// Clears the host's ACME failures if the ACME settings have changed, and ends an order at a previous CA. New
+// ACME settings may be the remedy for a failure, so they end the backoff. The rate limits still apply.
 void HostReconciler::forget_old_settings(HostCertificate& host) const {
   if (!store_.issuer()) return;
   const AcmeSettings &before = store_.issuer()->account.settings, &after = store_.settings().acme;

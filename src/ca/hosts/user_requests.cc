@@ -64,7 +64,7 @@ static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettin
   return settings;
 }
 
-// A single address stands for itself.
+// Returns the trusted ranges as canonical CIDRs without duplicates. A single address becomes a /32 or a /128.
 static Result<std::vector<std::string>> normalized_ranges(const std::vector<std::string>& ranges) {
   if (ranges.size() > kMaxTrustedRanges)
     return fail(Code::kInvalid, "at most " + std::to_string(kMaxTrustedRanges) + " ranges can be trusted");

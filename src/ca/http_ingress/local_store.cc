@@ -88,8 +88,9 @@ Task<Result<>> LocalCertificateStore::commit(CertificateChanges changes) {
   co_return co_await database_.wait_synced(database_.begin_sync());
 }
 
-// The issuer comes first, so that a crash never leaves a certificate without its CA or an order without its
-// charge against the rate limits.
+// Writes the changes to the database and to memory, without waiting for the sync. The issuer comes first, so
+// that a crash never leaves a certificate without its CA or an order without its charge against the rate
+// limits.
 Result<> LocalCertificateStore::write(CertificateChanges changes) {
   if (changes.issuer) {
     ++changes.issuer->meta.version;

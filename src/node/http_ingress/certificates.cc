@@ -49,7 +49,8 @@ void IngressCertificates::stop() {
   local_issuers_.stop();
 }
 
-// Like the swarm's other events, these depend only on the store, so every manager emits them.
+// Passes an applied command on to the swarm's certificate store, and publishes its certificate events. Like
+// the swarm's other events, these depend only on the store, so every manager emits them.
 void IngressCertificates::on_applied(const Store& store) {
   swarm_store_.on_applied(store);
   for (const Replaced& change : store.replaced) {

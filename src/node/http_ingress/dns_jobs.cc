@@ -93,7 +93,7 @@ Task<Result<>> ServiceDnsJob::wait_for_completion(ManagerPtr manager, std::strin
 
 // ---- Containers
 
-// Containers::find() would also accept a prefix of an ID.
+// Finds the container by its exact name. Containers::find() would also accept a prefix of an ID.
 static Result<LivePtr> find_dns_job(const Containers& containers, const std::string& name) {
   auto found = containers.find(name);
   if (found && ((*found)->record.name == name || (*found)->record.name == "/" + name)) return found;

@@ -23,8 +23,8 @@ bool SwarmCertificateStore::is_active() const {
 
 // ---- Following the store
 
-// A service's labels decide which certificates it needs. In a stack, the secret that a label names also
-// depends on which secrets exist.
+// Returns true if the change may alter which certificates the swarm needs. A service's labels decide which
+// certificates it needs. In a stack, the secret that a label names also depends on which secrets exist.
 static bool affects_requests(const Store& store, const Replaced& change) {
   if (change.kind == Kind::kSecret) return !change.before || !store.secrets.contains(change.id);
   if (change.kind != Kind::kService) return false;
@@ -49,7 +49,8 @@ void SwarmCertificateStore::on_applied(const Store& store) {
   if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(follow(manager));
 }
 
-// Runs until this node stops being a manager.
+// Runs until this node stops being a manager. On the leader, it commits the inheritance from the local store,
+// and calls `on_changed` after an election and after each relevant change.
 Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
   followed_ = manager.get();
   co_await loop_.yield();  // The manager is in the middle of applying a command.
@@ -75,11 +76,14 @@ Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
 
 // ---- Inheriting from the node
 
+// Returns true if this node is alone in the swarm, and has settings or an issuer that the swarm lacks.
 bool SwarmCertificateStore::can_inherit() const {
   return store().nodes.size() == 1 &&
          ((local_.settings().is_configured && !settings().is_configured) || (local_.issuer() && !issuer()));
 }
 
+// Returns the command that copies the settings, the issuer and the ACME certificates of the local store to
+// the swarm, as far as the swarm lacks its own.
 Command SwarmCertificateStore::inheritance() const {
   Command command;
   if (local_.settings().is_configured && !settings().is_configured) {
@@ -151,7 +155,7 @@ Task<Result<>> SwarmCertificateStore::commit(CertificateChanges changes) {
   co_return co_await propose(std::move(command));
 }
 
-// A manager of an older release could not apply the command.
+// Commits the command. Fails if a manager runs a release that could not apply it.
 Task<Result<>> SwarmCertificateStore::propose(Command command) {
   const ManagerPtr manager = swarm_.manager();
   if (!manager) co_return fail(swarm_.not_manager_error());

@@ -80,8 +80,8 @@ static std::map<std::string, std::string> registry_auth_on(const Store& store, c
   return auth;
 }
 
-// Managers come first, because users build and load most images there. Workers follow in the order of their
-// IDs, which decides which node keeps the last copy.
+// Returns the ready nodes that are asked for their copies. Managers come first, because users build and load
+// most images there. Workers follow in the order of their IDs, which decides which node keeps the last copy.
 static std::vector<Node> nodes_to_query(const Store& store, const std::string& caller) {
   std::vector<Node> nodes;
   for (const NodeRole role : {NodeRole::kManager, NodeRole::kWorker})
@@ -92,6 +92,7 @@ static std::vector<Node> nodes_to_query(const Store& store, const std::string& c
   return nodes;
 }
 
+// Serves a CensusRequest on a manager. `caller` is the ID of the node that wants to remove the images.
 Task<Result<std::string>> ImageCensus::on_census(std::string caller, std::string text) {
   const ManagerPtr manager = swarm_.manager();
   if (!manager) co_return std::unexpected(swarm_.not_manager_error());
@@ -118,8 +119,9 @@ Task<Result<std::string>> ImageCensus::on_census(std::string caller, std::string
   co_return encode_json(response);
 }
 
-// Two nodes must not each remove an image because the other has it. So a copy that may be removed itself
-// counts only on a node with a lower ID. A node that fails to respond holds nothing.
+// Adds the requested images that `holder` will keep to `kept`. Two nodes must not each remove an image
+// because the other has it. So a copy that may be removed itself counts only on a node with a lower ID. A
+// node that fails to respond holds nothing.
 Task<void> ImageCensus::find_copies(std::string caller, Node holder, std::string request,
                                     std::set<std::string>& kept) {
   Result<std::string> response;
@@ -136,6 +138,7 @@ Task<void> ImageCensus::find_copies(std::string caller, Node holder, std::string
   if (holder.meta.id < caller) kept.insert(copies->removable.begin(), copies->removable.end());
 }
 
+// Responds with those of the requested images that this node has.
 Task<Result<std::string>> ImageCensus::on_copies(std::string request) {
   CO_TRY(const auto ids, decode_json<std::vector<std::string>>(request));
   ImageCopies copies;

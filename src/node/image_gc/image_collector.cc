@@ -21,13 +21,16 @@ ImageCollector::ImageCollector(Dependencies dependencies)
   scope_.spawn(run());
 }
 
+// Returns true if the data root's file system is at least this full. It is always false while the removal is
+// turned off.
 bool ImageCollector::disk_reaches(int percent) const {
   const auto space = disk_space(deps_.data_root);
   return deps_.watermark_percent < 100 && space && space->percent() >= percent;
 }
 
-// A disk can stay above the watermark for months. The collector then queries the managers and registries less
-// and less often, until this node has a new candidate.
+// Checks the disk periodically, and removes images while it is above the watermark. A disk can stay above the
+// watermark for months. The collector then queries the managers and registries less and less often, until
+// this node has a new candidate.
 Task<void> ImageCollector::run() {
   std::set<std::string> examined;
   Duration retry_interval = kCheckInterval;
@@ -118,7 +121,8 @@ Task<bool> ImageCollector::is_in_registry(std::string id, const CensusResponse& 
   co_return false;
 }
 
-// Registries and earlier removals take time, in which a service may have begun to use the image.
+// Removes the image if a second census confirms that it is unused. Registries and earlier removals take time,
+// in which a service may have begun to use the image.
 Task<Result<>> ImageCollector::remove_if_unused(std::string id) {
   if (!is_candidate(id)) co_return Result<>{};
   CensusRequest request;

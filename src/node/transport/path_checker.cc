@@ -23,6 +23,7 @@ Task<std::vector<std::string>> PathChecker::find_unreachable(TransportKind kind,
   co_return std::vector<std::string>(round.unreachable.begin(), round.unreachable.end());
 }
 
+// Pings one node on the round's transport, and adds it to `round.unreachable` if the check fails.
 Task<void> PathChecker::check(TunnelMember node, Round& round) {
   const bool is_in_tunnel = round.kind == TransportKind::kWireGuard;
   const HostPort address{is_in_tunnel ? tunnel_address(node.index) : node.advertised_address, kPeerPort};

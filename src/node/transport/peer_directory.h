@@ -1,6 +1,9 @@
 // What this node knows about the swarm's transport: the settings, its own index, and the keys and indices of
 // the other nodes. The leader's assignments are the authority. Between them, a node takes what it needs to
 // reach the managers from its saved state and from the managers' responses. This code does no I/O.
+//
+// A node's index is its mesh index, from which its tunnel address is derived. An outer address is one outside
+// the tunnel.
 #pragma once
 #include "network/wireguard/topology.h"
 #include "swarm/assignments.h"

@@ -109,6 +109,8 @@ static PeerDirectory::Freshness freshness_of(const SyncResponse& response) {
   return response.is_leader ? kLeader : kFollower;
 }
 
+// Sends this node's key to the manager at `remote` until the node has an index, opens the device, and waits
+// until that manager responds in the tunnel.
 Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
   PeerDirectory& directory = deps_.directory;
   CO_TRYV(device_.reconcile_keys(certificate_issued_));
@@ -146,8 +148,8 @@ Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
                   host, kTunnelPort));
 }
 
-// A manager that responds over TCP at an address probably does so over UDP too, even if it advertises
-// another.
+// Tells the tunnel to look for the manager at the host of `address`, which may be a name. A manager that
+// responds over TCP at an address probably does so over UDP too, even if it advertises another.
 Task<void> TransportReconciler::add_hint(std::string manager_id, std::string address) {
   const std::string host = parse_host_port(address, 0).value_or(HostPort{}).host;
   if (is_ip(host)) co_return device_.add_hint(manager_id, host);
@@ -267,6 +269,8 @@ void TransportReconciler::on_session_failed(const Error& error, MonoTime attempt
     client_.request_resync();
 }
 
+// Adopts the response that the manager at `address` has sent outside the tunnel while this node had no
+// session.
 Task<void> TransportReconciler::on_resync_response(std::string address, SyncResponse response) {
   const DirectorySummary before = deps_.directory.summary();
   deps_.directory.merge(response.summary, response.manager_id, freshness_of(response));
@@ -312,6 +316,8 @@ void TransportReconciler::wake_after(Duration delay) {
   wake_.notify(deps_.loop);
 }
 
+// Reconciles the device, advances a switch and updates the report, after each wake() and when a wake_after()
+// is due.
 Task<void> TransportReconciler::run() {
   needs_reconcile_ = true;
   while (is_running_) {
@@ -338,6 +344,7 @@ Task<void> TransportReconciler::run() {
   }
 }
 
+// Opens or updates the WireGuard device while the swarm has a tunnel, and closes it otherwise.
 Task<Result<>> TransportReconciler::reconcile_device() {
   if (deps_.directory.settings().has_tunnel()) {
     CO_TRYV(device_.reconcile_keys(certificate_issued_));
@@ -382,6 +389,8 @@ Result<> TransportReconciler::renew_key() {
   return {};
 }
 
+// Gives the sync client this node's current NodeTransport: its keys, its progress in a switch and its paths
+// to the managers.
 void TransportReconciler::update_report() {
   const PeerDirectory& directory = deps_.directory;
   if (!directory.settings().has_tunnel()) return client_.set_report({});
@@ -403,8 +412,8 @@ void TransportReconciler::update_report() {
                       .indirect_managers = relay_feedback_.indirect_managers()});
 }
 
-// A call that has timed out can still take effect, and then replaces a later report. The leader would wait
-// for this node forever.
+// Sends the report again periodically while the swarm switches. A call that has timed out can still take
+// effect, and then replaces a later report. The leader would otherwise wait for this node forever.
 void TransportReconciler::repeat_report_during_switch() {
   if (!deps_.directory.settings().is_switching()) return next_report_repeat_.reset();
   const MonoTime now = deps_.loop.now();

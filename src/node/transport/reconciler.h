@@ -2,6 +2,9 @@
 // carries out the phases of a switch and reports them. It maintains the PeerDirectory, whose summary it saves
 // in transport.json so that the tunnel comes up without a manager. It never falls back to plain traffic: only
 // a manager's settings end the use of the tunnel.
+//
+// The transport is how the traffic between nodes travels: plain, or inside the WireGuard tunnel. A switch
+// changes it in several phases. The class Transport is something else: it carries the RPCs.
 #pragma once
 #include "ca/identity.h"
 #include "io/host_network.h"

@@ -18,8 +18,8 @@ void SwitchParticipant::reconcile(const TransportSettings& settings, DeviceState
   }
 }
 
-// A node whose device has failed reports the phase together with the error, and the leader abandons the
-// switch.
+// Returns true if this node may report the current phase without checking its paths. A node whose device has
+// failed reports the phase together with the error, and the leader abandons the switch.
 bool SwitchParticipant::is_complete(const TransportSettings& settings, DeviceState device) const {
   if (settings.phase == TransportPhase::kOpeningTunnel) return device != DeviceState::kClosed;
   // With an open device, check_paths() completes this phase instead.
@@ -28,7 +28,8 @@ bool SwitchParticipant::is_complete(const TransportSettings& settings, DeviceSta
   return progress_.applied_generation == settings.generation;
 }
 
-// Reports each round, because the leader decides whether a node that does not respond matters.
+// Checks the paths on the target transport until all of them work or the phase ends. It reports each round,
+// because the leader decides whether a node that does not respond matters.
 Task<void> SwitchParticipant::check_paths(TransportSettings settings) {
   const auto is_current = [this, generation = settings.generation] {
     return progress_.checking_generation == generation && deps_.directory.settings().generation == generation;

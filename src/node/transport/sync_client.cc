@@ -50,6 +50,7 @@ Task<Result<SyncResponse>> TransportSyncClient::exchange(std::string address) {
   co_return decode_json<SyncResponse>(body);
 }
 
+// While the node has a session, sends the report to the managers whenever the store may have another one.
 Task<void> TransportSyncClient::report_loop() {
   while (is_running_) {
     if (recorded_ == report_ || !deps_.has_session()) {
@@ -74,6 +75,8 @@ void TransportSyncClient::request_resync() {
   if (is_running_ && !std::exchange(is_resyncing_, true)) scope_.spawn(resync());
 }
 
+// Calls all managers outside the tunnel at once, and then keeps the next round from starting for
+// kMinResyncInterval.
 Task<void> TransportSyncClient::resync() {
   Scope calls;
   for (std::string& address : deps_.outer_manager_addresses()) calls.spawn(resync_with(std::move(address)));
@@ -82,6 +85,8 @@ Task<void> TransportSyncClient::resync() {
   is_resyncing_ = false;
 }
 
+// Sends the report to one manager outside the tunnel. Unless the node has a session by then, it passes the
+// response on, or records a refusal.
 Task<void> TransportSyncClient::resync_with(std::string address) {
   const NodeTransport sent = report_;
   auto response = co_await exchange(address);

@@ -13,7 +13,8 @@ static constexpr size_t kMaxTransportReportBytes = 16 << 10;
 static constexpr size_t kWireGuardKeyBytes = 32;
 static constexpr int kMaxRecordAttempts = 5;
 
-// A second spelling of a key would escape the check for duplicates.
+// Accepts an empty text, or a WireGuard key in canonical base64. A second spelling of a key would escape the
+// check for duplicates.
 static bool is_key_or_empty(const std::string& text) {
   const auto bytes = base64_decode(text);
   return text.empty() || (bytes && bytes->size() == kWireGuardKeyBytes && base64_encode(*bytes) == text);
@@ -47,6 +48,8 @@ TransportSyncServer::TransportSyncServer(Deps deps) : deps_(std::move(deps)) {
                         [this](Peer peer, std::string) { return on_abandon_join(std::move(peer)); });
 }
 
+// Serves kTransportSyncMethod: records the caller's NodeTransport, and responds with the settings and the
+// managers' keys.
 Task<Result<std::string>> TransportSyncServer::on_sync(Peer peer, std::string bytes) {
   CO_TRY(const ManagerPtr manager, deps_.require_manager());
   if (bytes.size() > kMaxTransportReportBytes)
@@ -78,6 +81,8 @@ static Result<> check_keys_are_unique(const Store& store, const Node& node, cons
   return {};
 }
 
+// Writes the report to the node's object in the store. Fails with kConflict if another node has one of its
+// keys.
 Task<Result<>> TransportSyncServer::record(ManagerPtr manager, std::string node_id, NodeTransport report) {
   const Store& store = manager->store();
   for (int attempt = 1;; ++attempt) {

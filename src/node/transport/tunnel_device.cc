@@ -83,6 +83,7 @@ Task<void> TunnelDevice::watch_paths() {
   }
 }
 
+// Writes the peers' endpoints after a delay, and repeats that until they have stopped changing.
 Task<void> TunnelDevice::save_endpoints() {
   for (;;) {
     (void)co_await stopping_.wait(deps_.loop, kSaveEndpointsDelay);
