@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import tarfile
@@ -131,6 +132,15 @@ COPY --from=made /all /
         self.panal("build", "-t", "y", "-f", "-", app, input="FROM alpine\nCOPY src/main.txt /m\n").check()
         self.assertEqual(self.docker("run", "--rm", "y", "cat", "/m").check().out, "one\n")
         self.assertFails(self.panal("build", "-f", "-", "-", input=""), "can't use stdin for both build context and dockerfile")
+
+    def test_a_resized_terminal_does_not_cancel_the_build(self) -> None:
+        app = self.folder({"Dockerfile": "FROM alpine\nRUN echo begun && sleep 2\n"})
+        screen = Terminal([self.program, "build", "--no-cache", app], self.host.environment(), 30, 100)
+        self.host.streams.append(screen)
+        screen.read_until("# begun")
+        screen.process.send_signal(signal.SIGWINCH)
+        ended = screen.finish()
+        self.assertEqual(ended.code, 0, ended.out)
 
     def test_interrupted_on_a_terminal(self) -> None:
         app = self.folder({"Dockerfile": "FROM alpine\nRUN echo begun && sleep 977\n"})

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -226,7 +227,8 @@ class Solver {
   // immediately.
   Task<void> handle_signals(AsyncFd& signals) {
     while (co_await signals.readable() == AsyncFd::Ready::kYes) {
-      while (signals_.next() != 0) {
+      while (const int signal_number = signals_.next()) {
+        if (signal_number == SIGWINCH) continue;  // The next redraw uses the terminal's new size.
         if (cancelled_) ::_exit(130);
         cancelled_ = true;
         if (solve_stream_) control_->cancel(*solve_stream_);

@@ -8,11 +8,8 @@ namespace panal::cli {
 // Catches a set of signals for its lifetime, and makes fd() readable when one arrives.
 class SignalPipe {
  public:
-  enum class Set {
-    kAll,
-    kInterrupts,
-    kResize
-  };  // kInterrupts is SIGINT and SIGTERM. Every set includes SIGWINCH.
+  // kInterrupts is SIGINT and SIGTERM. Every set also includes SIGWINCH.
+  enum class Set { kAll, kInterrupts, kResize };
   explicit SignalPipe(Set set);
   ~SignalPipe();
   SignalPipe(const SignalPipe&) = delete;
