@@ -165,6 +165,10 @@ class SideBySideTest(EngineCase):
         self.assertFails(self.panal("volume", "create", "--type", "mount", "v"), "--type is not supported: ", "nfs", code=125)
         self.assertFails(self.panal("trust", "sign", "alpine"), "does not verify image signatures")
 
+    def test_push_rejects_a_digest(self):
+        for name in ("localhost:1/alpine", "localhost:1/alpine:3"):
+            self.assertFails(self.panal("push", f"{name}@sha256:{'a' * 64}"), "cannot push a digest reference")
+
     def test_a_command_that_helps_is_one_that_is_there(self):
         for program, name in ((PANAL, "panal"), (self.panal_program, "docker")):
             self.assertIn(f'Use "{name} swarm init"', run(program, "node", "ls", environment=self.host.environment()).stderr.decode())

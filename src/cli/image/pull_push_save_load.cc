@@ -43,6 +43,7 @@ Result<int> push_images(Session& session) {
   const client::ImageReference name = client::split_reference(session.args.positional[0]);
   const bool all_tags = session.args.get_bool("all-tags"), quiet = session.args.get_bool("quiet");
   if (all_tags && !name.tag.empty()) return fail(Code::kInvalid, "tag can't be used with --all-tags/-a");
+  if (!name.digest.empty()) return fail(Code::kInvalid, "cannot push a digest reference");
   if (!all_tags && !quiet && name.tag.empty()) std::puts("Using default tag: latest");
   std::fflush(stdout);
   client::PushOptions options{.repository = name.repository,
