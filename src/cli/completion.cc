@@ -131,7 +131,7 @@ int complete(std::vector<std::string> argv) {
   std::vector<std::string> rest = global->positional;
   const Command* command = find_command(rest);
   // Compose has its own command table.
-  if (!rest.empty() && rest[0] == "compose") {
+  if (!command && !rest.empty() && rest[0] == "compose") {
     out = compose::completions({rest.begin() + 1, rest.end()}, prefix);
   } else if (!command && prefix.starts_with('-')) {
     out = flag_names(std::array{global_flags()});

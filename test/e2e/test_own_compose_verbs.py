@@ -126,6 +126,7 @@ configs: {{c: {{content: hi}}}}
             done = subprocess.run([PANAL, "__complete", *words], cwd=self.folder, env=self.environment(), stdout=subprocess.PIPE, text=True, check=True)
             return done.stdout.split()
         self.assertLessEqual({"up", "watch", "exec"}, {*after("compose", "")})
+        self.assertNotIn("up", after("stop", "compose", ""), "a container may be named compose")
         self.assertEqual(after("compose", "up", "--no-r"), ["--no-recreate"])
         self.assertEqual(after("compose", "--project-d"), ["--project-directory"])
         self.assertEqual(after("compose", "logs", "-f", ""), ["a", "b"])
