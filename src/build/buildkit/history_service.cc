@@ -25,12 +25,14 @@ Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCa
   do {
     // The records are copied, because they may change while a write suspends.
     const auto records = history.records();
+    bool has_written = false;
     for (const auto& [ref, record] : records) {
       if ((!request->ref().empty() && ref != request->ref()) ||
           (request->active_only() && record.has_completed()))
         continue;
       const std::string text = make_history_event(record).SerializeAsString();
       if (std::exchange(sent_events[ref], text) == text) continue;
+      has_written = true;
       if (!co_await call.stream.write(text)) *cancelled = true;
     }
     for (auto it = sent_events.begin(); it != sent_events.end();) {
@@ -42,9 +44,11 @@ Task<RpcStatus> serve_list_history(Loop& loop, BuildHistory& history, IncomingCa
       deleted_event.set_type(buildkit::HistoryEvent::DELETED);
       deleted_event.mutable_record()->set_ref(it->first);
       it = sent_events.erase(it);
+      has_written = true;
       if (!co_await call.stream.write(deleted_event.SerializeAsString())) *cancelled = true;
     }
-    if (!request->early_exit() && !*cancelled) (void)co_await history.changed().wait(loop);
+    // A change during a write has notified no waiter, so the records are compared again before waiting.
+    if (!has_written && !request->early_exit() && !*cancelled) (void)co_await history.changed().wait(loop);
   } while (!request->early_exit() && !*cancelled);
   call.cancel->remove_callback(cancelled.get());
   co_return RpcStatus{};
