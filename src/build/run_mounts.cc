@@ -90,7 +90,8 @@ Task<Result<>> RunMounts::seed_cache(const RunMount& mount, std::string cache_di
   co_return Result<>{};
 }
 
-Task<Result<>> RunMounts::add_cache(const RunMount& mount) {
+// Returns the key under which CacheMounts stores the mount's directory.
+std::string RunMounts::cache_directory_key(const RunMount& mount) const {
   // The ID defaults to the cleaned target. clean_path() drops the leading slash, so it is restored.
   // BUILDKIT_CACHE_MOUNT_NS separates the caches of builds that use the same ID.
   std::string id = mount.id;
@@ -98,10 +99,24 @@ Task<Result<>> RunMounts::add_cache(const RunMount& mount) {
   const std::string cache_namespace = deps_.arguments.provided("BUILDKIT_CACHE_MOUNT_NS").value_or("");
   if (!cache_namespace.empty()) id = cache_namespace + "/" + id;
   // The key is the first 32 hex digits of the ID's digest, after "sha256:".
-  CO_TRY(const CacheDirectory cache,
-         co_await deps_.cache_mounts.acquire(layers_.sha256(id).substr(7, 32), mount.sharing, deps_.cancel));
-  cache_names_.push_back(cache.name);
+  return layers_.sha256(id).substr(7, 32);
+}
 
+// Acquires each cache of the instruction once, with the sharing mode of its first mount. All instructions
+// acquire their caches in the order of the keys, so that two of them never wait for each other.
+Task<Result<>> RunMounts::acquire_caches(const std::vector<RunMount>& mounts) {
+  std::map<std::string, RunMount::Sharing> wanted;
+  for (const RunMount& mount : mounts)
+    if (mount.type == RunMount::Type::kCache) wanted.emplace(cache_directory_key(mount), mount.sharing);
+  for (const auto& [key, sharing] : wanted) {
+    CO_TRY(CacheDirectory cache, co_await deps_.cache_mounts.acquire(key, sharing, deps_.cancel));
+    caches_.emplace(key, std::move(cache));
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> RunMounts::add_cache(const RunMount& mount) {
+  const CacheDirectory& cache = caches_.at(cache_directory_key(mount));
   const bool is_empty = list_dir(cache.path).empty();
   if (is_empty && mount.from.empty()) CO_TRYV(set_cache_owner(cache.path, mount));
   if (is_empty && !mount.from.empty()) CO_TRYV(co_await seed_cache(mount, cache.path));
@@ -229,14 +244,19 @@ Task<Result<>> RunMounts::add(RunMount mount) {
 
 Task<Result<>> RunMounts::prepare(const Instruction& instruction) {
   const ExpandValue expand = [this](const std::string& word) { return stage_.expand(word); };
+  std::vector<RunMount> mounts;
+  std::vector<std::string> expanded_flags;
   for (const auto& [flag, value] : instruction.flags) {
     if (flag != "mount") continue;
     // The cache key gets the whole flag expanded. The parser expands each option separately, so that a comma
     // in a variable's value does not split the option.
-    CO_TRY(const std::string text, expand(value));
-    CO_TRY(RunMount mount, parse_run_mount(value, expand));
-    cache_key_ += " " + text;
-    CO_TRYV(co_await add(std::move(mount)));
+    CO_TRY(expanded_flags.emplace_back(), expand(value));
+    CO_TRY(mounts.emplace_back(), parse_run_mount(value, expand));
+  }
+  CO_TRYV(co_await acquire_caches(mounts));
+  for (size_t i = 0; i < mounts.size(); ++i) {
+    cache_key_ += " " + expanded_flags[i];
+    CO_TRYV(co_await add(std::move(mounts[i])));
   }
   co_return Result<>{};
 }
@@ -251,7 +271,7 @@ Result<> RunMounts::add_script(const std::string& content, const std::string& ta
 }
 
 Task<void> RunMounts::release() {
-  for (const auto& name : cache_names_) deps_.cache_mounts.release(name);
+  for (const auto& [key, cache] : caches_) deps_.cache_mounts.release(cache.name);
   // BuildWorkspace::remove() tries again if an unmount fails.
   for (const auto& bind : binds_) (void)layers_.unmount(bind);
   for (const auto& agent : agents_) co_await agent->shutdown();

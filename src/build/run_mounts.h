@@ -2,6 +2,7 @@
 // Secrets and agent sockets exist only in a tmpfs and never affect the cache key. The caller must call
 // release(), even after a failure.
 #pragma once
+#include "build/cache/mounts.h"
 #include "build/stage_state.h"
 #include "dockerfile/mounts.h"
 
@@ -29,6 +30,8 @@ class RunMounts {
  private:
   Task<Result<>> add(RunMount mount);
   Task<Result<>> add_bind(const RunMount& mount);
+  std::string cache_directory_key(const RunMount& mount) const;
+  Task<Result<>> acquire_caches(const std::vector<RunMount>& mounts);
   Task<Result<>> add_cache(const RunMount& mount);
   Task<Result<>> seed_cache(const RunMount& mount, std::string cache_dir);
   void add_tmpfs(const RunMount& mount);
@@ -45,7 +48,7 @@ class RunMounts {
   std::vector<std::string> environment_, secret_environment_;
 
   // Resources that release() frees, in this order.
-  std::vector<std::string> cache_names_;
+  std::map<std::string, CacheDirectory> caches_;  // by cache_directory_key()
   std::vector<std::string> binds_;
   std::vector<std::unique_ptr<LocalListener>> agents_;
   std::vector<std::string> tmpfs_dirs_;

@@ -334,6 +334,11 @@ RUN --mount=target=/c,rw touch /c/new && echo written >> /out
         self.file("src/in", "changed\n")
         self.assertNotIn("Using cache", self.build().check().out.split("Step 4/")[1].split("Step 5/")[0], "what is mounted counts")
 
+    def test_a_locked_cache_can_be_mounted_twice_in_one_instruction(self):
+        mounts = " ".join(f"--mount=type=cache,id=twice,target={target},sharing=locked" for target in ("/a", "/b"))
+        self.build(f"FROM alpine\nRUN {mounts} echo same > /a/file && cp /b/file /out\n").check()
+        self.assertEqual(self.run_built("cat", "/out").line, "same")
+
     def test_cache_is_kept_between_builds_and_pruned(self):
         dockerfile = "FROM alpine\nARG N\nRUN --mount=type=cache,target=/cache echo $N >> /cache/all && cp /cache/all /out\n"
         for n in "12":
