@@ -108,7 +108,7 @@ void IngressMesh::add_published_ports(const Assignments& assignments, MeshTable&
       MeshPort mesh_port{static_cast<uint16_t>(port.published), port.protocol, {}};
       for (const MeshRow* row : endpoints)
         mesh_port.targets.push_back({row->address, static_cast<uint16_t>(port.target)});
-      mesh_port.ipv6 = serves_ipv6 && !host_ports.has_ipv6_conflict(key);
+      mesh_port.ipv6 = serves_ipv6 && !host_ports.lacks_ipv6_binding(key);
       // A host process that listens only on loopback keeps that traffic, and the mesh gets the rest.
       mesh_port.skips_loopback = conflict == MeshPorts::Conflict::kLoopbackProcess;
       table.ports.push_back(std::move(mesh_port));

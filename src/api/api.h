@@ -143,7 +143,7 @@ void add_build_routes(Api&);
 void add_buildkit_routes(Api&);
 void add_unsupported_routes(Api&);
 // Serves the RPC through which managers forward task requests to this node. It adds no HTTP route.
-void add_task_request_routes(Api&);
+void serve_forwarded_task_requests(Api&);
 
 // Returns the body of an error response.
 std::string error_json(std::string_view message);

@@ -286,7 +286,7 @@ static Task<Result<>> serve_forwarded_request(Api& api, std::string remote, RpcS
   co_return Result<>{};
 }
 
-void add_task_request_routes(Api& api) {
+void serve_forwarded_task_requests(Api& api) {
   api.deps().swarm->transport().serve_stream(kProxyMethod, {"manager"}, [&api](Peer peer, RpcStream& call) {
     return serve_forwarded_request(api, std::move(peer.address), call);
   });

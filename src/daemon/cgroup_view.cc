@@ -36,7 +36,7 @@ static bool has_bfq() {
   return false;
 }
 
-HostFeatures host_limits(int cpus) {
+HostFeatures detect_host_features(int cpus) {
   const auto read_first_of = [](std::initializer_list<const char*> paths) {
     for (const char* path : paths)
       if (auto text = read_file(path, 65536); text && !trim(*text).empty()) return std::string(trim(*text));

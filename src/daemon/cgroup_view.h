@@ -10,7 +10,7 @@ namespace panal {
 
 bool cgroup_is_v2();
 // Detects which resource limits and security features this host can apply to containers.
-HostFeatures host_limits(int cpus);
+HostFeatures detect_host_features(int cpus);
 // Moves the daemon to its own mount namespace if the layout is hybrid. It must be called before any thread
 // starts. After a restart, the daemon joins the mount namespace of the conmon processes recorded below
 // `containers_dir`, so that it sees their mounts.

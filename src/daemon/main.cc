@@ -95,7 +95,7 @@ Result<SeccompProfiles> prepare_seccomp(const DaemonOptions& options, SystemInfo
 }
 
 HostFeatures supported_limits(const SystemInfo& info) {
-  HostFeatures limits = host_limits(info.cpus);
+  HostFeatures limits = detect_host_features(info.cpus);
   limits.memory = info.memory_limit;
   limits.swap = info.swap_limit;
   limits.cpu_shares = info.cpu_shares;

@@ -286,7 +286,7 @@ Result<> LabMachines::destroy_all() {
   for (const std::string& name : list_dir(kNetnsDir)) {
     const std::string path = kNetnsDir + "/" + name;
     // A namespace that remains does not prevent the cleanup, and the next `up` or `down` tries again.
-    if (state_.owns_netns(path)) (void)remove_net_namespace(path);
+    if (state_.owns_netns(path)) (void)unpin_namespace(path);
   }
   return retry_removal([this] { return state_.destroy(); });
 }

@@ -150,7 +150,7 @@ Result<> LabNetwork::remove_router(const LabSite& site) const {
     TRYV(rtnl.remove(downlink_port(site)));
     return rtnl.remove(bridge_name(site));
   }));
-  return remove_net_namespace(state_.client_netns_path(site));
+  return unpin_namespace(state_.client_netns_path(site));
 }
 
 Result<> LabNetwork::create_link(const LabNode& node) const {
@@ -209,7 +209,7 @@ Result<> LabNetwork::set_link(const LabNode& node, LinkState link) const {
 
 Result<> LabNetwork::remove_link(const LabNode& node) const {
   TRYV(in_namespace(state_.netns_path(kLabSwitch), [&](Rtnl& rtnl) { return rtnl.remove(node_port(node)); }));
-  return remove_net_namespace(state_.netns_path(node.name));
+  return unpin_namespace(state_.netns_path(node.name));
 }
 
 }  // namespace panal

@@ -9,7 +9,7 @@ bool is_ipv6(const IpamPool& pool) {
 }
 
 // Returns the network address, the broadcast address and the auxiliary addresses.
-static std::set<IpAddress> reserved_addresses(const IpamPool& pool, const IpSubnet& subnet) {
+static std::set<IpAddress> addresses_unfit_for_gateway(const IpamPool& pool, const IpSubnet& subnet) {
   std::set<IpAddress> out;
   // IPv6 subnets and IPv4 subnets of /31 or /32 have no broadcast address.
   if (!subnet.base.ipv6 && subnet.prefix < 31) out = {subnet.first(), subnet.last()};
@@ -42,7 +42,7 @@ Result<> validate_pool(const IpamPool& pool) {
   const auto gateway = parse_ip(pool.gateway);
   if (!gateway || !subnet->contains(*gateway))
     return fail(Code::kInvalid, "invalid network config:\nno matching subnet for gateway " + pool.gateway);
-  if (reserved_addresses(pool, *subnet).contains(*gateway))
+  if (addresses_unfit_for_gateway(pool, *subnet).contains(*gateway))
     return fail(Code::kForbidden,
                 "failed to allocate gateway (" + pool.gateway + "): Address already in use");
   return {};
@@ -69,7 +69,7 @@ void adopt_bridge_addresses(std::vector<IpamPool>& pools, const std::vector<std:
 
 Result<IpAddress> default_gateway(const IpamPool& pool) {
   const IpSubnet subnet = *parse_subnet(pool.subnet);
-  const auto first = find_free_ip(subnet, subnet, reserved_addresses(pool, subnet), {});
+  const auto first = find_free_ip(subnet, subnet, addresses_unfit_for_gateway(pool, subnet), {});
   if (!first)
     return fail(Code::kInvalid, "subnet " + pool.subnet + " is too small: it has no address for the gateway");
   return *first;

@@ -43,7 +43,7 @@ static AddressSource source_of(const NetworkFacts& facts, const std::string& opt
   return {local->is_tunnel ? Kind::kInterface : Kind::kDetected, local->interface};
 }
 
-Task<Result<NetworkFacts>> resolve_advertised_name(HostNetwork& network, std::string advertise) {
+Task<Result<NetworkFacts>> gather_network_facts(HostNetwork& network, std::string advertise) {
   NetworkFacts facts;
   CO_TRY(facts.host, network.addresses());
   const std::string name = host_of(advertise);

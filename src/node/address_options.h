@@ -1,5 +1,5 @@
 // Turns the address flags of init, join and update into a node's addresses, and records how each was chosen.
-// Only resolve_advertised_name() does I/O.
+// Only gather_network_facts() does I/O.
 #pragma once
 #include <set>
 
@@ -15,7 +15,7 @@ struct AddressOptions {
 };
 
 // Returns the host's addresses, and those of the advertise option if it is a host name.
-Task<Result<NetworkFacts>> resolve_advertised_name(HostNetwork& network, std::string advertise);
+Task<Result<NetworkFacts>> gather_network_facts(HostNetwork& network, std::string advertise);
 
 // Fails if an option is invalid. It accepts an empty advertise option even if no address can be detected.
 Result<> check_address_options(const AddressOptions& options, const NetworkFacts& facts);

@@ -211,7 +211,7 @@ void AddressTracker::finish_changes() {
 
 Task<Result<>> AddressTracker::update(AddressOptions options) {
   const std::string node_id = deps_.identity.membership().node_id;
-  CO_TRY(const NetworkFacts facts, co_await resolve_advertised_name(deps_.network, options.advertise));
+  CO_TRY(const NetworkFacts facts, co_await gather_network_facts(deps_.network, options.advertise));
   Membership& membership = deps_.identity.membership();
   if (membership.node_id != node_id) co_return fail(Code::kUnavailable, "this node has left the swarm");
 

@@ -145,7 +145,7 @@ Task<Result<>> SwarmBootstrap::restore(InitOptions options, Store backup, std::s
 
 // Gives this node its addresses and new IDs as a manager. An empty `cluster_id` stands for a new swarm.
 Task<Result<>> SwarmBootstrap::begin_membership(const InitOptions& options, std::string cluster_id) {
-  CO_TRY(const NetworkFacts facts, co_await resolve_advertised_name(deps_.network, options.advertise));
+  CO_TRY(const NetworkFacts facts, co_await gather_network_facts(deps_.network, options.advertise));
   Membership membership{.node_id = deps_.entropy.swarm_id(),
                         .cluster_id = cluster_id.empty() ? deps_.entropy.swarm_id() : cluster_id,
                         .role = NodeRole::kManager,

@@ -94,7 +94,7 @@ Task<void> Joiner::run(AttemptPtr attempt) {
 // Sends a CSR and the token's secret to each remote in turn, and checks that the responding manager's root CA
 // matches the token.
 Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
-  CO_TRY(attempt->network, co_await resolve_advertised_name(deps_.network, attempt->options.advertise));
+  CO_TRY(attempt->network, co_await gather_network_facts(deps_.network, attempt->options.advertise));
   CO_TRYV(check_address_options(address_options(attempt->options), attempt->network));
   // An empty key generates a new one. `csr.certificate` holds the signing request.
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));

@@ -117,7 +117,7 @@ class LayerExtractor {
   Result<std::string> ensure_directory(const std::string& directory);
   Result<> remove_existing(const std::string& path, bool is_dir);
   Result<> extract_file(archive* reader, archive_entry* entry, const std::string& path);
-  Result<> extract_special(archive_entry* entry, const std::string& path);
+  Result<> create_non_regular(archive_entry* entry, const std::string& path);
   Result<> extract_whiteout(const std::string& dir, const std::string& name);
   Result<> extract_hard_link(const std::string& target, const std::string& path);
   std::vector<DirTime> dirs_;
@@ -239,7 +239,7 @@ Result<> LayerExtractor::extract_file(archive* reader, archive_entry* entry, con
 }
 
 // Creates a directory, a symlink, a device or a FIFO. The caller sets its metadata.
-Result<> LayerExtractor::extract_special(archive_entry* entry, const std::string& path) {
+Result<> LayerExtractor::create_non_regular(archive_entry* entry, const std::string& path) {
   const mode_t mode = archive_entry_perm(entry);
   switch (archive_entry_filetype(entry)) {
     case AE_IFDIR:
@@ -296,7 +296,7 @@ Result<> LayerExtractor::extract_entry(archive* reader, archive_entry* entry) {
     skipped_devices_.insert(path);
     return {};
   }
-  TRYV(extract_special(entry, target_path));
+  TRYV(create_non_regular(entry, target_path));
   if (::lchown(target_path.c_str(), static_cast<uid_t>(archive_entry_uid(entry)),
                static_cast<gid_t>(archive_entry_gid(entry))) != 0)
     return fail(chown_error(errno, entry, target_path));

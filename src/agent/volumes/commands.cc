@@ -28,7 +28,7 @@ static std::string unused_snapshot_name(const VolumeCopy& copy, const std::strin
 
 // Fails unless the copy is a ready primary that no move and no other command needs to itself. It does not
 // check for containers.
-static Result<> check_exclusive_use(const VolumeCopy& copy) {
+static Result<> check_not_busy(const VolumeCopy& copy) {
   if (!copy.is_primary()) return not_primary_error(copy);
   if (!copy.is_sealed() && copy.busy_reason.empty()) return {};
   return fail(Code::kConflict,
@@ -80,7 +80,7 @@ Task<Result<NamedSnapshot>> VolumeCommands::snapshot(CopyPtr copy, std::string n
                                        "letter or digit");
   CO_TRYV(co_await snapshots_.take(copy));
   auto lock = co_await copy->mutex.lock(context_.loop);
-  CO_TRYV(check_exclusive_use(*copy));
+  CO_TRYV(check_not_busy(*copy));
   if (name.empty()) name = unused_snapshot_name(*copy, "snapshot-" + minute_stamp(context_.loop.wall_now()));
   CO_TRY(const KeptSnapshot kept, co_await snapshots_.name_latest(copy, std::move(name), ""));
   lock.release();
@@ -97,7 +97,7 @@ Task<Result<>> VolumeCommands::back_up(CopyPtr copy, std::string name, Sink outp
   const std::string& id = copy->id();
   // Without snapshots, the backup reads the data directory itself, so nothing may write to it meanwhile.
   if (const auto supported = snapshots_.check_supported(); !supported && name.empty()) {
-    CO_TRYV(check_exclusive_use(*copy));
+    CO_TRYV(check_not_busy(*copy));
     if (!context_.host.users(id).empty())
       co_return fail(wrap("stop the containers that use the volume first", supported.error()));
     copy->busy_reason = "a backup is reading it";
@@ -134,7 +134,7 @@ Task<Result<>> VolumeCommands::export_local(std::string name, Sink output) {
 }
 
 Task<Result<std::string>> VolumeCommands::restore(CopyPtr copy, VolumeCommand command, Source input) {
-  CO_TRYV(check_exclusive_use(*copy));
+  CO_TRYV(check_not_busy(*copy));
   if (copy->staging_mutex.locked())
     co_return fail(Code::kConflict, "volume " + copy->volume.name + " is already being restored");
   const auto staging = co_await copy->staging_mutex.lock(context_.loop);
@@ -182,7 +182,7 @@ Task<Result<>> VolumeCommands::fill_staged(CopyPtr copy, VolumeCommand command, 
 Task<Result<std::string>> VolumeCommands::replace_data(CopyPtr copy, Term term) {
   const auto lock = co_await copy->mutex.lock(context_.loop);
   if (term->is_cancelled()) co_return not_primary_error(*copy);
-  CO_TRYV(check_exclusive_use(*copy));
+  CO_TRYV(check_not_busy(*copy));
   // The reason refuses new mounts, so the users that save_current_data() stops cannot return too early.
   copy->busy_reason = "it is being restored";
   copy->interrupted.clear();

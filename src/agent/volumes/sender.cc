@@ -234,14 +234,14 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
   // Only an incremental transfer's duration counts for the interval. One that compares hashes reads all
   // files.
   if (transfer.mode == SendOptions::Mode::kVerify)
-    report_damage(*copy, *link, *sent);
+    finish_verification(*copy, *link, *sent);
   else if (!base_tree.empty() && !sent->compared_hashes)
     link->last_duration = loop.now() - start;
   co_return Result<>{};
 }
 
 // Marks the link's verification as finished, and reports the files that it has repaired, if any.
-void VolumeSender::report_damage(const VolumeCopy& copy, ReplicaLink& link, const SendResult& result) {
+void VolumeSender::finish_verification(const VolumeCopy& copy, ReplicaLink& link, const SendResult& result) {
   link.needs_verification = false;
   link.repaired_files = result.damaged_count;
   if (result.damaged_count == 0) return;

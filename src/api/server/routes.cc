@@ -36,7 +36,7 @@ void add_all_routes(Api& api) {
     add_service_log_routes(api);
     add_task_routes(api);
     add_secret_routes(api);
-    add_task_request_routes(api);
+    serve_forwarded_task_requests(api);
     add_change_routes(api);
     add_task_stats_routes(api);
     add_node_resource_routes(api);

@@ -118,14 +118,14 @@ static Result<> check_primary_is_up(const ApiDeps& deps, const std::string& name
 using DataHandler = Task<Result<>> (*)(Api&, Call&);
 
 // Runs the handler on this node unless the primary is known to be down. VolumeOperations does the forwarding.
-static Task<Result<>> run_on_primary(Api& api, Call& call, DataHandler handler) {
+static Task<Result<>> run_if_primary_is_up(Api& api, Call& call, DataHandler handler) {
   CO_TRYV(check_primary_is_up(api.deps(), call.arg()));
   co_return co_await handler(api, call);
 }
 
 void add_volume_data_routes(Api& api) {
   const auto on_primary = [&api](DataHandler handler) {
-    return [&api, handler](Call& call) { return run_on_primary(api, call, handler); };
+    return [&api, handler](Call& call) { return run_if_primary_is_up(api, call, handler); };
   };
   api.route("GET", "/volumes/{}/snapshots", on_primary(handle_list_snapshots));
   api.route("POST", "/volumes/{}/snapshots", on_primary(handle_create_snapshot));

@@ -309,7 +309,7 @@ Result<int> unlock_swarm(Session& session) {
 }
 
 // Implements `swarm ca`, which prints the root CA certificate. With --rotate, it replaces the root CA first.
-Result<int> show_ca(Session& session) {
+Result<int> show_or_rotate_ca(Session& session) {
   const Args& args = session.args;
   if (args.get_bool("rotate")) {
     const auto edit = [&](JsonObject& spec) -> Result<> {
@@ -375,7 +375,7 @@ CommandTable swarm_commands() {
        "Change the settings of the swarm, or the addresses of this node",
        {kAddressFlags, kSpecFlags},
        update_swarm},
-      {"swarm ca", "", "", "Show or rotate the swarm's root CA certificate", {kCaFlags}, show_ca},
+      {"swarm ca", "", "", "Show or rotate the swarm's root CA certificate", {kCaFlags}, show_or_rotate_ca},
       {"swarm unlock", "", "", "Unlock a manager that has restarted with autolock enabled", {}, unlock_swarm},
       {"swarm unlock-key",
        "",

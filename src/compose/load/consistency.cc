@@ -30,7 +30,7 @@ class ConsistencyChecker {
       TRYV(check_image(entry));
       if (dialect_ == Dialect::kCompose) TRYV(check_single_host_fields(entry));
       TRYV(check_dependencies(entry, *services));
-      TRYV(check_file_references(entry));
+      TRYV(check_secret_and_config_references(entry));
       TRYV(check_networks(entry));
       TRYV(check_volumes(entry));
     }
@@ -110,7 +110,7 @@ class ConsistencyChecker {
   }
 
   // Fails if the service or its build uses an undefined secret or config.
-  Result<> check_file_references(const YamlEntry& entry) const {
+  Result<> check_secret_and_config_references(const YamlEntry& entry) const {
     const YamlNode* build = entry.value.find("build");
     const std::pair<const YamlNode*, std::string> lists[] = {
         {entry.value.find("secrets"), "secret"},

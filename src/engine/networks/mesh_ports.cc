@@ -114,7 +114,7 @@ MeshPorts::Conflict MeshPorts::conflict(const Key& key) const {
   return it == ports_.end() ? Conflict::kNone : it->second.conflict;
 }
 
-bool MeshPorts::has_ipv6_conflict(const Key& key) const {
+bool MeshPorts::lacks_ipv6_binding(const Key& key) const {
   const auto it = ports_.find(key);
   return it != ports_.end() && it->second.has_ipv4 && !it->second.has_ipv6_relay;
 }

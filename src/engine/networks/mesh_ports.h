@@ -34,7 +34,7 @@ class MeshPorts {
   Conflict conflict(const Key& key) const;
   // Returns whether the mesh has bound the port on IPv4 but not on IPv6, because the IPv6 port was in use or
   // the host has no IPv6.
-  bool has_ipv6_conflict(const Key& key) const;
+  bool lacks_ipv6_binding(const Key& key) const;
   // One sentence for each port that this node leaves to another user.
   std::vector<std::string> warnings() const;
   // One sentence for each of these ports that the mesh could not take on this node.

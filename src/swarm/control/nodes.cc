@@ -22,7 +22,7 @@ Result<Command> update_node(const Context& context, const std::string& name, uin
   TRYV(check_role_change(context, *current, spec.role));
   TRYV(check_label_scope(spec.labels, current->spec.labels, LabelScope::kNode));
   // This only validates the value of the label panal.manager.
-  if (spec.labels != current->spec.labels) TRYV(is_manager_candidate(spec.labels));
+  if (spec.labels != current->spec.labels) TRYV(parse_manager_candidate(spec.labels));
   if (spec.labels != current->spec.labels) TRYV(check_http_ingress_node_label(spec.labels));
   Node node = *current;
   node.spec = spec;

@@ -22,7 +22,7 @@ Result<uint64_t> desired_manager_count(const Labels& labels) {
   return static_cast<uint64_t>(*count);
 }
 
-Result<bool> is_manager_candidate(const Labels& node_labels) {
+Result<bool> parse_manager_candidate(const Labels& node_labels) {
   const auto label = node_labels.find(kManagerCandidateLabel);
   const std::string value = label == node_labels.end() ? "no" : lower(trim(label->second));
   if (value == "yes" || value == "on" || value == "true") return true;
@@ -34,7 +34,7 @@ Result<bool> is_manager_candidate(const Labels& node_labels) {
 
 // A worker that still has a Raft ID was demoted and has not left the Raft group yet.
 static bool can_promote(const Store& store, const Node& node) {
-  return is_manager_candidate(node.spec.labels).value_or(false) && node.spec.role == NodeRole::kWorker &&
+  return parse_manager_candidate(node.spec.labels).value_or(false) && node.spec.role == NodeRole::kWorker &&
          node.raft_id == 0 && node.state == NodeState::kReady &&
          check_manager_release(store, node.description.hostname, node.description.engine_version);
 }

@@ -10,7 +10,7 @@ namespace panal {
 // Returns 0 if the label is not set, in which case only users promote and demote nodes.
 Result<uint64_t> desired_manager_count(const Labels& swarm_labels);
 // Whether a node with these labels may be promoted automatically.
-Result<bool> is_manager_candidate(const Labels& node_labels);
+Result<bool> parse_manager_candidate(const Labels& node_labels);
 // Promotes or demotes at most one node.
 void reconcile_manager_count(Draft& draft);
 

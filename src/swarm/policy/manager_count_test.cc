@@ -66,9 +66,9 @@ TEST_CASE("managers are not replaced without the label") {
   CHECK(c.managers() == "m1 m2 m3 ");
   CHECK(!desired_manager_count({{kManagersLabel, "4"}}));
   CHECK(desired_manager_count({}) == 0);
-  CHECK(is_manager_candidate({{kManagerCandidateLabel, "Yes"}}) == true);
-  CHECK(is_manager_candidate({}) == false);
-  CHECK(!is_manager_candidate({{kManagerCandidateLabel, "maybe"}}));
+  CHECK(parse_manager_candidate({{kManagerCandidateLabel, "Yes"}}) == true);
+  CHECK(parse_manager_candidate({}) == false);
+  CHECK(!parse_manager_candidate({{kManagerCandidateLabel, "maybe"}}));
 }
 
 }  // namespace panal

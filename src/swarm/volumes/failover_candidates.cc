@@ -5,7 +5,7 @@
 namespace panal {
 
 // Unlike member_nodes(), this excludes retired nodes.
-static bool is_member(VolumeRole role) {
+static bool is_primary_or_replica(VolumeRole role) {
   return role == VolumeRole::kPrimary || role == VolumeRole::kReplica;
 }
 
@@ -14,7 +14,7 @@ static bool is_member(VolumeRole role) {
 std::string find_member_ahead_of_store(const VolumeStatus& status) {
   for (const auto& [id, report] : status.reports) {
     const VolumeRole role = role_of(status.volume, id);
-    if (report.epoch > status.volume.epoch && is_member(role) &&
+    if (report.epoch > status.volume.epoch && is_primary_or_replica(role) &&
         (role == VolumeRole::kPrimary || report.snapshot.is_set()))
       return id;
   }
@@ -24,7 +24,7 @@ std::string find_member_ahead_of_store(const VolumeStatus& status) {
 bool has_unlisted_copy(const VolumeStatus& status, const std::string& node_id) {
   const auto report = status.reports.find(node_id);
   return report != status.reports.end() && report->second.epoch > status.volume.epoch &&
-         report->second.snapshot.is_set() && !is_member(role_of(status.volume, node_id));
+         report->second.snapshot.is_set() && !is_primary_or_replica(role_of(status.volume, node_id));
 }
 
 std::vector<FailoverCandidate> find_failover_candidates(const Store& store, const VolumeStatus& status,

@@ -62,7 +62,7 @@ size_t start_of_default(const FilterTable& table, const Rules& rules) {
 
 // Returns the index in `rules` at which the jump to PANAL-DROP belongs: before the default deny rule, and
 // before ufw's chains. ufw's stock rules accept forwarded pings, which the host did not forward before.
-size_t drop_slot(const FilterTable& table, const Rules& rules) {
+size_t slot_for_drop_jump(const FilterTable& table, const Rules& rules) {
   const size_t index = find_default_deny(table, rules);
   for (size_t i = 0; i < index; ++i)
     if (is_ufw_chain(rules[i].target)) return i;
@@ -235,7 +235,7 @@ void reconcile_forward(const FilterTable& table, const FilterSpec& spec, Edits& 
 
   Jumps jumps(table, "FORWARD", true);
   const size_t accept = accept_slot(table, jumps, kForwardChain);
-  const size_t drop = spec.drop_others ? drop_slot(table, jumps.others()) : accept;
+  const size_t drop = spec.drop_others ? slot_for_drop_jump(table, jumps.others()) : accept;
   // DOCKER-USER keeps its place, unless it must move up to see packets before Panal's chains do.
   jumps.place(kUserChain, std::min({jumps.current_slot(kUserChain), accept, drop}));
   jumps.place(kForwardChain, accept);

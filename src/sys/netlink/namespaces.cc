@@ -72,7 +72,7 @@ Result<> create_net_namespace(const std::string& path) {
   return {};
 }
 
-Result<> remove_net_namespace(const std::string& path) {
+Result<> unpin_namespace(const std::string& path) {
   if (::umount2(path.c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
     return fail(sys_error(errno, "umount", path));
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return fail(sys_error(errno, "unlink", path));

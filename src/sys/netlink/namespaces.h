@@ -36,6 +36,6 @@ Result<> sysctl(const std::string& key, const std::string& value);
 Result<> ipv6_sysctl(const std::string& interface, const std::string& key, const std::string& value);
 Result<> create_net_namespace(const std::string& path);
 // Unmounts and deletes the file, and succeeds if it is missing. It works for any kind of namespace.
-Result<> remove_net_namespace(const std::string& path);
+Result<> unpin_namespace(const std::string& path);
 
 }  // namespace panal

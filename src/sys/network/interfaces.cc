@@ -33,8 +33,8 @@ Result<> create_container_namespace(const std::string& path, const std::optional
 
 Result<> remove_container_namespace(const std::string& path) {
   const std::string user = user_namespace_of(path);
-  if (exists(user)) TRYV(remove_net_namespace(user));
-  return remove_net_namespace(path);
+  if (exists(user)) TRYV(unpin_namespace(user));
+  return unpin_namespace(path);
 }
 
 // Creates a veth pair between the bridge and the container.

@@ -97,7 +97,7 @@ static Result<> configure_sandbox(const MeshTable& table) {
   return mesh6::configure_sandbox(rtnl, table, hop, kDummyHopMac);
 }
 
-Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table) {
+Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTable& table) {
   if (!is_namespace(sandbox)) TRYV(create_net_namespace(sandbox));
   Fd sandbox_fd(::open(sandbox.c_str(), O_RDONLY | O_CLOEXEC));
   if (!sandbox_fd) return fail(sys_error(errno, "open", sandbox));
@@ -145,7 +145,7 @@ Result<> delete_mesh(const std::string& sandbox) {
     auto sandbox_rtnl = Rtnl::open();
     if (sandbox_rtnl) (void)sandbox_rtnl->remove("mesh0");
   }
-  return remove_net_namespace(sandbox);
+  return unpin_namespace(sandbox);
 }
 
 // ---- Routes and elements
@@ -327,7 +327,7 @@ Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& tabl
 }
 
 Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table) {
-  TRY(MeshStatus status, create_mesh(sandbox, table));
+  TRY(MeshStatus status, ensure_mesh_sandbox(sandbox, table));
   status.rules &= status.links;  // The kernel deletes some rules together with their interface.
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRY(auto rtnl, Rtnl::open());

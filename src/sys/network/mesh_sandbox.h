@@ -28,8 +28,8 @@ struct MeshStatus {
   bool sandbox_rules = false;  // `rules` also covers those on the host.
 };
 // Creates the sandbox and its two interfaces unless they exist. The caller loads missing rules.
-Result<MeshStatus> create_mesh(const std::string& sandbox, const MeshTable& table);
-// Like create_mesh(), but it also restores the routes and neighbors.
+Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTable& table);
+// Like ensure_mesh_sandbox(), but it also restores the routes and neighbors.
 Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table);
 Result<> delete_mesh(const std::string& sandbox);
 

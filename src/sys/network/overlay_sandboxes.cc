@@ -24,7 +24,7 @@ static Result<> attach_vxlan(Rtnl& rtnl, int overlay_mtu) {
 
 // Creates whichever of the sandbox, its bridge and its VXLAN device is missing. Returns true if the VXLAN
 // device was already current, up and on the bridge.
-static Result<bool> create_overlay(const OverlayPlan& plan) {
+static Result<bool> ensure_overlay(const OverlayPlan& plan) {
   if (!is_namespace(plan.sandbox)) TRYV(create_net_namespace(plan.sandbox));
   TRY(const bool existed, ensure_vxlan({.sandbox = plan.sandbox,
                                         .name = "vxlan0",
@@ -84,7 +84,7 @@ Task<Result<bool>> OverlaySandboxes::ensure(OverlayPlan plan) {
   auto lock = co_await mutex_.lock(loop_);
   // After a failure, a repair must not bring back the device of an earlier plan.
   plans_[plan.sandbox] = plan;
-  CO_TRY(const bool existed, co_await blocking(loop_, [plan] { return create_overlay(plan); }));
+  CO_TRY(const bool existed, co_await blocking(loop_, [plan] { return ensure_overlay(plan); }));
   if (existed) co_return true;
   // A new device has no entries. The peers are put back only after success, so that set_peers() does not skip
   // them as programmed.
@@ -112,7 +112,7 @@ Task<Result<>> OverlaySandboxes::remove(OverlayPlan plan) {
       TRY(auto rtnl, Rtnl::open());
       TRYV(rtnl.remove("vxlan0"));
     }
-    return remove_net_namespace(plan.sandbox);
+    return unpin_namespace(plan.sandbox);
   };
   co_return co_await blocking(loop_, work);
 }
@@ -142,7 +142,7 @@ Task<Result<bool>> OverlaySandboxes::repair(std::string sandbox) {
   const auto peers = peers_.find(sandbox);
   if (plan == plans_.end() || peers == peers_.end()) co_return false;
   auto work = [plan = plan->second, peers = peers->second]() -> Result<bool> {
-    TRY(const bool existed, create_overlay(plan));
+    TRY(const bool existed, ensure_overlay(plan));
     TRY(const bool changed, program_peers(plan, peers));
     return changed || !existed;
   };

@@ -127,7 +127,7 @@ Result<> remove_spare_device(const std::string& sandbox) {
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove(kSpareDevice));
   }
-  return remove_net_namespace(sandbox);
+  return unpin_namespace(sandbox);
 }
 
 // Creates the spare VXLAN device in its own sandbox, with the address for which it responds to probes.

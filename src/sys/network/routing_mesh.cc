@@ -24,7 +24,7 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
   auto lock = co_await host_rules_.mutex().lock(loop_);
   CO_TRY(const bool was_replaced, co_await replace_stale_device(table));
   auto work = [sandbox = sandbox_, table]() -> Result<MeshStatus> {
-    TRY(const MeshStatus status, create_mesh(sandbox, table));
+    TRY(const MeshStatus status, ensure_mesh_sandbox(sandbox, table));
     TRY(auto rtnl, Rtnl::open());
     // Earlier releases created the interface without a group.
     TRYV(rtnl.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
@@ -90,7 +90,8 @@ Task<Result<bool>> RoutingMesh::replace_stale_device(MeshTable table) {
   if (is_current && !is_replacing_device_) co_return false;
 
   CO_TRYV(co_await release_device());
-  CO_TRYV(co_await blocking(loop_, [sandbox = sandbox_, table] { return create_mesh(sandbox, table); }));
+  CO_TRYV(
+      co_await blocking(loop_, [sandbox = sandbox_, table] { return ensure_mesh_sandbox(sandbox, table); }));
   CO_TRYV(co_await load_in_sandbox(nft::mesh_steering_table()));
   is_replacing_device_ = false;
   co_return true;

@@ -47,7 +47,7 @@ Task<Result<>> TunnelSandbox::ensure() {
 Task<Result<>> TunnelSandbox::remove() {
   const auto lock = co_await mutex_.lock(loop_);
   if (std::exchange(is_ready_, false) && on_change) on_change("");
-  auto work = [path = path_] { return remove_net_namespace(path); };
+  auto work = [path = path_] { return unpin_namespace(path); };
   co_return co_await blocking(loop_, work);
 }
 

@@ -33,7 +33,7 @@ class CopyLayerWriter {
   Result<> write_archive(size_t archive);
   Result<> write_archive_entry(LocalArchiveReader& reader, archive_entry* from,
                                const std::vector<const std::string*>& paths);
-  void set_mode(struct stat& info) const;
+  void apply_chmod(struct stat& info) const;
   // Sets the modification time, clamped to the job's epoch.
   void set_time(struct stat& info, int64_t seconds) const {
     info.st_mtim.tv_sec = job_.epoch ? std::min(seconds, *job_.epoch) : seconds;
@@ -52,7 +52,7 @@ class CopyLayerWriter {
 };
 
 // Applies --chmod, if the job has it.
-void CopyLayerWriter::set_mode(struct stat& info) const {
+void CopyLayerWriter::apply_chmod(struct stat& info) const {
   if (chmod_ && !S_ISLNK(info.st_mode)) info.st_mode = chmod_->apply(info.st_mode);
 }
 
@@ -71,7 +71,7 @@ Result<> CopyLayerWriter::write_created_dir(const std::string& path, const CopyI
   struct stat info = synthetic_stat(S_IFDIR | 0755);
   // BuildKit applies an octal mode to every directory that it creates, and a symbolic mode to none.
   const bool octal = !job_.chmod.empty() && job_.chmod[0] >= '0' && job_.chmod[0] <= '9';
-  if (job_.buildkit_semantics ? octal : item.has_mode) set_mode(info);
+  if (job_.buildkit_semantics ? octal : item.has_mode) apply_chmod(info);
   set_entry(entry_.get(), path, info);
   return tar_.write_header(entry_.get());
 }
@@ -80,7 +80,7 @@ Result<> CopyLayerWriter::write_heredoc(const std::string& path, const CopyItem&
   const auto content = base64_decode(job_.heredocs[item.source].content);
   if (!content) return fail(Code::kInternal, "a here-document is not valid base64");
   struct stat info = synthetic_stat(S_IFREG | 0644, std::ssize(*content));
-  set_mode(info);
+  apply_chmod(info);
   set_entry(entry_.get(), path, info);
   TRYV(tar_.write_header(entry_.get()));
   return tar_.write_data(*content);
@@ -111,7 +111,7 @@ Result<> CopyLayerWriter::write_node(const std::string& path, const CopyItem& it
       info.st_uid = job_.uid;
       info.st_gid = job_.gid;
     }
-    set_mode(info);
+    apply_chmod(info);
     set_time(info, info.st_mtim.tv_sec);
   }
   set_entry(entry_.get(), path, info);

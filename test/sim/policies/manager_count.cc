@@ -51,7 +51,7 @@ std::string explain_missing_managers(const Store& store) {
   if (actual >= desired) return {};
   for (const auto& [id, node] : store.nodes)
     if (node.spec.role == NodeRole::kWorker && node.state == NodeState::kReady &&
-        is_manager_candidate(node.spec.labels).value_or(false))
+        parse_manager_candidate(node.spec.labels).value_or(false))
       return "there are " + std::to_string(actual) + " managers of " + std::to_string(desired) + ", and " +
              node.description.hostname + " may be one";
   return {};
@@ -65,7 +65,7 @@ void ManagerCountChecker::before(const Store& store, const Command& command) con
     if (!old || old->spec.role == next->spec.role) continue;
     const std::string prefix = "the swarm makes " + old->description.hostname + " a ";
     world_.note(prefix + std::string(name_of(next->spec.role)));
-    if (next->spec.role == NodeRole::kManager && !is_manager_candidate(old->spec.labels).value_or(false))
+    if (next->spec.role == NodeRole::kManager && !parse_manager_candidate(old->spec.labels).value_or(false))
       world_.violate(prefix + "manager, which its labels do not allow");
     if (next->spec.role == NodeRole::kWorker && old->state != NodeState::kDown)
       world_.violate(prefix + "worker, and it is there");

@@ -118,7 +118,7 @@ void LogDecoder::track_timestamps(bool keep) {
 }
 
 // Records the timestamp at the start of `text`, and returns the number of bytes to remove.
-size_t LogDecoder::timestamp_length(std::string_view text) {
+size_t LogDecoder::record_timestamp(std::string_view text) {
   if (!tracks_timestamps_ || text.size() <= kTimestampLength || text[kTimestampLength] != ' ') return 0;
   const auto time = parse_rfc3339(text.substr(0, kTimestampLength));
   if (!time) return 0;
@@ -130,7 +130,7 @@ size_t LogDecoder::timestamp_length(std::string_view text) {
 // arrives as several frames, each with its own timestamp.
 void LogDecoder::feed_message(std::string_view text, bool is_stderr) {
   while (!text.empty()) {
-    text.remove_prefix(timestamp_length(text));
+    text.remove_prefix(record_timestamp(text));
     const size_t length = std::min(text.find('\n'), text.size() - 1) + 1;
     feed_text(text.substr(0, length), is_stderr);
     text.remove_prefix(std::min(length, text.size()));
@@ -158,7 +158,7 @@ void LogDecoder::print(std::string_view line, bool is_stderr) {
   if (is_terminal_ && tracks_timestamps_) {
     // A terminal's log has no frames: a timestamp begins each line and each further part of a long one.
     for (; !line.empty(); line.remove_prefix(std::min(line.size(), kMessageLength))) {
-      line.remove_prefix(timestamp_length(line));
+      line.remove_prefix(record_timestamp(line));
       stripped += line.substr(0, kMessageLength);
     }
     line = stripped;

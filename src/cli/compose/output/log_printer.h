@@ -64,7 +64,7 @@ class LogDecoder {
   WallTime last_timestamp() const { return last_timestamp_; }
 
  private:
-  size_t timestamp_length(std::string_view text);
+  size_t record_timestamp(std::string_view text);
   void feed_message(std::string_view text, bool is_stderr);
   void feed_text(std::string_view text, bool is_stderr);
   void print(std::string_view line, bool is_stderr);
