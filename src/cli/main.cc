@@ -86,12 +86,12 @@ static std::string suggest_command(const std::vector<std::string>& args, const s
 }
 
 static int report_unknown_command(const std::vector<std::string>& args, const std::string& program) {
-  if (const std::string_view reason = explain_unsupported_command(args); !reason.empty()) {
-    print_error(program + " " + args[0] + " is not supported: " + std::string(reason));
-    return 1;
-  }
   const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
   const std::string command_path = program + " " + args[0] + (in_group ? " " + args[1] : "");
+  if (const std::string_view reason = explain_unsupported_command(args); !reason.empty()) {
+    print_error(command_path + " is not supported: " + std::string(reason));
+    return 1;
+  }
   return report_usage_error(program + ": unknown command: " + command_path + suggest_command(args, program),
                             in_group ? "Usage:  " + program + " " + args[0] + " COMMAND" : "",
                             in_group ? program + " " + args[0] : program, 1);

@@ -164,6 +164,7 @@ class SideBySideTest(EngineCase):
     def test_what_is_left_out_says_why(self):
         self.assertFails(self.panal("volume", "create", "--type", "mount", "v"), "--type is not supported: ", "nfs", code=125)
         self.assertFails(self.panal("trust", "sign", "alpine"), "does not verify image signatures")
+        self.assertFails(self.panal("volume", "update", "v"), " volume update is not supported: ")
 
     def test_push_rejects_a_digest(self):
         for name in ("localhost:1/alpine", "localhost:1/alpine:3"):
