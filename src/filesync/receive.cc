@@ -361,7 +361,8 @@ Task<Result<std::map<std::string, std::string>>> receive_small_files(RpcStream& 
   const auto on_chunk = [&](uint32_t id, std::string data) -> Task<Result<>> {
     bytes += data.size();
     if (bytes > kMaxSmallFileBytes)
-      co_return fail(Code::kTooLarge, entries[id].path() + " is larger than 16 MiB");
+      co_return fail(Code::kTooLarge,
+                     entries[id].path() + " and the files sent with it are larger than 16 MiB");
     out[entries[id].path()] += data;
     co_return Result<>{};
   };
