@@ -94,12 +94,13 @@ Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
   co_return Result<>{};
 }
 
-// Does what the copy's role requires after any diverged data has been saved. It marks a primary, a replica or
-// a copy without a role as ready, and deletes a retired copy, which the leader no longer wants on this node.
+// Does what the copy's role requires after any diverged data has been saved. Then it marks the copy as ready.
+// For a retired copy, which the leader no longer wants on this node, that means that its data is deleted.
 Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
   switch (copy->role()) {
     case VolumeRole::kRetired:
-      co_return co_await delete_data(copy);
+      CO_TRYV(co_await delete_data(copy));
+      break;
     case VolumeRole::kPrimary:
       if (!copy->volume.has_data) CO_TRYV(co_await run_creation(copy, term));
       if (term->is_cancelled()) co_return term_has_ended();

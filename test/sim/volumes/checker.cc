@@ -155,6 +155,10 @@ std::string Checker::explain_copies(const Store& store, const ClusterVolume& vol
     const bool has_copy = stored != host->disk.volumes.end();
     if (has_copy != (role == VolumeRole::kPrimary || role == VolumeRole::kReplica))
       return display_name(*node) + (has_copy ? " has a needless copy" : " has no copy");
+    const bool keeps_diverged_data =
+        std::ranges::count(volume.diverged, node->meta.id, &DivergedVolume::node_id) > 0;
+    if (role == VolumeRole::kRetired && !keeps_diverged_data)
+      return display_name(*node) + " has deleted its copy, but is still listed as retired";
     if (has_copy && stored->second.data != lineage.content) return display_name(*node) + " has not caught up";
     const auto fits = [&](const Service* service) { return satisfies_placement(service->spec.task, *node); };
     if (role == VolumeRole::kPrimary && !std::ranges::all_of(services, fits))
