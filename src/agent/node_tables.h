@@ -20,12 +20,12 @@ struct NodeTables {
   // The networks in `assignments` that the leader no longer sends, but that still have local containers.
   std::set<std::string> outdated_networks;
 
-  std::set<std::string> unreachable_nodes;  // Including those that have not responded yet.
-  bool has_skipped_nodes = false;           // A serving node has been unreachable since the agent started.
-  int device_mtu = 1500;                    // Of the interface that has the data address.
-  std::map<std::string, int> path_mtus;     // By node ID, for the paths that carry less than the device.
-  bool has_path_mtus = false;               // The first measurements have finished.
-  bool may_lift_mtus = false;               // The other nodes have had time to announce theirs.
+  std::set<std::string> unreachable_nodes;     // Including those that have not responded yet.
+  bool has_seen_unreachable_endpoint = false;  // A serving node has been unreachable since the agent started.
+  int device_mtu = 1500;                       // Of the interface that has the data address.
+  std::map<std::string, int> path_mtus;        // By node ID, for the paths that carry less than the device.
+  bool has_path_mtus = false;                  // The first measurements have finished.
+  bool may_lift_mtus = false;                  // The other nodes have had time to announce theirs.
 
   VxlanSource vxlan_source() const { return {data_address, device_mtu}; }
   int path_mtu(const std::string& node) const {
@@ -40,7 +40,7 @@ struct NodeTables {
   // Returns true while the load balancing that an earlier daemon left in the kernel must stay as it is,
   // because the node has only saved tables. That ends once a serving node is unreachable, because that node
   // may be the only manager.
-  bool keeps_kernel_routes() const { return is_saved_copy() && !has_skipped_nodes; }
+  bool keeps_kernel_routes() const { return is_saved_copy() && !has_seen_unreachable_endpoint; }
 
   // Returns null if the network is not assigned to this node.
   const NetworkTable* find(const std::string& network_id) const {

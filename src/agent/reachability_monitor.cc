@@ -34,7 +34,7 @@ ReachabilityMonitor::ReachabilityMonitor(Loop& loop, KernelNetwork& kernel, Path
 
 void ReachabilityMonitor::start() {
   awaits_first_verdicts_ = true;
-  tables_.has_skipped_nodes = false;
+  tables_.has_seen_unreachable_endpoint = false;
   if (scope_.size() == 0) scope_.spawn(run());
 }
 
@@ -49,7 +49,7 @@ TunnelPaths* ReachabilityMonitor::active_tunnel() const {
   return is_tunnel_address(tables_.data_address) ? tunnel_paths_ : nullptr;
 }
 
-bool ReachabilityMonitor::has_serving_node(const std::set<std::string>& nodes) const {
+bool ReachabilityMonitor::any_has_serving_endpoint(const std::set<std::string>& nodes) const {
   return std::ranges::any_of(nodes,
                              [this](const auto& id) { return rounds_.targets().nodes.at(id).is_serving; });
 }
@@ -158,7 +158,7 @@ Task<void> ReachabilityMonitor::before_routing() {
     first_tables_at_ = loop_.now();
     const auto is_waiting = [this] {
       if (configured_version_ != targets_version_) return true;
-      return !failing_since_ && has_serving_node(rounds_.neighbors().unconfirmed());
+      return !failing_since_ && any_has_serving_endpoint(rounds_.neighbors().unconfirmed());
     };
     while (is_waiting() && loop_.now() - first_tables_at_ < kFirstVerdictsTimeout)
       co_await loop_.sleep(kFirstResponsePollInterval);
@@ -177,19 +177,20 @@ bool ReachabilityMonitor::update_unreachable_nodes() {
   // that no response can be expected.
   if (!failing_since_ || loop_.now() - *failing_since_ < kProberGracePeriod)
     unreachable.insert(neighbors.unconfirmed().begin(), neighbors.unconfirmed().end());
-  // From now on, even saved tables replace the kernel's routes, because no manager may be left to send new
-  // ones.
-  if (has_serving_node(unreachable)) tables_.has_skipped_nodes = true;
+  // After a restart, the agent keeps the kernel's load balancing until a manager sends new tables. It stops
+  // waiting once a node with a serving endpoint is unreachable, because that node may be the only manager.
+  if (any_has_serving_endpoint(unreachable)) tables_.has_seen_unreachable_endpoint = true;
   if (unreachable == tables_.unreachable_nodes) return false;
 
   std::set<std::string> changed;
   std::ranges::set_symmetric_difference(unreachable, tables_.unreachable_nodes,
                                         std::inserter(changed, changed.end()));
   tables_.unreachable_nodes = std::move(unreachable);
-  // The tables may have endpoints that the targets do not reflect yet.
+  // If the probe targets are older than the tables, any changed node may have a serving endpoint.
   if (targets_version_ != tables_.version) return true;
+  // Only nodes with a serving endpoint affect routing. Nodes that are no longer probed cannot be looked up.
   std::erase_if(changed, [this](const auto& id) { return !rounds_.targets().nodes.contains(id); });
-  return has_serving_node(changed);
+  return any_has_serving_endpoint(changed);
 }
 
 // Logs the nodes that have become silent or have recovered since the last call.

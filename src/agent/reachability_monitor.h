@@ -39,7 +39,7 @@ class ReachabilityMonitor {
   Task<void> update_mtus();
   Task<void> update_tunnel_routes();
   void log_changes();
-  bool has_serving_node(const std::set<std::string>& nodes) const;
+  bool any_has_serving_endpoint(const std::set<std::string>& nodes) const;
   TunnelPaths* active_tunnel() const;
 
   Loop& loop_;

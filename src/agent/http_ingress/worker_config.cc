@@ -250,17 +250,19 @@ bool WorkerConfig::can_serve(const WorkerConfig& desired, const std::string& sit
   });
 }
 
-// A wildcard that the frontend does not look up also ends in kUnroutedBackend, which is the default.
 std::optional<WorkerConfig> WorkerConfig::divert_sites(const WorkerConfig& desired) const {
   const auto map_names = [](const WorkerConfig& config) { return std::views::keys(config.maps_); };
   if (!has_common_rules_of(desired) || !std::ranges::equal(map_names(*this), map_names(desired)))
     return std::nullopt;
 
   WorkerConfig partial = *this;
+  // The frontend reads the ACME thumbprints only if its text has the rule for HTTP-01 challenges.
   if (sections_.at(kFrontendHeader).contains(kThumbprintsMap))
     partial.maps_[kThumbprintsMap] = desired.maps_.at(kThumbprintsMap);
   Entries& sites = partial.maps_[kSitesMap] = desired.maps_.at(kSitesMap);
   Entries& paths = partial.maps_[kPathsMap] = {};
+  // kUnroutedBackend forwards to the secondary proxy. If the loaded frontend has no lookup for wildcard
+  // hosts, their requests still reach that backend, because it is the default.
   for (auto& [site, value] : sites) {
     const auto site_paths = site_entries(desired.maps_.at(kPathsMap), site);
     if (can_serve(desired, site))

@@ -28,7 +28,7 @@ void print_if_set(const Json& info, const std::string& name, Path path) {
 }
 
 // Prints the server version, the storage, logging and cgroup drivers, the plugins and the CDI directories.
-void print_storage(const Json& info) {
+void print_version_drivers_and_plugins(const Json& info) {
   print_line(" Server Version: " + string_at(info, {"ServerVersion"}));
   print_line(" Storage Driver: " + string_at(info, {"Driver"}));
   for (const auto& pair : array_at(info, {"DriverStatus"}))
@@ -196,7 +196,7 @@ Result<int> show_info(Session& session) {
                                   {"Stopped", "ContainersStopped"}})
     print_line("  " + std::string(name) + ": " + string_at(*info, {key}));
   print_line(" Images: " + string_at(*info, {"Images"}));
-  print_storage(*info);
+  print_version_drivers_and_plugins(*info);
   print_swarm(*info);
   print_runtimes(*info);
   print_host(*info);

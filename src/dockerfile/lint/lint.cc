@@ -68,8 +68,8 @@ std::vector<LintWarning> lint_dockerfile(const Dockerfile& file, std::string_vie
   const auto source = read_dockerfile(text, "Dockerfile");
   if (!source) return {};
   LintWarnings out(*source, options);
-  check_text(file, *source, out);
-  check_bases(file, context, out);
+  check_casing_and_naming(file, *source, out);
+  check_base_images(file, context, out);
   check_steps(file, context, out);
   return out.take();
 }

@@ -39,9 +39,9 @@ class LintWarnings {
 Variables lint_globals(const Dockerfile& file, const LintContext& context);
 
 // Checks keyword casing, stage names and description comments.
-void check_text(const Dockerfile& file, const DockerfileSource& source, LintWarnings& warnings);
+void check_casing_and_naming(const Dockerfile& file, const DockerfileSource& source, LintWarnings& warnings);
 // Checks the base image and platform of each stage.
-void check_bases(const Dockerfile& file, const LintContext& context, LintWarnings& warnings);
+void check_base_images(const Dockerfile& file, const LintContext& context, LintWarnings& warnings);
 // Checks the instructions of each stage against the variables in scope.
 void check_steps(const Dockerfile& file, const LintContext& context, LintWarnings& warnings);
 

@@ -99,6 +99,8 @@ Task<void> Lifecycle::interrupt_all(int max_seconds) {
 }
 
 Task<void> Lifecycle::stop_for_shutdown(int max_seconds) {
+  // After this call, a stop command keeps the desired state, and no exit triggers a restart. The cause is
+  // kStopCommand, because kInterruption would not cancel a pending restart.
   deps_.driver.begin_stopping_containers();
   co_await stop_all(lifecycle::StopCause::kStopCommand, max_seconds);
 }

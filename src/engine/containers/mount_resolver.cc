@@ -130,7 +130,8 @@ Task<void> MountResolver::roll_back(const Container& c) {
   for (const auto& [name, volume] : deps_.volumes.all())
     if (volume.owner_container == c.id) created.push_back(name);
   for (const auto& name : created)
-    (void)co_await deps_.volumes.remove(name, true);  // the next daemon removes it as an orphan
+    // If this fails, the daemon removes the orphaned volume at its next start.
+    (void)co_await deps_.volumes.remove(name, true);
 }
 
 }  // namespace panal

@@ -48,7 +48,8 @@ Task<void> ContainerRemover::remove_anonymous_volumes(const Container& c) {
   (void)co_await deps_.records.wait_for_sync(deps_.records.begin_sync());
   for (const auto& mount : c.mounts)
     if (is_removable(mount))
-      (void)co_await deps_.volumes.remove(mount.name, true);  // the next daemon removes it as an orphan
+      // If this fails, the daemon removes the orphaned volume at its next start.
+      (void)co_await deps_.volumes.remove(mount.name, true);
 }
 
 Task<Result<>> ContainerRemover::remove_files(std::string id) {

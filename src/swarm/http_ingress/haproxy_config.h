@@ -18,6 +18,7 @@ constexpr const char* kHaproxyCertificateList = "certificates.list";
 constexpr const char* kSitesMap = "sites.map";
 constexpr const char* kPathsMap = "paths.map";
 constexpr const char* kZonesMap = "zones.map";
+// Maps each host to the ACME account key's thumbprint, for its HTTP-01 challenge.
 constexpr const char* kThumbprintsMap = "thumbprints.map";
 
 // The backend of the requests that have no route. It responds with 404, unless its only server is enabled.

@@ -5,9 +5,9 @@
 
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
-#include "swarm/scheduler/distribution.h"
 #include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
+#include "swarm/scheduler/task_counts.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
@@ -231,7 +231,7 @@ class Scheduler {
           Requirements{task.spec, task.ports, parse_constraints(task.spec.placement.constraints), {}, {}};
   }
 
-  // Returns the task counts around a node in the order in which the scheduler compares them: the service's
+  // Returns the task counts that rebalancing compares, the most significant first: the service's
   // tasks in each enclosing branch, its tasks on the node, and all tasks on the node except those of jobs.
   std::vector<size_t> load_vector(const Service& service, const std::string& node_id) {
     std::vector<size_t> load;
@@ -356,7 +356,7 @@ class Scheduler {
     return std::nullopt;
   }
 
-  ServiceDistribution& distribution_of(const std::string& service_id) {
+  ServiceTaskCounts& distribution_of(const std::string& service_id) {
     return distributions_.try_emplace(service_id, draft_, service_id).first->second;
   }
 
@@ -382,7 +382,7 @@ class Scheduler {
   // service, or null. Such a node outranks all others, and the inventory has the nodes in order of their
   // load.
   const Node* choose_unused_node(const ClusterTask& task) {
-    const ServiceDistribution& distribution = distribution_of(task.service_id);
+    const ServiceTaskCounts& distribution = distribution_of(task.service_id);
     for (const auto& [tasks, id] : draft_.inventory.nodes_by_load()) {
       if (requirements_->ineligible.contains(id) || distribution.has_history_on(id)) continue;
       const Node* node = draft_.node(id);
@@ -396,7 +396,7 @@ class Scheduler {
 
   // Returns the best node among those that have tasks or repeated failures of the service, or null.
   const Node* choose_used_node(const ClusterTask& task) {
-    const ServiceDistribution& distribution = distribution_of(task.service_id);
+    const ServiceTaskCounts& distribution = distribution_of(task.service_id);
     const Node* best = nullptr;
     std::tuple<size_t, size_t, size_t, std::string> best_rank;
     distribution.for_each_node_with_history([&](const std::string& id) {
@@ -423,7 +423,7 @@ class Scheduler {
 
   // Ranks nodes like choose_node(), but compares the spread branches directly after the failures.
   const Node* choose_by_preferences(const ClusterTask& task) {
-    const ServiceDistribution& distribution = distribution_of(task.service_id);
+    const ServiceTaskCounts& distribution = distribution_of(task.service_id);
     const SpreadTree& tree = spread_tree_of(task.service_id, task.spec.placement.spread);
     const SpreadTree::Leaf* best = nullptr;
     const auto is_better = [&](const std::string& id, const SpreadTree::Leaf& leaf) {
@@ -508,8 +508,8 @@ class Scheduler {
   };
 
   Draft& draft_;
-  std::map<std::string, ServiceDistribution> distributions_;  // by service
-  std::map<std::string, SpreadTree> spread_trees_;            // by service
+  std::map<std::string, ServiceTaskCounts> distributions_;  // by service
+  std::map<std::string, SpreadTree> spread_trees_;          // by service
   std::optional<Requirements> requirements_;
 };
 

@@ -347,33 +347,34 @@ static Result<> route_responses_through_mesh(Rtnl& rtnl, const std::string& devi
 }
 
 Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
-                              const std::string& host_name, const std::string& name,
-                              const std::string& address, int mtu) {
+                              const std::string& sandbox_interface, const std::string& task_interface,
+                              const std::string& task_ip, int mtu) {
   Fd container(::open(ns_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!container) return fail(sys_error(errno, "open", ns_path));
   // A task's gateway is the address .1 of its /24.
-  const std::string gateway = address.substr(0, address.rfind('.')) + ".1";
+  const std::string gateway = task_ip.substr(0, task_ip.rfind('.')) + ".1";
   {
     TRY(auto ns, NamespaceGuard::enter(sandbox));
     TRY(auto rtnl, Rtnl::open());
-    TRYV(rtnl.remove(host_name));
-    TRYV(netlink::add_veth(rtnl, host_name, name, container.get(), mesh_mac(address), mtu, ""));
-    TRYV(sysctl("net/ipv4/conf/" + host_name + "/rp_filter", "0"));
-    TRYV(rtnl.set_mac(host_name, mesh_mac(gateway)));
-    TRYV(rtnl.add_address(host_name, gateway + "/32"));
-    TRYV(rtnl.set_up(host_name));
-    TRYV(rtnl.add_route({.destination = address + "/32", .device = host_name, .link_scope = true}));
-    TRYV(netlink::set_neighbor(rtnl, host_name, address, mesh_mac(address)));
-    TRYV(mesh6::add_sandbox_end(rtnl, host_name, address));
+    TRYV(rtnl.remove(sandbox_interface));
+    TRYV(netlink::add_veth(rtnl, sandbox_interface, task_interface, container.get(), mesh_mac(task_ip), mtu,
+                           ""));
+    TRYV(sysctl("net/ipv4/conf/" + sandbox_interface + "/rp_filter", "0"));
+    TRYV(rtnl.set_mac(sandbox_interface, mesh_mac(gateway)));
+    TRYV(rtnl.add_address(sandbox_interface, gateway + "/32"));
+    TRYV(rtnl.set_up(sandbox_interface));
+    TRYV(rtnl.add_route({.destination = task_ip + "/32", .device = sandbox_interface, .link_scope = true}));
+    TRYV(netlink::set_neighbor(rtnl, sandbox_interface, task_ip, mesh_mac(task_ip)));
+    TRYV(mesh6::add_sandbox_end(rtnl, sandbox_interface, task_ip));
   }
   TRY(auto ns, NamespaceGuard::enter(ns_path));
   TRY(auto rtnl, Rtnl::open());
-  TRYV(rtnl.add_address(name, address + "/32"));
-  TRYV(rtnl.set_up(name));
-  TRYV(netlink::set_neighbor(rtnl, name, gateway, mesh_mac(gateway)));
-  TRYV(rtnl.add_route({.via = gateway, .device = name, .onlink = true}));
-  TRYV(route_responses_through_mesh(rtnl, name, address, gateway));
-  return mesh6::add_task_end(rtnl, name, address, gateway);
+  TRYV(rtnl.add_address(task_interface, task_ip + "/32"));
+  TRYV(rtnl.set_up(task_interface));
+  TRYV(netlink::set_neighbor(rtnl, task_interface, gateway, mesh_mac(gateway)));
+  TRYV(rtnl.add_route({.via = gateway, .device = task_interface, .onlink = true}));
+  TRYV(route_responses_through_mesh(rtnl, task_interface, task_ip, gateway));
+  return mesh6::add_task_end(rtnl, task_interface, task_ip, gateway);
 }
 
 }  // namespace panal

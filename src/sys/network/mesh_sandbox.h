@@ -47,7 +47,7 @@ Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& tabl
 
 // Creates a point-to-point veth pair between the sandbox and a task.
 Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
-                              const std::string& host_name, const std::string& name,
-                              const std::string& address, int mtu);
+                              const std::string& sandbox_interface, const std::string& task_interface,
+                              const std::string& task_ip, int mtu);
 
 }  // namespace panal

@@ -111,10 +111,10 @@ Task<Result<>> RoutingMesh::stop_repairing(Underlay underlay) {
   co_return co_await release_device();
 }
 
-Task<Result<>> RoutingMesh::attach(std::string ns_path, std::string host_name, std::string name,
-                                   std::string address) {
+Task<Result<>> RoutingMesh::attach(std::string ns_path, std::string sandbox_interface,
+                                   std::string task_interface, std::string task_ip) {
   auto work = [=, sandbox = sandbox_, mtu = table_.mtu] {
-    return connect_task_to_mesh(sandbox, ns_path, host_name, name, address, mtu);
+    return connect_task_to_mesh(sandbox, ns_path, sandbox_interface, task_interface, task_ip, mtu);
   };
   co_return co_await blocking(loop_, work);
 }

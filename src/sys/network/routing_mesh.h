@@ -26,8 +26,10 @@ class RoutingMesh {
   // Suspends the repair of the VXLAN device if it is on this underlay, so that the caller can remove it. The
   // next ensure() or set_table() recreates the device.
   Task<Result<>> stop_repairing(Underlay underlay);
-  // Connects a task's namespace to the sandbox with a veth pair. `host_name` names the sandbox's end.
-  Task<Result<>> attach(std::string ns_path, std::string host_name, std::string name, std::string address);
+  // Connects a task's namespace to the sandbox with a veth pair. `task_ip` is its IPv4 address on the
+  // ingress network, without a prefix length.
+  Task<Result<>> attach(std::string ns_path, std::string sandbox_interface, std::string task_interface,
+                        std::string task_ip);
   Task<Result<>> remove();
   // Stops watching the rules. The mesh keeps working.
   void stop();

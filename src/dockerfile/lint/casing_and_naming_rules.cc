@@ -94,7 +94,7 @@ class DescriptionChecks {
 
 }  // namespace
 
-void check_text(const Dockerfile& file, const DockerfileSource& source, LintWarnings& warnings) {
+void check_casing_and_naming(const Dockerfile& file, const DockerfileSource& source, LintWarnings& warnings) {
   for (const auto& line : source.lines)
     if (line.empty_continuation)
       warnings.add("NoEmptyContinuation", line.line, "Empty continuation line", line.last_line);

@@ -109,7 +109,7 @@ Variables lint_globals(const Dockerfile& file, const LintContext& context) {
       [values = values.value_or(Values{})](const std::string& name) { return variables_from(values)(name); };
 }
 
-void check_bases(const Dockerfile& file, const LintContext& context, LintWarnings& warnings) {
+void check_base_images(const Dockerfile& file, const LintContext& context, LintWarnings& warnings) {
   const auto known = global_arg_names(file);
   const Variables globals = lint_globals(file, context);
   check_defaults(file, globals, warnings);

@@ -1,4 +1,4 @@
-#include "swarm/scheduler/distribution.h"
+#include "swarm/scheduler/task_counts.h"
 
 #include "swarm/scheduler/constraint.h"
 
@@ -8,7 +8,7 @@ namespace panal {
 static constexpr size_t kFailuresToAvoidNode = 5;
 static constexpr Duration kNodeFailureWindow = 5min;
 
-ServiceDistribution::ServiceDistribution(const Draft& draft, const std::string& service_id) {
+ServiceTaskCounts::ServiceTaskCounts(const Draft& draft, const std::string& service_id) {
   for (const auto& id : draft.tasks_of(service_id)) {
     const ClusterTask* task = draft.task(id);
     if (!task || task->node_id.empty()) continue;
@@ -23,39 +23,39 @@ ServiceDistribution::ServiceDistribution(const Draft& draft, const std::string& 
   std::erase_if(failures_, [](const auto& entry) { return entry.second < kFailuresToAvoidNode; });
 }
 
-void ServiceDistribution::add(const std::string& node_id, uint64_t slot) {
+void ServiceTaskCounts::add(const std::string& node_id, uint64_t slot) {
   slots_[node_id].insert(slot);
   ++tasks_[node_id];
 }
 
-size_t ServiceDistribution::tasks_on(const std::string& node_id) const {
+size_t ServiceTaskCounts::tasks_on(const std::string& node_id) const {
   const auto found = tasks_.find(node_id);
   return found == tasks_.end() ? 0 : found->second;
 }
 
-size_t ServiceDistribution::failures_on(const std::string& node_id) const {
+size_t ServiceTaskCounts::failures_on(const std::string& node_id) const {
   const auto found = failures_.find(node_id);
   return found == failures_.end() ? 0 : found->second;
 }
 
-bool ServiceDistribution::has_history_on(const std::string& node_id) const {
+bool ServiceTaskCounts::has_history_on(const std::string& node_id) const {
   return tasks_.contains(node_id) || failures_.contains(node_id);
 }
 
-void ServiceDistribution::for_each_node_with_history(
+void ServiceTaskCounts::for_each_node_with_history(
     const std::function<void(const std::string&)>& visit) const {
   for (const auto& [node_id, count] : tasks_) visit(node_id);
   for (const auto& [node_id, count] : failures_)
     if (!tasks_.contains(node_id)) visit(node_id);
 }
 
-size_t ServiceDistribution::other_slots_on(const std::string& node_id, uint64_t slot) const {
+size_t ServiceTaskCounts::other_slots_on(const std::string& node_id, uint64_t slot) const {
   const auto found = slots_.find(node_id);
   return found == slots_.end() ? 0 : found->second.size() - found->second.count(slot);
 }
 
 SpreadTree::SpreadTree(const Store& store, const std::vector<std::string>& labels,
-                       const ServiceDistribution& distribution)
+                       const ServiceTaskCounts& distribution)
     : labels_(labels) {
   for (const auto& [id, node] : store.nodes) {
     Leaf leaf{&node, {}};

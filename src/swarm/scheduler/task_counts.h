@@ -6,9 +6,9 @@
 namespace panal {
 
 // The tasks and the recent failures of one service, by node.
-class ServiceDistribution {
+class ServiceTaskCounts {
  public:
-  ServiceDistribution(const Draft& draft, const std::string& service_id);
+  ServiceTaskCounts(const Draft& draft, const std::string& service_id);
   void add(const std::string& node_id, uint64_t slot);
 
   // Counts only the tasks that should run.
@@ -40,7 +40,7 @@ class SpreadTree {
   };
 
   SpreadTree(const Store& store, const std::vector<std::string>& labels,
-             const ServiceDistribution& distribution);
+             const ServiceTaskCounts& distribution);
   SpreadTree(const SpreadTree&) = delete;  // The leaves point into this object.
   SpreadTree& operator=(const SpreadTree&) = delete;
 
