@@ -8,6 +8,7 @@ void BuildContexts::set_main(BuildContext context) {
 }
 
 Task<Result<BuildContext>> BuildContexts::load_main(std::optional<std::vector<std::string>> paths) {
+  // A classic build has no client to load from. Its whole context came through set_main().
   if (!client_) co_return main_;
   auto lock = co_await mutex_.lock(loop_);
   const State required = paths ? State::kPartial : State::kComplete;
@@ -31,6 +32,7 @@ Task<Result<std::optional<NamedContext>>> BuildContexts::find_named(std::string 
   CO_TRY(auto named, co_await client_->find_named_context(std::move(name)));
   if (!named) co_return std::nullopt;
 
+  // A URL or an image name still has to be resolved to files or an image ID. Any other context is complete.
   if (!named->url.empty()) {
     auto lock = co_await mutex_.lock(loop_);
     if (!downloads_.contains(named->url)) {

@@ -69,6 +69,7 @@ std::vector<std::string> external_ca_urls(const std::vector<ExternalCa>& externa
                                           const std::string& certificate, const ClusterSettings& settings) {
   std::vector<std::string> out;
   for (const ExternalCa& e : external)
+    // An entry without a certificate signs with the swarm's current root.
     if ((e.ca_certificate.empty() ? settings.ca_certificate : e.ca_certificate) == certificate)
       out.push_back(e.url);
   return out;

@@ -72,6 +72,7 @@ bool RootRotation::is_bundle_outdated() const {
 // Runs this node's next steps of a rotation: it adopts the leader's bundle, renews a certificate from an old
 // root, and on the leader starts the next phase.
 Task<void> RootRotation::reconcile() {
+  // The lock is held during a join, a leave, a renewal or the like. These steps then wait for the next poll.
   const bool can_change_identity = !deps_.identity.lock().is_held();
   if (can_change_identity && is_bundle_outdated()) {
     const auto updated = update_bundle();

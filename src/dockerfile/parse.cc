@@ -312,6 +312,7 @@ Parsed parse_arguments(Instruction& instruction, const InstructionSyntax& syntax
     case ArgumentForm::kWordsOrExec:
       break;
   }
+  // The two remaining forms accept a JSON array, unless the instruction has a here-document.
   if (instruction.heredocs.empty()) {
     TRY(auto list, parse_json_strings(instruction.rest));
     instruction.exec_form = list.has_value();

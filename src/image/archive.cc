@@ -172,6 +172,7 @@ static Result<std::vector<ArchiveImage>> from_document(const ArchiveIndex& archi
                                                        int depth) {
   TRY(const std::string text, read_document(archive, digest));
   TRY(const auto entries, parse_index(text));
+  // A document that is not an index is parsed as a manifest. So is one at the nesting limit.
   if (!entries || depth == kMaxNestedIndexes) {
     TRY(ArchiveImage image, from_manifest(archive, text));
     return std::vector{std::move(image)};
@@ -238,6 +239,8 @@ Result<std::vector<ArchiveImage>> images_in_archive(const std::vector<ArchiveFil
   const ArchiveIndex archive(files);
   const ArchiveFile *list = archive.find("manifest.json"), *index = archive.find("index.json");
   if (!list && !index) return fail(Code::kInvalid, "invalid archive: does not contain a manifest.json");
+  // An archive may have both files. manifest.json then supplies the images and their tags, and index.json
+  // adds their manifests, unless it has a multi-platform image.
   if (!list) return from_oci_layout(archive, *index, platforms);
   // OCI manifests by config file, if the archive has both formats
   std::map<std::string, std::string> manifests;

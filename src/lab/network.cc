@@ -107,6 +107,7 @@ Result<> LabNetwork::create_router(const LabSite& site) const {
 }
 
 Result<> LabNetwork::create_router_links(const LabSite& site) const {
+  // For a site with a router, client_netns_path() is the router's namespace.
   TRY(const Fd router, create_and_open_namespace(state_.client_netns_path(site)));
   return in_namespace(state_.netns_path(kLabSwitch), [&](Rtnl& rtnl) -> Result<> {
     TRYV(add_site_bridge(rtnl, site));

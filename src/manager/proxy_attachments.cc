@@ -18,6 +18,7 @@ bool is_routed_network(const Store& store, const std::string& network_id) {
   return std::ranges::any_of(routed_services(store), [&](const std::string& service_id) {
     const auto source = route_source(store, *store.service(service_id));
     if (!source || std::ranges::count(source->networks, network_id, &RouteNetwork::id) == 0) return false;
+    // The service is attached to the network, but its routes may all use another one of its networks.
     const auto routes = resolve_routes(std::span(&*source, 1), store.cluster.ingress);
     return std::ranges::count(routes, network_id, &HttpRoute::network_id) > 0;
   });
@@ -30,7 +31,7 @@ Result<> check_room_for_proxy(const Store& store, const ClusterNetwork& network)
       addresses += int64_t{1} << (subnet->bits() - subnet->prefix);
   const int64_t limit = std::min(kMaxProxiesPerNetwork, addresses / kAddressesPerProxy);
 
-  // Attachments have no service.
+  // A proxy joins a network through an attachment, which is stored as a task without a service.
   const auto proxies = std::ranges::count_if(store.indexes.tasks_by_service(""), [&](const std::string& id) {
     const ClusterTask& task = *store.task(id);
     return is_proxy_attachment(task) && task.networks.at(0).network_id == network.meta.id;

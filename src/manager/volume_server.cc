@@ -36,6 +36,7 @@ Task<Result<std::string>> VolumeServer::on_statuses(std::string name) {
 
 Task<std::vector<VolumeStatus>> VolumeServer::statuses(std::string name) {
   const std::string leader = raft_.leader_address();
+  // Only the leader has the nodes' reports, so a follower asks it, unless there is no volume to report on.
   if (!raft_.store().volumes.empty() && !raft_.is_leader() && !leader.empty()) {
     const auto response = co_await transport_.call(leader, kStatusesMethod, name, kStatusesTimeout);
     if (auto decoded = decode_volume_statuses(response.value_or("")); response && decoded)

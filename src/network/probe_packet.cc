@@ -46,6 +46,7 @@ Ip4 spare_probe_address(uint32_t node_index) { return kSpareRange | (node_index 
 
 std::string encode_probe(const ProbePacket& probe, size_t size_bytes) {
   std::string out;
+  // The payload is the VXLAN header, the Ethernet header and the ARP request, in this order.
   put32(out, kVxlanValidVni);
   put32(out, probe.vni << 8);
 
@@ -72,11 +73,13 @@ std::optional<ProbeFrame> decode_probe_frame(std::string_view frame) {
     return std::nullopt;
 
   const uint16_t operation = get16(frame, kOperationAt);
+  // In a probe, the sender's IP field carries the tag, so its address is taken from its MAC address.
   if (operation == kArpRequest && get16(frame, kSenderMacAt) == kMacPrefix)
     return ProbeFrame{.kind = ProbeFrame::Kind::kProbe,
                       .source = get32(frame, kSenderMacAt + sizeof kMacPrefix),
                       .announced_mtu = get16(frame, kTargetMacAt)};
 
+  // A reply answers a probe only if its target IP address is in the tag range.
   const Ip4 target = get32(frame, kTargetIpAt);
   if (operation != kArpReply || !Cidr{kTagRange, 16}.contains(target)) return std::nullopt;
   return ProbeFrame{.kind = ProbeFrame::Kind::kResponse,

@@ -58,6 +58,7 @@ std::vector<SubnetPool> default_subnet_pools() {
 std::optional<IpSubnet> find_free_subnet(const std::vector<SubnetPool>& pools, bool ipv6,
                                          const std::vector<IpSubnet>& used) {
   for (const auto& pool : pools) {
+    // A pool is skipped if it has the other IP version, or if subnets of its prefix length cannot fit in it.
     if (pool.base.base.ipv6 != ipv6 || pool.prefix < pool.base.prefix || pool.prefix > pool.base.bits())
       continue;
     IpSubnet candidate{pool.base.first(), pool.prefix};

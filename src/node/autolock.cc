@@ -11,6 +11,7 @@ void Autolock::reconcile() {
   const ManagerPtr& manager = deps_.host.manager();
   if (!manager) return;  // The manager is stopping.
   const auto applied = apply(manager->store().cluster);
+  // One retry loop is enough, because each of its attempts reads the current settings.
   if (applied || stopping_ || std::exchange(retrying_, true)) return;
   log::error("failed to apply the new unlock key; retrying", {{"error", applied.error().message}});
   deps_.background.spawn(retry());
@@ -50,6 +51,7 @@ Result<> Autolock::unlock(const std::string& input) {
 }
 
 void Autolock::lock() {
+  // The reset discards the decrypted keys. Opening the vault again finds them encrypted, so it is locked.
   deps_.vault.reset();
   (void)deps_.vault.open();  // The caller reports the error that made it lock again.
 }

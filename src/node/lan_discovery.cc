@@ -39,6 +39,8 @@ void LanDiscovery::query() {
   socket_->multicast(*bytes);
 }
 
+// Dispatches the datagrams of this node's swarm. It ends when close() has released `socket`, even if open()
+// has bound a new one since.
 Task<void> LanDiscovery::receive_loop(std::shared_ptr<MulticastSocket> socket) {
   while (socket == socket_) {
     const auto datagram = co_await socket->receive();

@@ -54,6 +54,7 @@ void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
 void Indexes::for_each_key(Kind, const ClusterTask& t, const Visit& visit) {
   visit(tasks_by_service, t.service_id);
   if (!t.node_id.empty()) visit(tasks_by_node, t.node_id);
+  // Task states are ordered, so a desired state up to kRunning means that no shutdown has been requested.
   if (!t.serving && t.desired_state <= TaskState::kRunning) visit(draining_tasks, t.service_id);
   if (!t.replaces.empty() && t.desired_state <= TaskState::kRunning && !is_terminal(t.status.state))
     visit(replacement_tasks, "");

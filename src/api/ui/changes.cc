@@ -14,6 +14,7 @@ static Task<Result<>> stream_cluster(ApiDeps& deps, ClusterFeed& feed, ManagerPt
   ClusterFeed::Subscription subscription(feed, *manager);
   const std::string snapshot = feed.snapshot(*manager);
   CO_TRYV(co_await stream.send(snapshot));
+  // Problems of the network paths between nodes are not in the store, so they are polled separately.
   PathFeed paths(deps, stream);
   while (!stream.is_disconnected() && deps.swarm->manager() == manager) {
     if (paths.time_until_poll() == 0s) {
@@ -72,6 +73,7 @@ static Task<Result<>> handle_changes(Api& api, ClusterFeed& feed, Call& call) {
       manager ? co_await stream_cluster(deps, feed, manager, stream) : co_await stream_engine(deps, stream);
   const bool is_disconnected = stream.is_disconnected();
   co_await stream.close();
+  // A disconnect is the normal end of the stream, so a write that failed because of it is not an error.
   if (is_disconnected) co_return Result<>{};
   co_return result;
 }

@@ -63,6 +63,7 @@ bool follow_symlink(CopyPath& copy_path, const client::PathStat& stat) {
   return true;
 }
 
+// Copies to the local path `to`. If `to` is "-", it writes the tar archive to stdout instead.
 Result<int> copy_from_container(Session& session, CopyPath from, const std::string& to) {
   if (session.args.get_bool("follow-link")) {
     TRY(const client::PathStat link_stat, stat_container_path(session, from));

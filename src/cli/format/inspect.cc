@@ -64,6 +64,7 @@ Result<int> run_inspect(Session& session, const Lookup& lookup, RawFallback fall
   }
   // The default output is indented, whereas `--format json` prints one line.
   if (as_json) out = (format.empty() ? format_json_indented(objects, "    ") : dump(objects)) + "\n";
+  // Like the Docker CLI, the command prints an empty line if the template ran for no object.
   if (out.empty()) out = "\n";
   std::fwrite(out.data(), 1, out.size(), stdout);
   std::fflush(stdout);

@@ -221,6 +221,7 @@ Result<int> join_swarm(Session& session) {
                                               {"Availability", lower(args.get("availability"))}}));
   TRY(const client::LocalNodeInfo local, session.client.swarm().local_node());
   std::printf("This node joined a swarm as a %s.\n", local.is_manager ? "manager" : "worker");
+  // These warnings are about public addresses and NAT.
   print_exposure_warnings(session);
   return 0;
 }

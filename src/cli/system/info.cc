@@ -120,6 +120,8 @@ void print_runtimes(const Json& info) {
   }
 }
 
+// Prints the last part of the output: the host's system and resources, and the daemon's settings, such as its
+// proxies, labels and registries.
 void print_host(const Json& info) {
   print_if_set(info, "Kernel Version", {"KernelVersion"});
   print_if_set(info, "Operating System", {"OperatingSystem"});
@@ -165,6 +167,7 @@ Result<int> show_info(Session& session) {
                           {"Warnings", nullptr}};
   const auto info = session.client.system().info();
   if (!format.empty()) {
+    // If the daemon is unreachable, the JSON format still prints the client's part, together with the error.
     JsonObject document =
         info ? object_at(*info, {}) : JsonObject{{"ServerErrors", JsonArray{Json(info.error().message)}}};
     document["ClientInfo"] = client;

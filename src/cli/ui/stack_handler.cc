@@ -176,6 +176,7 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
 
 Task<void> StackHandler::handle(HttpExchange& http) {
   const auto result = co_await route(http);
+  // An error can no longer be sent once the response has started.
   if (result || http.has_started()) co_return;
   co_await reply_error(http, result.error());
 }

@@ -75,6 +75,7 @@ class EnvironmentResolver {
     return out;
   }
 
+  // Sets the entries of `overlay` in `base`, replacing those with the same key, and sorts `base` by key.
   static void overlay_map(YamlNode& base, YamlNode overlay) {
     MapIndex index(base);
     for (YamlEntry& entry : overlay.entries) index.at(entry.key) = std::move(entry.value);

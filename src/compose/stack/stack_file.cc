@@ -50,6 +50,7 @@ void shorten_devices(YamlNode& devices) {
   }
 }
 
+// The short syntax is a list of names, each of which implies the condition service_started.
 void shorten_dependencies(YamlNode& dependencies) {
   const auto is_plain = [](const YamlEntry& entry) {
     return entry.value.text_of("condition") == "service_started";
@@ -60,6 +61,7 @@ void shorten_dependencies(YamlNode& dependencies) {
   dependencies = std::move(names);
 }
 
+// In a stack file, a plain path means a required file in the format "raw".
 void shorten_env_files(YamlNode& files) {
   for (YamlNode& file : files.items) {
     if (file.text_of("format") == "raw" && file.text_of("required") == "true")
@@ -82,6 +84,7 @@ void rewrite_service(YamlNode& service) {
 }  // namespace
 
 YamlNode to_stack_file(YamlNode model) {
+  // A stack gets its name from the command line, not from the file.
   model.erase("name");
   model.entries.insert(model.entries.begin(), YamlEntry{"version", {}, YamlNode::string("3.13")});
   if (YamlNode* services = model.find("services")) {

@@ -15,6 +15,7 @@ std::string LintWarning::url() const {
   for (size_t i = 0; i < rule.size(); ++i) {
     const bool follows_upper = i > 0 && is_upper_case(rule[i - 1]);
     const bool precedes_lower = i + 1 < rule.size() && !is_upper_case(rule[i + 1]);
+    // A capital starts a word, except inside an acronym such as JSON.
     if (is_upper_case(rule[i]) && i > 0 && (!follows_upper || precedes_lower)) out += '-';
     out += lower(rule.substr(i, 1));
   }

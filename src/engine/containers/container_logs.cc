@@ -28,6 +28,7 @@ Task<void> ContainerLogs::rename_legacy_files(LivePtr live) {
   const auto lock = co_await log->mutex.lock(loop_);
   const bool rotates =
       make_log_plan(live->record.host.log_config)->limits.max_size_bytes > 0 || !numbered_files(file).empty();
+  // A running conmon would rotate the log under the old name, so the files keep it until the next start.
   if (rotates && is_up(live->record.state.phase)) co_return;
   if (auto renamed = log->rename_legacy_raw_files(); !renamed)
     log::warn("failed to rename the log files of an earlier release",
@@ -106,6 +107,8 @@ Task<Result<>> ContainerLogs::convert_all(LivePtr live, JsonLog& log) {
     const bool exited = !is_up(live->record.state.phase);
     const auto work = [&] { return log.step(attributes, exited); };
     CO_TRY(const auto next, co_await blocking(loop_, work));
+    // After a rotation that the daemon has missed, conmon's active file needs its sequence number before it
+    // can be converted. If that is requested a second time, the call fails instead of looping.
     if (next == JsonLog::StepResult::kNumberRawFile) {
       if (std::exchange(numbered, true)) co_return fail(Code::kInternal, "failed to rotate the log file");
       // These limits only make it number the file: a size other than 0 enables rotation, and up to 1000 files

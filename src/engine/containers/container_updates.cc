@@ -76,6 +76,7 @@ Task<Result<HostConfig>> ContainerUpdates::apply_limits(LivePtr live, const Upda
 
   const bool changed = update.no_pids_limit || update.no_cpu_quota ||
                        resources != resources_json(c.host, cgroup_v2, old_devices);
+  // A stopped container has no cgroup to update. It gets the stored limits at its next start.
   if (changed && is_up(c.state.phase)) CO_TRYV(co_await deps_.runtime.update(std::move(update)));
   co_return host;
 }

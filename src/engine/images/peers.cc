@@ -316,10 +316,12 @@ Task<Result<std::string>> ImagePeers::add_fetched(ImageRef ref, Location found) 
     const std::string digest = ref.digest.empty() ? layers_.sha256(found.top_manifest()) : ref.digest;
     source.repo_digests.push_back(ref.familiar_name() + "@" + digest);
   }
+  // The digest is cleared, so that ref.familiar() below yields only the name and the tag.
   const bool by_digest = !std::exchange(ref.digest, {}).empty();
   if (!ref.tag.empty() && !(by_digest && has_newer_build(images_, ref, found, layers_)))
     source.tags.push_back(ref.familiar());
   MultiPlatformStore store(images_, layers_);
+  // If the index lists this manifest, the image is a variant, and the MultiPlatformStore assigns its names.
   const bool is_variant = store.lists(source, found.manifest, found.pushed);
 
   Images::IncomingImage incoming{found.manifest, found.config, found.index, {}, {}, found.pushed};
@@ -351,6 +353,7 @@ Task<Result<std::string>> ImagePeers::fetch(ImageRef ref, Location found,
     fetched = co_await fetch_blobs(ref, found, manifest_info.layer_digests, cancel);
     if (fetched) co_return co_await add_fetched(std::move(ref), std::move(found));
   }
+  // The pin has been released, so this deletes the blobs of the failed download that nothing else uses.
   co_await images_.discard({}, digests);
   co_return std::unexpected(fetched.error());
 }
@@ -423,6 +426,7 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetc
     if (*pulled || cancel->is_cancelled()) co_return *pulled;
   }
   auto fetched = found ? co_await fetch(ref, *found, cancel) : Result<std::string>(fail(found.error()));
+  // If no peer has supplied the image, the registry is tried, and then, for a tag, the workers.
   if (fetched || !from_registry || cancel->is_cancelled()) co_return fetched;
   if (!pulled) pulled = co_await from_registry();
   if (*pulled || cancel->is_cancelled()) co_return *pulled;

@@ -1,5 +1,8 @@
 // Transfers images between swarm nodes over the cluster's mutual TLS. The receiver verifies every manifest
 // and blob by digest. A manager may fetch any image, and a worker only the images of its own tasks.
+//
+// A variant is the image for one platform of a multi-platform image. A copy is an image that a node has
+// fetched from another node.
 #pragma once
 #include "engine/images/images.h"
 #include "engine/images/platform_cache.h"

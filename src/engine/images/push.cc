@@ -106,6 +106,7 @@ Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
     if (response && (response->status == 200 || response->status == 404)) co_return Result<>{};
     const Error error = response ? response_error(*response, probe.method, probe.url) : response.error();
     const bool rejected = error.code != Code::kUnavailable && error.code != Code::kCancelled;
+    // Another attempt can help only if the request was rejected and still had the additional scopes.
     if (!rejected || session.scopes.size() == own_scopes.size()) {
       // The upload is rejected for the same reason, and that response contains the registry's message.
       if (response && response->status < 500) co_return Result<>{};
@@ -118,6 +119,8 @@ Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
   }
 }
 
+// Uploads one layer once a transfer slot is free. It stores the outcome in `job.sent`, or in `job.result` if
+// this is the first layer that fails.
 Task<void> ImagePusher::send_layer(RegistrySession& session, Job& job, size_t layer_index) {
   if (!slots_.has_free_slot()) job.report_layer(layer_index, {.status = "Waiting"});
   co_await slots_.acquire(loop_);
@@ -178,6 +181,7 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
   std::vector<std::string> blobs;
   blobs.reserve(job.content.layers.size());
   for (const auto& layer : job.content.layers) blobs.push_back(layer.blob);
+  // The pin keeps garbage collection from deleting the blobs during the push.
   const Images::Pin pin(images_, blobs);
   CO_TRYV(prepare(job));
   // Docker lists the layers from the top down.
@@ -223,6 +227,7 @@ static Result<> record_index_push(ImageCatalog& catalog, const std::string& id, 
   if (found == catalog.multi_platform().end()) return {};  // removed during the push
   MultiPlatformImage record = found->second;
   insert_name(record.repo_digests, repository + "@" + digest);
+  // The record's ID is the digest of its stored index, so only an index that differs needs to be kept.
   if (digest != id) {
     record.pushed_index = index;
     record.pushed_digest = digest;
@@ -346,6 +351,7 @@ Task<Result<std::string>> ImagePusher::push_tag(std::optional<ImagePlatform> pla
   CO_TRY(const NamedImage named, images_.resolve(name));
   const auto selected = platform ? images_.catalog().select_platform(named, *platform) : named;
   if (!selected) co_return missing_platform_error(name, named, *platform);
+  // The image is pushed as a whole, unless `platform` selects one variant of a multi-platform image.
   if (!named.multi || !platform)
     co_return co_await push_image(named.id(), target.ref, target.auth, target.cancel, target.report);
   co_return co_await push_variant(stored_content(*selected, layers_), keeps_compression(named), target);

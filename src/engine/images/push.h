@@ -1,6 +1,9 @@
 // Pushes the layers, config and manifest of an image to a registry. Compressed layers are sent as stored, and
 // uncompressed ones are compressed with gzip during the upload. The resulting digests are recorded, so that
 // the next push uploads nothing and produces the same manifest.
+//
+// A variant is the image for one platform of a multi-platform image. To mount a blob is to have the registry
+// take it from another of its repositories, which avoids the upload.
 #pragma once
 #include "engine/images/pull.h"
 #include "engine/images/registry/uploader.h"

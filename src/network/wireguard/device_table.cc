@@ -11,6 +11,7 @@ void DeviceTable::set_peer(NodeIndex peer, const std::string& public_key, const 
   Entry& entry = entries_[peer];
   if (entry.public_key == public_key && entry.standby_key == standby_key && entry.keepalive == keepalive)
     return;
+  // The device identifies its peers by key, so an old key that has neither role any more must be removed.
   for (const std::string& key : {entry.public_key, entry.standby_key})
     if (!key.empty() && key != public_key && key != standby_key) removed_keys_.insert(key);
   entry.public_key = public_key;
@@ -82,6 +83,7 @@ void DeviceTable::compare(const std::vector<TunnelPeerStatus>& device) {
     if (!entry.standby_key.empty() && unmatched.erase(entry.standby_key) == 0) changed_.insert(peer);
   }
   removed_keys_.clear();
+  // The device's remaining peers are not in the table.
   for (const auto& [key, status] : unmatched) removed_keys_.emplace(key);
 }
 
@@ -94,6 +96,7 @@ DeviceUpdate DeviceTable::take_update() {
   DeviceUpdate update{.removed = {removed_keys_.begin(), removed_keys_.end()}};
   for (const NodeIndex peer : changed_) {
     const auto it = entries_.find(peer);
+    // changed_ may contain kNoNode and peers that have been removed since.
     if (it == entries_.end()) continue;
     const Entry& entry = it->second;
     // The standby key has the same settings as the current one, but no allowed addresses. An empty endpoint

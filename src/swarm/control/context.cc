@@ -30,6 +30,7 @@ Result<Command> replacement(const Context& context, Kind kind, Object object, ui
   TRYV(check_version(current, version));
   Command command;
   command.time = context.now;
+  // The base is the stored version and not the client's, which may predate a write of the system.
   command.put(kind, std::move(object), current.version);
   return command;
 }

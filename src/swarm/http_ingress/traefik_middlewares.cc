@@ -47,6 +47,7 @@ static Result<Middleware> take_redirect_regex(TraefikOptions& options) {
       .regex = take_traefik_option(options, "redirectregex.regex"),
       .replacement = take_traefik_option(options, "redirectregex.replacement")};
   TRY(redirect.is_permanent, take_traefik_flag(options, "redirectregex.permanent"));
+  // The translation serves only as validation here, so its result is discarded.
   TRYV(translate_redirect_regex(redirect));
   return redirect;
 }
@@ -132,6 +133,7 @@ static Result<Middleware> take_middleware(const std::string& type, TraefikOption
   }
   if (type != "compress")
     return fail(Code::kInvalid, "the type " + quote_label_text(type) + " is not supported");
+  // This middleware needs no options, so the label compress=true may declare it. Only false is rejected.
   if (!parse_bool(take_traefik_option(options, "compress")).value_or(true))
     return fail(Code::kInvalid, "compress must be true");
   options.erase("compress.minresponsebodybytes");  // It only tunes the compression.
@@ -139,6 +141,7 @@ static Result<Middleware> take_middleware(const std::string& type, TraefikOption
 }
 
 Result<Middleware> parse_traefik_middleware(TraefikOptions options) {
+  // Each key starts with the middleware's type. Keys of a second type are left over and fail the check below.
   const std::string first = options.empty() ? "" : options.begin()->first;
   TRY(Middleware step, take_middleware(first.substr(0, first.find('.')), options));
   TRYV(check_no_traefik_options(options));

@@ -53,6 +53,7 @@ class AesSeal final : public Seal {
   AesSeal(std::string name, std::string secret) : name_(std::move(name)), secret_(std::move(secret)) {}
   const std::string& name() const override { return name_; }
 
+  // Returns a random nonce, the ciphertext and the tag. `position` is authenticated but not stored.
   std::string encrypt(uint64_t position, std::string_view text) const override {
     std::string out = random_bytes(kNonceBytes);
     out.resize(kNonceBytes + text.size() + kTagBytes);
@@ -80,6 +81,7 @@ class AesSeal final : public Seal {
     const Context context(EVP_CIPHER_CTX_new());
     const std::string associated_data = std::to_string(position);
     int size = 0;
+    // The last call verifies the tag. In GCM it writes no output, so `tag` only serves as its buffer.
     const bool is_authentic =
         EVP_DecryptInit_ex2(context.get(), aes(), bytes(secret_), bytes(sealed), nullptr) &&
         EVP_DecryptUpdate(context.get(), nullptr, &size, bytes(associated_data),

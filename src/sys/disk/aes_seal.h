@@ -1,5 +1,6 @@
 // Implements Seal with AES-256-GCM. Each file's key is derived from a vault key and a salt in the seal's
-// name, so random nonces cannot collide across files.
+// name, so random nonces cannot collide across files. A vault key is one of this node's keys for encryption
+// at rest (io/vault.h).
 #pragma once
 #include <optional>
 

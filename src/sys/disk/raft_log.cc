@@ -54,6 +54,7 @@ Result<> RaftLog::remove_empty_tail_segments() {
     if (const auto name = decode_record(data, offset); name && !key_id_of_seal(*name)) break;
     const size_t size = record_body_size(std::string_view(data).substr(offset));
     size_t next = offset + kRecordHeaderBytes + size;
+    // decode_record() advances `offset` only on success, so a nonzero offset is that of the second record.
     if (offset > 0 && decode_record(data, offset)) break;
     // A valid record after an invalid one means corruption, and not an interrupted write.
     if (size > 0 && next < data.size() && decode_record(data, next)) return corrupt_log_error(path);
@@ -147,6 +148,7 @@ void RaftLog::append(raft::Index from, const std::vector<raft::Entry>& entries, 
 Result<> RaftLog::open_segment(raft::Index from) {
   // A segment is named after its first index, but the numbers must also ascend after a truncation.
   raft::Index number = segments_.empty() ? from : std::max(from, segments_.back() + 1);
+  // size_ counts only the successful writes, so it is the valid length of the segment that is left.
   if (write_error_ && size_ > 0) previous_bytes_ = size_;
   if (size_ == 0 && !segments_.empty()) number = segments_.back();
   TRY(auto file, files_->create(segment_path(number)));

@@ -6,6 +6,8 @@
 // the harmless result of a crash, whereas a valid record after a corrupt one proves that the disk lost
 // acknowledged data. An append at an earlier index truncates the log logically, so no file is modified in
 // place. Appends are group-committed on the thread pool.
+//
+// A seal (io/vault.h) encrypts the records of one segment. The segment's first record holds the seal's name.
 #pragma once
 #include "io/vault.h"
 #include "raft/disk.h"

@@ -88,6 +88,7 @@ class SqliteDatabase final : public Database {
     };
     int result = SQLITE_ROW;
     while ((result = sqlite3_step(statement)) == SQLITE_ROW) out.emplace_back(text(0), text(1));
+    // SQLite's message is read before the statement is finalized, and is used only after a failure.
     const auto failed = error("read");
     sqlite3_finalize(statement);
     // A partial result must be an error, because garbage collection deletes whatever has no row.

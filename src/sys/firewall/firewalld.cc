@@ -134,6 +134,7 @@ Task<Result<>> Firewalld::apply(Spec spec) {
     const std::set<std::string>& wanted = spec.*field;
     add_command(commands, scope, "--add-" + noun, wanted, applied_.*field);
     add_command(commands, scope, "--remove-" + noun, attempted_.*field, wanted);
+    // Until the commands have succeeded, a removal or an addition may or may not have happened.
     std::erase_if(applied_.*field, [&](const std::string& item) { return !wanted.contains(item); });
     (attempted_.*field).insert(wanted.begin(), wanted.end());
   };
@@ -159,6 +160,7 @@ Task<Result<bool>> Firewalld::reconcile(Spec spec) {
   if (error_ && loop_.now() < retry_at_) co_return fail(*error_);
 
   Result<> done = co_await apply(spec);
+  // firewalld lacks the zone or a policy. It loads their files only in a reload, which changes the instance.
   if (!done && done.error().code == Code::kNotFound) {
     log::info("adding the zone panal to firewalld and reloading it");
     applied_ = attempted_ = {};

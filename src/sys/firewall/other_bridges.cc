@@ -25,6 +25,7 @@ Result<std::set<std::string>> list_other_bridges() {
 }
 
 Task<Result<std::set<std::string>>> OtherBridges::list() {
+  // The subscription precedes the first listing, so that no change between the two is missed.
   if (!notifications_) {
     Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
     const sockaddr_nl groups{.nl_family = AF_NETLINK, .nl_groups = RTMGRP_LINK};
@@ -33,6 +34,7 @@ Task<Result<std::set<std::string>>> OtherBridges::list() {
     notifications_ = std::make_unique<AsyncFd>(loop_, std::move(socket));
     scope_.spawn(watch());
   }
+  // The flag is cleared before the listing, so that a notification that arrives meanwhile sets it again.
   if (!std::exchange(is_stale_, false)) co_return names_;
   auto names = co_await blocking(loop_, list_other_bridges);
   if (names)
@@ -61,6 +63,7 @@ bool OtherBridges::read_notifications() {
          h = mnl_nlmsg_next(h, &left)) {
       const LinkInfo link = parse_link(h);
       if (link.kind != "bridge") continue;
+      // The list is outdated if it disagrees with the notification on whether this bridge belongs in it.
       changed |= names_.contains(link.name) != (h->nlmsg_type == RTM_NEWLINK && is_other_bridge(link));
     }
   }

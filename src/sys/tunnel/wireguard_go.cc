@@ -95,6 +95,8 @@ static std::optional<int> find_process(const std::string& device) {
 }
 
 Task<Result<>> WireguardGo::remove() {
+  // The watch connects to the socket, so it must be opened before the socket is unlinked. Removing the socket
+  // and the device makes the process exit.
   Fd watch = watch_exit();
   auto work = [name = host_name_, sandbox = sandbox_, socket = socket_path_] {
     ::unlink(socket.c_str());
@@ -141,6 +143,7 @@ Task<Result<WireguardState>> WireguardGo::exchange(std::string request) {
   FdStream stream(loop_, std::move(*connection));
   const TimerId timer = loop_.call_after(kTimeout, [&stream] { stream.close(); });
   const auto response = co_await send_and_receive(stream, std::move(request));
+  // Only the timer closes the stream.
   if (stream.fd().is_closed()) co_return fail(Code::kTimeout, "wireguard-go does not respond");
   loop_.cancel(timer);
 
@@ -150,6 +153,7 @@ Task<Result<WireguardState>> WireguardGo::exchange(std::string request) {
   co_return state;
 }
 
+// Sends a request that changes the configuration. `request` holds an error if it could not be encoded.
 Task<Result<>> WireguardGo::change(Result<std::string> request) {
   if (!request) co_return fail(request.error());
   CO_TRYV(co_await exchange(std::move(*request)));

@@ -8,6 +8,7 @@ namespace panal {
 
 class WireguardGo final : public WireguardDevice {
  public:
+  // `sandbox` is the path of the network namespace into which create() moves the device.
   WireguardGo(AsioLoop& loop, std::string sandbox);
 
   // Returns whether the program is installed.

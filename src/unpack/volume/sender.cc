@@ -111,6 +111,7 @@ std::optional<TreeVersion> Sender::open_base() const {
     auto base = TreeVersion::open_digests(TreeVersion::Kind::kSentPass, std::move(manifest));
     return base ? std::optional(std::move(*base)) : std::nullopt;
   }
+  // The snapshot to send is a candidate too, because the receiver may have it already.
   std::vector<VolumeTree> candidates = options_.bases;
   candidates.push_back(options_.tree);
   for (const VolumeTree& tree : candidates)
@@ -138,6 +139,8 @@ Result<TreeVersion> Sender::request_listing() {
     } else {
       return unexpected_message();
     }
+    // Each time the listing has grown by kUncheckedListingBytes, the disk must have room for as much again as
+    // has been written so far.
     if (const int64_t written = ::lseek(file.get(), 0, SEEK_CUR); written > allowed_bytes) {
       TRYV(space.claim(written));
       allowed_bytes = written + kUncheckedListingBytes;

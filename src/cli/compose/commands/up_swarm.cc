@@ -107,6 +107,7 @@ Result<int> deploy_to_swarm(const CommandContext& ctx, Project project, const Up
       select_services(project, up_options.services,
                       up_options.include_dependencies ? Dependencies::kIncluded : Dependencies::kExcluded));
   for (const std::string& name : options.services) {
+    // A service that is selected only as a dependency has its own recreate policy (--always-recreate-deps).
     const bool is_named = up_options.services.empty() ||
                           std::ranges::find(up_options.services, name) != up_options.services.end();
     options.recreate[name] = is_named ? up_options.recreate : up_options.recreate_dependencies;
