@@ -27,7 +27,8 @@ std::vector<std::string> PathReporter::find_moved_paths(const TunnelPaths& tunne
   return moved;
 }
 
-// Returns the nodes to report, starting with those that matter most.
+// Returns the nodes to report, up to the limit of a report. Silent nodes come first, then the idle targets,
+// and then the other nodes that receive traffic.
 std::vector<std::string> PathReporter::choose_nodes() const {
   const size_t limit = max_paths_per_report(tables_.assignments.mesh_nodes.size());
   const NeighborMonitor& neighbors = rounds_.neighbors();
@@ -53,6 +54,7 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
     path.rtt_us = std::chrono::duration_cast<std::chrono::microseconds>(status.rtt).count();
     path.mtu = rounds_.mtus().mtu(node_id);
   } else if (rounds_.targets().policies.at(node_id).trust == NeighborMonitor::Trust::kAlways) {
+    // Trust::kAlways marks a node that may be unable to respond, so its path is neither up nor down.
     path.detail = "before release 0.7.0, nodes respond to probes only in the ingress network";
   }
 
@@ -61,6 +63,7 @@ NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* 
     path.relay_id = route->relay_id;
     const bool is_relayed = !route->relay_id.empty() && !route->reason.empty();
     path.detail = (is_relayed ? "no direct path: " : "") + route->reason;
+    // These are the VXLAN IDs of the networks that the relay cannot carry.
     if (!route->blocked_vnis.empty())
       path.detail += std::string(path.detail.empty() ? "" : "; ") +
                      "encrypted networks cannot use a relay that is not attached to them";

@@ -84,6 +84,7 @@ void add_commands(std::set<std::string>& out, const std::string& group) {
   for (const CommandTable& table : all_commands())
     for (const Command& command : table) {
       const std::string name = group.empty() ? shortest_name(command) : std::string(command.name);
+      // The top level has the first word of each command, and one-word aliases such as "ps".
       if (group.empty()) {
         out.insert(std::string(command.name.substr(0, command.name.find(' '))));
         if (!name.contains(' ')) out.insert(name);
@@ -142,6 +143,7 @@ int complete(std::vector<std::string> argv) {
   } else if (command->name == "completion") {
     out = {"bash", "fish", "zsh"};
   } else {
+    // The number of positional arguments so far selects the placeholder in the command's usage line.
     const auto args = parse_args(rest, command->flags, command->stops_at_positional, deprecation_notices);
     if (args) add_object_names(out, find_placeholder(*command, args->positional.size()), *global);
   }

@@ -22,9 +22,9 @@ Config Config::load(const std::string& config_dir_flag) {
   out.dir_ = config_dir_flag.empty() ? get_env("DOCKER_CONFIG") : config_dir_flag;
   if (out.dir_.empty()) out.dir_ = get_env("HOME") + "/.docker";
   const std::string file = out.dir_ + "/config.json";
-  const auto get_string = read_file(file);
-  if (!get_string) return out;
-  const auto json = parse_json(*get_string);
+  const auto file_text = read_file(file);
+  if (!file_text) return out;
+  const auto json = parse_json(*file_text);
   if (json && json->is_object())
     out.values_ = *json;
   else
@@ -137,6 +137,7 @@ Result<Address> resolve_address(const Config& config, const ConnectionOptions& o
   const std::string host = options.host.empty() ? get_env("DOCKER_HOST") : options.host;
   TRY(out.host, normalize_host(host, out.tls));
   if (out.host.empty()) out.host = default_socket();
+  // The TLS options do not apply to Unix sockets and SSH.
   out.tls = out.tls && out.host.starts_with("tcp://");
   if (out.tls) add_certificates(config, options, out);
   return out;

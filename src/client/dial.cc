@@ -74,6 +74,8 @@ static std::string remote_command(const std::string& path) {
          "'";
 }
 
+// Starts ssh with one end of a socket pair as its standard input and output, and returns the other end. `url`
+// is the address without "ssh://".
 static Result<Fd> dial_ssh(const std::string& url) {
   const HostUrl target = parse_host_url(url);
   if (target.user.contains(':'))

@@ -248,6 +248,7 @@ static void add_device_limits(JsonObject& out, const char* key, const Limits& li
   if (!list.empty()) out[key] = list;
 }
 
+// Returns the "linux.resources" object of the OCI runtime spec. Limits that are not set are omitted.
 Json resources_json(const HostConfig& host, bool cgroup_v2, const DeviceNumbers& block_devices) {
   JsonObject out;
   JsonObject memory;
@@ -258,6 +259,7 @@ Json resources_json(const HostConfig& host, bool cgroup_v2, const DeviceNumbers&
     memory["swap"] = swap;
   }
   if (host.memory_reservation > 0) memory["reservation"] = host.memory_reservation;
+  // Only cgroup v1 can set the swappiness and disable the OOM killer.
   if (host.memory_swappiness && *host.memory_swappiness >= 0 && !cgroup_v2)
     memory["swappiness"] = *host.memory_swappiness;
   if (host.oom_kill_disable.value_or(false) && !cgroup_v2) memory["disableOOMKiller"] = true;

@@ -21,6 +21,7 @@ static constexpr std::array<std::pair<std::string_view, int>, 34> kSignalNames =
 // The C library reserves the first two real-time signals.
 static constexpr int kFirstRealTime = 34, kLastSignal = 64;
 
+// Parses "RTMIN", "RTMIN+N", "RTMAX" or "RTMAX-N", in upper case and without the prefix "SIG".
 static std::optional<int> parse_real_time_signal(std::string_view name) {
   const bool from_min = name.starts_with("RTMIN");
   if (!from_min && !name.starts_with("RTMAX")) return std::nullopt;

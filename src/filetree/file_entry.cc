@@ -69,6 +69,8 @@ void write_entry(FieldWriter& fields, const FileEntry& entry) {
   fields.bytes(entry.content);
 }
 
+// Checks the paths and the file type. The root must be a directory, only a regular file has a size, and a
+// symlink needs a target.
 static bool is_valid_entry(const FileEntry& entry) {
   if (!is_valid_entry_path(entry.path) || !is_valid_entry_path(entry.content)) return false;
   if (entry.path.empty() && !entry.is_directory()) return false;
@@ -79,6 +81,7 @@ static bool is_valid_entry(const FileEntry& entry) {
 }
 
 FileEntry read_entry(FieldReader& fields) {
+  // The argument of number() is the largest valid value, and that of bytes() is the largest valid length.
   FileEntry entry;
   entry.path = fields.bytes();
   entry.mode = static_cast<uint32_t>(fields.number(S_IFMT | ALLPERMS));

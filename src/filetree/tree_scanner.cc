@@ -67,6 +67,7 @@ class TreeScanner {
     if (info.st_dev != device_)
       return fail(Code::kUnsupported, "the volume has a mount point or subvolume at " + path);
     TRY(const Fd directory, open_for_scan(dir, name));
+    // The directory has been removed or replaced since the stat call.
     if (!directory) return {};
     TRYV(visit_(entry, dir, name));
     TRY(const auto names, read_sorted_names(directory.get()));

@@ -46,6 +46,7 @@ static std::vector<std::string> hostnames_of(const ClusterTask& t, const Node* n
   return out;
 }
 
+// Adds the node's entry in the routing mesh and its manager address for all nodes, and its role for itself.
 static void add_rows(const Node& n, RowsByKey& rows) {
   rows[{kGlobalScope, "mesh-node/" + n.meta.id}] = encode_json(MeshNodeInfo(n));
   rows[{"node/" + n.meta.id, "role"}] = encode_json(n.spec.role);
@@ -212,6 +213,7 @@ RowsByKey derive_assignment_rows(const Store& store, Kind kind, const std::strin
   if (const auto* n = kind == Kind::kNetwork ? store.network(id) : nullptr) add_rows(*n, rows);
   if (const auto* v = kind == Kind::kVolume ? store.volume(id) : nullptr) add_rows(*v, rows);
   if (const auto* t = kind == Kind::kTask ? store.task(id) : nullptr) add_rows(store, *t, rows);
+  // Each secret and config has its own scope, so only the nodes whose tasks need it receive it.
   if (kind == Kind::kSecret || kind == Kind::kConfig) {
     const auto& table = kind == Kind::kSecret ? store.secrets : store.configs;
     if (auto it = table.find(id); it != table.end())

@@ -307,6 +307,7 @@ Result<> LayerExtractor::extract_entry(archive* reader, archive_entry* entry) {
   TRYV(set_attributes(entry, target_path, [&target_path](const char* key, const void* value, size_t size) {
     return ::lsetxattr(target_path.c_str(), key, value, size, 0);
   }));
+  // The times of a directory are set in finish(), because creating its entries would change them.
   DirTime time{target_path, {modification_time(entry), modification_time(entry)}};
   if (archive_entry_filetype(entry) == AE_IFDIR)
     dirs_.push_back(time);
@@ -376,6 +377,7 @@ Result<> print_layer_result(BlobReader& source, const std::string& compressed, i
 
 }  // namespace
 
+// Extracts the file `blob` into `dir` and prints its digests. It fails if `digest` is set and does not match.
 Result<> unpack_layer(const std::string& blob, const std::string& digest, const std::string& dir,
                       BlobDigest blob_digest) {
   const Fd file(::open(blob.c_str(), O_RDONLY | O_CLOEXEC));
@@ -392,6 +394,7 @@ Result<> unpack_layer(const std::string& blob, const std::string& digest, const 
   return print_layer_result(source, compressed, extractor.bytes);
 }
 
+// Extracts the layer on standard input into `dir`, copies it to the file `blob`, and prints its digests.
 Result<> store_layer(const std::string& blob, const std::string& dir) {
   BlobReader source(STDIN_FILENO);
   source.blob_copy = Fd(::open(blob.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));

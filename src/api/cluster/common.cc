@@ -34,6 +34,7 @@ Task<Result<>> propose_with_retry(ApiDeps& deps, Manager& manager, CommandBuilde
   for (int retries = 0;; ++retries) {
     CO_TRY(Command command, build(control_context(deps, manager)));
     auto result = co_await manager.propose(std::move(command));
+    // kOutOfSequence means that another write has changed an object since the command was built.
     if (result || !result.error().is(kOutOfSequence) || retries == kMaxProposalRetries) co_return result;
     CO_TRYV(co_await manager.catch_up());
   }

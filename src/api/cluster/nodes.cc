@@ -80,6 +80,7 @@ static Json node_json(const Json& tls, const Manager& manager, const Node& node)
 
 static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  // The problems are the failed network paths between nodes, which the response adds to a node's message.
   const NodeProblems problems(co_await collect_paths(api.deps()));
   // `docker node ls` does not show a node's message, so the docker CLI also gets the failed paths in the
   // engine version.
@@ -111,6 +112,7 @@ static Task<Result<>> handle_list_nodes(Api& api, Call& call) {
 
 static Task<Result<>> handle_inspect_node(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
+  // The problems are the failed network paths between nodes, which the response adds to the node's message.
   const NodeProblems problems(co_await collect_paths(api.deps()));
   CO_TRY(const Node* node, control::find_node(manager->store(), resolve_self(api.deps(), call.arg())));
   Json json = node_json(swarm_tls_info(*api.deps().swarm), *manager, *node);
@@ -125,6 +127,7 @@ static Result<NodeSpec> parse_node_spec(Json json) {
     const Json* input = json.is_object() ? find_field(json.get_object(), name) : nullptr;
     if (!input || input->is_null() || (input->is_string() && input->get_string().empty()))
       return fail(Code::kInvalid, std::string("invalid ") + name + ": \"\"");
+    // from_json() reports a value of the wrong type.
     if (!input->is_string()) continue;
     // The API accepts these values in any letter case, but the decoder knows only the lower-case names.
     const std::string value = lower(str(*input));

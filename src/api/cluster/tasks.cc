@@ -133,6 +133,7 @@ static Json task_json(const Manager& manager, const ClusterTask& task) {
   return out;
 }
 
+// Parses the values of the desired-state filter. An empty result selects all tasks.
 static Result<std::set<TaskState>> desired_states(const Filters& filters) {
   std::set<TaskState> states;
   for (const auto& name : filters.get("desired-state")) {
@@ -163,6 +164,7 @@ static Task<Result<>> handle_list_tasks(Api& api, Call& call) {
   CO_TRY(const Filters filters,
          Filters::parse(call.request(), {"desired-state", "id", "label", "name", "node", "service",
                                          "_up-to-date", "runtime"}));
+  // The node filter accepts an ID, a prefix of an ID, a hostname or "self".
   const auto matches_node = [&](const ClusterTask& task) {
     return filters.matches_any("node", [&](const std::string& input) {
       const std::string v = resolve_self(api.deps(), input);

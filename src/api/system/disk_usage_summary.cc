@@ -28,6 +28,7 @@ ItemUsage volume_item_usage(const Json& volume) {
   return {int_at(volume, {"UsageData", "RefCount"}) > 0, size, size};
 }
 
+// A build cache record with "Shared" set frees no space when it is removed.
 ItemUsage cache_item_usage(const Json& record) {
   const int64_t size = int_at(record, {"Size"});
   return {bool_at(record, {"InUse"}), size, bool_at(record, {"Shared"}) ? 0 : size};
@@ -44,6 +45,7 @@ constexpr UsageSection kUsageSections[] = {{"Images", "ImageUsage", image_item_u
                                            {"Volumes", "VolumeUsage", volume_item_usage},
                                            {"BuildCache", "BuildCacheUsage", cache_item_usage}};
 
+// Returns the counts and sizes of one section. Only inactive items count as reclaimable.
 JsonObject summarize(const JsonArray& items, const UsageSection& section) {
   int64_t active_count = 0, total_bytes = 0, reclaimable_bytes = 0;
   for (const Json& item : items) {

@@ -85,6 +85,8 @@ static int run_dry(const Subcommand& subcommand, CommandContext& ctx) {
   return result ? *result : fail_with_message(result.error().message);
 }
 
+// Parses the subcommand's arguments, runs it and returns the exit code. `dry_run` is the global --dry-run
+// flag, which may also follow the subcommand.
 static int run_subcommand(const Subcommand& subcommand, const std::vector<std::string>& argv,
                           CommandContext ctx, bool dry_run) {
   const std::string command_path = "panal compose " + std::string(subcommand.name);

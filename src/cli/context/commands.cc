@@ -132,6 +132,7 @@ Result<int> create_context(Session& session) {
   TRYV(validate_context_name(name));
   if (exists(meta_file(session.config, name)))
     return fail(Code::kConflict, "context \"" + name + "\" already exists");
+  // Without --from or --docker, the new context points to the daemon that is currently selected.
   JsonObject meta{{"Metadata", JsonObject{}},
                   {"Endpoints", JsonObject{{"docker", JsonObject{{"Host", session.client.address().host},
                                                                  {"SkipTLSVerify", false}}}}}};
@@ -323,6 +324,8 @@ Result<int> import_context(Session& session) {
   if (exists(meta_file(session.config, name)))
     return fail(Code::kConflict, "context \"" + name + "\" already exists");
   TRY(const Fd in, open_context_archive(from));
+  // The archive is extracted inside the configuration directory, so that its TLS files can be renamed into
+  // place.
   const std::string temp_dir = session.config.dir() + "/contexts/import-" + std::to_string(::getpid());
   TRYV(make_dirs(temp_dir));
   auto result = extract_tar(in.get(), temp_dir, "", "", /*preserve_owner=*/false);

@@ -57,8 +57,8 @@ Result<> check_file_references(const std::string& text) {
   return {};
 }
 
-// Host paths must be absolute. This check runs after interpolation, because a variable can expand to a
-// relative path.
+// Rejects relative host paths, which the loader has resolved to paths below kVirtualDirPrefix. This check
+// runs after interpolation, because a variable can expand to a relative path.
 Result<> check_host_paths(const Project& project) {
   for (const YamlEntry& service : project.section("services").entries) {
     const YamlNode* mounts = service.value.find("volumes");

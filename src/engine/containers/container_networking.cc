@@ -23,6 +23,7 @@ static PortRequest port_request(const std::string& port) {
   return request;
 }
 
+// Returns a request for each port binding and, with --publish-all, for each exposed port that has no binding.
 static std::vector<PortRequest> requested_ports(const Container& c) {
   std::vector<PortRequest> requests;
   for (const auto& [port, bindings] : c.host.port_bindings) {
@@ -122,6 +123,7 @@ Task<Result<>> ContainerNetworking::publish_ports(LivePtr live, Container& draft
 
 Task<void> ContainerNetworking::tear_down(Container& draft) {
   Networks& networks = deps_.networks;
+  // The built-in networks are host and none, whose endpoints have no interface.
   networks.endpoints().disconnect_builtin(draft);
   if (!has_own_network_namespace(draft)) co_return;
   co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
@@ -280,6 +282,7 @@ Task<Result<>> ContainerNetworking::disconnect(LivePtr live, std::string network
   co_return co_await finish_change(live);
 }
 
+// Removes an interface from a running container. It cannot be undone, so a failed step does not stop it.
 Task<void> ContainerNetworking::disconnect_running(LivePtr live, std::string name) {
   Container draft = live->record;
   Endpoint endpoint = std::move(draft.networks.extract(name).mapped());
@@ -321,6 +324,7 @@ Task<void> ContainerNetworking::adopt(LivePtr live) {
                 {{"container", c.id}, {"network", name}, {"error", restored.error().message}});
     reconnected |= restored.value_or(false);
   }
+  // At least one missing interface was recreated, so the routes, ports and files in /etc are updated too.
   if (reconnected) {
     if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
       log::warn("failed to update the container's network configuration after a reconnect",

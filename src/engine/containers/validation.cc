@@ -115,6 +115,7 @@ static Result<> check_ports(const HostConfig& host) {
   return {};
 }
 
+// The durations are nanoseconds, and 0 means that a duration is not set.
 static Result<> check_health(const HealthConfig& health) {
   for (const auto& [name, ns] : {std::pair{"Interval", health.interval},
                                  {"Timeout", health.timeout},
@@ -147,6 +148,7 @@ Result<> validate_container(const ContainerConfig& config, const HostConfig& hos
         return fail(Code::kInvalid, std::string("invalid Cap") + (list == &host.cap_add ? "Add" : "Drop") +
                                         ": unknown capability: \"" + name + "\"");
   TRYV(check_namespaces(config, host));
+  // The plan is built only to validate the log driver and its options.
   if (!host.log_config.type.empty()) TRYV(make_log_plan(host.log_config));
   TRY(const SecurityOptions security, parse_security_options(host.security_opt));
   if (!security.apparmor.empty() && security.apparmor != "unconfined" && !machine.apparmor)

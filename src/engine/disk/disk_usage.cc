@@ -19,6 +19,8 @@ static int64_t allocated_bytes(const std::string& path) {
   return std::min<int64_t>(info.st_size, int64_t{info.st_blocks} * 512);
 }
 
+// Returns the disk space of the JSON log and of the raw log that conmon writes. Matching by prefix includes
+// their rotated files.
 static int64_t log_bytes_in(const std::string& container_dir, const std::string& container_id) {
   const std::string json_log = json_log_path(container_dir, container_id);
   const std::string raw_log = raw_log_path(container_dir);
@@ -94,6 +96,7 @@ Task<void> DiskUsage::measure_containers(std::vector<DiskConsumer>& consumers) {
   DiskConsumer logs{"container logs",
                     "Recreate the container or update its service with --log-opt max-size."};
   DiskConsumer layers{"files written by containers", "Delete the files, or remove the container."};
+  // The list is copied, because containers may be added or removed while a measurement is suspended.
   std::vector<LivePtr> all;
   for (const auto& [id, live] : deps_.containers.all()) all.push_back(live);
   for (const LivePtr& live : all) {

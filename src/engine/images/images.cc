@@ -37,6 +37,7 @@ static void merge_previous_record(Image& image, const Image& previous) {
   image.from_peer = image.from_peer && previous.from_peer;
   image.pulled_for_tasks = image.pulled_for_tasks && previous.pulled_for_tasks;
   image.build_step = image.build_step && previous.build_step;
+  // The new record inherits the documents and the build history that it does not bring itself.
   if (image.index.empty()) image.index = previous.index;
   if (image.pushed_manifest.empty()) {
     image.pushed_manifest = previous.pushed_manifest;
@@ -76,9 +77,9 @@ static Task<bool> verify_blobs(LayerStore& files, std::vector<std::string> diges
   co_return true;
 }
 
-// Removes the variants and attestations whose own blobs are corrupted. A variant's blobs were written with a
-// record of its image, so only those of `suspect` images are verified. No boot ID covers an attestation, so
-// all of them are.
+// Removes the variants and attestations whose own blobs are corrupted. A variant's blobs were written
+// together with the record of its image, so they are verified only if that image is in `suspect`. No record
+// tells whether an attestation was synced before a crash, so all attestations are verified.
 static Task<void> recover_multi_platform(Images& images, LayerStore& files, MultiPlatformImage record,
                                          const std::vector<Image>& suspect) {
   const std::vector<std::string> blobs = record.blobs();
@@ -117,6 +118,8 @@ Task<void> Images::recover() {
   const auto has_lost_layer = [&lost_layers](const Image& image) {
     return std::ranges::any_of(image.chain_ids, [&](const auto& id) { return lost_layers.contains(id); });
   };
+  // An image is suspect if it has lost a layer, or if the host rebooted before its files were synced. A boot
+  // ID on any other image means that only the daemon has restarted, so the sync is still due.
   std::vector<Image> suspect;
   for (const auto& [id, image] : all()) {
     if (sync_.is_unverified(image.boot_id) || has_lost_layer(image))
@@ -220,6 +223,7 @@ Task<Result<std::string>> Images::add(Image image, std::vector<ArchiveFile> blob
                                       std::vector<std::string> tags) {
   const std::vector<std::string> digests = blob_digests(image);
   const std::vector<std::string> chain_ids = image.chain_ids;
+  // The pins end with this lambda, so that discard() can remove what a failed attempt has stored.
   const auto add_pinned = [&]() -> Task<Result<std::string>> {
     const Pin blob_pin(*this, digests);
     const Pin layer_pin(*this, chain_ids);
@@ -291,6 +295,7 @@ Result<> Images::tag(const std::string& name, const std::string& target, TaggedB
     record.from_peer = false;
     return record;
   };
+  // A tag from a user protects every variant from automatic removal.
   if (by == TaggedBy::kUser)
     for (const NamedImage& variant : catalog_.variants_of(found)) TRYV(claim_for_user(variant.image->id));
   TRYV(found.multi ? catalog_.put(with_tag(*found.multi)) : catalog_.put(with_tag(*found.image)));
@@ -337,6 +342,7 @@ int64_t Images::shared_size(const NamedImage& image) const {
         const Image& other = entry.second;
         return i < other.chain_ids.size() && other.chain_ids[i] == chain_ids[i] && !is_own(other);
       };
+      // The layers above the first unshared one cannot be shared either.
       if (!has_other_name && std::ranges::none_of(all(), has_layer)) break;
       const Layer* record = layer(chain_ids[i]);
       if (record && counted.insert(chain_ids[i]).second) shared += record->size_bytes;
@@ -357,7 +363,8 @@ Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents 
     co_return co_await store.remove(id, std::move(name), std::move(options));
   }
 
-  // A variant of a multi-platform image only loses its own names, which no container prevents.
+  // `owners` are the multi-platform images that have this image as a variant. If there are any, the image
+  // only loses its own names and is not deleted, so the containers that use it do not matter.
   const std::vector<NamedImage> owners = catalog_.containing(id);
   ImageUser user;
   if (owners.empty()) user.container = in_use(id, user.running);
@@ -374,6 +381,7 @@ Task<Result<ImageRemoval>> Images::remove(std::string name, bool force, Parents 
   }
   CO_TRYV(catalog_.put(std::move(updated)));
   ImageRemoval removal{.untagged = plan.untag};
+  // One event is published for each removed name, but it carries only the image ID.
   for (size_t i = 0; i < plan.untag.size(); ++i) publish_event("untag", id, id);
   if (!plan.deletes_image || !owners.empty()) co_return removal;
   CO_TRY(removal.deleted, co_await erase_with_parents(id, parents, std::move(in_use)));
@@ -400,6 +408,8 @@ Task<Result<std::vector<std::string>>> Images::erase_with_parents(std::string id
 }
 
 Task<Result<>> Images::erase(std::string id) {
+  // Erasing the record also removes the image from the multi-platform images that list it. Their blobs are
+  // collected first, and discard() keeps those that are still referenced.
   std::vector<std::string> variant_blobs;
   for (const NamedImage& owner : catalog_.containing(id))
     variant_blobs = sorted_union(variant_blobs, owner.multi->blobs());
@@ -426,6 +436,7 @@ void Images::repoint_layer_blob(const std::string& chain_id) {
 // meanwhile.
 Task<void> Images::discard(std::vector<std::string> chain_ids, std::vector<std::string> digests) {
   if (has_unreadable_records_) co_return;
+  // The layers of an image are listed lowest first, so this removes them from the top.
   for (auto it = chain_ids.rbegin(); it != chain_ids.rend(); ++it)
     if (!is_referenced(*it)) co_await layers_.remove(*it);
   for (const auto& digest : digests) {

@@ -49,6 +49,7 @@ static std::string insert_variant(MultiPlatformImage& record, const std::vector<
   if (std::ranges::find(record.variants, digest, &ImageVariant::digest) != record.variants.end())
     return digest;
   record.variants.insert(record.variants.end(), variants.begin(), variants.end());
+  // The variants are kept in the order of the index.
   std::ranges::stable_sort(record.variants, {}, [&entries](const ImageVariant& variant) {
     return std::ranges::find(entries, variant.digest, &IndexEntry::digest);
   });
@@ -243,6 +244,7 @@ static void add_user(ImageUser& user, const Images::InUse& in_use, const std::st
 Task<Result<ImageRemoval>> MultiPlatformStore::remove(std::string id, std::string name,
                                                       RemoveOptions options) {
   MultiPlatformImage record = images_.catalog().multi_platform().at(id);
+  // A container can block the removal only if it uses this image, or a variant that would be deleted with it.
   ImageUser user;
   add_user(user, options.in_use, id);
   for (const ImageVariant& variant : record.variants)
@@ -263,6 +265,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::remove(std::string id, std::strin
     CO_TRYV(images_.catalog().put(std::move(record)));
     co_return ImageRemoval{.untagged = plan.untag};
   }
+  // shrink() deletes a record that has no variants.
   record.variants.clear();
   CO_TRY(ImageRemoval removal, co_await shrink(std::move(record), std::move(options)));
   removal.untagged = plan.untag;
@@ -273,6 +276,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::remove_platforms(std::string name
                                                                 std::vector<ImagePlatform> platforms,
                                                                 RemoveOptions options) {
   CO_TRY(const NamedImage named, images_.resolve(name));
+  // A single-platform image is removed as a whole, provided that it matches every requested platform.
   if (!named.multi) {
     for (const ImagePlatform& platform : platforms) CO_TRYV(check_platform(name, *named.image, platform));
     co_return co_await images_.remove(name, options.force, options.parents, options.in_use);

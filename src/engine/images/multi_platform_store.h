@@ -4,6 +4,9 @@
 //
 // An image from a registry or an archive stays a single-platform image until a second variant of its index
 // arrives under the same name.
+//
+// A push may compress layers that are stored uncompressed. The resulting manifest and index are the "pushed"
+// forms, and the store recognizes an image by either form.
 #pragma once
 #include "engine/images/images.h"
 

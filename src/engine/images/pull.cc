@@ -125,7 +125,8 @@ Task<Result<>> ImagePuller::resolve_manifest(RegistrySession& session, Job& job)
       job.manifest = std::move(fetched.text);
     }
   }
-  // An image that was pushed from here may be stored with a different compression.
+  // An image that was pushed from here may be stored with a different compression. The pull then continues
+  // with the local manifest, whose blobs exist already, and keeps the registry's as the pushed manifest.
   const Image* local = images_.catalog().find_by_manifest_digest(digest);
   job.pushed_manifest.clear();
   if (local && local->manifest != job.manifest)
@@ -175,6 +176,7 @@ Task<Result<>> ImagePuller::fetch(RegistrySession& session, Job& job) {
 
 // Stores the downloaded image. If its name already has another variant of the index, the name keeps both.
 Task<Result<>> ImagePuller::add_to_store(RegistrySession& session, Job& job) {
+  // A reference with a digest does not set a tag, even if it names one.
   const std::string tag = job.ref.tag.empty() || !job.ref.digest.empty() ? "" : job.ref.familiar();
   if (const auto previous = images_.resolve(job.ref.familiar()))
     job.newer = previous->multi ? !previous->multi->has_image(job.image.id) : previous->id() != job.image.id;
@@ -194,7 +196,8 @@ Task<Result<>> ImagePuller::add_to_store(RegistrySession& session, Job& job) {
   incoming.pushed = job.pushed_manifest;
   incoming.for_builds = job.options.for_builds;
   incoming.for_tasks = job.options.for_tasks;
-  // The names are set afterwards, because a concurrent pull may add another variant meanwhile.
+  // An image that the index lists gets its names from assign_names() below, because a concurrent pull may add
+  // another variant meanwhile. Any other image gets them now.
   if (!can_be_variant) {
     incoming.tags = source.tags;
     incoming.repo_digests = source.repo_digests;
@@ -414,6 +417,7 @@ Task<Result<std::string>> ImagePuller::pull_with_timeout(ImageRef ref, PullOptio
     timed_out = true;
     pull_cancel->cancel();
   });
+  // kPullStarted is reported once the manifest is resolved, so it stops the timer.
   const ProgressCallback on_progress = [&](const ProgressLine& line) {
     if (timed_out || responded || line.kind != ProgressLine::Kind::kPullStarted) return;
     responded = true;

@@ -32,6 +32,7 @@ bool is_isolated(const Network& network) {
 std::string default_gateway_of(const Network& network, const Endpoint& endpoint, bool ipv6) {
   const std::string& gateway = ipv6 ? endpoint.gateway6 : endpoint.gateway;
   const std::string& address = ipv6 ? endpoint.ip6_address : endpoint.ip_address;
+  // Only a macvlan or ipvlan endpoint with an address can have a default route without a gateway.
   if (!gateway.empty() || address.empty() || !uses_parent_interface(network.driver)) return gateway;
   // In ipvlan's L3 modes, the default route names only the interface.
   if (is_isolated(network) || !parent_options_of(network).is_routed()) return "";
@@ -39,6 +40,7 @@ std::string default_gateway_of(const Network& network, const Endpoint& endpoint,
 }
 
 std::string interface_name(const Network& network, const Endpoint& endpoint, int index) {
+  // The endpoint's driver options may set the name, except on the ingress network.
   if (const auto own = endpoint_options_of(endpoint).interface; !own.empty() && !network.ingress) return own;
   return bridge_options_of(network).interface_prefix + std::to_string(index);
 }

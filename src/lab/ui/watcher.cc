@@ -27,8 +27,10 @@ void LabWatcher::watch(const std::string& dir, const std::vector<LabNode>& nodes
   (void)make_dirs(parent);  // Without this directory no lab can be created, so there is nothing to watch.
   // State files are replaced atomically, never modified in place.
   constexpr uint32_t kEvents = IN_CREATE | IN_DELETE | IN_MOVED_TO | IN_ONLYDIR;
+  // The watch on the parent reports when `dir` itself is created or removed.
   ::inotify_add_watch(inotify_.get(), parent.c_str(), kEvents);
   ::inotify_add_watch(inotify_.get(), dir.c_str(), kEvents);
+  // Closing a pidfd removes it from the epoll set. A pidfd becomes readable when its process exits.
   daemons_.clear();
   for (const LabNode& node : nodes) {
     if (!is_process_alive(node.daemon_pid, node.daemon_start_time)) continue;
@@ -41,6 +43,7 @@ void LabWatcher::watch(const std::string& dir, const std::vector<LabNode>& nodes
 
 Task<bool> LabWatcher::wait_for_change() {
   if (co_await epoll_.readable() != AsyncFd::Ready::kYes) co_return false;
+  // The events are discarded, because the caller reads the whole state again.
   std::array<char, 16384> events;
   while (::read(inotify_.get(), events.data(), events.size()) > 0) continue;
   co_return true;

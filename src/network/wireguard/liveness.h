@@ -47,6 +47,7 @@ class Liveness {
     if (now < next_probe(interval)) return false;
     if (unanswered_count_ == 0) unanswered_since_ = now;
     if (has_timed_out(now)) state_ = State::kDown;
+    // The probe counts as unanswered until record_response() resets the count.
     if (!is_down()) ++unanswered_count_;
     last_probe_ = now;
     return true;
@@ -66,6 +67,8 @@ class Liveness {
   static constexpr int kMinUnanswered = 6;
   static constexpr int kSuspectUnanswered = 2;
 
+  // A suspect address times out after two unanswered probes, and twice the longer of the retry interval and
+  // the round-trip time. Any address times out after kMinUnanswered probes and kTimeout.
   bool has_timed_out(MonoTime now) const {
     const Duration silence = now - unanswered_since_;
     if (is_suspect_ && unanswered_count_ >= kSuspectUnanswered &&

@@ -50,6 +50,7 @@ void PathSelector::adopt(const std::vector<TunnelPeerStatus>& device, MonoTime n
 }
 
 PathSelector::Peer& PathSelector::add_peer(const Member& member, NodeIndex carrier) {
+  // Each session gets its own random seed.
   const uint64_t seed = uint64_t{jitter_.next()} << 32 | member.index;
   Peer created{.session = {membership_.self().index, member.index, carrier, seed},
                .public_key = member.public_key};
@@ -148,6 +149,7 @@ void PathSelector::reconcile_peers(MonoTime now) {
   update_relays();
   for (auto& [index, peer] : peers_) {
     PeerSession& session = peer.session;
+    // A valid carrier is the peer itself or a manager. A new session has none yet.
     if (session.carrier() != index && !membership_.is_other_manager(session.carrier()))
       session.set_carrier(first_carrier(*membership_.find(index)), now);
     device_.set_carrier(index, session.carrier());
@@ -171,6 +173,7 @@ void PathSelector::update_relays() {
     direct_managers_ = std::move(direct);
     actions_.has_status_changed = true;
     for (const auto& [index, peer] : peers_)
+      // The available relays have changed, which matters to the active paths that lack a link on both sides.
       if (peer.status.first != PathState::kIdle && !peer.session.is_link_shared())
         schedule(index, kImmediately);
   }
@@ -280,6 +283,7 @@ void PathSelector::on_datagram(Destination source, std::string_view payload, Mon
   const Member* sender = message ? membership_.find(message->from) : nullptr;
   if (!sender) return;
   const bool is_forwarded = source.node != sender->index;
+  // A message for another node is forwarded only by a manager, and only once.
   if (message->to != membership_.self().index) {
     if (!is_forwarded && membership_.self().is_manager) forward(std::move(*message));
     return;
@@ -311,6 +315,7 @@ void PathSelector::forward(PathMessage message) {
 }
 
 void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, MonoTime now) {
+  // record_read() returns true for a routine read. Those are at least 20 seconds apart.
   if (reads_.record_read(now, peers_.size())) wake_silent_workers(device, now);
   accept_next_keys(device, now);
   device_.compare(device);
@@ -321,7 +326,8 @@ void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, M
   for (const PathMessage& message : forwarded_) senders.insert(message.from);
 
   for (auto& [index, peer] : peers_) {
-    // The endpoint of any other peer is only the candidate that is being tried.
+    // This loop records the endpoints that work. The device's endpoint is proven only if the link is up or a
+    // message to forward has just arrived from the peer. Otherwise it is the candidate that is being tried.
     if (!peer.session.link().is_up() && !senders.contains(index)) continue;
     const auto endpoint = parse_endpoint(endpoints[peer.public_key]);
     EndpointSearch& search = peer.session.search();
@@ -334,6 +340,7 @@ void PathSelector::on_device_read(const std::vector<TunnelPeerStatus>& device, M
     actions_.has_status_changed = true;
   }
 
+  // A message that was forwarded with an outdated endpoint of its sender is sent again with the current one.
   for (PathMessage& message : std::exchange(forwarded_, {})) {
     const auto sender = peers_.find(message.from);
     if (sender != peers_.end() && sender->second.session.search().last_working() != message.observed)
@@ -414,6 +421,7 @@ PeerPath PathSelector::path_to(const Member& member) const {
   const PeerSession* session = it == peers_.end() ? nullptr : &it->second.session;
   PeerPath path{.node_id = member.id, .state = session ? session->state() : PathState::kIdle};
 
+  // A member without a session is idle, and its traffic goes to the default relay.
   const NodeIndex carrier = session ? session->carrier() : device_.default_relay();
   // An idle path names the relay on which its traffic would start.
   const bool has_relay = path.state == PathState::kIdle || path.state == PathState::kRelayed;

@@ -7,6 +7,10 @@
 // carrier: the peer itself or a manager that relays. Two kinds of Upkeep occur only in large swarms. With
 // kOnRequest, a manager leaves the probing to a worker. With kWhileUsed, a session between two workers exists
 // only while they have traffic.
+//
+// The device is the kernel's WireGuard interface, and an endpoint is the outer IP address and UDP port of a
+// peer. Two nodes agree on their carrier by exchanging offers. A member's next key is the public key that it
+// has announced for a key rotation. To step a session is to run its state machine once.
 #pragma once
 #include "network/wireguard/device_table.h"
 #include "network/wireguard/membership.h"

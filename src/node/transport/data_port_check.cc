@@ -6,6 +6,7 @@ namespace panal {
 
 void DataPortCheck::open(uint16_t port) {
   if (socket_) return;
+  // The check sends no multicast. It uses this call for a UDP socket that is bound for IPv4 and IPv6.
   auto opened = network_.open_multicast(port);  // This also opens the port in the host's firewall.
   has_failed_ = !opened;
   if (!opened) return log::warn("failed to test the VXLAN port", {{"error", opened.error().message}});
@@ -26,9 +27,11 @@ bool DataPortCheck::send_to(const TunnelMember& node) {
   return true;
 }
 
+// Records the senders of datagrams whose payload is the ID of a known node.
 Task<void> DataPortCheck::receive_loop(std::shared_ptr<DatagramSocket> socket) {
   for (;;) {
     auto datagram = co_await socket->receive();
+    // close() has ended this check, so the result must not affect a later one.
     if (socket != socket_) break;
     if (!datagram) {
       has_failed_ = true;

@@ -1,6 +1,8 @@
 // Tests the VXLAN port before a swarm leaves the tunnel, while no VXLAN device on the host has that port.
 // Each node sends its ID to the nodes that it checks, and remembers the IDs that it receives. The datagrams
 // are not authenticated, because a forged one can only make a check pass.
+//
+// The tunnel is the WireGuard transport. Without it, overlay traffic needs the VXLAN port between the nodes.
 #pragma once
 #include "io/host_network.h"
 #include "node/transport/peer_directory.h"

@@ -12,6 +12,7 @@ namespace panal {
 std::set<std::string> routed_services(const Store& store) {
   std::set<std::string> ids;
   const auto& by_label = store.indexes.services_by_label.all();
+  // The index is sorted by label name, so the labels with the ingress prefix are adjacent.
   for (auto entry = by_label.lower_bound(kHttpIngressLabel);
        entry != by_label.end() && entry->first.starts_with(kHttpIngressLabel); ++entry)
     if (is_http_route_label(entry->first)) ids.insert(entry->second.begin(), entry->second.end());
@@ -49,6 +50,7 @@ std::optional<RouteSource> route_source(const Store& store, const Service& servi
   if (source.labels.empty()) return std::nullopt;
   source.id = service.meta.id;
   source.name = service.spec.name;
+  // If two services claim the same route, the lower rank wins, which is the older service.
   source.rank = service.meta.create_index;
   source.networks = overlay_networks_of(store, service.spec.task);
   for (const std::string& name : password_secrets(source.labels))

@@ -13,6 +13,7 @@ ServiceSlots::ServiceSlots(Draft& target_draft, const AgentProgress& agents, con
   TaskList found;
   for (const auto& id : draft.tasks_of(service.meta.id))
     if (const auto* task = draft.task(id)) {
+      // Each of these calls may replace the task in the draft, so the task is looked up again after it.
       normalize_task(*task);
       sync_usage_reporting(*draft.task(id));
       found.push_back(draft.task(id));
@@ -39,6 +40,7 @@ void ServiceSlots::normalize_task(const ClusterTask& original) {
     task.status.error = "its node was removed from the swarm";
     return draft.put(std::move(task));
   }
+  // Only an outdated task that still runs can adopt the new version, and the task of a job never does.
   if (is_current(original) || !is_alive || !should_run(original) || is_lost(original) ||
       is_job(service.spec.mode))
     return;
@@ -46,6 +48,7 @@ void ServiceSlots::normalize_task(const ClusterTask& original) {
   ClusterTask task = original;
   task.spec = service.spec.task;
   task.spec_version = service.spec_version;
+  // The task is not replaced, so the update neither monitors it nor counts the update delay from its start.
   task.verdict = Verdict::kPassed;
   task.first_started_at = {};
   // The new placement may be the fix for a task that keeps failing.
@@ -164,11 +167,13 @@ void ServiceSlots::delete_task(Slot& slot, const ClusterTask& task) {
 
 void ServiceSlots::stop_task(Slot& slot, const ClusterTask& original, TaskState desired_state) {
   ClusterTask task = original;
+  // The first step withdraws the task from the endpoint tables. A later pass sets the desired state.
   const bool may_have_traffic = !is_finished(task) && task.status.state >= TaskState::kRunning;
   if (task.serving && may_have_traffic) {
     task.serving = false;
     return update_task(slot, std::move(task));
   }
+  // Task states are ordered, and the desired state never moves backward.
   if (task.desired_state >= desired_state) return;
   if (may_have_traffic && should_run(task) && !agents_.is_endpoint_withdrawn(task))
     return draft.wait_for_drain(task);
@@ -208,6 +213,7 @@ bool ServiceSlots::waits_for_prefetch(const ClusterTask& task) {
 }
 
 void ServiceSlots::remove_slot(Slot& slot) {
+  // The loop uses a copy, because stop_task() replaces entries of `slot.tasks`.
   for (const auto* task : TaskList(slot.tasks)) {
     // The last task always gets the desired state `remove`, which marks the slot as free. Earlier tasks that
     // have been stopped need no update, and clear_removed_slot() decides which of them stay as history.

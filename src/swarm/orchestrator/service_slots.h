@@ -5,6 +5,9 @@
 // that has the current spec version, is alive, and is on a node where it may stay. A task is withdrawn from
 // the endpoint tables (`serving`) before its desired state changes. The desired state `remove` frees the slot
 // along with the task, whereas `shutdown` makes room for the slot's next task.
+//
+// A pass is one run of the planner, and the draft collects its changes to the store. The endpoint tables tell
+// the nodes which tasks receive traffic. A singleton is a service with one replica and the stop-first order.
 #pragma once
 #include "swarm/plan/draft.h"
 

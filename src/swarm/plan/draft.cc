@@ -11,6 +11,7 @@ Draft::Draft(const Store& store, Inventory& base_inventory, const WaitConditions
       previous_conditions_(previous_conditions) {}
 
 Draft::~Draft() {
+  // The inventory outlives the draft. Each changed object is released, and its stored version is held again.
   const auto undo = [this](const auto& changed, const auto& table) {
     for (const auto& [id, object] : changed) {
       inventory.release(object);

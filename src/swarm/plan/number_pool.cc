@@ -22,6 +22,7 @@ void NumberPool::release(uint32_t number) {
   const auto it = ref_counts_.find(number);
   if (it == ref_counts_.end() || --it->second > 0) return;
   ref_counts_.erase(it);
+  // Split the run that contains the number into the parts before and after it.
   const auto run = std::prev(runs_.upper_bound(number));
   const auto [first, last] = *run;
   runs_.erase(run);
@@ -31,6 +32,8 @@ void NumberPool::release(uint32_t number) {
 
 uint64_t NumberPool::next_free(uint64_t from, uint64_t end) const {
   if (from >= end) return end;
+  // Only the last run that starts at or before `from` can contain it. Adjacent runs are always merged, so the
+  // number after a run is free.
   const auto after = runs_.upper_bound(static_cast<uint32_t>(from));
   if (after == runs_.begin()) return from;
   const uint64_t last = std::prev(after)->second;

@@ -11,6 +11,7 @@ namespace panal {
 
 static constexpr size_t kMaxOutputBytes = 64 << 10;
 
+// Describes the file tree that panal-unpack mounts as its sandbox: the root filesystem and its mounts.
 static TreeJob job_of(const RootfsView& rootfs) {
   TreeJob job;
   job.root = rootfs.root;
@@ -116,6 +117,7 @@ Task<Result<>> ConfinedFiles::list_changes(std::string upper, std::vector<std::s
   co_return co_await run_unpack(loop_, {unpack_path_, "changes", encode_json(job)}, {}, std::move(sink));
 }
 
+// Converts a COPY or ADD request to the job that panal-unpack reads from its standard input.
 static CopyJob copy_job(const CopyRequest& request) {
   CopyJob job;
   for (const auto& t : request.trees) job.trees.push_back({t.ignore, t.is_stage});

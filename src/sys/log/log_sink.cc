@@ -78,8 +78,10 @@ class TlsSink final : public LogSink {
       co_return fail(Code::kUnavailable, "send: the log server closed the connection");
     std::string data(entry);
     data += address_.delimiter;
+    // With octet counting (RFC 5425), the length of the entry precedes it.
     if (address_.octet_counting) data.insert(0, std::to_string(data.size()) + " ");
     CO_TRYV(co_await stream_->write(data));
+    // The timer closes the stream, which ends a read that is still waiting for the acknowledgment.
     const TimerId deadline = loop_.call_after(address_.timeout, [this] { stream_->close(); });
     Result<> result;
     for (std::string received;
@@ -101,6 +103,7 @@ class TlsSink final : public LogSink {
   const LogAddress address_;
 };
 
+// Connects a UDP socket to the first address of `host`. The name lookup blocks.
 Result<Fd> connect_udp(const std::string& host, const std::string& port) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_socktype = SOCK_DGRAM;
@@ -114,6 +117,7 @@ Result<Fd> connect_udp(const std::string& host, const std::string& port) {
   return fd;
 }
 
+// Resolves `host`, and opens a TCP connection to the first of its addresses that accepts one.
 Task<Result<Fd>> connect_by_name(AsioLoop& loop, std::string host, uint16_t port, Duration timeout) {
   const auto work = [&host] { return resolve_host(host); };
   CO_TRY(const auto addresses, co_await blocking(loop, work, Lane::kRemote));
@@ -141,6 +145,7 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
     co_return std::make_unique<SocketSink>(
         loop, std::move(*fd), stream ? std::optional(address.delimiter) : std::nullopt, address.timeout);
   }
+  // For the remaining schemes, the target is "HOST:PORT", with an IPv6 address in brackets.
   const size_t colon = target.rfind(':');
   std::string host = target.substr(0, colon), port = target.substr(colon + 1);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);

@@ -74,6 +74,7 @@ Result<> Rtnl::query(nlmsghdr* message, std::string_view what, std::function<voi
     if (n < 0) return fail(sys_error(errno, what));
     const int code = mnl_cb_run(buffer.data(), static_cast<size_t>(n), sequence_,
                                 mnl_socket_get_portid(socket_), callback, &visit);
+    // libmnl returns MNL_CB_STOP at the end of a dump and at an acknowledgment.
     if (code == MNL_CB_STOP) return {};
     if (code < 0) return fail(sys_error(errno, what));
   }
@@ -81,7 +82,8 @@ Result<> Rtnl::query(nlmsghdr* message, std::string_view what, std::function<voi
 
 // ---- Links
 
-// Without an index, the kernel would select the interface that already has the new name.
+// The request selects the interface by its index. If that were 0, the kernel would take IFLA_IFNAME as the
+// selector, and would pick an interface that already has the new name.
 Result<> Rtnl::move(const std::string& name, int ns, const std::string& new_name) {
   const int at = index(name);
   if (at == 0) return fail(sys_error(ENODEV, "move link", name));
@@ -181,6 +183,7 @@ Result<> Rtnl::set_group(const std::string& name, uint32_t group) {
   return request(message.header, "set group of", name);
 }
 
+// Enables the IFLA_BRPORT_* attribute `flag` on the bridge port `name`. `what` describes that in an error.
 Result<> Rtnl::set_port_flag(const std::string& name, uint16_t flag, std::string_view what) {
   Message message(RTM_SETLINK);
   auto* body = message.body<ifinfomsg>();
@@ -331,6 +334,7 @@ Result<std::vector<std::string>> Rtnl::addresses(const std::string& name) {
   return out;
 }
 
+// Writes the route into an RTM_NEWROUTE or RTM_DELROUTE message.
 static Result<> fill_route(Rtnl& rtnl, Message& message, const Route& route) {
   auto* body = message.body<rtmsg>();
   // Without a destination, it is the default route of the gateway's address family.
@@ -393,6 +397,7 @@ Result<> Rtnl::add_rule(const PolicyRule& rule) {
                                    .action = FR_ACT_TO_TBL};
   if (source.prefix > 0) mnl_attr_put(message.header, FRA_SRC, source.size(), source.bytes.data());
   if (rule.mark != 0) {
+    // The mask equals the mark, so the rule matches whatever other bits a packet's mark has.
     mnl_attr_put_u32(message.header, FRA_FWMARK, rule.mark);
     mnl_attr_put_u32(message.header, FRA_FWMASK, rule.mark);
   }
@@ -409,6 +414,7 @@ Result<std::vector<std::string>> Rtnl::routes_through(const std::string& name, i
   const uint32_t wanted = name.empty() ? 0 : static_cast<uint32_t>(index(name));
   TRYV(dump(message.header, [&](const nlmsghdr* h) {
     const auto* body = static_cast<const rtmsg*>(mnl_nlmsg_get_payload(h));
+    // A prefix length of 0 marks a default route.
     if (body->rtm_table != RT_TABLE_MAIN || body->rtm_dst_len == 0 || body->rtm_type != RTN_UNICAST) return;
     std::string destination;
     uint32_t device = 0;

@@ -12,9 +12,11 @@ Task<void> DriftMonitor::run() {
     if (is_idle()) co_await wake_.wait(deps_.loop);
     co_await deps_.loop.sleep(kCheckInterval + deps_.mesh.table().nodes.size() * kCheckIntervalPerNode);
     report("tunnel", co_await deps_.tunnel.repair());
+    // A sandbox is the network namespace of an overlay network.
     for (const auto& sandbox : deps_.overlays.sandboxes())
       report(sandbox, co_await deps_.overlays.repair(sandbox));
     report("ingress", co_await deps_.mesh.repair_links());
+    // repair_next() checks one encrypted network in each round.
     report("encryption", co_await deps_.ipsec.repair_next());
     for (const auto& ns_path : deps_.container_rules.namespaces())
       report(ns_path, co_await deps_.container_rules.repair(ns_path));
@@ -31,7 +33,7 @@ bool DriftMonitor::is_idle() const {
          !deps_.mesh.is_programmed() && !deps_.tunnel.is_open();
 }
 
-// Logs a repair that changed something or failed, at most once in ten seconds.
+// Logs a repair that changed something (`repaired` is true) or failed, at most once in ten seconds.
 void DriftMonitor::report(const std::string& where, const Result<bool>& repaired) {
   if ((repaired && !*repaired) || deps_.loop.now() < next_log_at_) return;
   next_log_at_ = deps_.loop.now() + 10s;

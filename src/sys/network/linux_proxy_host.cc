@@ -90,6 +90,7 @@ Task<Result<>> LinuxProxyHost::install_filter(std::string ns_path) {
 Task<Result<>> LinuxProxyHost::allow_targets(std::string ns_path, std::set<ProxyTarget> targets) {
   const auto replace = [&]() -> Result<> {
     TRY(const auto ns, NamespaceGuard::enter(ns_path));
+    // The set is flushed and refilled in one transaction. Each field of an element's key must be padded.
     nft::Transaction transaction;
     transaction.flush(nft::Family::kInet, kProxyTable, kProxyTargets);
     for (const ProxyTarget& target : targets)

@@ -1,5 +1,8 @@
 // Implements ProxyHost with Unix sockets and nftables. It has no state: the filter lives in the proxy's
 // namespace and ends with it.
+//
+// The proxy is the haproxy process of the HTTP ingress. The filter lets it open connections only to its
+// targets, which are pairs of an IPv4 address and a port.
 #pragma once
 #include "io/proxy_host.h"
 #include "sys/network/container_rules.h"

@@ -36,9 +36,11 @@ Task<void> GrpcWire::serve(Stream& stream, Handler handler) {
   };
   co_await connection->run();
   co_await calls.join();
+  // The callback holds references to local variables of this coroutine.
   connection->on_stream = nullptr;
 }
 
+// Runs the handler for one incoming stream, and sends its status in the trailers.
 Task<void> GrpcWire::serve_call(std::shared_ptr<H2Connection> connection, std::shared_ptr<H2Stream> stream,
                                 const Handler& handler) {
   co_await loop_.yield();  // Leave nghttp2's callback first.
@@ -54,6 +56,7 @@ Task<void> GrpcWire::serve_call(std::shared_ptr<H2Connection> connection, std::s
   watch.spawn(cancel_on_close());
   const RpcStatus status = co_await handler(call);
   stream->handler_finished = true;
+  // This wakes cancel_on_close(), so that it ends.
   stream->event.notify(loop_);
   connection->reply(*stream, status.status, status.message, status.details);
   co_await watch.join();

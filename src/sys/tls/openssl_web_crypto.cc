@@ -123,6 +123,7 @@ class OpensslWebCrypto final : public WebCrypto {
     return parse_pem_certificates(text);
   }
 
+  // Returns the authority key identifier and the serial number of the first certificate in the PEM text.
   Result<CertificateId> certificate_id(const std::string& certificate) override {
     const Cert leaf = read_certificate(certificate);
     const ASN1_OCTET_STRING* authority = leaf ? X509_get0_authority_key_id(leaf.get()) : nullptr;
@@ -168,7 +169,8 @@ class OpensslWebCrypto final : public WebCrypto {
   }
 
  private:
-  // Parsing a key takes ten times as long as signing with it. The result is valid until the next call.
+  // Parses a PEM private key, and caches the last one because parsing takes ten times as long as signing. The
+  // result is valid until the next call.
   Result<EVP_PKEY*> read_key(const std::string& text) {
     if (!last_key_ || text != last_key_text_) {
       last_key_.reset(PEM_read_bio_PrivateKey(memory_bio(text).get(), nullptr, nullptr, nullptr));

@@ -23,6 +23,8 @@ Result<> GzipReader::open() {
   compressed_bytes_ = 0;
   output_finished_ = false;
   reader_ = make_decompressing_reader();
+  // The raw format yields the decompressed blob as a single entry. An empty blob has no entry, so reading the
+  // header returns ARCHIVE_EOF.
   archive_read_support_format_raw(reader_.get());
   archive_read_support_format_empty(reader_.get());
   archive_entry* entry = nullptr;
@@ -56,6 +58,7 @@ Result<> GzipReader::fill() {
 Result<size_t> GzipReader::read(char* buffer, size_t capacity) {
   deflate_.next_out = reinterpret_cast<Bytef*>(buffer);
   deflate_.avail_out = static_cast<uInt>(capacity);
+  // zlib may consume input without producing output. The loop continues then, because 0 would mean the end.
   while (deflate_.avail_out == capacity && !output_finished_) {
     if (deflate_.avail_in == 0 && !input_finished_) TRYV(fill());
     const int code = ::deflate(&deflate_, input_finished_ ? Z_FINISH : Z_NO_FLUSH);

@@ -1,4 +1,7 @@
 // The volume commands of panal-unpack. Each one enters a sandbox that has only the directories of its job.
+//
+// A tree is one version of a volume's files: a snapshot or the live directory. A label is opaque data that
+// the sender attaches to a version. The pool is the storage that holds this node's cluster volumes.
 #include <fcntl.h>
 
 #include <algorithm>
@@ -51,6 +54,7 @@ Result<> enter_volume_sandbox(const std::vector<VolumeTree>& readable,
   return enter_sandbox(sandbox, XattrAccess::kTrusted);
 }
 
+// Sends `job.tree` to a replica over standard input and output, and reports the progress to the daemon.
 Result<VolumeJobReport> send_command(const VolumeJob& job) {
   SendOptions options{.tree = job.tree, .label = base64_decode(job.label_base64).value_or("")};
   if (job.is_pre_copy) options.mode = SendOptions::Mode::kPreCopy;
@@ -112,6 +116,7 @@ Result<VolumeJobReport> backup_command(const VolumeJob& job) {
   return VolumeJobReport{.backup = backup};
 }
 
+// Writes a backup archive of `version` to `path`, syncs it, and reads it back to verify it.
 Result<BackupResult> write_and_verify(TreeVersion& version, const std::string& path) {
   const Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return fail(sys_error(errno, "create", path));
@@ -124,6 +129,7 @@ Result<BackupResult> write_and_verify(TreeVersion& version, const std::string& p
   return read_backup(input, nullptr);
 }
 
+// Writes a backup to the file `job.target`. The file gets that name only after it has been verified.
 Result<VolumeJobReport> backup_file_command(const VolumeJob& job) {
   const std::string dir = job.target.substr(0, job.target.rfind('/') + 1);
   if (!exists(dir)) return fail(Code::kNotFound, "the directory " + dir + " does not exist");
@@ -143,6 +149,7 @@ Result<VolumeJobReport> backup_file_command(const VolumeJob& job) {
   return VolumeJobReport{.backup = *backup};
 }
 
+// Extracts the backup archive on standard input into the directory `job.target`.
 Result<VolumeJobReport> restore_command(const VolumeJob& job) {
   ArchiveInput input(STDIN_FILENO);
   TRYV(enter_volume_sandbox({}, {job.target}));
@@ -151,14 +158,16 @@ Result<VolumeJobReport> restore_command(const VolumeJob& job) {
   const auto backup = read_backup(input, &builder);
   // A missing target of a hard link must not look like a missing volume.
   if (!backup && backup.error().code == Code::kNotFound) return fail(Code::kInvalid, backup.error().message);
+  // explain() marks the error as kPoolFull if the file system has run out of space.
   if (!backup) return fail(builder.space().explain(backup.error()));
   TRYV(builder.finish());
   return VolumeJobReport{.backup = *backup};
 }
 
+// Copies `job.tree` into the directory `job.target`.
 Result<VolumeJobReport> copy_command(const VolumeJob& job) {
   TRYV(enter_volume_sandbox({job.tree}, {job.state_dir, job.target}));
-  // Both sides are on this host, so the IDs stay as they are.
+  // Both sides are on this host, so the empty OwnerMap leaves the user and group IDs as they are.
   TRY(TreeVersion version, TreeVersion::open(job.tree, OwnerMap(), job.state_dir));
   TRY(ConfinedTree tree, ConfinedTree::open(job.target));
   TreeBuilder builder(std::move(tree), ask_pool_to_grow);

@@ -24,6 +24,7 @@ Result<> for_each_parallel(const Context& ctx, const std::vector<ProjectContaine
   std::vector<Result<>> results(containers.size());
   const size_t batch_size = ctx.max_parallel ? ctx.max_parallel : containers.size();
   for (size_t begin = 0; begin < containers.size(); begin += batch_size) {
+    // The threads are joined when this vector is destroyed, before the next batch starts.
     std::vector<std::jthread> threads;
     for (size_t i = begin; i < std::min(containers.size(), begin + batch_size); ++i)
       threads.emplace_back([&, i] { results[i] = action(containers[i]); });

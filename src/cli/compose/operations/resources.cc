@@ -65,6 +65,7 @@ bool should_recreate_volume(const Project& project, const client::VolumeSummary&
     return false;
   }
   const std::string hash = label_value(existing.labels, label::kConfigHash);
+  // A volume without a config hash cannot be compared, so it is kept.
   if (hash.empty() || hash == string_at(request.at("Labels"), {label::kConfigHash})) return false;
   if (outdated == OutdatedVolume::kRecreate) return true;
   warn("volume \"" + existing.name +
@@ -82,6 +83,7 @@ Result<std::set<std::string>> ensure_network(const Context& ctx, const Project& 
   const auto existing = ctx.client.networks().inspect(name);
   if (!existing && existing.error().code != Code::kNotFound) return fail(existing.error());
   if (is_enabled(network.value, "external")) {
+    // On a worker, a missing network may be an overlay network that the node has not received yet.
     if (existing || is_swarm_worker(ctx)) return disconnected;
     return fail(Code::kNotFound, "network " + name + " declared as external, but could not be found");
   }

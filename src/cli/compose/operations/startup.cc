@@ -61,6 +61,7 @@ class StartupScheduler {
                    ContainersByService containers)
       : ctx_(ctx), project_(project), options_(options), containers_(std::move(containers)) {}
 
+  // Runs until no worker is starting containers and no gate is open. Returns the first error.
   Result<> run() {
     build_graph();
     for (;;) {
@@ -84,6 +85,8 @@ class StartupScheduler {
       const YamlNode* service = project_.find_service(name);  // null for an orphan
       for (const Dependency& dependency : service ? dependencies_of(*service) : std::vector<Dependency>()) {
         const bool is_outside = !pending_.contains(dependency.service);
+        // A dependency outside the selection is not awaited with --no-deps, or if the project does not have
+        // it.
         if (is_outside && (options_.ignores_other_services || !project_.find_service(dependency.service)))
           continue;
         add_waiter(name, dependency);
