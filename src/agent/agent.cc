@@ -39,6 +39,9 @@ static bool has_ingress_report(const Executor& executor, uint64_t reported_versi
   return executor.ingress && executor.ingress->report_version() != reported_version;
 }
 
+// Adds the status of the HTTP ingress proxy to the message, and records its version as reported. The drain
+// hold asks the leader to wait longer for an acknowledgement, because after a reload the old proxy process
+// may still send requests to removed tasks.
 static void add_ingress_report(const NodeIngress& ingress, uint64_t& reported_version,
                                AgentMessage& message) {
   reported_version = ingress.report_version();
@@ -154,6 +157,7 @@ Task<void> Agent::try_managers() {
     const bool was_restarted = version != description_version_;
     // Every attempt that ends counts as a failure, until a redirect below shows that the manager responds.
     failed_at_[address] = deps_.loop.now();
+    // A session that restart_session() has ended, or a long attempt, is no reason to delay the next one.
     if ((was_connected && was_restarted) || deps_.loop.now() - start_time > kBackoffResetTime)
       backoff_ = kMinReconnectBackoff;
     // A stream that ended without assignments was no session, so the next manager is tried.
@@ -222,6 +226,7 @@ Task<void> Agent::receive_loop(Session& session) {
   for (;;) {
     const auto message = co_await session.stream.read();
     if (!message) session.error = message.error();
+    // A successful read without a message is the end of the stream.
     if (!message || !*message) break;
     session.last_received = deps_.loop.now();
     if ((*message)->empty()) continue;  // A heartbeat.
@@ -265,6 +270,7 @@ Task<void> Agent::send_loop(Session& session) {
       co_return;
     }
 
+    // If nothing is left to send, the loop sleeps until the next heartbeat or until there is something new.
     if (pending_statuses_.empty() && !changed_volume_report() &&
         ackable_index(deps_.executor, applied_index_) <= acked_index_ &&
         !has_ingress_report(deps_.executor, session.ingress_version)) {

@@ -152,7 +152,8 @@ Task<void> RunStep::forward_output(LivePtr container) {
 // Returns the exit code once the container has exited and all of its output has been reported.
 Task<Result<int>> RunStep::start_and_wait(LivePtr container) {
   Containers& containers = deps_.engine.containers;
-  // The container may have exited already.
+  // A cancellation of the build kills the container, which ends the wait below.
+  // The result is ignored, because the container may have exited already.
   const auto kill = [&]() -> Task<void> { (void)co_await containers.lifecycle().kill(container, "KILL"); };
   Scope scope;
   const auto run = [&]() -> Task<Result<int>> {

@@ -99,6 +99,8 @@ Result<Client> Client::with_api_version(const std::string& version, const std::s
                 fmt::format("{} requires API version {}, but the daemon's API version is {}", feature,
                             version, available));
   Client copy = *this;
+  // The copy gets a version object of its own, so that the original keeps its version. A fixed version has
+  // passed the check above and stays.
   if (!version_->is_fixed()) copy.version_ = std::make_shared<ApiVersion>(version);
   return copy;
 }
@@ -137,6 +139,8 @@ Result<OpenRequest> Client::open_request(const HttpCall& request) const {
   for (const auto& [name, value] : request.headers) head.add(name, value);
   add_body_headers(head, request);
 
+  // A write error is not returned here. The daemon may have rejected the request early, and its response then
+  // explains more.
   Result<> sent = write_all(fd.get(), head.text() + request.body);
   return OpenRequest{std::move(fd), std::move(sent)};
 }
@@ -159,6 +163,7 @@ Result<HttpResult> Client::send(const HttpCall& request) const {
     TRY(HttpResult response, read_response(std::move(connection), request));
     if (response.status < 400) return response;
 
+    // The result is empty unless the daemon has rejected the API version as too new.
     const std::string max_version = parse_max_api_version(extract_error_message(response.body));
     if (!can_retry || max_version.empty()) return fail(daemon_error(response));
     version_->settle(max_version);

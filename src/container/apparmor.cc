@@ -46,6 +46,7 @@ std::string default_apparmor_profile(const std::string& daemon_profile) {
   // The permission letters are r (read), w (write), k (lock), l (link) and x (execute).
   out += deny_all_except("/proc/", "sys/kernel/shm", "1-9", "wl");
   out += "  deny /proc/{kcore,sysrq-trigger} rwklx,\n";
+  // In /sys, it may write only to the cgroup file system.
   out += deny_all_except("/sys/", "fs/cgroup/", "", "wklx");
   out += "  deny /sys/{firmware,kernel/security,devices/virtual/powercap}/** rwklx,\n";
   return out + "}\n";

@@ -27,6 +27,7 @@ Result<std::vector<std::string>> parse_ps_args(const std::string& ps_args) {
     const size_t equals = args[i].find('=');
     if (i == 0 || equals == std::string::npos) continue;
     const std::string column = args[i].substr(0, equals);
+    // If nothing follows the "=", the next argument is taken as the title.
     const std::string title = equals + 1 < args[i].size() ? args[i].substr(equals + 1)
                               : i + 1 < args.size()       ? args[i + 1]
                                                           : "";

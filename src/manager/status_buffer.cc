@@ -9,6 +9,7 @@ static constexpr size_t kMaxStatusTextBytes = 8 << 10;
 static constexpr size_t kMaxStatusPorts = 1024;
 
 static void truncate_status_text(std::string& text) {
+  // The cut may split a UTF-8 sequence, so to_utf8() makes the text valid again.
   if (text.size() > kMaxStatusTextBytes) text = to_utf8(text.substr(0, kMaxStatusTextBytes));
 }
 
@@ -16,6 +17,7 @@ void TaskStatusBuffer::record(const Store& store, const std::string& node_id, co
                               TaskStatus status) {
   const ClusterTask* task = store.task(task_id);
   if (!task || task->node_id != node_id) return;
+  // Truncating these fields would falsify them, so an oversized status is dropped.
   if (status.ports.size() > kMaxStatusPorts || status.container_id.size() > kMaxStatusTextBytes) return;
   truncate_status_text(status.message);
   truncate_status_text(status.error);
@@ -26,6 +28,7 @@ void TaskStatusBuffer::drain_into(Command& command, const Store& store, WallTime
   for (auto& [node_id, statuses] : std::exchange(statuses_, {}))
     for (auto& [task_id, status] : statuses) {
       const ClusterTask* task = store.task(task_id);
+      // The store may have changed since record() accepted the status.
       if (!task || task->node_id != node_id) continue;
       if (is_terminal(task->status.state) || status.state < task->status.state) continue;
       status.time = task->status.time;  // A different time alone is not a change.

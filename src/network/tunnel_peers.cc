@@ -79,6 +79,7 @@ TunnelPeerEdits TunnelPeerTable::update(const std::vector<TunnelPeer>& changed) 
       if (const auto cidr = parse_cidr(text)) allowed.emplace(cidr->first(), cidr->prefix);
 
     Entry& entry = peers_[peer.public_key];
+    // A prefix that the peer loses counts as unused until another changed peer takes it over.
     for (const Prefix& prefix : entry.allowed) {
       if (allowed.contains(prefix)) continue;
       owners_.erase(prefix);
@@ -88,6 +89,7 @@ TunnelPeerEdits TunnelPeerTable::update(const std::vector<TunnelPeer>& changed) 
     TunnelPeerEdit edit{
         .public_key = peer.public_key, .endpoint = peer.endpoint, .keepalive = peer.keepalive};
     for (const Prefix& prefix : allowed) {
+      // The device takes an added prefix from its previous owner, so the table does the same.
       const std::string previous = std::exchange(owners_[prefix], peer.public_key);
       if (previous == peer.public_key) continue;
       if (!previous.empty()) peers_[previous].allowed.erase(prefix);
@@ -115,6 +117,7 @@ void TunnelPeerTable::note_endpoints(const std::vector<TunnelPeerStatus>& device
 }
 
 TunnelPeerEdits TunnelPeerTable::reconcile(const std::vector<TunnelPeerStatus>& device) const {
+  // The edits are those that turn a table of the device's current peers into this table.
   TunnelPeerTable actual = adopt(device);
   std::vector<std::string> unwanted = actual.public_keys();
   std::erase_if(unwanted, [this](const std::string& key) { return peers_.contains(key); });

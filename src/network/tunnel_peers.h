@@ -1,5 +1,8 @@
 // The peers that a WireGuard device should have. The table turns each change into edits that leave unchanged
 // prefixes in place at all times, and it can configure a new device from scratch. This code does no I/O.
+//
+// A prefix is one of a peer's allowed IPs, and belongs to only one peer at a time. A node has a tunnel
+// address, whose traffic another node may relay, and a link address, which is reached only directly.
 #pragma once
 #include <map>
 #include <set>

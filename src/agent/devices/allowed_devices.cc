@@ -48,6 +48,7 @@ void remove_common_units(UnitsByName& devices) {
     std::erase_if(units, [&](const std::string& unit) { return common.contains(unit); });
 }
 
+// Drops devices from the end until the estimated size of their JSON fits in kMaxOfferBytes.
 void truncate_offer(std::vector<NamedDevice>& devices) {
   size_t size_bytes = 0;
   const auto first_omitted = std::ranges::find_if(devices, [&](const NamedDevice& device) {
@@ -73,6 +74,8 @@ class DeviceScan {
   // Adds the other names of the allowed device nodes. Call it after the last allow().
   void add_aliases() {
     if (allowed_nodes_.empty()) return;
+    // The candidates are the subdirectories of /dev that hold an allowed name, and udev's symlinks. A
+    // candidate becomes a name only if all of its device nodes are allowed.
     std::set<std::string> candidates;
     for (const auto& [name, units] : names_)
       if (name.starts_with("/dev/") && directory_of(name) != "/dev") candidates.insert(directory_of(name));
@@ -114,7 +117,8 @@ class DeviceScan {
       const bool has_wildcard = component.find_first_of("*?") != std::string::npos;
       for (const std::string& directory : std::exchange(matches, {})) {
         const std::string path = directory.empty() ? "/" : directory;
-        // An entry of a directory such as /tmp or /run changes often, and matters only while it is missing.
+        // Directories such as /tmp and /run change often. Outside /dev, a directory is therefore not watched
+        // if the component has no wildcard and already exists as a subdirectory.
         const bool is_present = !has_wildcard && files_.is_directory(directory + "/" + component);
         if (!is_present || directory.starts_with("/dev")) watch_.add(path, Changes::kEntries);
         for (const std::string& name : has_wildcard ? files_.list_dir(path) : std::vector{component})
@@ -159,6 +163,7 @@ class DeviceScan {
     }
   }
 
+  // Allows the CDI devices that match a pattern such as "nvidia.com/gpu=*". The part before "=" is the kind.
   void allow_cdi(const std::string& pattern, Sharing sharing) {
     for (const auto& [name, units] : cdi_devices_of(pattern.substr(0, pattern.find('=')))) {
       if (!matches_device_pattern(pattern, name)) continue;
@@ -180,6 +185,7 @@ class DeviceScan {
   UnitsByName cdi_devices_of(const std::string& kind) {
     UnitsByName devices;
     for (const auto& [name, spec] : cdi_specs().by_name()) {
+      // The spec's own edits apply to each of its devices, so they must be supported and resolvable too.
       if (spec->kind != kind || !spec->edits.unsupported_field.empty() || !resolve_units(spec->edits))
         continue;
       const OciEdits& edits = spec->devices.at(name.substr(kind.size() + 1));
@@ -195,7 +201,8 @@ class DeviceScan {
     return devices;
   }
 
-  // Returns nullopt if a device node is missing.
+  // Returns the units of the device nodes that the CDI edits add to a container, or nullopt if a node is
+  // missing.
   std::optional<Units> resolve_units(const OciEdits& edits) {
     Units units;
     for (const CdiNode& requested : edits.nodes) {

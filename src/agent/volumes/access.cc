@@ -110,16 +110,19 @@ Task<Result<std::string>> VolumeAccess::acquire(std::string name, VolumeUser use
   (void)co_await wait_until([&] { return leases_.permits_writes(*copy); }, kReadyTimeout);
   if (const std::string reason = obstacle(*copy); !reason.empty())
     co_return fail(Code::kConflict, "volume " + name + " is not ready: " + reason);
+  // If the volume has automatic failover, this puts the container under the watchdog that enforces its lease.
   CO_TRYV(leases_.guard(*copy, user));
   co_return copy->id();
 }
 
 Task<Result<CopyPtr>> VolumeAccess::ensure(std::string name, Labels labels, Labels options) {
   if (const CopyPtr copy = context_.copies.find_by_name(name)) {
+    // Only a cluster volume can have its primary on another node.
     if (copy->ownership != Ownership::kAssigned || copy->role() == VolumeRole::kPrimary) co_return copy;
     co_return fail(not_here_error(name));
   }
   const VolumeSwarm& swarm = context_.swarm;
+  // The node ID is empty outside a swarm, and the store below is null on a worker.
   if (swarm.node_id.empty())
     co_return co_await create_standalone(std::move(name), std::move(labels), std::move(options),
                                          VolumeOperationKind::kCreate);

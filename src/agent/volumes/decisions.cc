@@ -21,6 +21,7 @@ bool is_outdated(const ClusterVolume& assigned, const ClusterVolume& known) {
   // A removal is final, so only a state without it can be outdated.
   if (assigned.is_removed || known.is_removed) return !assigned.is_removed;
   if (assigned.epoch != known.epoch) return assigned.epoch < known.epoch;
+  // A move seals the primary, which means that it forbids all writes.
   // In the last phase of a move, an earlier state would lift the seal while the target may become the
   // primary.
   const bool is_sealed = known.operation && known.operation->kind == VolumeOperationKind::kMove &&
@@ -70,8 +71,11 @@ std::string find_tree(const VolumeCopy& copy, const SnapshotId& id) {
 std::vector<std::string> unused_trees(const VolumeCopy& copy) {
   std::set<std::string> used(copy.pinned_trees.begin(), copy.pinned_trees.end());
   for (const KeptSnapshot& snapshot : copy.record.named) used.insert(tree_name(snapshot));
+  // A nonzero `primary_epoch` marks the data of a primary, which keeps its latest snapshot.
   if (copy.record.primary_epoch != 0) used.insert(tree_name(copy.record.version.snapshot));
   for (const auto& [node_id, link] : copy.links) {
+    // A replica has the snapshot that it last acknowledged, or the one being sent if that acknowledgement was
+    // lost.
     used.insert(tree_name(link->progress.snapshot));
     used.insert(tree_name(link->sending));
     // Until a replica has responded, its base may be any unnamed snapshot from before the restart.
@@ -124,6 +128,7 @@ Result<> check_delivery(const SnapshotId& delivered, const ReplicaContents& repl
 
 Result<> check_move_target(const VolumeCopy& copy, const ReplicaContents& replica) {
   for (const KeptSnapshot& snapshot : copy.record.named) {
+    // The move loses nothing if the replica has the snapshot, or if this node has no data for it either.
     if (std::ranges::count(replica.named, snapshot) > 0 || !copy.trees.contains(tree_name(snapshot)))
       continue;
     // The replica will still pass this snapshot on its way to the latest one.

@@ -1,4 +1,8 @@
 // The decisions that a node makes about its copy of a volume. These functions do no I/O.
+//
+// copy.h defines primary, epoch, term and tree. `assigned` is the state of a volume that the leader has just
+// sent, and `known` is the one that the node had before. A version is promotable if a copy that has it may
+// become the primary.
 #pragma once
 #include "agent/volumes/copy.h"
 

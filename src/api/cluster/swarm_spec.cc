@@ -110,6 +110,8 @@ Result<> read_swarm_spec(const Json& json, ClusterSettings& settings, CaConfig& 
   if (!json.is_object()) return fail(Code::kInvalid, "invalid JSON: Spec must be an object");
   JsonReader reader(json.get_object(), {.key = "Spec"}, error);
   SwarmSpecSection section{settings, ca_config, autolock};
+  // The sections refer to the caller's objects, so this decodes directly into them. Only the Raft values are
+  // collected first, because they need validation.
   fields(reader, section);
   if (error) return std::unexpected(*error);
   TRYV(apply_raft_settings(section.raft, settings));

@@ -59,6 +59,7 @@ void warn_about_empty_port_bindings(const CreateBody& body, std::vector<std::str
                        join(ports, ", ") + ". Such bindings will be discarded in a future version.");
 }
 
+// Drops or rejects the options of a mount that API version 1.`minor` does not have.
 static Result<> apply_api_version(Mount& m, int minor) {
   // Each number is the API version that added the option.
   if (minor < 40) m.non_recursive = false;

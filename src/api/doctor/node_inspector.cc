@@ -66,12 +66,17 @@ NodeInspector::NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probe
 
 // ---- This host
 
+// Adds the subnets of the engine's networks, the firewall problems and the port conflicts of the routing
+// mesh.
 void NodeInspector::add_network_facts(DaemonFacts& facts) const {
   for (const auto& [id, network] : deps_.networks.all()) {
-    // Networks of the other drivers, and a bridge that the administrator made, share the host's subnets.
+    // Networks of the other drivers use the host's own subnets, so an overlap with a host route is no
+    // problem.
     if (network.driver != "bridge" && network.driver != "overlay") continue;
     // A network's own route must not be reported as a host route that overlaps its subnet.
     std::erase_if(facts.routes, [&](const HostRoute& route) { return route.interface == network.bridge; });
+    // The same holds for a bridge that the administrator made. A config-only network does not use its
+    // subnets.
     if (network.interface_preexists || network.config_only) continue;
     for (const auto& pool : network.pools)
       facts.subnets.push_back({network.name, pool.subnet, network.ingress});
@@ -177,6 +182,7 @@ Task<DiagnoseResponse> NodeInspector::collect(DiagnoseRequest request) {
     for (const auto& sender : request.senders) {
       if (tags.contains(probe_tag(request.run_id, sender, ProbeSize::kFullMtu))) continue;
       const bool has_small = tags.contains(probe_tag(request.run_id, sender, ProbeSize::kSmall));
+      // If only the small probe has arrived, the port is open but the path drops packets of the full MTU.
       (has_small ? response.lost_large : response.lost).push_back(sender);
     }
     if ((response.lost.empty() && response.lost_large.empty()) || deps_.loop.now() >= deadline)

@@ -69,6 +69,7 @@ static std::vector<std::string> sort_by_full_name(std::vector<std::string> tags)
   return tags;
 }
 
+// Returns one entry of GET /images/json. It lists only the tags that pass the `reference` filter.
 static JsonObject image_summary(ApiDeps& deps, const HttpRequest& request, const Filters& filters,
                                 const NamedImage& named) {
   const int minor = api_minor_version(request);
@@ -356,6 +357,7 @@ static std::vector<std::string> prunable_tags(ApiDeps& deps, const NamedImage& i
     auto ref = is_created_from(container->record, image) ? parse_tagged_reference(container->record.image_ref)
                                                          : fail(Code::kNotFound, "");
     if (!ref) continue;
+    // A container that was created from NAME:TAG@DIGEST keeps NAME:TAG.
     ref->digest.clear();
     std::erase(prunable, ref->familiar());
   }
@@ -397,6 +399,7 @@ static Task<Result<>> prune_images(Api& api, Call& call) {
     // Removal by ID is forced, so that it also succeeds for an image with several tags.
     const bool by_id = name.starts_with("sha256:");
     auto removed = co_await deps.images.remove(name, by_id, Images::Parents::kRemove, in_use);
+    // An image that cannot be removed, for example because a container now uses it, does not fail the prune.
     if (!removed) continue;
     for (const auto& t : removed->untagged) deleted.push_back(JsonObject{{"Untagged", t}});
     for (const auto& d : removed->deleted) deleted.push_back(JsonObject{{"Deleted", d}});

@@ -62,6 +62,7 @@ JsonObject network_services(const Store& store, const std::string& network_id) {
     const bool is_standalone = is_attachment(task);
     const std::string service = is_standalone ? "" : task.service_name;
     if (!out.contains(service)) out[service] = empty_service(store, task.service_id, network_id);
+    // The task of a global service has no slot number, so its name contains the node ID instead.
     const std::string slot = task.slot ? std::to_string(task.slot) : task.node_id;
     out[service].get_object()["Tasks"].get_array().push_back(
         JsonObject{{"Name", is_standalone ? task.service_name : task.service_name + "." + slot + "." + id},

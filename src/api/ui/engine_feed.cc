@@ -56,6 +56,8 @@ static Group group_of(const Container& container) {
   return {container.id, container.name, ""};
 }
 
+// Maps a container's phase to the closest task state. A created container with an error has failed to start,
+// and the default case covers the containers that have exited or are being removed.
 static TaskState state_of(const Container& container) {
   switch (container.state.phase) {
     case Phase::kRunning:
@@ -143,6 +145,7 @@ std::map<std::string, EngineFeed::Rows> EngineFeed::read_tables() const {
   out["nodes"][local_node_id(deps_)] = local_node_row(deps_);
   std::map<std::string, std::vector<const Container*>> groups;
   for (const auto& [id, live] : deps_.containers.all()) {
+    // The engine runs these containers for its own purposes, so the UI does not list them.
     if (live->record.is_build_step || live->record.is_ingress_proxy) continue;
     out["tasks"][id] = container_row(deps_, live->record);
     groups[group_of(live->record).id].push_back(&live->record);
@@ -172,6 +175,7 @@ std::map<std::string, EngineFeed::Rows> EngineFeed::read_tables() const {
 std::string EngineFeed::snapshot() {
   JsonArray managers;
   for (const auto& [id, address] : deps_.swarm->remote_managers()) managers.push_back(Json(address));
+  // "all" marks the line as a complete state instead of a change, and "me" is the ID of this node.
   JsonObject line{{"all", true}, {"now", Row::seconds(deps_.loop.wall_now())}, {"me", local_node_id(deps_)}};
   line["swarm"] = deps_.swarm->is_active() ? "worker" : "none";
   if (!managers.empty()) line["managers"] = std::move(managers);

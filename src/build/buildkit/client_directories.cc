@@ -42,6 +42,7 @@ static Result<std::vector<std::string>> parse_ignore_lines(const std::string& te
   return out;
 }
 
+// Returns the name under which the client serves the main build context.
 std::string ClientDirectories::context_name() const {
   const std::string name = option("contextkey");
   return name.empty() ? "context" : name;
@@ -63,8 +64,8 @@ Task<Result<>> ClientDirectories::load_ignore_patterns() {
 }
 
 Task<Result<std::optional<std::string>>> ClientDirectories::receive_dockerfile(std::string file_name) {
-  // The option names the client directory that holds the Dockerfile. The option "context" is a remote
-  // context.
+  // The option "dockerfilekey" names the client directory that holds the Dockerfile. Without it, a build with
+  // a remote context (the option "context") takes the Dockerfile from that context.
   const std::string key = option("dockerfilekey");
   const std::string dir_name = key.empty() ? "dockerfile" : key;
   if (key.empty() && !option("context").empty()) co_return std::nullopt;

@@ -75,6 +75,7 @@ Result<> LocalCertificateStore::write_settings(IngressSettings settings) {
 }
 
 Task<Result<>> LocalCertificateStore::commit(CertificateChanges changes) {
+  // A change applies only if it is based on the stored version of its object, which is 0 for a new one.
   const auto has_version = [](const auto* stored, const Meta& meta) {
     return meta.version == (stored ? stored->meta.version : 0);
   };
@@ -83,6 +84,7 @@ Task<Result<>> LocalCertificateStore::commit(CertificateChanges changes) {
     if (!has_version(find_host(host.meta.id), host.meta)) co_return out_of_sequence();
 
   const auto written = write(std::move(changes));
+  // A failed write may still have applied some of the changes.
   notify();
   if (!written) co_return written;
   co_return co_await database_.wait_synced(database_.begin_sync());

@@ -59,6 +59,8 @@ class TarWriter {
     if (S_ISSOCK(info.st_mode)) return {};
     const bool excluded =
         !relative_path.empty() && options_.is_excluded && options_.is_excluded(relative_path, is_dir);
+    // An excluded directory gets no entry, but is still searched if it may contain files that are not
+    // excluded.
     if (excluded && !(is_dir && options_.should_descend && options_.should_descend(relative_path))) return {};
     if (!name.empty() && !excluded) TRYV(write_entry(path, name, info));
     if (!is_dir) return {};

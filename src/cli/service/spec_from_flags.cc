@@ -110,6 +110,7 @@ static Result<> set_container_spec(const Args& args, JsonObject& container) {
     ensure_object(container, "Privileges")["CredentialSpec"] =
         JsonObject{{capitalize(kind), text.substr(separator + 3)}};
   }
+  // The flags are applied to a copy, so that the spec gains no empty Healthcheck if none of them is given.
   JsonObject health = container.contains("Healthcheck") && container["Healthcheck"].is_object()
                           ? container["Healthcheck"].get_object()
                           : JsonObject{};

@@ -37,6 +37,7 @@ void UsageSampler::sample(const std::vector<std::string>& containers) {
       });
     }
   };
+  // The threads are joined at the end of this block.
   {
     std::vector<std::jthread> threads;
     threads.reserve(std::min(count, kMaxParallelSamples));

@@ -16,6 +16,8 @@ class VariableCollector {
  public:
   explicit VariableCollector(const Variables& values) : values_(values) {}
 
+  // Collects the variables of one YAML document: those that it interpolates, those that provide the content
+  // of a secret or a config, and the names without a value in a service's environment.
   void scan(const YamlNode& document) {
     scan_references(document);
     for (const std::string_view section : {"secrets", "configs"}) {
@@ -66,6 +68,8 @@ class VariableCollector {
       find_or_add(name);
       return std::nullopt;
     };
+    // One reference without a default makes the variable required. Otherwise, its first non-empty default is
+    // kept.
     without_values.on_missing = [&](const std::string& name) { find_or_add(name).default_value.reset(); };
     without_values.on_default = [&](const std::string& name, const std::string& default_value) {
       if (auto& recorded = find_or_add(name).default_value; recorded && recorded->empty())

@@ -6,6 +6,7 @@
 
 namespace panal {
 
+// kNotModified is no failure: the container is already in the requested state.
 static bool has_failed(const Result<>& result) {
   return !result && result.error().code != Code::kNotModified;
 }
@@ -45,7 +46,7 @@ Task<Result<>> Lifecycle::stop_and_start(LivePtr live, lifecycle::StopRequested 
       co_await deps_.driver.handle(live, lifecycle::StartRequested{lifecycle::StartCause::kRestartCommand});
   if (has_failed(started)) co_return started;
   deps_.events.emit(live->record, "restart");
-  co_return has_failed(stopped) ? stopped : Result<>{};  // the container did stop, but the sync has failed
+  co_return has_failed(stopped) ? stopped : Result<>{};  // the stop took effect, but reported an error
 }
 
 Task<Result<>> Lifecycle::kill(LivePtr live, std::string signal) {

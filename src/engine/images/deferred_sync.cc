@@ -21,6 +21,7 @@ Task<void> DeferredSync::run() {
                  {{"error", synced.error().message}});
       continue;
     }
+    // A record that was scheduled again during the sync has newer files, which this sync may have missed.
     for (const auto& [record, on_synced] : batch)
       if (!pending_.contains(record)) on_synced();
   }

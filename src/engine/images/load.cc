@@ -58,6 +58,7 @@ class ArchiveLoader {
 
   // Fails unless each requested platform can run one of the images.
   Result<> check_all_requested(const std::vector<ArchiveImage>& found) const {
+    // A single-platform image states its platform in its config, and a variant in its entry of the index.
     std::vector<IndexEntry> available;
     for (const ArchiveImage& archived : found) {
       if (archived.index.empty()) {
@@ -75,6 +76,7 @@ class ArchiveLoader {
     return {};
   }
 
+  // Fails if the user has requested platforms and the image matches none of them.
   Result<> check_requested(const Image& image) const {
     const auto matches = [&image](const ImagePlatform& p) {
       return is_platform_compatible(platform_of(image), p);
@@ -88,6 +90,7 @@ class ArchiveLoader {
   // kept, which preserves its digest, unless it refers to other blobs.
   Task<Result<std::string>> load_image(ArchiveImage archived, std::vector<std::string> tags) {
     CO_TRY(Image image, read_config(archived));
+    // images_in_archive() has already selected the variants of a multi-platform image by platform.
     if (archived.index.empty()) CO_TRYV(check_requested(image));
     std::vector<LayerBlob> blobs;
     for (const auto& file : archived.layers) {

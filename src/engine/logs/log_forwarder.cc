@@ -72,6 +72,8 @@ LogForwarder::LogForwarder(Loop& loop, const Container& container, Options optio
       encode_(make_encoder(container, options_.driver, options_.hostname)),
       reader_(options_.log_path),
       joiner_(kMaxPartialLineChunks, [this](const Joiner::Line& line) {
+        // The joiner calls this for each line. The first lines after a checkpoint may have been sent already.
+        // Stream 2 is stderr.
         if (to_skip_ > 0)
           --to_skip_;
         else
@@ -99,6 +101,7 @@ Task<void> LogForwarder::send_all(bool exited) {
   while (!options_.should_stop()) {
     const auto position = reader_.position();
     const auto line = reader_.next();
+    // The current file has ended, but rotation may have created a newer one.
     if (!line && co_await reader_.advance(loop_)) continue;
     // At the end of the log, an unfinished line waits for its rest unless the container has exited.
     if (!line && !exited) break;

@@ -1,6 +1,9 @@
 // Forwards a container's log to a log server, in order and including the lines written while no daemon ran.
 // The container never waits for the server. Entries are lost if the server is unreachable until their file is
 // rotated away.
+//
+// A chunk is one record of the log file, which may hold only a part of a line. The forwarder joins the chunks
+// of a line before it sends them.
 #pragma once
 #include <deque>
 #include <functional>

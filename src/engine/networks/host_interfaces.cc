@@ -90,6 +90,7 @@ Task<Result<>> HostInterfaces::ensure_bridge(const Network& network) {
 }
 
 Task<Result<>> HostInterfaces::ensure(const Network& network) {
+  // For macvlan and ipvlan, `network.bridge` holds the name of the parent interface.
   if (network.driver == "bridge") co_return co_await ensure_bridge(network);
   if (!uses_parent_interface(network.driver) || kernel_.interface_exists(network.bridge))
     co_return Result<>{};
@@ -100,9 +101,11 @@ Task<Result<>> HostInterfaces::ensure(const Network& network) {
 }
 
 Task<Result<>> HostInterfaces::remove(const Network& network) {
+  // A bridge that existed before is only released: it stays, together with its addresses.
   if (network.driver == "bridge" && network.interface_preexists)
     co_return co_await kernel_.release_bridge(network.bridge);
   if (network.driver == "bridge") co_return co_await kernel_.remove_bridge(network.bridge);
+  // For macvlan and ipvlan, `network.bridge` holds the name of the parent interface.
   const auto uses_same_parent = [&](const auto& other) {
     return uses_parent_interface(other.second.driver) && other.second.bridge == network.bridge;
   };

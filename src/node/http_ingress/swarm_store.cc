@@ -23,8 +23,8 @@ bool SwarmCertificateStore::is_active() const {
 
 // ---- Following the store
 
-// Returns true if the change may alter which certificates the swarm needs. A service's labels decide which
-// certificates it needs. In a stack, the secret that a label names also depends on which secrets exist.
+// Returns true if the change may alter which certificates the swarm needs. That depends on the labels of
+// services. In a stack, the secret that a label names also depends on which secrets exist.
 static bool affects_requests(const Store& store, const Replaced& change) {
   if (change.kind == Kind::kSecret) return !change.before || !store.secrets.contains(change.id);
   if (change.kind != Kind::kService) return false;
@@ -45,6 +45,7 @@ void SwarmCertificateStore::on_applied(const Store& store) {
   has_changed_ |= may_change_requests;
 
   const ManagerPtr& manager = swarm_.manager();
+  // Start one follow() for each manager instance, once the swarm has any use for certificates.
   if (stopping_ || !manager || followed_ == manager.get()) return;
   if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(follow(manager));
 }
@@ -93,7 +94,8 @@ Command SwarmCertificateStore::inheritance() const {
   }
   if (!local_.issuer() || issuer()) return command;
   command.put(Kind::kIssuer, *local_.issuer(), /*base_version=*/0);
-  // A service that takes over a container's host finds its certificate.
+  // The ACME certificates are copied so that a service that takes over a container's host needs no new one.
+  // They start without a route, and an unfinished order is dropped.
   for (const auto& [name, host] : local_.hosts()) {
     HostCertificate copy{.meta = {.id = name}, .source = host.source, .is_routed = false, .acme = host.acme};
     copy.acme.order.reset();
@@ -115,6 +117,7 @@ std::vector<CertificateRequest> SwarmCertificateStore::requests() const {
     for (const auto& [host, tls] : tls_requests(resolve_routes(route_sources(store()), settings())))
       requests_->push_back({.host = host, .source = source_of(tls.source), .secret = tls.secret});
   }
+  // The cache omits the contents of secrets, so each call adds the current ones.
   std::vector<CertificateRequest> requests = *requests_;
   for (CertificateRequest& request : requests)
     if (const auto& ids = store().indexes.secrets_by_name(request.secret); !ids.empty())
@@ -122,7 +125,8 @@ std::vector<CertificateRequest> SwarmCertificateStore::requests() const {
   return requests;
 }
 
-// A proxy that cannot start is not worth waiting for.
+// Returns true if at least one proxy serves and none is still starting. A proxy that has failed to start is
+// not waited for.
 bool SwarmCertificateStore::are_proxies_ready() const {
   if (!swarm_.manager()) return false;
   // A node sends no status until its proxy has started or failed.
@@ -151,6 +155,7 @@ Task<Result<>> SwarmCertificateStore::commit(CertificateChanges changes) {
   for (const HostCertificate& host : changes.hosts) command.put(Kind::kCertificate, host, host.meta.version);
   for (const std::string& name : changes.removed_hosts)
     if (const HostCertificate* host = find_host(name))
+      // A change without an object is a deletion.
       command.changes.push_back({.kind = Kind::kCertificate, .id = name, .base_version = host->meta.version});
   co_return co_await propose(std::move(command));
 }

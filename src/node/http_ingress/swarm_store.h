@@ -1,6 +1,9 @@
 // The certificates of the swarm's services, in the replicated store. It is active while this node is the
 // leader. It follows the store only once the swarm has a route or a certificate, so that other swarms pay
 // nothing for it.
+//
+// A request names a host that needs a certificate. To follow the store is to watch it for changes that
+// concern certificates.
 #pragma once
 #include "ca/http_ingress/local_store.h"
 #include "node/swarm_node.h"

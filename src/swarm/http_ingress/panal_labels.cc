@@ -29,6 +29,7 @@ Result<> check_route_label_spelling(const std::string& key,
   static const std::array<std::string, 1> kCorrect = {kHttpIngressLabel};
   constexpr size_t kInsideSecondWord = 8;  // even if the first word has one letter more or fewer
   if (is_http_route_label(key)) return {};
+  // Leading white space and quotes are ignored, as is the letter case.
   const std::string text = lower(key.substr(std::min(key.size(), key.find_first_not_of(" \t\"'"))));
   // The stem is the part that should read "panal.ingress": the key up to the end of its second word.
   const std::string stem =
@@ -192,6 +193,7 @@ static Result<middleware::StripPrefix> prefixes_to_strip(const HttpRoute& route)
       return fail(Code::kInvalid, "strip=yes needs a path after every host, as in example.org/api");
     directories.insert(match.path + "/");
   }
+  // In sorted order, a directory is directly followed by one below it, if there is any.
   const auto is_parent = [](const std::string& a, const std::string& b) { return b.starts_with(a); };
   if (std::ranges::adjacent_find(directories, is_parent) != directories.end())
     return fail(Code::kInvalid, "strip=yes needs a separate label for a path that lies below another one");
@@ -231,6 +233,8 @@ static Result<> check_not_a_field(const std::string& name, const std::vector<std
   const std::vector<std::string> segments = split(lower(name), '.');
   if (std::ranges::find_first_of(segments, kRestrictions) != segments.end())
     return fail(Code::kInvalid, advice + "give it another name");
+  // A value of several words has fields, so it is a route. A single word is suspect if the label ends in a
+  // field's name, or if the word has no dot or is an IP address.
   if (words.size() != 1) return {};
   const std::string host = first_route_host(words);
   if (std::ranges::count(route_field_names(), segments.back()) || !host.contains('.') ||
@@ -245,6 +249,7 @@ static Result<> parse_route_label(const std::string& value, const RouteSource& s
                                   const IngressSettings& settings, HttpRoute& route) {
   if (value.size() > kMaxRouteLabelBytes) return fail(Code::kInvalid, "it is too long");
   const std::vector<std::string> words = route_label_words(value);
+  // A label of the form "panal.ingress.NAME" also needs a valid name.
   if (route.label != kHttpIngressLabel) {
     const std::string name = route.label.substr(kNamedRoutePrefix.size());
     if (name.empty() || name.size() > kMaxRouteNameBytes || !is_alphanumeric_or(name, "._-"))

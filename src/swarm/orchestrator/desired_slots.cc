@@ -30,6 +30,7 @@ static void remove_surplus_slots(ServiceSlots& slots, std::vector<Slot*>& occupi
   std::map<std::string, size_t> per_node;
   std::vector<Candidate> candidates;
   for (Slot* slot : occupied) {
+    // A slot without a task that should run is counted under the empty node ID.
     Candidate candidate{slot, false, &per_node[""]};
     for (const auto* task : slot->tasks)
       if (should_run(*task) && !candidate.is_running) {
@@ -53,6 +54,8 @@ static void remove_surplus_slots(ServiceSlots& slots, std::vector<Slot*>& occupi
 }
 
 void select_replicated_slots(ServiceSlots& slots) {
+  // `used` holds the numbers that a new slot must not take. They include unoccupied slots whose task is still
+  // stopping.
   std::vector<Slot*> occupied;
   std::set<uint64_t> used;
   for (auto& [key, slot] : slots.all) {
@@ -104,6 +107,8 @@ void select_global_slots(ServiceSlots& slots) {
     if (node.state == NodeState::kDown) continue;
     const bool is_eligible = node.spec.availability != Availability::kDrain && has_devices_on(slots, node) &&
                              satisfies_constraints(slots.service.spec.task, node);
+    // An eligible node that is active gets a slot, and one that is paused keeps what it has. An ineligible
+    // node loses its slot.
     const auto slot = slots.all.find(id);
     if (is_eligible && node.spec.availability == Availability::kActive)
       slots.desired.push_back(&slots.slot_by_node(id));

@@ -1,4 +1,7 @@
 // Selects the slots that a service should have, in update order, and removes all others.
+//
+// A slot holds the successive tasks of one replica, or of one node for a global service. The selected slots
+// are stored in ServiceSlots::desired.
 #pragma once
 #include "swarm/orchestrator/service_slots.h"
 

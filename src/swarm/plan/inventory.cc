@@ -11,6 +11,7 @@ uint64_t NetworkAddresses::next_free(uint64_t from, uint64_t end) const {
   while (from < end) {
     const uint64_t next = reserved.next_free(held.next_free(from, end), end);
     const bool is_node_address = is_ingress && (next & 0xff) == 1;
+    // Skipping reserved addresses can land on a held one, so the search repeats until it no longer advances.
     if (next == from && !is_node_address) break;
     from = next + (next < end && is_node_address);
   }
@@ -38,6 +39,7 @@ void Inventory::acquire_address(const std::string& network_id, Ip4 address) {
 void Inventory::release_address(const std::string& network_id, Ip4 address) {
   NetworkAddresses& space = addresses_[network_id];
   space.held.release(address);
+  // A network without pools no longer exists, and its entry was kept only for the addresses still held.
   if (space.pools.empty() && space.held.empty()) addresses_.erase(network_id);
   released_addresses_.emplace_back(network_id, address);
 }
@@ -52,6 +54,7 @@ void Inventory::track_address(const std::string& network_id, const std::string& 
 }
 
 void Inventory::track(const ClusterNetwork& n, Direction direction) {
+  // The swarm allocates addresses only on overlay networks. On the others, each node assigns them.
   if (!spans_nodes(n)) return;
   NetworkAddresses& space = addresses_[n.meta.id];
   space.pools.clear();
@@ -137,13 +140,15 @@ size_t Inventory::service_task_count_on(const std::string& node_id) const {
 void Inventory::track(const Node& n, Direction direction) {
   const bool is_hold = direction == Direction::kHold;
   Load& load = loads_[n.meta.id];
+  // `nodes_by_load_` lists only schedulable nodes, and a released node counts as unschedulable.
   if (load.is_schedulable) nodes_by_load_.erase({load.tasks, n.meta.id});
   load.is_schedulable = is_hold && is_schedulable(n);
   if (load.is_schedulable) nodes_by_load_.insert({load.tasks, n.meta.id});
   erase_if_unused(n.meta.id);
   if (!n.mesh_address.empty())
     for (const auto& network_id : ingress_network_ids_) track_address(network_id, n.mesh_address, direction);
-  // Mesh indices start at 1, so this node has none yet.
+  // The mesh index is the node's number in the routing mesh. It starts at 1, so 0 means that none is
+  // assigned.
   if (n.mesh_index == 0) return;
   if (is_hold)
     mesh_indices_.acquire(n.mesh_index);
@@ -151,6 +156,9 @@ void Inventory::track(const Node& n, Direction direction) {
     mesh_indices_.release(n.mesh_index);
 }
 
+// Adds the task's CPU, memory, host ports, generic resources and devices to the reservations of its node, or
+// subtracts them. A release removes only one of several equal entries, because the others belong to other
+// tasks.
 void Inventory::track_reservations(const ClusterTask& task, Direction direction) {
   Reservations& reservations = loads_[task.node_id].reservations;
   // The first change since the checkpoint saves the old value for have_reservations_changed().
@@ -188,6 +196,7 @@ void Inventory::track(const ClusterTask& task, Direction direction) {
   // A terminal task has released its addresses, and a new one has at most requested them.
   if (!is_terminal(task.status.state) && task.status.state != TaskState::kNew)
     for (const auto& n : task.networks) track_address(n.network_id, n.address, direction);
+  // A task counts against a node only from its assignment until it has ended.
   if (!is_placed(task) || task.node_id.empty()) return;
   if (reserves_resources(task)) track_reservations(task, direction);
   if (task.desired_state <= TaskState::kRunning) {  // a stopping task holds resources, but adds no load

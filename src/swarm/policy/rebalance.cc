@@ -19,6 +19,7 @@ static const ClusterVolume* find_cluster_volume(const Store& store, const Servic
 Result<> check_rebalanceable(const Store& store, const Service& service) {
   if (service.spec.mode != ServiceMode::kReplicated)
     return fail(Code::kInvalid, "only replicated services can be rebalanced");
+  // The remaining checks protect a service's only task.
   if (desired_replicas(service) != 1) return {};
   const auto has_local_data = [&](const Mount& mount) {
     return mount.type != "tmpfs" && !is_cluster_mount(store, mount);
@@ -26,13 +27,15 @@ Result<> check_rebalanceable(const Store& store, const Service& service) {
   if (std::ranges::any_of(service.spec.task.container.mounts, has_local_data))
     return fail(Code::kInvalid, "the only task of service " + service.spec.name +
                                     " is not moved, because it mounts files on its node");
-  // Such a service cannot use start-first, so asking for a rebalance accepts the short interruption.
+  // A service with a cluster volume cannot use start-first, so it is exempt from the singleton check below: a
+  // request to rebalance it accepts the short interruption.
   if (const ClusterVolume* volume = find_cluster_volume(store, service)) {
     if (find_shared_volumes(store, *volume).service_ids.size() == 1) return {};
     return fail(Code::kInvalid, "the only task of service " + service.spec.name +
                                     " is not moved, because it shares a volume with another service: use "
                                     "panal volume move");
   }
+  // A singleton has one replica and the stop-first order, so its old and new tasks must not overlap.
   if (is_singleton(service))
     return fail(Code::kInvalid, "the only task of service " + service.spec.name +
                                     " is not moved, because that would interrupt the service: set "
@@ -155,6 +158,7 @@ void rebalance_services(Draft& draft, const AgentProgress& agents) {
     const Service& service = *draft.service(id);
     if (service.rebalance && service.rebalance->completed == WallTime{}) {
       step_manual_rebalance(draft, agents, service);
+      // The draft has changes only if the step has started a move or ended the rebalance.
       if (!draft.empty()) return;
       continue;
     }

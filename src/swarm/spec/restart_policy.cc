@@ -22,6 +22,8 @@ Duration restart_backoff(const TaskRestartPolicy& policy, uint64_t failures) {
   if (failures <= exempt_failures) return 0s;
   Duration backoff = std::clamp(clamped_duration(policy.delay), kMinBackoff, kPlateau);
   uint64_t remaining = failures - exempt_failures;
+  // Each further failure doubles the backoff. `remaining` is then the number of failures spent on the
+  // plateau.
   for (; remaining > 0 && backoff < kPlateau; --remaining) backoff *= 2;
   return remaining < kFailuresOnPlateau ? std::min(backoff, kPlateau) : kMaxBackoff;
 }
@@ -35,6 +37,7 @@ static uint64_t count_failures(const ClusterTask& last) {
 std::optional<Restart> next_restart(const TaskRestartPolicy& policy, const ClusterTask& last) {
   const bool failed = last.status.state != TaskState::kComplete;
   if (policy.condition == RestartCondition::kNone) return std::nullopt;
+  // A job's task that has completed is done, even if the condition is "any".
   if (!failed && (policy.condition == RestartCondition::kOnFailure || last.belongs_to_job))
     return std::nullopt;
   Restart next;

@@ -155,6 +155,8 @@ class FileVault final : public Vault {
     return fail(Code::kUnavailable, "this node's keys are locked");
   }
 
+  // Replaces the keys in memory with those of a decrypted file. Each must have a 16-character ID and a
+  // 256-bit secret.
   Result<> load_keys(const KeysFile& file) {
     std::vector<VaultKey> keys;
     keys.reserve(file.keys.size());

@@ -1,5 +1,7 @@
 // Implements Vault with the file `keys.json`, in the directory whose files it encrypts. With autolock, the
 // file's content is encrypted with the unlock key.
+//
+// A seal encrypts the records of one file. Its name is stored in that file and contains the ID of its key.
 #pragma once
 #include "io/durable_files.h"
 #include "io/vault.h"

@@ -31,6 +31,7 @@ Result<std::optional<uint64_t>> valid_bytes_of_previous_segment(DurableFiles& fi
   if (seal) {
     TRY(record, next());
   }
+  // `record` now holds only that record, so decoding starts at its beginning. It is sealed for position 0.
   at = 0;
   auto body = decode_record(record, at);
   if (!body) return corrupt_log_error(path);
@@ -44,6 +45,7 @@ Result<> copy_reencrypted(DurableFiles& files, const std::string& from, const st
                           const Seal* old_seal, size_t at, const Seal& new_seal) {
   TRY(const std::string data, files.read(from, kMaxRaftFileBytes));
   std::string copy;
+  // Each record is sealed for its position, which is the offset that it would have in an unencrypted file.
   uint64_t position = 0;
   while (auto body = decode_record(data, at)) {
     if (old_seal) {

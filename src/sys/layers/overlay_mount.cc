@@ -38,7 +38,7 @@ static Result<> mount_with_options(const OverlayMount& mount, const std::string&
   const auto try_mount = [&merged](const std::string& data) {
     return ::mount("overlay", merged.c_str(), "overlay", 0, data.c_str()) == 0;
   };
-  // Kernels before 5.10 reject the option.
+  // Kernels before 5.10 reject the volatile option, so a failure falls back to an ordinary mount.
   if (!mount.is_durable && try_mount(options + std::string(kVolatileOption))) return {};
   if (!try_mount(options)) return fail(sys_error(errno, "mount overlay", merged));
   return {};
@@ -70,6 +70,7 @@ Result<> mount_overlay(const OverlayMount& mount) {
 }
 
 Result<> unmount_overlay(const std::string& dir) {
+  // EINVAL and ENOENT mean that the overlay is not mounted.
   if (::umount2((dir + "/merged").c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
     return fail(sys_error(errno, "umount", dir));
   return {};

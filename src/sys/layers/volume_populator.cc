@@ -45,6 +45,7 @@ Task<Result<>> VolumePopulator::populate_if_empty(std::string root, std::string 
     CO_TRYV(remove_marker(marker));
   }
   std::error_code error;
+  // A volume that has data, or that cannot be read, is left as it is.
   if (!std::filesystem::is_empty(target, error) || error) co_return Result<>{};
   CO_TRY(const Fd root_fd, open_root(root));
   if (!open_in_root(root_fd.get(), path, O_PATH | O_DIRECTORY))

@@ -116,6 +116,7 @@ Task<AsyncFd::Ready> AsyncFd::writable(std::optional<Duration> timeout) {
 Task<void> AsyncFd::wait_for_hangup() {
   for (;;) {
     if (is_closed()) co_return;
+    // poll() reports POLLHUP and POLLERR even if no events are requested.
     pollfd poll_request{.fd = get()};
     if (::poll(&poll_request, 1, 0) > 0 && (poll_request.revents & (POLLHUP | POLLERR))) co_return;
     // A wait for POLLPRI ends on a hangup or an error, but not on ordinary input.
@@ -263,6 +264,7 @@ Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer) {
       }
       co_return std::move(fd);
     }
+    // ECONNABORTED concerns only one queued connection, so the listener is still usable.
     if (errno == EINTR || errno == ECONNABORTED) continue;
     if (errno != EAGAIN) co_return fail(sys_error(errno, "accept"));
     const auto ready = co_await listener.readable();
@@ -318,6 +320,7 @@ Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Du
 Task<Result<>> wait_pid(AsioLoop& loop, int pid, std::optional<Duration> timeout) {
   Fd fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (!fd) {
+    // ESRCH means that the process is already gone.
     if (errno == ESRCH) co_return Result<>{};
     co_return fail(sys_error(errno, "pidfd_open"));
   }

@@ -10,7 +10,7 @@ namespace panal {
 Task<Result<>> Underlays::enter_tunnel() {
   is_in_tunnel_ = true;
   if (has_left_host_) co_return Result<>{};
-  // The repair would otherwise recreate the devices that are removed next.
+  // The overlays and the routing mesh recreate missing devices, which would undo the removal below.
   co_await deps_.overlays.stop_repairing(Underlay::kHost);
   CO_TRYV(co_await deps_.mesh.stop_repairing(Underlay::kHost));
   auto work = [dir = deps_.namespaces_dir] { return remove_vxlan_devices(dir, Underlay::kHost); };
@@ -35,6 +35,7 @@ Task<Result<>> Underlays::set_vxlan_peers(VxlanPeers peers) {
     CO_TRYV(co_await enter_tunnel());
     peers = {};
   } else {
+    // The node uses the host as its underlay, so a later enter_tunnel() must remove the devices again.
     is_in_tunnel_ = false;
     has_left_host_ = false;
   }
@@ -44,12 +45,15 @@ Task<Result<>> Underlays::set_vxlan_peers(VxlanPeers peers) {
 Task<Result<>> Underlays::encrypt(OverlayEncryption encryption) {
   CO_TRYV(co_await prepare(encryption.self.address));
   if (!is_in_tunnel_) co_return co_await deps_.ipsec.encrypt(std::move(encryption));
-  // No device on the host needs it any more. The removal fails if the kernel has no IPsec.
+  // WireGuard encrypts the traffic, so the network's IPsec configuration on the host is obsolete. The result
+  // is ignored, because the removal fails if the kernel has no IPsec.
   (void)co_await deps_.ipsec.remove(encryption.port);
   co_return co_await deps_.tunnel.restrict_network(std::move(encryption));
 }
 
 Task<Result<>> Underlays::remove_encryption(uint16_t port) {
+  // This undoes restrict_network(). In the tunnel, encrypt() has configured no IPsec, so nothing else is
+  // left.
   CO_TRYV(co_await deps_.tunnel.forget_network(port));
   if (is_in_tunnel_) co_return Result<>{};
   co_return co_await deps_.ipsec.remove(port);

@@ -1,6 +1,9 @@
 // Protects VXLAN traffic in the way that its underlay needs: on the host with a filter and IPsec, and in the
 // WireGuard tunnel with the tunnel's filter. Once the node has entered the tunnel, it has no VXLAN device on
 // the host and cannot create one, until it is given peers outside the tunnel again.
+//
+// The underlay is the network that carries the VXLAN packets between nodes. A tunnel address is a node's
+// address inside the WireGuard tunnel.
 #pragma once
 #include "sys/network/linux_tunnel.h"
 #include "sys/network/overlay_ipsec.h"

@@ -29,6 +29,8 @@ struct Flow {
   uint32_t status = 0;
 };
 
+// Extracts the source address, the protocol and the destination port from a CTA_TUPLE_ORIG or CTA_TUPLE_REPLY
+// attribute.
 Tuple tuple_of(const nlattr* attribute) {
   Tuple t;
   each_nested(attribute, [&](const nlattr* part) {
@@ -45,6 +47,8 @@ Tuple tuple_of(const nlattr* attribute) {
   return t;
 }
 
+// Parses one entry of a conntrack dump. The attributes that identify the entry are also kept as raw bytes, so
+// that purge() can repeat them in its delete request.
 Flow flow_of(const nlmsghdr* h) {
   Flow flow;
   flow.family = static_cast<const nfgenmsg*>(mnl_nlmsg_get_payload(h))->nfgen_family;

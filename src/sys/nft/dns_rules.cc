@@ -69,6 +69,7 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
     batch.add(type, flags, Family::kIp, 64,
               [](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); });
   };
+  // Creating the table first keeps the deletion from failing if it does not exist.
   if (replace) {
     table(NFT_MSG_NEWTABLE, NLM_F_CREATE);
     table(NFT_MSG_DELTABLE, 0);
@@ -121,10 +122,10 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
   return batch.commit();
 }
 
-// A removal costs an RCU grace period of 10 to 20 ms, so the first attempt assumes that the namespace is new.
+// Deleting a table costs an RCU grace period of 10 to 20 ms, so the first attempt assumes that there is none.
 Result<> redirect_dns(uint16_t udp_port, uint16_t tcp_port) {
   auto done = load_rules(udp_port, tcp_port, false);
-  // The table already exists.
+  // The first message of the batch creates the table, and fails if an earlier daemon has left one.
   if (!done && done.error().message_index == 0) done = load_rules(udp_port, tcp_port, true);
   if (!done) return fail(wrap("redirect 127.0.0.11:53", done.error().error));
   return {};

@@ -80,6 +80,7 @@ Result<Key> read_key_block(const std::vector<PemBlock>& blocks) {
   // PKCS #8 marks an encrypted key in the label, and the traditional format with a Proc-Type header.
   if (found->label.starts_with("ENCRYPTED") || found->text.contains("Proc-Type:"))
     return invalid_bundle("the private key is protected by a passphrase: remove it with openssl pkey");
+  // Without a callback, OpenSSL would prompt for a passphrase on the terminal.
   const auto no_passphrase = [](char*, int, int, void*) { return -1; };
   Key key(PEM_read_bio_PrivateKey(memory_bio(found->text).get(), nullptr, no_passphrase, nullptr));
   if (!key) return invalid_bundle("the private key is damaged");
@@ -122,6 +123,7 @@ Result<> check_covers_host(X509* certificate, const std::string& host) {
                                     static_cast<size_t>(ASN1_STRING_length(entry->d.dNSName))});
     if (name == host || name == wildcard) return {};
     constexpr size_t kMaxListedNames = 3;
+    // The names appear in the error, so sanitize_pem() reduces them to ASCII.
     if (names.size() < kMaxListedNames) names.push_back(sanitize_pem(name));
   }
   if (names.empty())

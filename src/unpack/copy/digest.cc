@@ -84,6 +84,8 @@ Result<> TreeDigest::add(const std::string& path, const CopyItem& item) {
   add_fields({"node", path, std::to_string(info.st_mode), item.link,
               std::to_string(has_device ? info.st_rdev : 0),
               std::to_string(S_ISREG(info.st_mode) ? info.st_size : 0)});
+  // Only regular files and directories were opened. For the other types, the fields above are all that is
+  // hashed.
   if (!file) return {};
   for (const auto& [name, value] : read_preserved_attributes(file.get()))
     add_fields({"attribute", name, value});
@@ -106,6 +108,7 @@ Result<CopyDigestLine> digest_copy(const CopyJob& job, const std::vector<Fd>& tr
   // The plan has no base (-1), so the digest depends on neither the image nor the destination.
   TRY(CopyPlan plan, CopyPlan::make(job, trees, -1));
   TreeDigest digest(job, trees);
+  // An archive is hashed at once. The other sources are expanded into the plan, whose items are hashed below.
   for (const auto& source : sources) {
     TRYV(source.kind == ResolvedSource::Kind::kArchive
              ? digest.add_archive(source.nodes[0].destination, source.index, source.nodes[0].path)

@@ -29,7 +29,7 @@ Result<ConfinedTree::Location> ConfinedTree::locate(const std::string& path) {
   if (!is_valid_entry_path(path)) return fail(Code::kInvalid, "invalid path " + path);
   const std::string parent = parent_dir(path);
   if (parent.empty()) {
-    parent_.reset();  // The caller may be about to remove it.
+    parent_.reset();  // The caller may be about to remove the cached directory.
     return Location{root_.get(), path.empty() ? "." : path};
   }
   if (!parent_ || parent != parent_path_) {
@@ -66,7 +66,8 @@ Result<ConfinedTree::Location> ConfinedTree::vacate(const std::string& path) {
 
 Result<Fd> ConfinedTree::open_file(const std::string& path, int flags) {
   TRY(const Location location, locate_regular(path));
-  // A running task may have replaced the file since the check.
+  // A running task may have replaced the file since the check. The flags keep a symlink from being followed,
+  // and a FIFO from blocking the call.
   Fd fd(::openat(location.dir, location.name.c_str(),
                  flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_NOATIME | O_CLOEXEC));
   if (!fd) return fail(sys_error(errno, "open", path));
@@ -86,6 +87,7 @@ Result<> ConfinedTree::remove(const std::string& path) {
 }
 
 Result<> ConfinedTree::make_parents(const std::string& path) {
+  // locate() succeeds if all parents exist, and fails with kNotFound if one is missing.
   const auto location = locate(path);
   if (location) return {};
   if (location.error().code != Code::kNotFound) return fail(location.error());
@@ -136,6 +138,7 @@ Result<> ConfinedTree::link(const std::string& target, const std::string& path) 
 }
 
 Result<> ConfinedTree::move_in(int dir, const std::string& name, const std::string& path) {
+  // If the name is gone, an earlier run of the journal has already moved it, and `path` must stay as it is.
   struct stat info;
   if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
     return errno == ENOENT ? Result<>{} : fail(sys_error(errno, "stat", name));

@@ -41,6 +41,8 @@ struct MessageDecoder {
   }
 };
 
+// Encodes or decodes the fields of one message, in their order on the wire. require() validates only when
+// decoding. An empty path is the root of the volume, which cannot be removed, created or linked.
 template <class Codec, class Body>
 void transcode(Codec codec, Body& body) {
   using T = std::remove_const_t<Body>;

@@ -63,6 +63,8 @@ std::string format_source_excerpt(const std::string& name, const std::string& te
   last = std::clamp(last, first, count);
   const int context_lines = first == last ? 4 : 2;
   int from = first, to = last;
+  // Each round extends the excerpt by one line in both directions. The loop's own increment ends it even if
+  // the file has no more lines.
   for (int shown = 0; shown < context_lines; ++shown) {
     if (from > 1) {
       --from;

@@ -173,6 +173,8 @@ class StackDeployer {
   // Keeps the parts of the current spec that the file does not determine.
   void preserve_current_settings(const std::string& service, const client::ServiceInfo& current,
                                  JsonObject& spec) const {
+    // The daemon stores networks by ID, but the new spec names them, so the IDs are translated for
+    // comparison.
     const Json current_spec = with_network_names(current.spec, network_names_);
     // The ForceUpdate counter is carried over, because resetting it would replace the tasks of a service that
     // `service update --force` has updated. RecreatePolicy::kAlways increments it to replace them.
