@@ -181,7 +181,8 @@ void TunnelPaths::set_topology(wireguard::Topology topology) {
   topology_ = std::move(topology);
   if (!selector_) return;
   if (has_new_index) {
-    // The peers' sessions belong to the old index. The next read of the device removes what is left of them.
+    // This node's index, from which its tunnel address derives, has changed, so the selector starts over. It
+    // removes the old peers after the next read of the device, which is_device_in_doubt_ forces.
     create_selector({}, selector_->endpoints());
     is_device_in_doubt_ = true;
     return;
@@ -233,6 +234,7 @@ Task<Result<>> TunnelPaths::wait_for_peer(std::string node_id, Duration timeout)
     if (responds(path)) co_return Result<>{};
     if (loop_.now() >= deadline)
       co_return fail(Code::kTimeout, path.reason.empty() ? "no response" : path.reason);
+    // The wait counts as traffic, because in a large swarm only peers with traffic get a direct path.
     if (member) {
       selector_->note_traffic(member->index, loop_.now());
       request_step();

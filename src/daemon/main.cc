@@ -105,6 +105,8 @@ HostFeatures supported_limits(const SystemInfo& info) {
   return limits;
 }
 
+// Adds AppArmor to the security options if the default profile is available. Warns if the host has AppArmor
+// but the profile is not available.
 void report_apparmor(const HostFeatures& limits, SystemInfo& info) {
   if (limits.apparmor_default) {
     info.security_options.push_back("name=apparmor");
@@ -149,6 +151,7 @@ NetworksOptions network_settings(const DaemonOptions& options) {
   defaults.masquerade = options.ip_masq;
   defaults.resolv.servers = options.dns;
   defaults.driver_options = options.default_network_opts;
+  // Configured address pools replace the built-in ones.
   if (options.default_address_pools.empty()) return out;
   defaults.pools.clear();
   for (const auto& pool : options.default_address_pools)
@@ -174,6 +177,7 @@ ContainerDefaults container_defaults(const DaemonOptions& options, bool cgroup_v
   return defaults;
 }
 
+// Adds user namespace remapping and private cgroup namespaces to the security options, if they are enabled.
 void report_namespaces(const IdMap& ids, const ContainerDefaults& defaults, SystemInfo& info) {
   if (!ids.empty()) info.security_options.push_back("name=userns");
   if (defaults.cgroupns_mode == "private") info.security_options.push_back("name=cgroupns");

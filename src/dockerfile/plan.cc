@@ -87,6 +87,7 @@ static std::optional<std::string> context_path(const std::string& source, char e
 // Adds the context paths that the step reads to `out`. Returns false if it may read any path.
 static bool collect_context_paths(const Instruction& step, char escape, std::set<std::string>& out) {
   std::vector<std::string> sources;
+  // The last argument is the destination. Heredocs and URLs are sources that do not come from the context.
   if ((step.keyword == Keyword::kCopy || step.keyword == Keyword::kAdd) && step.flag("from").empty())
     for (size_t i = 0; i + 1 < step.args.size(); ++i)
       if (std::ranges::find(step.heredocs, step.args[i], &Heredoc::token) == step.heredocs.end() &&
@@ -95,6 +96,7 @@ static bool collect_context_paths(const Instruction& step, char escape, std::set
   for (const auto& [flag, value] : step.flags) {
     if (step.keyword != Keyword::kRun || flag != "mount") continue;
     const auto mount = parse_run_mount(value);
+    // Variables are not expanded here, so a mount that has one, or that cannot be parsed, may read any path.
     if (!mount || value.contains('$')) return false;
     if (mount->type == RunMount::Type::kBind && mount->from.empty()) sources.push_back(mount->source);
   }
@@ -197,6 +199,7 @@ Result<BuildPlan> plan_build(const Dockerfile& file, const std::string& target, 
   const auto error_at = [&source_file](int line, Error error) {
     return fail(source_file.locate(line, std::move(error)));
   };
+  // This is a stack of the stages to visit. Each visit marks a stage as needed and pushes its dependencies.
   std::vector<size_t> pending;
   for (size_t i = 0; i < out.target; ++i)
     if (selection == StageSelection::kAlsoUnnamed && file.stages[i].name.empty()) pending.push_back(i);

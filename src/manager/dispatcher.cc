@@ -57,7 +57,8 @@ Task<void> Dispatcher::join() {
   co_await scope_.join();
 }
 
-// At the start of a term, the tables of every node are unknown.
+// A new leader does not know which tables the nodes have applied, so drains must wait for every node that is
+// ready or connected to acknowledge the current index.
 void Dispatcher::begin_term() {
   in_term_ = true;
   broadcast_due_.reset();
@@ -178,6 +179,7 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
   const std::string& node_id = session.node_id;
   const MonoTime now = deps_.loop.now();
   deps_.nodes.on_heartbeat(node_id, now);
+  // An agent sets this in its last message if only its daemon is stopping.
   if (message.containers_keep_running) deps_.nodes.on_restarting(node_id);
 
   // An agent reconnects when the leader is silent, so the leader responds even without an update. Responding
@@ -345,6 +347,8 @@ Task<Result<>> Dispatcher::send_assignments(Session& session) {
   session.needs_update = false;
   session.checked_index = store().index;
   auto update = assignments_.next_update(session.cursor, session.checked_index);
+  // Nothing has changed for this node, so no acknowledgement will arrive for the index, and it is recorded
+  // here.
   if (!update) {
     record_ack(session);
     wake_next_queued();

@@ -107,10 +107,12 @@ Task<void> LeaderLoop::run_iteration() {
 
   log_plan(store(), command);
   command.base_index = store().index;
-  // Plans also need the reference check, because a rollback can reference secrets again.
+  // commit() checks that the referenced secrets, configs and networks still exist. Plans need that too,
+  // because a rollback can reference secrets again.
   const auto committed = co_await deps_.proposer.commit(std::move(command));
   if (committed) co_return;
 
+  // Nothing is known to be committed, so the observations are put back for the next iteration.
   deps_.statuses.restore(statuses);
   deps_.nodes.restore(nodes);
   if (committed.error().code == Code::kConflict) {

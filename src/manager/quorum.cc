@@ -5,7 +5,6 @@
 namespace panal {
 
 bool can_remove_member(const std::vector<MemberHealth>& members, raft::Id id) {
-  // A standby has no vote, so its removal is always safe.
   bool removes_voter = false;
   size_t remaining = 0;
   size_t available = 0;

@@ -34,6 +34,7 @@ void RaftPeers::send(raft::Message message, raft::Index match_index) {
     if (previous && !box.can_send()) scope_.spawn(abort_calls(previous->host));
   }
 
+  // A heartbeat does not wait for a large batch, because the peer would otherwise start an election.
   if (box.large_batch_in_flight && box.calls_in_flight < kMaxCallsInFlight &&
       can_bypass_queue(message, match_index)) {
     scope_.spawn(send_out_of_band(std::move(message)));
@@ -82,6 +83,8 @@ Task<void> RaftPeers::flush(raft::Id to) {
     // The duration of a large call measures the bandwidth rather than the round-trip time.
     if (response && !is_large) timing_.record_round_trip(to, loop_.now() - start_time, loop_.now());
     box.log_error = response ? response->substr(0, kMaxLogErrorBytes) : "";
+    // Raft repeats the dropped messages. The call still counts as in flight during the delay, which limits
+    // the rate of retries.
     if (!response) {
       box.messages.clear();
       co_await loop_.sleep(kRaftRetryDelay);

@@ -31,6 +31,7 @@ Task<void> SavedTables::cancel() {
   while (flushing_) co_await loop_.sleep(10ms);
 }
 
+// Waits briefly so that a burst of changes causes one write, and then writes until no copy is pending.
 Task<void> SavedTables::flush() {
   co_await loop_.sleep(kSaveTablesDelay);
   while (unsaved_) {

@@ -120,6 +120,7 @@ Json swarm_info(const SwarmNode* swarm) {
                  {"ControlAvailable", swarm->manager() != nullptr},
                  {"Error", swarm_error(*swarm)},
                  {"RemoteManagers", remotes}};
+  // Only a manager has the store, from which the remaining fields come.
   if (const ManagerPtr& m = swarm->manager()) {
     const Store& s = m->store();
     JsonObject ca{{"NodeCertExpiry", s.cluster.cert_expiry_ns}, {"ForceRotate", s.cluster.force_rotate}};

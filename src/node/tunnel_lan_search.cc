@@ -38,7 +38,8 @@ void TunnelLanSearch::stop() {
   reconcile();
 }
 
-// VXLAN needs the port in all other phases, or is about to.
+// Returns true if the search may hold the port, which requires a completed switch to WireGuard. In all other
+// phases of the transport, VXLAN needs the port or is about to.
 bool TunnelLanSearch::is_wanted() const {
   return is_running_ && deps_.transport.paths() &&
          deps_.transport.settings().phase == TransportPhase::kWireGuard;
@@ -60,12 +61,14 @@ void TunnelLanSearch::on_session_lost() {
   if (is_wanted() && !std::exchange(is_searching_, true)) deps_.background.spawn(search());
 }
 
+// Queries the LAN at intervals, until a manager responds in the tunnel or the search is no longer wanted.
 Task<void> TunnelLanSearch::search() {
   do {
     const Duration spread =
         kLanSearchSpreadPerNode * (deps_.entropy.number() % (deps_.transport.node_count() + 1));
     (void)co_await stopping_.wait(deps_.loop, kLanSearchInterval + spread);
     if (!is_wanted() || !deps_.transport.paths()->is_isolated()) break;
+    // This opens the port if an earlier attempt has failed.
     reconcile();
     lan_.query();
   } while (is_wanted());

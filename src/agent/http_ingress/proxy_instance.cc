@@ -30,7 +30,7 @@ void ProxyInstance::reset() {
 Task<Result<>> ProxyInstance::refresh_servers() {
   const bool was_known = servers_.is_known();
   const auto refreshed = co_await servers_.refresh();
-  // The old workers of an adopted proxy begin a drain hold.
+  // The first successful read may find old workers in a proxy that an earlier daemon has left running.
   if (!was_known && servers_.is_known()) callbacks_.on_drain_hold();
   co_return refreshed;
 }
@@ -50,18 +50,20 @@ Task<Result<>> ProxyInstance::configure(const ServersByBackend& by_route, bool m
   const MonoTime now = loop_.now();
   if (now >= next_upgrade_check_at_) {
     next_upgrade_check_at_ = now + kProxyFileCheckInterval;
+    // A reload also switches to an upgraded HAProxy executable.
     if (container_.is_outdated()) config_.request_reload();
   }
   const bool had_current_routes = config_.has_current_routes();
   co_await config_.update_worker();
-  // The next pass disables the servers of the backends that the maps have left.
+  // update_worker() may have changed the routes without a reload. The callback requests another update of the
+  // servers, which disables those of the backends that are no longer routed to.
   if (!had_current_routes && config_.has_current_routes()) callbacks_.on_configured();
 
   if (!config_.needs_reload()) reload_result_ = {};
   if (!config_.needs_reload() || now < next_reload_at_ || !may_reload) co_return reload_result_;
 
   reload_result_ = co_await reload(by_route);
-  // The next attempt goes without the offending routes.
+  // After a rejection, ProxyConfig::reload() has excluded the offending routes, so a second attempt can work.
   if (!reload_result_ && reload_result_.error().is(kProxyConfigRejected))
     reload_result_ = co_await reload(by_route);
   next_reload_at_ = reload_result_ ? now + kMinReloadInterval : loop_.now() + kFailedReloadRetryDelay;
@@ -85,7 +87,8 @@ Task<Result<>> ProxyInstance::reload(const ServersByBackend& by_route) {
   servers_.on_reloaded();
   callbacks_.on_drain_hold();
 
-  // The new worker counts from zero.
+  // The new worker counts from zero, so the totals from before the reload are kept. They already include
+  // retired_counts_, and therefore replace it.
   if (!stats) co_return Result<>{};
   retired_counts_.clear();
   for (const auto& [route_id, stat] : *stats) retired_counts_[route_id] = stat.counts;

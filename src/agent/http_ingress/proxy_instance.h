@@ -1,6 +1,10 @@
 // One HAProxy: its container, its configuration and its servers. It decides when to reload, and keeps the
 // request counters of the workers that reloads have replaced. The caller serializes the coroutines, except
 // for route_stats().
+//
+// A worker is the HAProxy process that serves requests. A reload starts a new one, while the old one finishes
+// its connections. A server is a task to which a route forwards. A drain hold asks the leader to wait longer
+// before it stops tasks, because an old worker may still send requests to them.
 #pragma once
 #include "agent/http_ingress/proxy_config.h"
 #include "agent/http_ingress/proxy_servers.h"

@@ -48,6 +48,7 @@ Result<> SavedRoutes::save(const SwarmRoutes& routes) {
     return {};
   }
   saved_.reset();
+  // The files may now be outdated or disagree with each other. Without the table file, load() fails.
   (void)files_.remove_file(dir_ + kSavedTableFile);
   return written;
 }
@@ -71,6 +72,7 @@ Result<SwarmRoutes> SavedRoutes::load() const {
   TRY(const std::string endpoints_text, files_.read_file(dir_ + kSavedEndpointsFile, kMaxSavedRoutesBytes));
   SwarmRoutes routes;
   TRY(routes.endpoints, decode_json<RouteEndpoints>(endpoints_text));
+  // An empty file stands for a null table.
   if (table_text.empty()) return routes;
   TRY(HttpIngressTable table, decode_saved_table(table_text));
   routes.table = std::make_shared<const HttpIngressTable>(std::move(table));

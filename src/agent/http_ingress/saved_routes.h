@@ -1,6 +1,6 @@
-// Keeps the swarm's routes, certificates and endpoints beside the proxy's configuration, on the tmpfs that
-// has its keys anyway. With them, a restarted daemon can follow its standalone containers before a manager
-// has responded. The proxy cannot access these files.
+// Keeps the swarm's routes, certificates and endpoints beside the ingress proxy's configuration, on the tmpfs
+// that already holds its private keys. With them, a restarted daemon can reconfigure the proxy for its
+// standalone containers before a manager has responded. The proxy cannot access these files.
 #pragma once
 #include "agent/http_ingress/route_endpoints.h"
 #include "io/host_files.h"

@@ -72,6 +72,8 @@ Task<Result<>> VolumeCopies::update(CopyPtr copy, Edit edit) {
   if (text == copy->saved_text) co_return Result<>{};
 
   const auto write = [this, &text, path = path_of(*copy), is_new = copy->saved_text.empty()]() -> Result<> {
+    // The directory may not exist before a copy's first record. Syncing its parent makes its creation
+    // durable.
     if (is_new) {
       TRYV(files_->make_dirs(dir_));
       TRYV(files_->sync_dir(dir_.substr(0, dir_.rfind('/'))));

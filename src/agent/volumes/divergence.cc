@@ -13,6 +13,7 @@ namespace panal {
 static constexpr const char* kComparisonTree = "comparison";
 
 static void end_primary_role(CopyRecord& record) {
+  // The snapshot IDs of a standalone copy mean nothing to a swarm, so its named snapshots are dropped.
   if (record.was_standalone) record.named.clear();
   record.primary_epoch = 0;
   record.sealed_by = 0;
@@ -45,13 +46,16 @@ Task<Result<>> VolumeDivergence::reset_replica(CopyPtr copy) {
 // descends.
 Task<Result<bool>> VolumeDivergence::has_unsent_writes(CopyPtr copy) {
   const CopyRecord& record = copy->record;
+  // Without a data directory, there is nothing to lose.
   if (!copy->has_directory) co_return false;
   if (record.was_standalone || !record.version.is_promotable ||
       !descends_from(copy->volume, record.version.snapshot))
     co_return true;
-  // Nothing has written to a sealed copy since its final snapshot.
+  // A copy is sealed once it has taken the final snapshot of a move, and nothing has written to it since.
   if (record.sealed_by != 0) co_return false;
 
+  // The live data is compared with the latest snapshot by taking another one. If the latest snapshot's tree
+  // is gone, no comparison is possible.
   SnapshotOptions options;
   options.name = kComparisonTree;
   options.previous = find_tree(*copy, record.version.snapshot);
@@ -82,6 +86,7 @@ Task<Result<>> VolumeDivergence::export_data(CopyPtr copy, std::string local_nam
 // version nor a primary epoch.
 Task<Result<>> VolumeDivergence::save_diverged(CopyPtr copy) {
   const std::string volume_name = copy->volume.name;
+  // The name is stored before the export begins, so that a retry after a crash reuses it.
   std::string name = copy->record.saving_to;
   if (name.empty()) {
     const auto is_taken = [&](const std::string& candidate) {
@@ -91,7 +96,7 @@ Task<Result<>> VolumeDivergence::save_diverged(CopyPtr copy) {
     name = unused_name(volume_name + "-diverged-" + minute_stamp(context_.loop.wall_now()), is_taken);
     CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.saving_to = name; }));
   } else {
-    // An interrupted attempt may have left a part.
+    // An interrupted attempt may have left an incomplete local volume.
     CO_TRYV(co_await context_.host.remove_local(diverged_lock(*copy)));
   }
 
@@ -118,7 +123,8 @@ Task<Result<>> VolumeDivergence::roll_back(CopyPtr copy, DataVersion latest) {
     if (const auto id = parse_tree_name(tree);
         id && *id <= latest.snapshot && descends_from(copy->volume, *id))
       newest = std::max(newest, *id);
-  // A restore that waits for its client may hold the staging directory for any time.
+  // The rollback is optional, so it is skipped without a shared snapshot or while the staging directory is in
+  // use. A restore that waits for its client may hold that directory indefinitely.
   if (!newest.is_set() || copy->staging_mutex.locked()) co_return Result<>{};
   DataVersion version = latest;
   // The record has the time of only the latest snapshot. That of an older one is known if an epoch began at

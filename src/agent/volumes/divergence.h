@@ -1,6 +1,10 @@
 // Turns a former primary, or a replica that is ahead of the new primary, into an ordinary replica. Writes
 // that a failover has left behind are first copied to a `local` volume, and nothing changes until that copy
 // is durable.
+//
+// A copy is this node's instance of a cluster volume, and its version is the snapshot that its data equals or
+// started from. An epoch is the number under which a node was made the primary, and a tree is the directory
+// tree of one snapshot. A standalone copy was created outside a swarm.
 #pragma once
 #include "agent/volumes/snapshots.h"
 

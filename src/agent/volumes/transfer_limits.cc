@@ -27,6 +27,7 @@ Task<std::unique_ptr<TransferLimits::Slot>> TransferLimits::acquire(std::functio
 
   auto slot = !cancel->is_cancelled() && is_next(waiter) ? std::make_unique<Slot>(*this) : nullptr;
   waiters_.erase(waiter);
+  // With this waiter gone, another one may be first in line.
   reconsider();
   co_return slot;
 }

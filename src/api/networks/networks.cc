@@ -64,6 +64,7 @@ static LivePtr find_ingress_proxy(ApiDeps& deps, const std::string& container_id
   return live && live->record.is_ingress_proxy ? live : nullptr;
 }
 
+// Returns a network in the API's format. `detailed` fills in the containers that are connected on this node.
 static Json network_json(ApiDeps& deps, const Network& network, bool detailed) {
   JsonArray config;
   for (const auto& pool : network.pools) config.push_back(to_json(pool));
@@ -87,7 +88,7 @@ static Json network_json(ApiDeps& deps, const Network& network, bool detailed) {
   JsonObject containers;
   if (detailed)
     for (const auto& [id, member] : deps.networks.members(network.id))
-      // Compose does not remove a network that lists a container.
+      // The ingress proxy is hidden, because Compose does not remove a network that lists a container.
       if (!find_ingress_proxy(deps, id))
         containers[id] = JsonObject{{"Name", member.container_name},
                                     {"EndpointID", member.endpoint_id},
@@ -164,7 +165,9 @@ static Result<Network> find_network(ApiDeps& deps, const std::string& name, cons
     if (network.id.starts_with(name) && (scope.empty() || network.scope == scope))
       by_prefix.push_back(&network);
   if (by_prefix.size() == 1) return *by_prefix[0];
-  if (scope == "swarm")  // The docker CLI sends this request for each network of a service.
+  // Predefined networks such as "host" are local, but services may use them, and the docker CLI looks up each
+  // network of a service with the scope "swarm".
+  if (scope == "swarm")
     if (auto network = find_predefined_network(deps, name)) return *network;
   if (by_prefix.empty()) return fail(Code::kNotFound, "network " + name + " not found");
   return fail(Code::kInvalid, "network " + name + " is ambiguous (" + std::to_string(by_prefix.size()) +
@@ -279,8 +282,8 @@ static Task<Result<>> remove_network(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   CO_TRY(const Network network, find_network(deps, call.arg(), ""));
   if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, 2s);
-  // The proxy leaves a network after its last routed container, which may have stopped just now. If it cannot
-  // be disconnected, the removal reports that.
+  // If only the ingress proxy is left, it is disconnected here. It would leave by itself, but its last routed
+  // container may have stopped just now. If the disconnect fails, the removal reports that.
   // kProxyBridge is excluded, because the proxy publishes its own ports there.
   if (const auto& members = deps.networks.members(network.id);
       members.size() == 1 && network.name != kProxyBridge)

@@ -10,6 +10,7 @@
 
 namespace panal {
 
+// `minor` is the minor number of the client's API version, such as 52 for 1.52.
 static Json event_json(const EngineEvent& event, int minor) {
   JsonObject attributes;
   for (const auto& [key, value] : event.attributes) attributes[key] = value;
@@ -35,6 +36,7 @@ static Json event_json(const EngineEvent& event, int minor) {
 
 static bool matches_filters(const Filters& filters, const EngineEvent& event) {
   const auto name = event.attributes.find("name");
+  // A filter such as container=X matches events of that type whose object ID or name starts with X.
   const auto matches_object = [&](const std::string& kind) {
     return filters.matches_any(kind, [&](const std::string& value) {
       return event.type == kind && (event.id.starts_with(value) ||
@@ -93,6 +95,7 @@ static Task<Result<>> events(Api& api, Call& call) {
   if (const ManagerPtr manager = deps.swarm->manager()) (void)co_await manager->catch_up();
   Events::Reader reader(deps.events,
                         since || until ? Events::StartAt::kOldestBuffered : Events::StartAt::kNow);
+  // A disconnect wakes the wait below, so that the loop ends without another event.
   call.http.on_close([&deps] { deps.events.changed().notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, std::string(format.media_type)));
   while (!call.http.is_closed()) {

@@ -53,7 +53,9 @@ class TaskStatsSampler {
     if (!manager) return out;
     for (const auto& id : select_tasks_(manager->store())) {
       const ClusterTask& task = *manager->store().task(id);
+      // An attachment is the placeholder task of a standalone container on an overlay network.
       if (task.status.state != TaskState::kRunning || is_attachment(task)) continue;
+      // `usage` lists the containers to sample, and `counted` those whose requests are also counted.
       out[task.node_id].usage.push_back(task.status.container_id);
       if (task.reports_requests) out[task.node_id].counted.push_back(task.status.container_id);
       tasks_[task.status.container_id] = id;
@@ -121,6 +123,7 @@ static Task<Result<>> handle_task_stats(Api& api, Call& call) {
   const auto result = co_await stream_stats(deps, sampler, stream, wake);
   const bool is_disconnected = stream.is_disconnected();
   co_await stream.close();
+  // A client normally ends the stream by disconnecting, so a send that failed for that reason is no error.
   if (is_disconnected) co_return Result<>{};
   co_return result;
 }

@@ -83,6 +83,7 @@ Result<> update_file_references(Session& session, const ReferenceKind& kind, Jso
   return {};
 }
 
+// Applies --network of `service create`, or --network-add and --network-rm of `service update`.
 Result<> update_networks(Session& session, JsonObject& task) {
   const auto& to_add = session.args.has("network-add") ? session.args.get_list("network-add")
                                                        : session.args.get_list("network");
@@ -105,6 +106,7 @@ Result<> update_networks(Session& session, JsonObject& task) {
   for (const auto& text : to_add) {
     TRY(const NetworkAttachmentOptions attachment, parse_network(text));
     TRY(const std::string id, resolve_network_id(attachment.name));
+    // Adding a network that is already attached replaces its aliases and driver options.
     remove(id);
     JsonObject item{{"Target", id}};
     if (!attachment.aliases.empty()) item["Aliases"] = to_json_array(attachment.aliases);

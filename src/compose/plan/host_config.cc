@@ -189,6 +189,7 @@ Result<> add_restart_policy(JsonObject& host, const YamlNode& service) {
     name = condition == "any" ? "always" : condition == "none" ? "no" : condition;
     if (name == "on-failure") attempts = integer_field(*policy, "max_attempts");
   }
+  // `restart` may include the maximum number of attempts, as in "on-failure:3".
   if (const size_t colon = name.find(':'); colon != std::string::npos) {
     const auto number = parse_int(name.substr(colon + 1));
     if (!number) return fail(Code::kInvalid, "invalid restart policy: " + name);
@@ -216,6 +217,7 @@ Result<> add_host_fields(JsonObject& host, const YamlNode& service) {
   return add_restart_policy(host, service);
 }
 
+// The file at `path` must have been read when the project was loaded.
 Result<std::string> seccomp_profile(const Project& project, const std::string& path) {
   const auto found = project.seccomp_profiles.find(path);
   if (found == project.seccomp_profiles.end())

@@ -130,16 +130,20 @@ Task<Result<>> ContainerMounts::prepare_mount_points(const Container& c, OciInpu
     for (const auto& mount : ordered) {
       const std::string& destination = mount.destination;
       const std::string source = mount.type == "tmpfs" ? "" : deps_.paths.mount_source(c, mount);
+      // With a subpath, the runtime mounts the path that bind_subpath() has prepared.
       if (!mount.subpath.empty()) inputs.source_overrides[destination] = source;
       if (mount.type != "tmpfs") {
         TRY(inputs.source_flags[destination], deps_.files.mount_flags(source));
       }
+      // For a file, only the parent directory of its mount point has to be resolved.
       const bool is_file = !source.empty() && !deps_.files.is_directory(source);
       TRY(const auto resolved,
           table.resolve(is_file ? destination.substr(0, destination.rfind('/')) : destination));
+      // The directory is created in the mount that holds it, unless that is a tmpfs, which has no source.
       if (const auto location = table.locate(resolved.path);
           resolved.through_symlink && !location.source.empty())
         TRYV(deps_.layers.make_dir_in_root(location.source, location.path, ids));
+      // Later mount points may lie inside this mount.
       if (!is_file) table.add(resolved.path, source);
     }
     return {};
@@ -172,7 +176,8 @@ Task<void> ContainerMounts::release_volume(const Container& c, const MountPoint&
     deps_.events.publish("volume", "unmount", mount.name, {{"container", c.id}, {"driver", mount.driver}});
   if (auto released = co_await deps_.volumes.release(mount.name, c.id); !released)
     log::warn("failed to unmount a volume", {{"volume", mount.name}, {"error", released.error().message}});
-  // A container that was removed during a hung file operation has never released its volumes.
+  // Users that no longer exist are dropped too, because a container that was removed during a hung file
+  // operation has never released its volumes.
   auto& users = volume_users_[mount.name];
   std::erase_if(users, [&](const std::string& id) { return id == c.id || !deps_.records.get(id); });
   if (!users.empty()) co_return;

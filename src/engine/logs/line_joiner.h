@@ -22,13 +22,14 @@ class LineJoiner {
     bool newline = true;
   };
   using Consumer = std::function<void(const Line&)>;
-  // An unfinished line is emitted as it is once it lags behind by more than `max_lag`.
+  // An unfinished line is emitted as it is once the log has grown by more than `max_lag` past resume_point().
   LineJoiner(size_t max_lag, Consumer consumer) : max_lag_(max_lag), consumer_(std::move(consumer)) {}
 
   // `offset` is the position of the chunk in the log, and must increase.
   void add(const Line& chunk, size_t offset) {
     if (resume_point_ && offset - resume_point_->offset > max_lag_) flush();
     auto& partial = partial_[chunk.stream == 2];
+    // A chunk that is a whole line, or is too long to be extended, needs no buffering.
     if (!partial && (chunk.newline || chunk.text.size() >= kMaxLineBytes)) return emit(chunk);
     if (!resume_point_) resume_point_ = ResumePoint{offset, 0};
     if (!partial) partial = PartialLine{offset, {}, {}};
@@ -37,7 +38,7 @@ class LineJoiner {
     if (!chunk.newline && partial->text.size() < kMaxLineBytes) return;
     finish(partial, chunk.newline);
   }
-  // Emits the unfinished lines.
+  // Emits the unfinished lines, in the order in which they began.
   void flush() {
     const bool error_first = partial_[0] && partial_[1] && partial_[1]->offset < partial_[0]->offset;
     for (const size_t index : {size_t{error_first}, size_t{!error_first}})

@@ -70,7 +70,8 @@ Task<bool> LogReader::advance(Loop& loop) {
     const auto all = list_segments_();
     const auto after = std::ranges::find_if(all, [&](const LogSegment& s) {
       if (!fd_ || s.number > number_) return true;
-      // The number was provisional, and now belongs to another file.
+      // After a rotation that the daemon missed, the active file has only a provisional number. Its successor
+      // may get the same number, and is then recognized by its inode.
       struct stat now{};
       return s.number == number_ && s.active && inode_ != 0 && ::stat(s.path.c_str(), &now) == 0 &&
              now.st_ino != inode_;
@@ -116,6 +117,8 @@ static size_t find_time(int fd, WallTime time) {
     const size_t middle = low + (high - low) / 2;
     const ssize_t n = ::pread(fd, block.data(), kBlockBytes, static_cast<off_t>(middle));
     const std::string_view text(block.data(), static_cast<size_t>(std::max<ssize_t>(n, 0)));
+    // The probe is the first complete line in the block. `begin` wraps to 0 if the block has no newline.
+    // Without a valid line, the search moves to the earlier half, so that it skips nothing.
     const size_t begin = text.find('\n') + 1, end = text.find('\n', begin);
     const auto line = begin == 0 || end == std::string::npos
                           ? std::nullopt

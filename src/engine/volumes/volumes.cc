@@ -30,11 +30,13 @@ static std::unexpected<Error> name_conflict(const Volume& existing) {
                                    "': volume name must be unique");
 }
 
+// Extracts NAME from a directory name of the form ".removed-NAME:N".
 static std::string volume_name_of_removal(const std::string& dir_name) {
   const size_t begin = std::string_view(kRemovalPrefix).size();
   return dir_name.substr(begin, dir_name.rfind(':') - begin);
 }
 
+// Creates the directories of a local volume, and sets a quota if the volume has the option "size".
 Result<> Volumes::create_directory(const Volume& volume) const {
   TRYV(files_.make_dirs(dir_ + "/" + volume.name, 0701));
   TRYV(files_.make_dirs(volume.mountpoint, 0755));
@@ -66,7 +68,8 @@ Result<> Volumes::load() {
   std::set<std::string> being_removed;
   for (const auto& name : files_.list_dir(dir_))
     if (name.starts_with(kRemovalPrefix)) being_removed.insert(volume_name_of_removal(name));
-  // A power loss may have kept the record but not its directory, which then held nothing durable.
+  // Missing directories are created again, because a power loss may have kept a record but not its directory.
+  // A volume whose removal was interrupted is left to remove_orphans().
   for (const auto& [name, volume] : volumes_)
     if (is_local(volume) && !being_removed.contains(name) && files_.list_dir(dir_ + "/" + name).empty())
       if (auto created = create_directory(volume); !created)
@@ -117,6 +120,7 @@ Task<Result<>> Volumes::discover(std::string name) {
   if (!plugins || name.empty() || volumes_.contains(name) || default_driver(name) != "local")
     co_return Result<>{};
   auto found = co_await plugins->find_volume(name);
+  // Another request may have added the record while the plugins were queried.
   if (!found || volumes_.contains(name)) co_return Result<>{};
   CO_TRYV(db_.put("volume", name, encode_json(*found)));
   volumes_[name] = std::move(*found);
@@ -144,7 +148,7 @@ Task<Result<const Volume*>> Volumes::reuse(Volume existing, std::string requeste
 }
 
 Task<Result<Volume>> Volumes::create_with_driver(Volume volume) {
-  // This keeps a misspelled name from leaving a driver behind.
+  // find_driver() creates a driver object for any plugin name, so this first checks that the plugin exists.
   if (plugins && is_plugin(volume.driver)) CO_TRYV(plugins->find(volume.driver));
   CO_TRY(const auto driver, find_driver(volume.driver));
   co_return co_await driver->create(std::move(volume));
@@ -155,6 +159,7 @@ Task<Result<const Volume*>> Volumes::ensure(std::string name, std::string driver
                                             std::map<std::string, std::string> options, bool& created,
                                             std::string container_id) {
   created = false;
+  // If the request names no driver, a plugin's existing volume of that name takes precedence over a new one.
   if (driver.empty()) CO_TRYV(co_await discover(name));
   Volume volume;
   volume.driver = driver.empty() ? default_driver(name) : driver;
@@ -296,10 +301,12 @@ Task<Result<>> Volumes::remove(std::string name, bool force) {
   if (const Volume& volume = volumes_.at(name); !is_local(volume))
     co_return co_await remove_with_driver(volume, force);
   if (locked_.contains(name)) co_return being_copied(name);
-  CO_TRYV(co_await unmount(name));  // or the mounted data would be deleted
+  // A device that is still mounted in the directory would otherwise lose its data.
+  CO_TRYV(co_await unmount(name));
   // A size of 0 removes the quota.
   if (const auto it = volumes_.find(name); it != volumes_.end() && it->second.options.contains("size"))
     (void)set_quota_(it->second.mountpoint, 0);
+  // The directory is renamed to an unused removal name before the record is erased; see kRemovalPrefix.
   std::string dir;
   for (int n = 0; dir.empty() || files_.exists(dir); ++n)
     dir = dir_ + "/" + kRemovalPrefix + name + ":" + std::to_string(n);

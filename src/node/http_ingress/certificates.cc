@@ -35,7 +35,8 @@ IngressCertificates::IngressCertificates(Deps deps)
     on_applied(store);
   };
 
-  // The caller may be the proxy in the middle of an update, or one of the issuers itself.
+  // The wakeup is posted, because the local store may be changed by the proxy in the middle of an update, or
+  // by one of the issuers itself.
   deps_.local.on_changed = [this] { deps_.loop.post([this] { local_issuers_.wake(); }); };
   deps_.local.on_host_written = [this](const HostCertificate* before, const HostCertificate& after) {
     for (EngineEvent& event : certificate_events(before, after)) deps_.events.publish(std::move(event));
@@ -94,11 +95,13 @@ Task<Result<>> IngressCertificates::update_settings(IngressSettingsUpdate update
     if (settings == store->settings()) co_return Result<>{};
 
     const bool is_local = store == &deps_.local;
+    // A newly named DNS job must exist: as a container outside a swarm, and as a service in a swarm.
     const std::string& job = settings.acme.dns_job;
     if (!job.empty() && job != store->settings().acme.dns_job)
       CO_TRYV(is_local ? container_job_.check_exists(job) : service_job_.check_exists(job));
     if (is_local) co_return co_await deps_.local.set_settings(std::move(settings));
     const auto written = co_await swarm_store_.set_settings(std::move(settings));
+    // After a concurrent write, the next attempt applies the update to the new settings.
     if (written || !written.error().is(kOutOfSequence) || attempt == kMaxSettingsAttempts) co_return written;
   }
 }
@@ -113,6 +116,7 @@ Task<Result<std::string>> IngressCertificates::internal_roots() {
     return CertificateChanges{.issuer = std::move(issuer)};
   }));
 
+  // The two stores may have the same CA, whose root is then listed only once.
   std::string roots;
   for (const CertificateIssuer* issuer : {store->issuer(), deps_.local.issuer()})
     if (issuer && issuer->ca_certificate != roots) roots += issuer->ca_certificate;

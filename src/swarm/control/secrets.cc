@@ -19,6 +19,7 @@ static constexpr size_t kMaxSecretNameLength = 64;
 static constexpr size_t kMaxSecretBytes = size_t{500} * 1024;
 static constexpr size_t kMaxConfigBytes = size_t{1000} * 1024;
 
+// Checks the size of the data and, for a templated object, the template driver and the template's syntax.
 static Result<> check_content(const Store& store, Kind kind, const SecretObject& secret) {
   const size_t limit = kind == Kind::kSecret ? kMaxSecretBytes : kMaxConfigBytes;
   if (secret.data.empty() || secret.data.size() >= limit)
@@ -43,7 +44,7 @@ static Result<> check_secret_labels(const Labels& labels, const Labels& before) 
 Result<Command> create_secret(const Context& context, Kind kind, const SecretSpec& spec) {
   const auto data = base64_decode(spec.data);
   if (!data) return fail(Code::kInvalid, "invalid JSON: Data must be base64");
-  // Unlike the name of a container, this name may be a single character.
+  // is_valid_name() requires two characters, but this name may have only one, so a character is appended.
   if (!is_valid_name(spec.name + "0") || spec.name.size() > kMaxSecretNameLength)
     return invalid_argument(
         "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be "

@@ -48,7 +48,9 @@ class RouteClaims {
   std::vector<std::string> add(HttpRoute& route) {
     std::vector<std::string> conflicts;
     for (RouteMatch& match : route.matches) {
-      if (match.is_taken) continue;  // A failed router yields it from the start.
+      // The Traefik parser marks the matches that it could only estimate for an invalid router as taken, so
+      // that they claim nothing.
+      if (match.is_taken) continue;
       std::string conflict;
       for (std::string& key : keys_of(route, match)) {
         const auto claim =
@@ -58,7 +60,8 @@ class RouteClaims {
           conflict = describe_match(match) + " is already routed to " + first.source_name;
           match.is_taken = true;
         } else if (first.label != route.label && is_http_route_label(route.label)) {
-          // Only Traefik's routers have priorities that decide between them.
+          // Within one source, only a "panal.ingress" label conflicts, because Traefik's routers have
+          // priorities that decide between them.
           conflict = describe_match(match) + " is already in the label " + first.label;
         }
       }
@@ -238,6 +241,7 @@ std::map<std::string, TlsRequest> tls_requests(std::span<const HttpRoute> routes
   for (const HttpRoute& route : routes)
     for (const RouteMatch& match : route.matches) {
       const std::pair precedence(route.has_explicit_tls, route.tls);
+      // Clients send no server name for an IP address, so the proxy could not select a certificate for one.
       if (route.tls == RouteTls::kOff || match.host.empty() || is_address_host(match.host) ||
           precedence <= precedences[match.host])
         continue;

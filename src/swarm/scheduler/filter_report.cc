@@ -45,6 +45,7 @@ std::string FilterReport::message(const std::string& advice) const {
   for (const auto& [detail, nodes] : details)
     explanations.push_back(std::to_string(nodes) +
                            (nodes == 1 ? " node " + singular(detail) : " nodes " + detail));
+  // Docker's wording has one message for each filter, starting with the one that rejected the most nodes.
   std::array<size_t, kFilterCount> order{};
   std::iota(order.begin(), order.end(), 0);
   std::ranges::stable_sort(order, std::greater(), [&](size_t i) { return counts_.at(i); });
@@ -85,6 +86,7 @@ std::string explain_constraints(const std::vector<Constraint>& constraints, cons
   if (key.starts_with("engine.labels."))
     return (unsatisfied->equal ? "lack engine label " : "have engine label ") +
            format_label(unsatisfied->key, value);
+  // Other keys lose their first component, so "node.role==manager" becomes "do not have role manager".
   return (unsatisfied->equal ? "do not have " : "have ") + key.substr(key.find('.') + 1) + " " + value;
 }
 

@@ -16,6 +16,8 @@ ServiceTaskCounts::ServiceTaskCounts(const Draft& draft, const std::string& serv
         task->status.state == TaskState::kFailed || task->status.state == TaskState::kRejected;
     if (has_failed && !has_elapsed(draft.now, task->status.time, kNodeFailureWindow))
       ++failures_[task->node_id];
+    // A task that has ended no longer occupies its node. One that is stopping still holds its slot there,
+    // unless it is marked for removal.
     if (!is_placed(*task)) continue;
     if (task->desired_state != TaskState::kRemove) slots_[task->node_id].insert(task->slot);
     if (should_run(*task)) ++tasks_[task->node_id];
@@ -59,6 +61,8 @@ SpreadTree::SpreadTree(const Store& store, const std::vector<std::string>& label
     : labels_(labels) {
   for (const auto& [id, node] : store.nodes) {
     Leaf leaf{&node, {}};
+    // A branch is identified by the node's values of all labels up to its level. Nodes with the same values
+    // share that branch's counter.
     std::string path;
     for (const auto& key : labels) {
       path += node_attribute(key, node) + "\n";

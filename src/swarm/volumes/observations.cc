@@ -105,7 +105,8 @@ void VolumeObservations::record_volume(const std::string& node_id, VolumeReport 
   const ClusterVolume& volume = *store_.volume(report.volume_id);
   VolumeState& state = volumes_[volume.meta.id];
   sanitize(report, volume);
-  // A transfer that starts over and fails at the same point makes no progress.
+  // Only a new maximum of copied bytes counts as progress, because a transfer may start over and fail at the
+  // same point again.
   if (node_id == volume.primary && report.operation.id == state.operation_key.first &&
       report.operation.copied_bytes > state.most_copied_bytes) {
     state.most_copied_bytes = report.operation.copied_bytes;
@@ -123,6 +124,7 @@ bool VolumeObservations::record_report(const std::string& node_id, NodeVolumeRep
       changes_.volume_ids.insert(id);
     }
   for (VolumeReport& volume : report.volumes) {
+    // Unknown volumes are ignored, and so is a second entry for the same volume in this report.
     if (!store_.volume(volume.volume_id) || volumes_[volume.volume_id].reports.contains(node_id)) continue;
     node.volume_ids.push_back(volume.volume_id);
     record_volume(node_id, std::move(volume), now);

@@ -5,7 +5,8 @@
 
 namespace panal {
 
-// A copy from an older epoch counts as diverged, which errs on the side of keeping data.
+// The number of epochs that a volume's history keeps. A copy from an older epoch counts as diverged, which
+// errs on the side of keeping data.
 static constexpr size_t kMaxHistory = 32;
 
 void add_replica(ClusterVolume& volume, const std::string& node_id) {
@@ -27,7 +28,8 @@ void start_epoch(ClusterVolume& volume, EpochStart start) {
   volume.epoch = std::max(volume.epoch + 1, start.epoch);
   volume.failover_target.clear();
 
-  // The node learns of its new role and of the failover mode in the same assignment.
+  // The lease counts as enforced at once, because the node learns of its new role and of the failover mode in
+  // the same assignment.
   volume.is_lease_enforced = volume.options.failover == FailoverMode::kAuto;
   volume.lease_extension = 0;
 

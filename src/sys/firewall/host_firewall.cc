@@ -139,6 +139,7 @@ Task<void> HostFirewall::run_iptables() {
     const Duration poll_interval = fingerprint ? kLegacyPollInterval : kIdlePollInterval;
     while (is_idle(iptables_reconciler_)) {
       const bool was_woken = co_await wake_.wait(loop_, succeeded ? poll_interval : kRetryInterval);
+      // A timeout starts another pass only to retry a failure, or if the legacy table has changed.
       if (!was_woken && (!succeeded || legacy_fingerprint() != fingerprint)) break;
     }
   }
@@ -291,6 +292,7 @@ Task<void> HostFirewall::release_forwarding_on_write(IpVersion version) {
   while (!stopped_ && co_await events->readable() != AsyncFd::Ready::kClosed) {
     bool was_written = false;
     while (::read(events->get(), buffer.data(), buffer.size()) > 0) was_written = true;
+    // A write that disables forwarding is ignored.
     if (!was_written || !is_forwarding(version).value_or(false)) continue;
     log::info("another program enabled IP forwarding; other forwarded traffic is no longer dropped",
               {{"family", name_of(version)}});

@@ -100,6 +100,7 @@ Task<Result<IptablesState>> reconcile_iptables(AsioLoop& loop, IpVersion version
   for (const Backend backend : backends) {
     const auto table = co_await reconcile_backend(loop, version, backend, spec);
     if (!table) out = fail(table.error());  // the other backend still gets its rules
+    // Only a table that has Panal's forward chain is reported.
     if (!out || !table->contains(kForwardChain)) continue;
     // A backend has the same name in the status for both IP versions.
     out->backends.push_back(command_of(IpVersion::k4, backend));

@@ -27,6 +27,7 @@ static Result<> program_vips(const VipTable& table, TableState state) {
     for (const char* set : {nft::kVipServices, nft::kVipEndpoints, nft::kVipDown})
       transaction.flush(Family::kIp, nft::kVipTable, set);
   for (const auto& [vip, endpoints] : table.services) {
+    // A service without endpoints is only listed in the set of unavailable virtual IPs.
     if (endpoints.empty()) {
       transaction.add(Family::kIp, nft::kVipTable, nft::kVipDown, Bytes().ip4(vip).data());
       continue;
@@ -70,9 +71,10 @@ Task<Result<>> ContainerRules::set_vips_in(std::string ns_path, VipTable table) 
   for (const auto& address : endpoints_of(table)) removed.erase(address);
   auto work = [=]() -> Result<uint32_t> {
     TRY(auto ns, NamespaceGuard::enter(ns_path));
-    // A process in the container may have deleted the table.
+    // The table is created if this is the first update, or if the update fails, because a process in the
+    // container may have deleted the table.
     if (!known || !program_vips(table, TableState::kUsed)) TRYV(recreate_vips(table));
-    (void)nft::purge_conntrack(removed);  // A second purge follows.
+    (void)nft::purge_conntrack(removed);  // purge_conntrack_later() repeats this below.
     return nft::generation();
   };
   CO_TRY(const uint32_t generation, co_await blocking(loop_, work));

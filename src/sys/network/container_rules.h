@@ -1,6 +1,6 @@
 // Owns the nftables rules inside container namespaces: the virtual IPs of services, the request counter and
 // the redirect to the DNS server. A process in the container may flush them, which repair() detects by the
-// ruleset's generation.
+// ruleset's generation, a number that the kernel increments with each change.
 #pragma once
 #include <map>
 #include <set>
@@ -25,6 +25,7 @@ class ContainerRules {
   Task<Result<>> set_vips(std::map<std::string, VipTable> tables);
   // The first call installs the counter and returns 0.
   Task<Result<uint64_t>> count_requests(std::string ns_path);
+  // Returns the addresses that refused a connection from this namespace in the last few seconds.
   Task<std::set<std::string>> refusing_addresses(std::string ns_path);
   // Runs a change of the namespace's ruleset, which repair() then does not take for another program's.
   Task<Result<>> change(std::string ns_path, Task<Result<>> work);

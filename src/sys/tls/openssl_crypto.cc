@@ -194,7 +194,8 @@ class OpensslCrypto final : public Crypto {
     if (s.role.starts_with("swarm-")) s.role = s.role.substr(6);
     const WallTime from = time_of(X509_get0_notBefore(cert.get()));
     s.expires = time_of(X509_get0_notAfter(cert.get()));
-    // An external CA may backdate less, and may issue certificates that are valid for less than that.
+    // sign() backdates a certificate, so the time of issue is that much later than notBefore. If this is past
+    // the expiry, the certificate is a short-lived one from an external CA, and notBefore is used instead.
     const WallTime signed_at = from + std::chrono::seconds(kBackdateSeconds);
     s.issued = signed_at < s.expires ? signed_at : from;
     return s;

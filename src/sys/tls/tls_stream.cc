@@ -13,6 +13,8 @@
 
 namespace panal {
 
+// Describes OpenSSL's latest error, and clears its error queue. An empty queue is reported as a closed
+// connection.
 static Error tls_error(const char* what) {
   char text[256] = "connection closed";
   if (const auto code = ERR_peek_last_error()) ERR_error_string_n(code, text, sizeof text);
@@ -93,7 +95,8 @@ Result<TlsContext> make_tls_context(const std::string& certificate, const std::s
   while (auto root = owned(PEM_read_bio_X509(roots.get(), nullptr, nullptr, nullptr), X509_free)) {
     ++count;
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context.get()), root.get());
-    // A joining node checks this CA against its token.
+    // The CA that signed this node's certificate is sent in the handshake, so that a joining node can check
+    // it against the fingerprint in its join token.
     if (X509_verify(leaf.get(), X509_get0_pubkey(root.get())) == 1)
       SSL_CTX_add1_chain_cert(context.get(), root.get());
   }
@@ -128,6 +131,7 @@ Result<TlsContext> make_api_context(const std::string& certificate, const std::s
   SSL_CTX_set_num_tickets(c, 0);
   // Never prompt for a passphrase.
   SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return 0; });
+  // ALPN selects only HTTP/1.1. For a client that does not offer it, the handshake continues without ALPN.
   static constexpr unsigned char kHttp[] = "\x08http/1.1";
   SSL_CTX_set_alpn_select_cb(
       c,
@@ -165,6 +169,7 @@ Result<TlsContext> make_client_context(const std::string& ca, const std::string&
   SSL_CTX_set_verify(c, skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
   ERR_clear_error();
   (void)SSL_CTX_set_default_verify_paths(c);
+  // If the file cannot be read, this reports the system's error instead of OpenSSL's.
   const auto failed = [](const std::string& what, const std::string& file) {
     if (auto readable = read_file(file, 1 << 20); !readable) return fail(wrap(what, readable.error()));
     return std::unexpected(tls_error(what.c_str()));

@@ -55,6 +55,7 @@ std::optional<BootTime> Watchdog::step(BootTime now) {
     return true;
   });
 
+  // An overdue snapshot pause is ended. If its containers cannot be thawed yet, a later step tries again.
   for (const auto& pause : pauses.entries) {
     if (pause.deadline <= now && deadlines_.thaw(pause.users, now))
       deadlines_.erase(Kind::kPause, pause.key);
@@ -64,6 +65,7 @@ std::optional<BootTime> Watchdog::step(BootTime now) {
   return next;
 }
 
+// Also returns true if a listing is incomplete, because an unreadable file may hold a deadline.
 static bool has_deadlines(const Deadlines& deadlines) {
   return std::ranges::any_of(std::array{Kind::kLease, Kind::kPause}, [&deadlines](Kind kind) {
     const Deadlines::Listing listing = deadlines.list(kind);
@@ -80,6 +82,7 @@ Result<> ensure_watchdog(const Deadlines& deadlines) {
   // This path also works after an upgrade has replaced the program's file.
   TRY(const int pid, spawn({.argv = {"/proc/self/exe", std::string(kWatchdogFlag), deadlines.dir()},
                             .fds = {{lock.get(), kLockFd}}}));
+  // The spawned process forks the actual watchdog and then exits, so this wait is short.
   int status = -1;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
@@ -115,7 +118,8 @@ int watchdog_main(const std::string& dir) {
   Watchdog watchdog(deadlines);
   for (;;) {
     while (const auto next = watchdog.step(boot_time())) wait_for_change(timer, changes, *next);
-    // The daemon may have written a deadline and found the lock held since the last step.
+    // Since the last step, the daemon may have written a deadline and found the lock held, so the deadlines
+    // are checked again after the unlock. If the lock is then taken, a new watchdog has taken over.
     ::flock(kLockFd, LOCK_UN);
     if (!has_deadlines(deadlines)) return 0;
     if (::flock(kLockFd, LOCK_EX | LOCK_NB) != 0) return 0;
@@ -154,6 +158,7 @@ Result<> ProcessLeaseWatchdog::arm(const Lease& lease) {
     fence(lease);
     return started;
   }
+  // The renewal of an expired lease thaws its containers. If that fails, the next renewal tries again.
   if (expired_.contains(lease.key) && deadlines_.thaw(lease.users, now())) expired_.erase(lease.key);
   return {};
 }

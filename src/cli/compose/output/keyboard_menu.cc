@@ -20,6 +20,7 @@ bool wants_menu(const cli::Args& args) {
 KeyboardMenu::KeyboardMenu(bool enabled) {
   const std::string term = client::get_env("TERM");
   if (!enabled || term.empty() || term == "dumb" || !::isatty(1)) return;
+  // A process outside the foreground process group would be stopped when it changes the terminal's settings.
   if (::tcgetpgrp(0) != ::getpgrp() || ::tcgetattr(0, &saved_termios_) != 0) return;
   termios raw = saved_termios_;
   raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);  // Ctrl+C still sends SIGINT.
@@ -34,7 +35,7 @@ char KeyboardMenu::read_key() const {
 }
 
 void KeyboardMenu::show(const std::string& text) const {
-  // A status line that wraps could not be erased.
+  // The menu is hidden if the terminal is too narrow, because a status line that wraps could not be erased.
   const int columns = cli::terminal_size().columns;
   if (is_active_) set_status_line(columns > static_cast<int>(text.size()) ? text : "");
 }
