@@ -20,9 +20,13 @@ class ContainerAttachments final : public SwarmNetworking {
   };
   explicit ContainerAttachments(Deps deps);
 
+  // Calls `on_changed` if the container has an attachment, or had one at its previous change.
   void on_container_changed(const Container& container);
+  // Returns kRunning if a running container is connected through the attachment, kPending if this daemon
+  // process has only requested it, and otherwise kNone.
   Executor::AttachmentState state(const std::string& attachment_id) const;
-  // The containers keep running without their swarm networks, and restart without them.
+  // Disconnects all standalone containers from the swarm's networks. They keep running without those
+  // networks, and restart without them.
   Task<void> disconnect_all();
 
   // SwarmNetworking

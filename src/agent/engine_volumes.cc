@@ -28,7 +28,8 @@ static bool mounts_path(const Container& container, const std::string& path) {
   });
 }
 
-// A start and a `docker cp` have the container's volumes mounted although it does not run.
+// A container that is not running still has its volumes mounted while it starts or exits, and while a `docker
+// cp` holds a lease on its file system.
 static bool may_have_mounts(const LiveContainer& live) {
   return lifecycle::holds_resources(live.state()) || !live.leases.empty();
 }
@@ -97,6 +98,7 @@ Task<Result<>> EngineVolumes::stop_users(std::string id) {
   co_await stops.join();
   CO_TRYV(outcome);
 
+  // The containers have stopped, but the engine has yet to release the volume by calling unmount().
   const MonoTime deadline = deps_.loop.now() + kReleaseTimeout;
   while (mounted_.contains(id) || !containers_of(id).empty()) {
     if (deps_.loop.now() >= deadline)
@@ -107,7 +109,8 @@ Task<Result<>> EngineVolumes::stop_users(std::string id) {
 }
 
 Task<void> EngineVolumes::restart(std::string container_id) {
-  // A container counts as a user during a `docker cp`, but must not start.
+  // Only a container that stop_users() has really stopped is started. A container also counts as a user
+  // during a `docker cp`, although it was not running.
   const LivePtr live = deps_.containers.records().get(container_id);
   if (stopped_.erase(container_id) == 0 || !live) co_return;
   const auto started = co_await deps_.containers.lifecycle().start(live);
@@ -147,6 +150,7 @@ Task<Result<>> EngineVolumes::publish(std::string name) {
 }
 
 void EngineVolumes::unpublish(const std::string& name) {
+  // The engine's record of this name belongs to another driver's volume, and must stay.
   if (has_other_volume(name)) return;
   if (const auto forgotten = deps_.volumes.forget(name); !forgotten)
     log::warn("failed to remove the record of a volume",
@@ -199,9 +203,11 @@ Task<Result<std::string>> EngineVolumes::create_local(LocalVolumeLock lock, Labe
 }
 
 Task<Result<>> EngineVolumes::remove_local(LocalVolumeLock lock) {
+  // The `local` volume is already gone, which is not an error.
   if (!has_other_volume(lock.volume)) co_return Result<>{};
   CO_TRYV(lock_local(lock));
-  // The engine refuses to remove a locked volume. It drops the record before anything else can run.
+  // The engine refuses to remove a locked volume. Unlocking it is safe, because remove() drops the record
+  // before anything else can run.
   deps_.volumes.unlock(lock.volume);
   const auto removed = co_await deps_.volumes.remove(lock.volume, /*force=*/true);
   restore_lock(lock);

@@ -1,6 +1,6 @@
 // Connects NodeVolumes to the real engine. It is the engine's `panal` driver, and the VolumeHost through
-// which NodeVolumes reaches containers. It counts a container as a user from the moment that its mount is
-// admitted.
+// which NodeVolumes reaches containers. It counts a container as a user of a volume from the moment that
+// mount() has allowed it to start with that volume. agent/volumes/host.h documents the VolumeHost methods.
 #pragma once
 #include "agent/volumes/host.h"
 #include "engine/containers/containers.h"

@@ -40,6 +40,7 @@ void ProbeRounds::set_traffic(const std::set<std::string>& destinations, MonoTim
   for (const auto& id : targets_.idle_targets) refresh_mtu(id, now);
 }
 
+// Starts an MTU search for the node if one is due, unless no response can be expected.
 void ProbeRounds::refresh_mtu(const std::string& node_id, MonoTime now) {
   using Traffic = PathMtuMonitor::Traffic;
   // A search needs responses, and Trust::kAlways marks a node that may not support probes.
@@ -92,6 +93,8 @@ void ProbeRounds::receive(MonoTime now) {
     const std::string& id = sender->second;
     const MonoTime arrived_at = now - age;
 
+    // The frame is the other node's own probe, which also carries its view of the MTU, or a response to one
+    // of this node's probes. The tag of a response tells a padded probe from a small one; see kRoundTags.
     if (frame->kind == ProbeFrame::Kind::kProbe) {
       neighbors_.on_probe_from(id, arrived_at);
       mtus_.on_announcement(id, frame->announced_mtu);

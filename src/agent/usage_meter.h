@@ -10,7 +10,8 @@ class UsageMeter {
   UsageMeter(Containers& containers, Networks& networks) : containers_(containers), networks_(networks) {}
 
   std::optional<TaskUsage> usage(const std::string& container_id);
-  // Returns the last known count, and refreshes it in the background for the next call.
+  // Returns the last known number of requests to which the container's servers have responded, and refreshes
+  // it in the background for the next call. The result is nullopt until the first refresh has succeeded.
   std::optional<uint64_t> request_count(const std::string& container_id);
 
  private:

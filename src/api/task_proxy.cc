@@ -210,6 +210,7 @@ class ProxyPipe {
 
 }  // namespace
 
+// Turns a failure to reach the task's node into the error for the client.
 static Error node_error(const TaskLocation& location, const Error& cause) {
   if (cause.code == Code::kUnsupported)
     return {
@@ -220,6 +221,8 @@ static Error node_error(const TaskLocation& location, const Error& cause) {
           location.name + " is on node " + location.hostname + ", which is not responding: " + cause.message};
 }
 
+// Opens an RPC stream to the task's node, takes over the client's connection, and relays bytes between the
+// two. `head` is the request line and headers.
 static Task<Result<>> forward_request(Api& api, Call& call, TaskLocation location, std::string head) {
   auto opened =
       co_await api.deps().swarm->transport().open(HostPort{location.address, kPeerPort}.text(), kProxyMethod);
@@ -241,6 +244,7 @@ Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::
   if (!location && location.error().message.empty())
     co_return false;  // not a task, so the usual error applies
   if (!location) co_return std::unexpected(location.error());
+  // The task is local, but the client has used a name that only the swarm knows, such as "web.1".
   if (location->node_id == swarm.node_id()) {
     call.args.front() = location->id;
     co_return false;
@@ -274,6 +278,8 @@ Result<> reject_forwarded_request(const Call& call) {
               "requests for " + call.request().path + " cannot be forwarded from another node");
 }
 
+// Serves HTTP on an RPC stream from a manager, as if the stream were a client's connection. `remote` is the
+// manager's address.
 static Task<Result<>> serve_forwarded_request(Api& api, std::string remote, RpcStream& call) {
   RpcByteStream bytes(call);
   const std::function<Task<void>(HttpExchange&)> handler = [&api](HttpExchange& http) {

@@ -7,7 +7,8 @@ namespace panal {
 
 // Forwards the request if this node is a manager and the container or exec belongs to a task on another node.
 // Returns true if it has done so. Returns false if this node should handle the request; if the client named a
-// local task, the first argument is then the container's ID. `pattern` is the route's.
+// local task, the first argument is then the container's ID. `pattern` holds the segments of the route's
+// path, of which one is a placeholder in braces for the container or exec.
 Task<Result<bool>> forward_to_task(Api& api, Call& call, const std::vector<std::string>& pattern);
 
 // Checks a request that a manager has forwarded to this node. It must be about a task's container.

@@ -18,7 +18,8 @@ class CommandSplitter {
       } else if (syntax_ == ShellSyntax::kStack && c == '#' && !has_word_) {
         pos_ = std::min(text_.find('\n', pos_), text_.size());
       } else if (syntax_ == ShellSyntax::kCompose && std::string_view(";&|<>").contains(c)) {
-        // A digit before ">" is a file descriptor, not an argument.
+        // A word that starts with a digit and directly precedes ">" is taken for a file descriptor, as in
+        // "2>", and is dropped.
         if (c == '>' && !word_.empty() && isdigit(static_cast<unsigned char>(word_[0]))) has_word_ = false;
         break;
       } else if (!consume(c)) {

@@ -126,6 +126,7 @@ std::optional<uint32_t> find_free_range(const std::string& subid_file) {
       allocated.emplace_back(*start, *start + *count);
   }
   std::ranges::sort(allocated);
+  // The candidate moves past each assigned range that overlaps it.
   int64_t first = 100000;
   for (const auto& [start, end] : allocated)
     if (start < first + kDefaultRangeSize && end > first) first = end;

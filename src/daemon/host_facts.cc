@@ -132,6 +132,7 @@ Task<DnsFacts> dns_facts(AsioLoop& loop, std::vector<std::string> configured) {
 
   for (size_t i = 0; i < servers.size(); ++i)
     facts.servers.push_back({servers[i], results[i] == DnsProbe::kResponds});
+  // The host counts as offline if it has neither a default route nor a route to any DNS server.
   const auto is_default = [](const HostRoute& route) { return route.subnet == "0.0.0.0/0"; };
   facts.is_offline =
       std::ranges::none_of(read_routes(), is_default) &&

@@ -50,6 +50,7 @@ std::string file_system_of(const std::string& path) {
   }
 }
 
+// Records the cgroup version, and which resource limits the host's controllers can enforce.
 static void detect_cgroup_support(SystemInfo& info) {
   info.cgroup_v2 = cgroup_is_v2();
   const auto has = [](const char* path) { return exists(std::string("/sys/fs/cgroup/") + path); };

@@ -64,10 +64,11 @@ Result<> enter_namespace(const std::string& path, int type) {
 [[noreturn]] void run_init() {
   ::close_range(3, ~0U, 0);
   for (int fd = 0; fd < 3; ++fd) redirect_to_null(fd);
-  // The process only keeps the node's mount namespace alive. waitpid() fails at once without children.
+  // The process only keeps the node's mount namespace alive.
   ::prctl(PR_SET_NAME, "panal-lab-node");
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   for (;;) {
+    // waitpid() fails at once without children, so the sleep avoids a busy loop.
     if (::waitpid(-1, nullptr, 0) < 0) ::usleep(500'000);
   }
 }
@@ -175,6 +176,7 @@ Result<> LabMachines::spawn_init(LabNode& node) {
   return {};
 }
 
+// Runs in the forked child, and replaces it with the node's panald, whose output goes to the node's log.
 void LabMachines::exec_daemon(const LabNode& node) const {
   ::setsid();
   const int log = ::open(state_.log_path(node).c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
@@ -249,7 +251,8 @@ void LabMachines::kill_by_name(const LabNode& node, const std::string& program) 
   }
 }
 
-// conmon is killed first, so that it cannot record an exit that a real power loss would not record.
+// Kills the node's containers and removes their cgroups. conmon is killed first, so that it cannot record an
+// exit that a real power loss would not record.
 void LabMachines::kill_containers(const LabNode& node) {
   const std::vector<std::string> ids = list_dir(state_.node_dir(node) + "/data/containers");
   const auto mentions_container = [&](const std::string& text) {

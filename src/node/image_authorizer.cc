@@ -26,6 +26,7 @@ void fields(A& a, ImageNeed& n) {
   a("Tags", n.names.tags);
 }
 
+// Returns whether `reference`, the image in a task's spec, is one of the image's digests or tags.
 static bool has_reference(const ImagePeers::ImageNames& image, const std::string& reference) {
   ImageReferences references;
   references.add(reference);
@@ -105,7 +106,7 @@ Task<Result<>> ImageAuthorizer::authorize(std::string node_id, ImagePeers::Image
   const std::string request = encode_json(ImageNeed{std::move(node_id), std::move(names)});
   auto call = host_.manager() ? on_needs_image(request) : call_manager(kNeedsImageMethod, request);
   const Result<std::string> response = co_await std::move(call);
-  // A manager of release 0.3.0 does not implement this RPC.
+  // A manager of release 0.3.0 does not implement this RPC, and the transfer is then allowed.
   if (!response && response.error().code != Code::kUnsupported) co_return fail(response.error());
   co_return Result<>{};
 }

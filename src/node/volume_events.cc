@@ -38,13 +38,16 @@ void append_volume_events(const Store& store, const Replaced& change, std::vecto
   if (!existed || !exists) return;
 
   if (before->driver_options != after->driver_options) emit("update", {});
+  // An operation on the volume, such as a move, has just failed.
   if (const VolumeOperationResult& result = after->last_result;
       result != before->last_result && !result.error.empty())
     emit("warning", {{"message", "failed to " + std::string(name_of(result.kind)) + " volume " + after->name +
                                      ": " + result.error}});
+  // The volume has a new primary node. The event is named after the cause, such as a move or a failover.
   if (const EpochStart* start = find_epoch(*after, after->epoch);
       start && after->epoch != before->epoch && start->cause != EpochCause::kCreate)
     emit(std::string(name_of(start->cause)), primary_change_attributes(store, *before, *start));
+  // A node had writes that the primary lacks, and has saved its data in the local volume `diverged.name`.
   for (const DivergedVolume& diverged : after->diverged)
     if (std::ranges::count(before->diverged, diverged) == 0)
       emit("diverge", {{"node", node_name(store, diverged.node_id)}, {"volume", diverged.name}});

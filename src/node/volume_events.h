@@ -6,6 +6,7 @@
 
 namespace panal {
 
+// `change` holds the volume's ID and its value before the write, and `store` already has the new value.
 void append_volume_events(const Store& store, const Replaced& change, std::vector<EngineEvent>& out);
 
 }  // namespace panal

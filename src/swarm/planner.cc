@@ -31,7 +31,8 @@ static bool is_same_for_scheduling(const Node& a, const Node& b) {
          a.is_expected == b.is_expected && a.local_volumes == b.local_volumes;
 }
 
-// Takes the old object out of the inventory, once per pass. process_writes() adds the new one.
+// Takes the old object out of the inventory, and enqueues the subjects that depended on it. That happens once
+// per object and pass. process_writes() does the same for the new object.
 void Planner::before_write(Kind kind, const std::string& id) {
   if (kind == Kind::kCluster) needs_full_pass_ = true;
   if (needs_rebuild_ || !written_.insert({kind, id}).second) return;
@@ -175,7 +176,8 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   if (!store_.volumes.empty() && inventory_.have_reservations_changed())
     enqueue_waiting_volumes(&WaitCondition::needs_resources);
   add_volume_subjects(store_, queue_);
-  // The scheduler reads these records from the store, so they are committed first. The queue stays.
+  // The records of the nodes on which services have local volumes are committed first, because the scheduler
+  // reads them from the store. The queue is kept for the next pass, which follows at once.
   if (Command records = record_local_volumes(store_, queue_, now); !records.empty())
     return {.command = std::move(records), .deadline = now};
   Plan plan;
@@ -194,6 +196,7 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
     const auto reconciled = std::exchange(queue_, {});
     record_pass(draft, reconciled);
   }
+  // The next pass sees only what is freed or reserved after this point as a change.
   inventory_.checkpoint();
   // The draft has reached its size limit, so the next pass must follow at once.
   if (is_full) {
@@ -229,6 +232,7 @@ void Planner::record_pass(const Draft& draft, const std::set<std::string>& recon
   queue_.insert(draft.deferred().begin(), draft.deferred().end());
   for (const auto& id : reconciled) wait_conditions_.erase(id);
   for (const auto& [id, latest] : draft.wait_conditions()) {
+    // A subject that was not in `reconciled` still has its earlier condition, so the two are merged.
     WaitCondition& condition = wait_conditions_[id];
     if (!condition.deadline || (latest.deadline && *latest.deadline < *condition.deadline))
       condition.deadline = latest.deadline;

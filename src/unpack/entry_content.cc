@@ -25,6 +25,8 @@ Result<> check_expansion(int compression_count, int fd, int64_t plain_bytes, int
   if (::fstatvfs(fd, &disk) != 0) return fail(sys_error(errno, "statvfs"));
   const auto free_bytes = static_cast<int64_t>(disk.f_bavail * disk.f_frsize);
   const bool has_size_limit = disk.f_blocks > 0;  // a tmpfs may be unlimited
+  // The free space before the extraction was about `plain_bytes + free_bytes`. This fails once less than a
+  // tenth of that is left.
   if (has_size_limit && plain_bytes / (kFreeSpaceDivisor - 1) > free_bytes)
     return fail(Code::kInvalid,
                 "the archive expands to more than " + std::to_string(kTypicalMaxExpansion) +

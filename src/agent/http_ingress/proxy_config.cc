@@ -36,6 +36,7 @@ void ProxyConfig::reset() {
 bool ProxyConfig::set_desired(Desired desired) {
   if (desired_ == desired) return false;
   desired_ = std::move(desired);
+  // An exclusion ends once the rejected route or certificate has changed or is no longer desired.
   std::erase_if(rejected_routes_, [this](const auto& entry) {
     return std::ranges::count(desired_->routes, entry.second.value) == 0;
   });
@@ -75,6 +76,8 @@ void ProxyConfig::apply_exclusions() {
 // needs a reload. If many certificates would make the reload slow, it tries to divert the affected sites to
 // the secondary proxy instead.
 void ProxyConfig::plan_map_changes() {
+  // A new route needs no reload if it can take one of the worker's unused (spare) backends. The desired
+  // configuration is therefore rendered with the backend names that the worker has.
   worker_.assign_spares(routes_);
   std::vector<HttpRoute> routes = routes_;
   for (HttpRoute& route : routes) route.id = worker_.backend_of(route.id);
@@ -89,7 +92,8 @@ void ProxyConfig::plan_map_changes() {
   }
 }
 
-// The backend of a removed route keeps its servers for as long as a map may lead to it.
+// The backend of a removed route keeps its servers for as long as a map may lead to it. Only when the maps
+// are current does the result list such a backend, with no servers.
 ServersByBackend ProxyConfig::worker_servers(const ServersByBackend& by_route) const {
   ServersByBackend servers;
   for (const auto& [route_id, route_servers] : by_route)
@@ -150,7 +154,9 @@ Task<void> ProxyConfig::update_worker() {
 Task<Result<>> ProxyConfig::apply_map_changes() {
   const std::vector<MapChange> changes = map_changes_.value_or(std::vector<MapChange>{});
   if (changes.empty()) co_return Result<>{};
+  // If the daemon crashes during the changes, the empty file makes the next one reload HAProxy.
   CO_TRYV(proxy_.write_file(kLoadedFile, ""));
+  // Diverted sites lead to kUnroutedBackend, whose server for the secondary proxy must be enabled first.
   if (diverts_sites_ && !worker_.uses_secondary()) {
     CO_TRYV(co_await haproxy_.enable_server(fmt::format("{}/{}", kUnroutedBackend, kSecondaryServer)));
     worker_.record_use_of_secondary();
@@ -200,7 +206,8 @@ Task<Result<>> ProxyConfig::apply_certificates() {
 // HAProxy validates the files before it retires the old worker. Running "haproxy -c" first would double the
 // time, so that runs only to find the cause of a rejection.
 Task<Result<>> ProxyConfig::reload(RouteServers servers) {
-  // A program that cannot start, for example in the middle of an upgrade, would end the container.
+  // If the HAProxy binary has been replaced, a reload runs the new one. One that cannot start, for example in
+  // the middle of an upgrade, would end the container, so it is first tried on an empty configuration.
   if (proxy_.is_outdated())
     if (const auto checked = co_await check({}, {}); !checked)
       co_return fail(checked.error().code, "the upgraded haproxy does not start: " + checked.error().message);
@@ -208,6 +215,7 @@ Task<Result<>> ProxyConfig::reload(RouteServers servers) {
   CO_TRY(const ProxyProcesses processes, co_await haproxy_.processes());
   HaproxyOptions reload_options = options("");
   reload_options.max_worker_reloads = max_worker_reloads(processes);
+  // The new worker also gets spare backends, which later routes can take without a reload.
   std::vector<HttpRoute> routes = routes_;
   std::ranges::move(spare_routes(routes_), std::back_inserter(routes));
 

@@ -2,6 +2,10 @@
 // changes the worker through its socket where it can. If HAProxy rejects a reload, it keeps the old
 // configuration, and this class finds the offending routes and certificates and excludes them from the next
 // attempt.
+//
+// The worker is the HAProxy process that serves requests. Its maps are lookup tables from hosts and paths to
+// backends. The secondary proxy is a second HAProxy without certificates, to which the worker can divert
+// sites that it could only serve after a slow reload; see secondary_proxy.h.
 #pragma once
 #include "agent/http_ingress/haproxy_client.h"
 #include "agent/http_ingress/proxy_container.h"

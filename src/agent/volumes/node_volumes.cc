@@ -50,7 +50,8 @@ NodeVolumes::NodeVolumes(Deps deps)
 void NodeVolumes::start() {
   if (std::exchange(is_started_, true)) return;
   if (!copies_.all().empty()) leases_.load();
-  if (swarm_.node_id.empty()) leave_swarm();  // A crash may have interrupted it.
+  // Outside a swarm, no copy may stay assigned. A crash may have interrupted the earlier leave_swarm().
+  if (swarm_.node_id.empty()) leave_swarm();
   const auto copies = copies_.all();
   for (const auto& [id, copy] : copies) run_copy(copy);
   access_.open();
@@ -78,6 +79,7 @@ void NodeVolumes::enter_swarm(VolumeSwarm swarm, const std::optional<Assignments
   swarm_ = std::move(swarm);
   reported_space_.reset();
   if (saved) set_peers(*saved);
+  // A copy that was assigned under another node ID is left over from an earlier swarm membership.
   orphan_copies([this](const VolumeCopy& copy) { return copy.node_id == swarm_.node_id; });
   start();
   if (!is_stopping_) leases_.start_renewing();
@@ -115,6 +117,7 @@ void NodeVolumes::assign(const Assignments& assignments) {
   orphan_copies([&assigned](const VolumeCopy& copy) { return assigned.contains(copy.id()); });
   set_peers(assignments);
   leases_.reconcile();
+  // The new assignments may have changed the priorities of the transfers that wait for their turn.
   sends_.reconsider();
   receives_.reconsider();
 }
@@ -138,7 +141,8 @@ void NodeVolumes::assign_volume(const ClusterVolume& volume) {
     copies_.end_term(*copy);
   } else {
     copies_.notify(*copy);
-    // The seal of a move saves the assignment in any case, and must not wait for a second write.
+    // A move seals the copy against writes for its final snapshot. That step saves the assignment in any
+    // case, and must not wait for a second write of the record.
     if (!copy->is_sealed()) scope_.spawn(save_assignment(copy));
   }
 }
@@ -168,7 +172,7 @@ std::optional<NodeVolumeReport> NodeVolumes::report() {
     if (!copy->is_inspected) return std::nullopt;
     if (copy->ownership != Ownership::kStandalone) report.volumes.push_back(report_copy(*copy, deps_.host));
   }
-  // A swarm without cluster volumes keeps the first reading.
+  // The pool's space is read again only if the swarm has cluster volumes, and small changes are ignored.
   if (!reported_space_ || !swarm_.volume_names.empty()) {
     const PoolStatus status = deps_.pool.status();
     if (!reported_space_ || status.kind != reported_space_->kind ||
@@ -199,6 +203,7 @@ Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
     const bool is_gone = copy->ownership != Ownership::kAssigned && !copy->has_directory &&
                          (copy->volume.is_removed || copy->record.primary_epoch == 0);
     if (result && is_gone && !term->is_cancelled()) result = co_await copies_.erase(copy);
+    // The result is obsolete if a new term has begun. If the copy was erased, the loop ends.
     if (term->is_cancelled() || copies_.find(copy->id()) != copy) continue;
 
     copy->is_inspected = true;
@@ -226,6 +231,7 @@ Task<void> NodeVolumes::act_as_primary(CopyPtr copy, Term term) {
   work.spawn(mover_.run(copy, term));
   work.spawn(schedules_.run_interval(copy, term));
   co_await work.join();
+  // This state describes the primary's work, so it must not outlast the term.
   copy->operation = {};
   copy->warnings.clear();
   copy->unchanged_until = {};

@@ -10,6 +10,7 @@ namespace panal {
 
 static std::unexpected<Error> term_has_ended() { return fail(Code::kCancelled, "the role has changed"); }
 
+// Clears the fields of the record that describe data in the pool, once that data is gone.
 static void forget_data(CopyRecord& record) {
   record.primary_epoch = 0;
   record.sealed_by = 0;
@@ -52,6 +53,8 @@ Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
     co_return Result<>{};
   }
 
+  // A former primary, or a replica that has diverged, may hold writes that the current primary lacks. They
+  // are dealt with before the copy takes its role.
   if (copy->is_deposed()) {
     CO_TRYV(co_await divergence_.demote(copy));
   } else if (const VolumeRole role = copy->role();
@@ -147,7 +150,8 @@ Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
     if (was_replica) copy->unchanged_until = context_.loop.wall_now();  // Nothing has written to it yet.
     log::info("this node is now the primary of a volume", {{"volume", copy->volume.name}, {"epoch", epoch}});
   }
-  // Containers are about to change the files, so the label and any partial transfer of a replica must go.
+  // Containers are about to change the files, so detach() discards the version that a replica stores with
+  // them, and any partial transfer.
   CO_TRYV(co_await context_.streams.detach(copy->id()));
   if (copy->record.is_adopting) CO_TRYV(co_await finish_adoption(copy));
   CO_TRYV(co_await rename_namesake(copy));
@@ -159,6 +163,7 @@ Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
 // standalone volume has no leader, so this function records the outcome itself.
 Task<Result<>> CopyReconciler::run_creation(CopyPtr copy, Term term) {
   const std::optional<VolumeOperation> operation = copy->volume.operation;
+  // There is nothing to do until the leader has ordered the creation or the adoption.
   if (!operation || operation->kind == VolumeOperationKind::kMove ||
       operation->phase != VolumeOperationPhase::kExecuting)
     co_return Result<>{};
@@ -172,6 +177,7 @@ Task<Result<>> CopyReconciler::run_creation(CopyPtr copy, Term term) {
   if (copy->ownership != Ownership::kStandalone) co_return Result<>{};
   copy->volume.operation.reset();
   copy->volume.has_data = created.has_value();
+  // A standalone volume whose creation has failed is deleted in the next term.
   copy->volume.is_removed = !created;
   if (!created) context_.copies.end_term(*copy);
   co_return Result<>{};
@@ -233,9 +239,11 @@ bool CopyReconciler::is_abandoned_adoption(const VolumeCopy& copy) const {
 // whose adoption has failed. A partial copy would therefore keep its space, and be taken for the source of
 // the next attempt.
 Task<void> CopyReconciler::abandon_adoption(CopyPtr copy) {
-  // The leader may have recorded an attempt that succeeded before the daemon restarted.
+  // If `is_adopting` is set, an attempt succeeded before the daemon restarted, and the leader may have
+  // recorded it. The source then stays locked.
   if (!copy->record.is_adopting) context_.host.unlock_local(adoption_lock(*copy));
   const bool was_complete = copy->version.snapshot.is_set() || copy->record.primary_epoch != 0;
+  // Only a partial copy is removed. One that has a version, or has been the primary, is complete.
   if (!copy->has_directory || was_complete) co_return;
   if (const auto removed = co_await context_.pool.remove(copy->id()); !removed) {
     log::warn("failed to remove the partial copy of a volume",
@@ -248,6 +256,7 @@ Task<void> CopyReconciler::abandon_adoption(CopyPtr copy) {
 // Removes the volume from which the data was adopted. The source must stay until the leader has recorded the
 // adoption, because the leader removes the new volume if the adoption is never recorded.
 Task<Result<>> CopyReconciler::finish_adoption(CopyPtr copy) {
+  // A source that is a `panal` volume deletes its own data in its next term. Any other is a `local` volume.
   if (const CopyPtr source = context_.copies.find_namesake(*copy)) {
     source->volume.is_removed = true;
     context_.copies.end_term(*source);

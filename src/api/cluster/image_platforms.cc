@@ -77,8 +77,9 @@ Task<std::vector<std::string>> find_image_platforms(ApiDeps& deps, std::string i
   // A digest or an image ID names fixed content, so no other source can add a platform.
   if (!ref || !ref->digest.empty() || image.starts_with("sha256:"))
     co_return platform_names(found->platforms);
-  // A registry may add platforms to a tag at any time.
+  // A registry may add platforms to a tag at any time, so those of a pulled image are reported as unknown.
   if (found->from_registry) co_return std::vector<std::string>{};
+  // The tag names an image that was not pulled from a registry, such as a local build.
   co_return platform_names(
       co_await with_other_sources(deps, *ref, std::move(registry_auth), lookup, found->platforms));
 }

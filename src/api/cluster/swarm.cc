@@ -137,7 +137,8 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto transport, read_transport(json));
 
-  // Validating the CA configuration may contact an external CA, so it happens only once.
+  // This first merge only extracts the CA configuration. Validating it may contact an external CA, so that
+  // happens once, outside `build`, which runs again for each retry.
   CaConfig requested_ca;
   CO_TRYV(merge_swarm_spec(manager->store(), json, requested_ca));
   CO_TRY(CaConfig ca_config,
@@ -152,6 +153,7 @@ static Task<Result<>> handle_update_swarm(Api& api, Call& call) {
     update.rotate_unlock_key = request.flag("rotateManagerUnlockKey");
     update.rotate_worker_token = request.flag("rotateWorkerToken");
     update.rotate_manager_token = request.flag("rotateManagerToken");
+    // The merge above has decided again, from the current store, whether the request asks for a new root.
     ca_config.generate_root = requested_ca.generate_root;
     update.apply_ca_config = [&](ClusterSettings& settings) {
       return api.deps().swarm->apply_ca_config(settings, ca_config);

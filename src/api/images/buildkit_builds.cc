@@ -92,6 +92,7 @@ Task<Result<>> BuildKitBuilds::offer_upload(Call& call, std::string id) {
     job->upload = nullptr;
     co_return fail(Code::kTimeout, "no build has requested this context");
   }
+  // The build reads this request's body through `job->upload`, so the request must stay open until then.
   while (!job->upload_done) (void)co_await job->changed.wait(deps_.loop);
   co_await call.http.reply(200, "");
   co_return Result<>{};
@@ -142,6 +143,7 @@ Task<Result<>> BuildKitBuilds::build(Call& call, BuildRequest request) {
 
   // Many clients do not read until they have sent the whole body, so the response starts after the upload.
   co_await deps_.buildkit.open_solve(solve);
+  // open_solve() has read the context, so a separate upload request can now be completed.
   solve->body = nullptr;
   job->upload_done = true;
   job->changed.notify(deps_.loop);

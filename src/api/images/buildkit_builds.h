@@ -1,6 +1,8 @@
 // Serves POST /build?version=2, a BuildKit build that returns its progress and result as JSON lines. SDKs use
 // this endpoint, and so does the docker CLI before version 23. The class pairs each build with the separate
 // request that may upload its context.
+//
+// A solve is BuildKit's term for one build request and its state.
 #pragma once
 #include "api/api.h"
 #include "build/buildkit/server.h"

@@ -190,6 +190,7 @@ Task<RpcStatus> BuildKitServer::complete_solve(SolvePtr solve, buildkit::SolveRe
     const buildkit::Failure& failure = solve->returned->failure();
     status = {kBuildKitErrorCode, failure.message(), failure.SerializeAsString()};
   } else if (solve->has_build() && solve->subrequest_result().empty()) {
+    // Steps run only if a Dockerfile was opened for a real build. A subrequest such as --check has none.
     auto result = co_await solve->run();
     if (result)
       response = std::move(*result);
@@ -261,6 +262,7 @@ Task<Result<BuildKitServer::SolvePtr>> BuildKitServer::wait_for_solve(const Inco
   const MonoTime deadline = deps_.loop.now() + kSolveStartTimeout;
   while (!solve->request && deps_.loop.now() < deadline)
     (void)co_await solve->changed.wait(deps_.loop, deadline - deps_.loop.now());
+  // Control.Solve has not arrived, so the entry that this call has created is dropped again.
   if (!solve->request) {
     solves_.erase(ref);
     co_return fail(Code::kNotFound, "no such build " + ref.substr(0, 64));

@@ -119,14 +119,16 @@ Task<Result<>> Client::load_directory() {
   co_return Result<>{};
 }
 
-// The settings name a directory only after the user has accepted its terms.
+// The request always agrees to the terms of service, because the settings name a CA only after the user has
+// accepted them.
 Task<Result<std::string>> Client::register_account() {
   JsonArray contact;
   if (!account_.settings.email.empty()) contact.emplace_back("mailto:" + account_.settings.email);
   const std::string request = dump(JsonObject{{"termsOfServiceAgreed", true}, {"contact", contact}});
   CO_TRY(const HttpResponse response, co_await post(directory_.new_account, request));
   CO_TRY(account_.url, location_of(response));
-  // For an existing account, the CA has ignored the request's fields (RFC 8555, section 7.3.1).
+  // The status 200, instead of 201, means that the account existed. The CA has then ignored the request's
+  // fields (RFC 8555, section 7.3.1), so a second request sets the contact.
   if (response.status == kStatusOk) {
     JsonObject update;
     update["contact"] = contact;

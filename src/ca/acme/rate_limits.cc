@@ -85,6 +85,7 @@ void charge(AcmeAccount& account, const std::vector<Bucket>& buckets, WallTime n
   }
 }
 
+// Returns whether charge_certificate() has already been applied to the host's current order.
 bool is_charged(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
   return full_at(account, {kChargedOrder, host.meta.id}, now) > now;
 }
@@ -102,7 +103,7 @@ std::optional<Delay> requested_delay(const AcmeAccount& account, const HostCerti
 std::optional<Delay> longest_delay(std::optional<Delay> longest, const AcmeAccount& account,
                                    const std::vector<Bucket>& buckets, WallTime now) {
   for (const Bucket& bucket : buckets) {
-    // A bucket has its first token when all the others are still missing.
+    // The first token is back `burst - 1` refill periods before the bucket is full.
     const WallTime until = full_at(account, bucket, now) - (bucket.limit.burst - 1) * bucket.limit.refill;
     if (until > (longest ? longest->until : now))
       longest = {until, std::string("waiting to stay within the rate limit on ") + bucket.limit.description};
@@ -127,11 +128,13 @@ std::optional<Delay> order_delay(const AcmeAccount& account, const HostCertifica
 
 std::optional<Delay> resume_delay(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
   auto delay = requested_delay(account, host, now);
+  // An order that has been charged already holds its tokens for the certificate.
   if (is_charged(account, host, now)) return delay;
   return longest_delay(std::move(delay), account, certificate_buckets(account, host), now);
 }
 
 void charge_order(AcmeAccount& account, const HostCertificate& host, WallTime now) {
+  // The new order has not been charged for a certificate yet.
   account.budgets.erase(key_of(account, {kChargedOrder, host.meta.id}));
   charge(account, order_buckets(host), now);
 }

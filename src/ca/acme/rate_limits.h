@@ -1,6 +1,9 @@
 // The client's own rate limits, which stay below those that Let's Encrypt documents. Each is a token bucket
 // that is stored with the account and charged before the request, so no restart, change of leader or change
 // of routes resets it. This code does no I/O.
+//
+// A bucket is stored in AcmeAccount::budgets as the time at which it is full again. Taking a token moves that
+// time forward by the limit's refill period, and a refund moves it back.
 #pragma once
 #include "model/certificates.h"
 

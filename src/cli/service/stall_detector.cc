@@ -57,7 +57,8 @@ std::string StallDetector::observe(const client::ServiceInfo& service,
                             ? "its tasks did not start; use `panal service ps` to see their state"
                             : summary.last_error;
 
-  // A rollout applies its own failure action, and it pauses between batches.
+  // During a rolling update, failed tasks do not count, because the update applies its own failure action.
+  // Neither does a time without starting tasks, because the update pauses between batches.
   const bool is_rolling_out =
       service.update_state == UpdateState::kUpdating || service.update_state == UpdateState::kRollbackStarted;
   const auto is_new = [this](const std::string& id) { return !initial_failures_->contains(id); };

@@ -117,10 +117,12 @@ Result<int> list_node_tasks(Session& session) {
         session.client.tasks().list(parse_filter_flags(session.args).add("node", node->id)));
     tasks.insert(tasks.end(), node_tasks.begin(), node_tasks.end());
   }
+  // The table is left out only if there are errors and no tasks to show.
   if (errors.empty() || !tasks.empty()) TRYV(print_tasks(session, std::move(tasks), TaskIdFormat::kShort));
   return print_errors(errors);
 }
 
+// Applies the flags of `node update` to the node's spec.
 Result<> apply_node_flags(const Args& args, JsonObject& spec) {
   if (args.has("role")) spec["Role"] = lower(args.get("role"));
   if (args.has("availability")) spec["Availability"] = lower(args.get("availability"));
@@ -188,6 +190,7 @@ std::string format_plugins(const Json& node) {
   return out.empty() ? "" : "Plugins:\n" + out;
 }
 
+// Formats a node for `node inspect --pretty`.
 std::string format_node_summary(const Json& node) {
   const auto get = [&](std::initializer_list<std::string_view> path) { return string_at(node, path); };
   std::string out = "ID:\t\t\t" + get({"ID"}) + "\n";

@@ -177,7 +177,7 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
       values[setting.key].get_object()[pair.first] = pair.second;
       return {};
     }
-    case SettingKind::kDriverOptions: {
+    case SettingKind::kDriverOptions: {  // DRIVER=KEY=VALUE
       TRY(const auto driver, split_key_value(text, setting));
       TRY(const auto option, split_key_value(driver.second, setting));
       if (!values.contains(setting.key)) values[setting.key] = JsonObject{};
@@ -186,7 +186,7 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
       drivers[driver.first].get_object()[option.first] = option.second;
       return {};
     }
-    case SettingKind::kPools: {
+    case SettingKind::kPools: {  // base=CIDR,size=BITS
       JsonObject pool;
       for (const auto& part : split(text, ',')) {
         TRY(auto pair, split_key_value(part, setting));
@@ -202,7 +202,7 @@ Result<> add_flag_value(JsonObject& values, const Setting& setting, const std::s
       values[setting.key].get_array().push_back(pool);
       return {};
     }
-    case SettingKind::kUlimits: {
+    case SettingKind::kUlimits: {  // NAME=SOFT[:HARD]
       TRY(auto pair, split_key_value(text, setting));
       const auto numbers = split(pair.second, ':');
       const auto soft = parse_int(numbers[0]), hard = parse_int(numbers.back());

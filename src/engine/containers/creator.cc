@@ -137,6 +137,7 @@ Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, E
     const std::string name = reference == "default" ? "bridge" : reference;
     TRYV(normalize_endpoint(endpoint));
     const Network* network = networks.find(name).value_or(nullptr);
+    // The endpoint is kept under the requested name, because the network may exist by the start.
     if (!network) {
       if (networks.is_disabled(name)) {
         // The default bridge's restrictions apply even while it is disabled.
@@ -150,6 +151,7 @@ Result<> ContainerCreator::choose_networks(Container& c, std::map<std::string, E
     // The agent builds a task's endpoints, so the restrictions on a user's options do not apply to them.
     if (!c.managed_by_swarm) TRYV(check_endpoint_on(*network, endpoint));
     if (network->pools.empty()) {  // host and none have no endpoints
+      // A request may list either of them only if it is also the network mode.
       if (network->name == mode) continue;
       return fail(Code::kForbidden, "container cannot be connected to network " + network->name);
     }

@@ -1,6 +1,6 @@
 // Turns a create request into a stored container: validates it, merges the image's configuration, and selects
-// the name, networks and mounts. A failed creation leaves nothing behind, and an interrupted one only
-// orphans.
+// the name, networks and mounts. A failed creation leaves nothing behind. One that a crash interrupts leaves
+// no partial container, only files and volumes that no container uses.
 #pragma once
 #include "engine/containers/conmon_pool.h"
 #include "engine/containers/container_events.h"

@@ -18,7 +18,7 @@ Result<bool> ImageCatalog::load() {
   TRY(const bool images_readable, load_image_records(db_, "image", images_));
   TRY(const bool multi_platform_readable,
       load_image_records(db_, kMultiPlatformTable, multi_platform_, decode_multi_platform_image));
-  // The record of a variant may be unreadable.
+  // Variants whose image record was unreadable are dropped, and so are images that have no variant left.
   for (auto& [id, multi] : multi_platform_)
     std::erase_if(multi.variants, [this](const ImageVariant& variant) { return !get(variant.image_id); });
   std::erase_if(multi_platform_, [](const auto& entry) { return entry.second.variants.empty(); });
@@ -72,6 +72,7 @@ static constexpr size_t kShortIdDigits = 12;
 Result<std::optional<NamedImage>> ImageCatalog::find_by_id_prefix(const std::string& name) const {
   if (!looks_like_id(name)) return std::nullopt;
   const std::string prefix = name.starts_with("sha256:") ? name : "sha256:" + name;
+  // The 7 is the length of "sha256:".
   const bool include_steps = prefix.size() - 7 >= kShortIdDigits;
   std::vector<std::string> ids;
   for (auto it = images_.lower_bound(prefix); it != images_.end() && it->first.starts_with(prefix); ++it)
@@ -92,6 +93,7 @@ Result<NamedImage> ImageCatalog::resolve(const std::string& name) const {
     if (const auto named = find_by_reference(*ref)) return *named;
   TRY(const auto by_id, find_by_id_prefix(name));
   if (by_id) return *by_id;
+  // A name that is neither a valid reference nor an ID gets the parser's error.
   if (!ref && !name.starts_with("sha256:")) return std::unexpected(ref.error());
   return fail(Code::kNotFound, "No such image: " + (ref ? ref->familiar() : name));
 }
@@ -171,6 +173,7 @@ std::vector<std::string> ImageCatalog::expand_repositories(const std::vector<std
         for (const auto& tag : image.tags())
           if (const auto t = parse_reference(tag); t && t->familiar_name() == ref->familiar_name())
             out.push_back(tag);
+    // Any other name, such as a tag or an ID, is passed through.
     if (out.size() == before) out.push_back(name);
   }
   return out;

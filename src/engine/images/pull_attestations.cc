@@ -11,6 +11,7 @@ namespace panal {
 static constexpr size_t kMaxAttestations = 64;
 static constexpr size_t kMaxStatements = 16;  // in one attestation
 
+// Returns the attestations in the index whose subject is stored on this node, but which are not stored yet.
 static std::vector<AttestationEntry> missing_attestations(const MultiPlatformImage& image) {
   std::vector<AttestationEntry> entries = list_attestations(image.index);
   std::erase_if(entries, [&image](const AttestationEntry& entry) {
@@ -21,6 +22,7 @@ static std::vector<AttestationEntry> missing_attestations(const MultiPlatformIma
   return entries;
 }
 
+// Downloads one attestation's manifest, config and statements, and adds it to the record of the image `id`.
 static Task<Result<>> pull_attestation(RegistryClient& client, RegistrySession& session, Images& images,
                                        LayerStore& layers, std::string id, AttestationEntry entry) {
   CO_TRY(const FetchedManifest manifest,

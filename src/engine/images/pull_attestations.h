@@ -1,4 +1,7 @@
 // Downloads the attestations of a multi-platform image, so that a later push or save has the whole index.
+//
+// An attestation is a manifest in the image's index that describes one variant (platform), its subject. Its
+// layers are statements, such as the build provenance or an SBOM.
 #pragma once
 #include "engine/images/images.h"
 #include "engine/images/registry/client.h"

@@ -103,6 +103,7 @@ class Lookup {
         filter(container_rows, [&](const auto& r) { return r.serving && !listed.contains(&r); });
     candidates.insert(candidates.end(), serving.begin(), serving.end());
 
+    // A row that matched by the name of a service with a virtual IP is `balanced`. Any other is `direct`.
     Rows balanced;
     Rows direct;
     for (const EndpointRow* row : reachable(candidates))
@@ -125,6 +126,7 @@ class Lookup {
     return {out.begin(), out.end()};
   }
 
+  // Returns the IPv4 address of each row, and the IPv6 address that is derived from it if it has one.
   Addresses addresses_of(const Rows& rows) const {
     Addresses out;
     for (const EndpointRow* row : rows) {
@@ -158,6 +160,7 @@ std::optional<std::string> resolve_address(const NetworkTable& table, const std:
   for (const auto& row : table.rows) {
     if (ipv6 && row.ipv6_disabled) continue;
     if (address == (ipv6 ? paired_ipv6_address(pools, row.address) : row.address))
+      // For a standalone container, `service_name` holds the container's name.
       return is_standalone_container(row) ? row.service_name : row.task_name;
   }
   return std::nullopt;

@@ -6,6 +6,9 @@
 //   2. starting containers with that hostname, so that members whose health depends on each other can meet;
 //   3. the virtual IPs of unavailable services, which refuse connections until a task serves;
 //   4. stopping containers with that hostname.
+//
+// The table has one row for each task or standalone container on the network. A row is serving if its
+// container is running, healthy and not draining.
 #pragma once
 #include <optional>
 #include <set>

@@ -22,8 +22,8 @@ void fields(A& a, StoredTunnelKeys& k) {
 Result<> TunnelKeyring::reconcile(Tunnel& tunnel, WallTime certificate_issued) {
   if (current().private_key.empty() && has_file()) {
     TRY(sealed_, files_.read(path(), kMaxTunnelKeyFileBytes));
-    // A lost key costs only the open paths, because the managers accept a new one from the node's
-    // certificate.
+    // An unreadable key is replaced. That only interrupts the open tunnels, because the managers accept a new
+    // key from a node that has a valid certificate.
     if (auto loaded = decode(tunnel, sealed_))
       keys_ = std::move(*loaded);
     else
@@ -62,6 +62,7 @@ bool TunnelKeyring::has_file() const {
   return file || file.error().code != Code::kNotFound;
 }
 
+// Decrypts the content of the key file, and derives the public keys, which are not stored.
 Result<TunnelKeyring::Keys> TunnelKeyring::decode(Tunnel& tunnel, const std::string& sealed) const {
   TRY(const KeyPair pair, decode_certificate_file(vault_, sealed));
   TRY(const auto stored, decode_json<StoredTunnelKeys>(pair.key));
@@ -74,7 +75,8 @@ Result<TunnelKeyring::Keys> TunnelKeyring::decode(Tunnel& tunnel, const std::str
   return keys;
 }
 
-// The file has the format of certificate.pem, without a certificate.
+// Writes the keys to disk, and only then makes them the ones in use. The file has the format of
+// certificate.pem, with the keys as JSON in place of the private key, and without a certificate.
 Result<> TunnelKeyring::store(Keys keys) {
   const StoredTunnelKeys stored{keys.current.private_key, keys.next.private_key,
                                 keys.certificate_issued.time_since_epoch().count()};

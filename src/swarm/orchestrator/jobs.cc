@@ -43,6 +43,7 @@ static void reconcile_replicated_job(ServiceSlots& slots, uint64_t active) {
   }
 }
 
+// Starts a task on each eligible node that has neither completed this iteration nor has a live task.
 static void reconcile_global_job(ServiceSlots& slots) {
   for (const auto& [id, node] : slots.draft.base.nodes) {
     if (!is_schedulable(node) || !satisfies_placement(slots.service.spec.task, node)) continue;
@@ -72,6 +73,7 @@ JobProgress job_progress(const Store& store, const Service& job) {
   JobProgress progress;
   for (const auto& id : store.indexes.tasks_by_service(job.meta.id)) {
     const ClusterTask& task = *store.task(id);
+    // Each iteration has its own spec version.
     if (task.spec_version != job.spec_version) continue;
     const Node* node = store.node(task.node_id);
     const bool is_desired = should_run(task) && !is_terminal(task.status.state);
@@ -80,6 +82,7 @@ JobProgress job_progress(const Store& store, const Service& job) {
         is_desired && task.status.state == TaskState::kRunning && node && node->state == NodeState::kReady;
     progress.desired += is_desired;
   }
+  // A replicated job reports its concurrency as the desired count, however many tasks exist.
   if (job.spec.mode == ServiceMode::kReplicatedJob) progress.desired = job.spec.max_concurrent;
   return progress;
 }

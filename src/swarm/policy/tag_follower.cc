@@ -24,6 +24,7 @@ struct TaggedImage {
   std::string digest;  // empty if the service does not pin one
   std::string name;    // the reference without the digest
 };
+// Splits the service's image into its tagged name and its pinned digest. Returns nullopt if it has no tag.
 static std::optional<TaggedImage> tagged_image_of(const Service& service) {
   auto ref = parse_tagged_reference(service.spec.task.container.image);
   if (!ref || ref->tag.empty()) return std::nullopt;
@@ -88,11 +89,14 @@ void TagFollower::update_services(Draft& draft) const {
     Service service = *draft.service(id);
     const auto image = tagged_image_of(service);
     const auto found = image ? results_.find(image->name) : results_.end();
+    // A service is skipped if its tag has no result yet, if it has already followed that digest, or while it
+    // is being updated.
     if (found == results_.end() || found->second.image.digest == service.followed_digest ||
         has_unfinished_update(service))
       continue;
     const std::string& digest = found->second.image.digest;
     const bool needs_update = would_update(service, *image, digest);
+    // The service's digest may be newer than this result, so the update waits for the next lookup.
     if (needs_update && !found->second.lookup.covers(service, image->digest)) continue;
     const auto policy = follow_policy(service);
     if (!policy || (needs_update && !is_window_open(*policy, draft.now)) || !draft.can_change(id)) continue;

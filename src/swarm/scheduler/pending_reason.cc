@@ -35,6 +35,7 @@ std::optional<PendingReason> PendingReasons::explain(const ClusterTask& task) {
     return std::nullopt;
   if (task.not_before > now_)
     return PendingReason{.code = PendingCode::kRestartDelay, .until = task.not_before};
+  // The scheduler stores an error in each task that it has failed to place.
   if (task.status.error.empty()) return std::nullopt;
   // Only the leader knows what a cluster volume is waiting for.
   if (!cluster_volume_names(store_, task.spec).empty())
@@ -103,6 +104,7 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
   return out;
 }
 
+// Returns what the node's tasks have reserved. It is computed on the first call for each node.
 const Reservations& PendingReasons::reservations_on(const std::string& node_id) {
   const auto [it, inserted] = inventories_.try_emplace(node_id);
   if (inserted)
@@ -110,6 +112,8 @@ const Reservations& PendingReasons::reservations_on(const std::string& node_id) 
   return it->second.reservations_on(node_id);
 }
 
+// Adds an obstacle for each of the task's reservations that the node cannot satisfy: CPUs, memory, generic
+// resources, devices and host ports.
 void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const ClusterTask& task,
                                             const Node& node) {
   const Reservations& reserved = reservations_on(node.meta.id);
@@ -161,6 +165,7 @@ std::string PendingReasons::suggest_command(const Obstacle& obstacle, const Clus
   if (obstacle.code == ObstacleCode::kMemory && obstacle.free >= 4 << 20)
     return fmt::format("docker service update --reserve-memory {}m {}",
                        static_cast<int64_t>(obstacle.free) >> 20, task.service_name);
+  // The free CPUs are rounded down to two decimal places, so that the suggested reservation fits.
   if (const double cpus = std::floor(obstacle.free * 100) / 100;
       obstacle.code == ObstacleCode::kCpus && cpus > 0)
     return fmt::format("docker service update --reserve-cpu {} {}", cpus, task.service_name);
@@ -184,6 +189,7 @@ PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
   std::vector<Candidate> candidates;
   size_t single_obstacle_count = 0;
   for (const auto& [id, node] : store_.nodes) {
+    // A task that is bound to a node, as in a global service, has no other candidate.
     if (!task.node_id.empty() && task.node_id != id) continue;
     candidates.push_back({&node, obstacles(requirements, node)});
     // If a node fits, the cause lies elsewhere.

@@ -30,6 +30,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 7> kMacros =
                                                                                    {"@midnight", "0 0 * * *"},
                                                                                    {"@hourly", "0 * * * *"}}};
 
+// Parses a number or a three-letter name such as "mon". Returns nullopt if it is outside the field's range.
 std::optional<int> parse_number(const Field& field, std::string_view text) {
   if (text.size() == 3 && !field.names.empty())
     for (size_t i = 0; i < field.names.size(); i += 3)
@@ -154,6 +155,7 @@ std::optional<WallTime> Cron::next(WallTime after) const {
   const auto today = std::chrono::floor<std::chrono::days>(std::chrono::sys_seconds(local));
   for (int i = 0; i < kMaxSearchDays; ++i) {
     const auto day = today + std::chrono::days(i);
+    // The whole day is searched, because the instants of a repeated hour are not in the order of local time.
     std::optional<WallTime> first;
     for (int minute = 0; matches_day(day) && minute < 24 * 60; ++minute) {
       if (!(fields_[kHour] >> (minute / 60) & 1) || !(fields_[kMinute] >> (minute % 60) & 1)) continue;

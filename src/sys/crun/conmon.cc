@@ -2,6 +2,9 @@
 // conmon and the runtime load before the configuration is known: until then, config.json or the exec's
 // process spec is a pipe on which the runtime waits. If the daemon abandons the launch or dies, the runtime
 // reads an empty configuration and fails before it has created anything, and conmon exits with it.
+//
+// The sync pipe carries conmon's responses to the daemon. A custom runtime is any configured OCI runtime that
+// is used in place of the built-in crun.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -189,7 +192,7 @@ Task<void> CrunRuntime::wait_for_conmon_pid_file(std::string id) {
 // Removes the files of an earlier run and creates config.json. Returns 0 as a placeholder for Launch::child.
 Result<int> CrunRuntime::prepare_bundle(Launch& pending) {
   const std::string& bundle = pending.bundle;
-  // conmon would also sync a conmon.pid that replaces an old one.
+  // conmon.pid is among them because conmon syncs that file to disk if it replaces an existing one.
   for (const char* stale : {"/config.json", "/attach", "/ctl", "/winsz", "/oom", "/pidfile", "/conmon.pid"})
     ::unlink((bundle + stale).c_str());
   for (const auto& name : list_dir(bundle))
@@ -223,6 +226,7 @@ Task<void> CrunRuntime::abandon(std::shared_ptr<Launch> pending) {
   abandoned_.insert(pending->id);
   pending->abandoned = true;
   pending->config.reset();
+  // This wakes a launch() that still waits for its turn, so that it sees the flag and spawns nothing.
   abandoned_changed_.notify(loop_);
   while (!pending->done) co_await pending->ready.wait(loop_);
   if (pending->child) {
@@ -278,6 +282,8 @@ static void drain_pipe(const Fd& pipe) {
 static constexpr size_t kMaxCachedFilters = 64, kMaxFilterBytes = 256 << 10;
 static constexpr const char* kFilterAnnotation = "run.oci.seccomp_bpf_data";
 
+// Sends the configuration to the runtime that waits behind `idle_conmon`, or launches a custom runtime with
+// it. Returns the PID of the container's init process.
 Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, RuntimeCreateOptions spec) {
   auto& prestarted = static_cast<PrestartedConmon&>(*idle_conmon);
   const auto pending = prestarted.launch();
@@ -313,7 +319,8 @@ Task<Result<int>> CrunRuntime::create(std::unique_ptr<Conmon> idle_conmon, Runti
         response.message.empty() ? "the runtime failed without an error message" : response.message,
         spec.program));
   watch_container(pending->id, pending->bundle, static_cast<int>(response.data));
-  // With the annotation, the file holds the cached program or the user's own, and not the compiled profile.
+  // The seccomp program that crun has compiled is cached for later containers. With the annotation, the file
+  // holds the cached program or the user's own instead, so it is not read.
   if (uses_crun && !spec.seccomp.empty() && !spec.annotations.contains(kFilterAnnotation))
     if (const auto compiled = read_file(paths_.state + "/" + pending->id + "/seccomp.bpf", kMaxFilterBytes);
         // A BPF instruction has 8 bytes.

@@ -61,6 +61,7 @@ class RaftFiles final : public raft::Disk {
   std::string write_error() const override { return log_.write_error(); }
 
   void run_in_background(std::function<void()> work, std::function<void()> on_done) override {
+    // `on_done` is skipped if this object has been destroyed while `work` ran.
     const auto finish = [alive = std::weak_ptr<char>(alive_), on_done = std::move(on_done)] {
       if (!alive.expired()) on_done();
     };

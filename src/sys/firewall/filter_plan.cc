@@ -50,7 +50,8 @@ size_t find_default_deny(const FilterTable& table, const Rules& rules) {
   return index;
 }
 
-// Where a firewall's default handling begins, including the rules that log what it is about to drop.
+// Returns the index in `rules` at which the firewall's default handling begins: the default deny rule, or the
+// rules before it that log what it is about to drop.
 size_t start_of_default(const FilterTable& table, const Rules& rules) {
   size_t index = find_default_deny(table, rules);
   for (size_t i = 0; i < index; ++i)
@@ -149,7 +150,8 @@ void add_edits(const std::string& chain, const Rules& current, const Rules& desi
   for (const auto& rule : desired) kept.insert(rule.id);
   for (auto rule = current.rbegin(); rule != current.rend(); ++rule)
     if (!kept.contains(rule->id)) edits.push_back({Kind::kDelete, chain, *rule});
-  size_t next = 0;  // the next rule that stays
+  // Each insertion has both its position and the ID of the next rule that stays, or 0 if there is none.
+  size_t next = 0;
   for (size_t i = 0; i < desired.size(); ++i) {
     if (desired[i].id != 0) continue;
     while (next < desired.size() && (next < i || desired[next].id == 0)) ++next;
@@ -161,6 +163,7 @@ void add_edits(const std::string& chain, const Rules& current, const Rules& desi
 void reconcile_own_chain(const FilterTable& table, const std::string& chain, Rules desired, Edits& edits) {
   if (!table.contains(chain)) edits.push_back({Kind::kAddChain, chain});
   const Rules& current = rules_of(table, chain);
+  // Each desired rule that already exists in the right order takes over that rule's ID, and so stays.
   auto cursor = current.begin();
   for (auto& rule : desired) {
     const auto found = std::find_if(cursor, current.end(), [&](const auto& r) { return r.same_as(rule); });
@@ -280,6 +283,7 @@ std::vector<FilterEdit> reconcile_filter(const FilterTable& table, const FilterS
     reconcile_forward(table, spec, edits);
   else
     remove_forward(table, edits);
+  // Panal stops dropping forwarded packets. If requested, the FORWARD policy takes that over for Docker.
   if ((!spec.enabled || !spec.drop_others) && table.contains(kDropChain)) {
     remove_chain(table, kDropChain, edits);
     if (spec.hand_over_to_docker && table.contains("DOCKER") && table.contains("FORWARD"))

@@ -93,7 +93,9 @@ std::string format_rule(const FilterRule& rule) {
   return out + "-j " + rule.target;
 }
 
-// Other programs may change a built-in chain at any time, so its rules are deleted by content, not position.
+// Formats one line for iptables-restore. Other programs may change a built-in chain at any time, so Panal's
+// unconditional jumps there are deleted by content. Any other rule is deleted by its ID, which is its
+// position in the chain.
 std::string format_edit(const FilterEdit& edit) {
   const bool is_builtin = edit.chain == "FORWARD" || edit.chain == "INPUT";
   switch (edit.kind) {

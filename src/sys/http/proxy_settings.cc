@@ -35,13 +35,15 @@ bool cidr_contains(const std::string& cidr, const IpBytes& ip) {
   const size_t slash = cidr.find('/');
   const auto network = parse_ip_bytes(cidr.substr(0, slash));
   const auto length = parse_int(cidr.substr(slash + 1));
+  // The prefix length of an IPv4 range counts from the end of the IPv4-mapped prefix.
   const int offset = cidr.contains(':') ? 0 : kMappedPrefixBits;
   if (!network || !length || *length < 0 || *length > 128 - offset) return false;
   return is_ipv4(*network) == is_ipv4(ip) && share_prefix(*network, ip, offset + *length);
 }
 
 // An entry is "*", a CIDR, an IP address or a domain, and the last two may have a port. A domain matches
-// itself and its subdomains. With a leading "." or "*.", it matches only the subdomains.
+// itself and its subdomains. With a leading "." or "*.", it matches only the subdomains. `ip` is set if the
+// target's host is an IP address.
 bool entry_matches(const std::string& entry, const HostPort& target, const std::optional<IpBytes>& ip) {
   if (entry == "*") return true;
   if (entry.contains('/')) return ip && cidr_contains(entry, *ip);

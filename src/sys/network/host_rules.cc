@@ -133,14 +133,15 @@ Task<Result<>> HostRules::change_elements(EngineElements add, std::vector<Elemen
     if (!removal.commit()) TRYV(remove_if_present(known));
     TRYV(remove_if_present(unknown));
     if (add_elements(add)) return {};
-    // An earlier daemon may have left them with other values.
+    // The addition fails if an earlier daemon has left the same keys with other values.
     TRYV(remove_if_present(element_names(add)));
     return add_elements(add);
   };
   auto changed = co_await blocking(loop_, work);
   if (changed) co_return changed;
 
-  // The table may be gone, with its repair waiting for this lock.
+  // Another program may have deleted the table, and its repair would be waiting for this lock. The reload
+  // applies the change too, because elements_ already has it.
   auto reloaded = co_await load_engine_rules();
   if (!reloaded)
     for (const auto& [name, data] : add) elements_.erase(name);
@@ -181,6 +182,7 @@ Task<Result<>> HostRules::unpublish(std::vector<PublishedPort> ports) {
 
 Task<Result<>> HostRules::set_vxlan_peers(VxlanPeers peers) {
   if (vxlan_peers_ == peers) co_return Result<>{};
+  // If the change fails, the kernel's state is unknown, so the next call must not return early.
   vxlan_peers_.reset();
 
   EngineElements wanted = vxlan_elements(peers);
@@ -193,6 +195,7 @@ Task<Result<>> HostRules::set_vxlan_peers(VxlanPeers peers) {
       if (std::ranges::count(kVxlanSets, name.first) > 0) stale.insert(name);
     std::erase_if(stale, [&wanted](const ElementName& name) { return wanted.contains(name); });
   }
+  // Only the elements that are missing are added.
   std::erase_if(wanted, [this](const auto& element) { return elements_.contains(element.first); });
   CO_TRYV(co_await change_elements(std::move(wanted), std::vector(stale.begin(), stale.end())));
 

@@ -1,6 +1,9 @@
 // Owns Panal's nftables tables in the host's namespace. It remembers every element that it has added, so it
 // can restore the tables after another program has changed them. HostFirewall handles the tables of other
 // programs.
+//
+// An element is one entry of an nftables set or map. The rules of the table "inet engine" are fixed, and they
+// look up bridges, published ports and VXLAN peers in such sets.
 #pragma once
 #include "sys/firewall/host_firewall.h"
 #include "sys/network/nat_and_filter_elements.h"

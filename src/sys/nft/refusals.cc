@@ -60,6 +60,8 @@ class RefusalRule : public Rule {
  public:
   using Rule::Rule;
 
+  // Loads `size` bytes at `offset` in the packet header `base` into the 32-bit register `word`. kFirstWord
+  // and kSecondWord are the first two words of register 1, so together they form a lookup key.
   void load_word(uint32_t word, uint32_t base, uint32_t offset, uint32_t size) {
     expression("payload", [&] {
       u32(NFTA_PAYLOAD_DREG, word);
@@ -93,6 +95,7 @@ class RefusalRule : public Rule {
       u32(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV);
     });
   }
+  // Rewrites the packet's destination to the address in register 1.
   void dnat_to_endpoint() {
     expression("nat", [&] {
       u32(NFTA_NAT_TYPE, NFT_NAT_DNAT);
@@ -105,6 +108,7 @@ class RefusalRule : public Rule {
   // of a reset in an established connection.
   void match_refusal() {
     protocol(IPPROTO_TCP);
+    // RST and ACK must be set, and SYN must not be.
     load(NFT_PAYLOAD_TRANSPORT_HEADER, kFlagsOffset, 1);
     expression("bitwise", [&] {
       const uint8_t zero = 0;
@@ -117,6 +121,7 @@ class RefusalRule : public Rule {
     equals(&kRstAck, 1);
     const uint32_t zero_sequence = 0;
     load(NFT_PAYLOAD_TRANSPORT_HEADER, kSequenceOffset, 4).equals(&zero_sequence, sizeof zero_sequence);
+    // The packet must travel in the reply direction, from the task to the client.
     expression("ct", [&] {
       u32(NFTA_CT_DREG, NFT_REG_1);
       u32(NFTA_CT_KEY, NFT_CT_DIRECTION);
@@ -166,6 +171,7 @@ void add_refusing_set(Batch& batch, uint32_t number) {
     mnl_attr_put_strz(h, NFTA_SET_NAME, kRefusing);
     put(NFTA_SET_ID, number);
     put(NFTA_SET_FLAGS, NFT_SET_TIMEOUT | NFT_SET_EVAL);
+    // The key is an address and a port, each padded to 4 bytes.
     put(NFTA_SET_KEY_TYPE, kAddressType << kTypeBits | kPortType);
     put(NFTA_SET_KEY_LEN, 8);
     mnl_attr_put_u64(h, NFTA_SET_TIMEOUT, htobe64(kRefusalTimeoutMs));

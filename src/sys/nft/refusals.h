@@ -2,6 +2,8 @@
 // does this alone, so it works while the daemons are down. If all tasks refuse, any of them is chosen. These
 // rules serve virtual IPs in container namespaces, and nat_and_filter_tables.cc has equivalent ones for the
 // mesh.
+//
+// A virtual IP has numbered slots, each of which maps to the address of a task, called an endpoint.
 #pragma once
 #include <set>
 #include <string>

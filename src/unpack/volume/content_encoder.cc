@@ -40,6 +40,7 @@ Result<> ContentEncoder::send_chunk(const FileEntry& entry, const FileChunk& chu
   return {};
 }
 
+// Sends all data and holes in `range`, and records the digests of its chunks if `options_.digests` is set.
 Result<> ContentEncoder::send_range(const FileEntry& entry, SparseFile& file, FileRange range) {
   int64_t position = range.begin;
   TRYV(file.for_each_chunk(range, [&](const FileChunk& chunk) -> Result<> {
@@ -68,7 +69,7 @@ Result<> ContentEncoder::send_changed_extents(const FileEntry& entry, SparseFile
     TRYV(for_each_changed_range(base_file.fd(), file.fd(), [&](int64_t offset, int64_t length) -> Result<> {
       // Whatever the file has grown by is sent at the end.
       if (offset >= common_size) return {};
-      // The kernel reads ahead in a longer range by itself.
+      // The hint covers at most one chunk, because the kernel reads ahead in a longer range by itself.
       (void)::posix_fadvise(file.fd(), offset, std::min(length, kVolumeChunkBytes), POSIX_FADV_WILLNEED);
       queued.push_back({offset, offset + std::min(length, common_size - offset)});
       return queued.size() > kReadAheadRanges ? send_oldest() : Result<>{};
@@ -81,7 +82,8 @@ Result<> ContentEncoder::send_changed_chunks(const FileEntry& entry, SparseFile&
                                              TreeVersion::Cursor& base) {
   const int64_t chunk_count = entry.size / kVolumeChunkBytes + (entry.size % kVolumeChunkBytes > 0 ? 1 : 0);
   TRY(auto old_digest, base.next_digest());
-  // The chunks below `index` that had data and were not visited have become holes.
+  // for_each_chunk() skips holes. A chunk below `index` that still has an unread digest in the base therefore
+  // had data and has become a hole.
   const auto erase_chunks_before = [&](int64_t index) -> Result<> {
     while (old_digest && old_digest->index < index) {
       const int64_t begin = old_digest->index * kVolumeChunkBytes;

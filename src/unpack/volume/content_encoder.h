@@ -1,5 +1,8 @@
 // Turns the data of regular files into Data, Staged and Hole messages. It finds the changed parts of a file
 // by comparing the extents of two clones, or the digests of its chunks.
+//
+// Data carries bytes, Hole marks a range without data, and Staged refers to bytes that the receiver has kept
+// from an interrupted transfer. The base is the version of the file that the receiver already has.
 #pragma once
 #include <functional>
 #include <vector>
@@ -19,7 +22,7 @@ class ContentEncoder {
     ManifestWriter* digests = nullptr;
     // Receives the offset up to which the current file has been processed.
     std::function<void(int64_t offset)> on_progress;
-    std::vector<Sha256Value> staged_chunks;  // What the receiver has offered.
+    std::vector<Sha256Value> staged_chunks;  // The hashes of the chunks that the receiver has kept.
   };
   explicit ContentEncoder(Options options);
 

@@ -5,7 +5,8 @@
 
 namespace panal {
 
-// A reflink takes no space, so a copy claims it in steps instead of all at once.
+// A copy checks the free space in steps of this size instead of for the whole file, because it may be a
+// reflink, which takes no space.
 static constexpr int64_t kCopyStepBytes = 32 << 20;
 
 Result<> TreeBuilder::add(const FileEntry& entry, const std::function<Result<>(int fd)>& write_data) {
@@ -13,6 +14,7 @@ Result<> TreeBuilder::add(const FileEntry& entry, const std::function<Result<>(i
   TRYV(tree_.make_parents(entry.path));
   if (entry.is_directory()) {
     TRYV(tree_.make_directory(entry.path));
+    // finish() sets these times, because each entry that is added to the directory changes them.
     directories_.push_back({entry.path, entry.atime, entry.mtime});
   } else if (entry.is_regular()) {
     TRY(const Fd file, tree_.create_file(entry.path));
@@ -39,6 +41,7 @@ Result<> TreeBuilder::add_copy_of(TreeVersion& version) {
   });
 }
 
+// Copies only the ranges of `from` that hold data, so its holes stay holes in the file `to`.
 Result<> TreeBuilder::copy_data(SparseFile& from, int to, int64_t size) {
   for (int64_t position = 0; position < size;) {
     TRY(FileRange data, from.next_data({position, size}));
