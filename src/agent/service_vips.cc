@@ -23,6 +23,8 @@ std::set<std::string> ServiceVips::overlay_containers() const {
   return containers;
 }
 
+// Returns each virtual IP on the container's overlay networks, except the ingress network, with the addresses
+// of the tasks that should receive its connections.
 VipTable ServiceVips::make_table(const std::string& container_id) const {
   VipTable vips;
   for (const NetworkTable& table : tables_.assignments.networks) {

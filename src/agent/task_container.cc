@@ -23,7 +23,7 @@ void for_each_template(TaskContainer& c, const std::function<void(std::string&)>
   }
 }
 
-// Converts lines of the form "IP name alias...", as in /etc/hosts.
+// Converts lines of the form "IP name alias...", as in /etc/hosts, to the "name:IP" values of --add-host.
 std::vector<std::string> extra_hosts(const std::vector<std::string>& lines) {
   std::vector<std::string> out;
   for (const auto& line : lines) {
@@ -66,7 +66,8 @@ void set_limits(const TaskSpec& spec, HostConfig& host) {
   host.memory_swappiness = spec.memory_swappiness;
 }
 
-// The scheduler has chosen the GPUs, and recorded them among the task's devices by their CDI names.
+// Sets the devices, the device cgroup rules and the privileged flag. The CDI devices are those that the spec
+// names plus the GPUs that the scheduler has chosen, which `task.devices` lists by their CDI names.
 void set_devices(const ClusterTask& task, HostConfig& host) {
   const TaskDevices& requested = task.spec.devices;
   host.devices = requested.paths;
@@ -163,6 +164,7 @@ static Result<> check_templates(TaskContainer container, const TemplateScope& sc
 }
 
 Result<> check_runnable(const ServiceSpec& spec) {
+  // No node is chosen yet, so a sample task and node supply placeholder values for the templates.
   const ClusterTask sample = make_sample_task(spec);
   NodeDescription node;
   node.hostname = "node";

@@ -28,6 +28,7 @@ Result<Filters> Filters::parse(const HttpRequest& request,
     const std::string name(key);
     if (known_keys.size() > 0 && std::ranges::find(known_keys, std::string_view(name)) == known_keys.end())
       return fail(Code::kInvalid, "invalid filter '" + name + "'");
+    // Clients send the values as a list, {"label": ["a"]}, or as a set, {"label": {"a": true}}.
     auto& list = out.values_[name];
     if (value.is_array()) {
       for (const auto& item : value.get_array()) list.push_back(str(item));
@@ -89,6 +90,7 @@ Result<std::optional<bool>> Filters::get_bool(const std::string& key) const {
   if (!has(key)) return std::optional<bool>();
   const bool is_true = matches_exactly(key, "true") || matches_exactly(key, "1"),
              is_false = matches_exactly(key, "false") || matches_exactly(key, "0");
+  // The values are invalid if they have neither of the two meanings, or both.
   if (is_true == is_false)
     return fail(Code::kInvalid, "invalid filter '" + key + "=[" + join(get(key), " ") + "]'");
   return std::optional<bool>(is_true);

@@ -65,6 +65,7 @@ static Result<std::string> make_path_components(
     const std::string next = prefix + "/" + component;
     if (auto existing = open_in_root(root, next, O_PATH); !existing) {
       if (existing.error().code != Code::kNotFound) return fail(existing.error());
+      // A symlink that fails to open is dangling, so its target is created instead.
       if (const auto target = link_target(root, prefix, component)) {
         if (links_left == 0) return fail(sys_error(ELOOP, "mkdir", next));
         TRYV(make_path_components(root, *target, links_left - 1));

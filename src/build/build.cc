@@ -13,6 +13,7 @@ namespace panal {
 // Appends the labels of --label to the target stage, as one more LABEL step.
 static void add_label_step(const std::map<std::string, std::string>& labels, Dockerfile& file,
                            BuildPlan& plan) {
+  // The pairs are expanded like those of any LABEL, so quoting keeps them literal.
   const auto quote = [escape = file.escape](const std::string& text) {
     std::string quoted = "\"";
     for (const char c : text) {
@@ -28,6 +29,7 @@ static void add_label_step(const std::map<std::string, std::string>& labels, Doc
     instruction.text += " " + key + "=" + value;
   }
   target.steps.push_back(std::move(instruction));
+  // Steps are numbered across all stages, so those of the later stages move up by one.
   ++plan.step_count;
   for (size_t i = plan.target + 1; i < plan.stages.size(); ++i) ++plan.stages[i].first_step;
 }
@@ -126,6 +128,7 @@ Task<Result<>> Build::open_with_context(Source body) {
         client_ && parse_bool(arguments_.provided("BUILDKIT_CONTEXT_KEEP_GIT_DIR").value_or("")) == true;
     CO_TRY(context, co_await fetcher_.fetch(request_.remote, keep_git_dir));
   }
+  // The source was a single Dockerfile instead of an archive, so the requested file name does not apply.
   if (context.only_dockerfile) request_.dockerfile = "Dockerfile";
 
   CO_TRY(const std::string text, load_dockerfile(context.root));
@@ -174,6 +177,8 @@ Task<std::optional<BuildFailure>> Build::run_stages(BuildReporter& reporter) {
   co_return co_await stages_->run();
 }
 
+// Implements --squash: merges the layers that the target stage added to its base image into one, and returns
+// the ID of the new image. The image is pinned against removal until close().
 Task<Result<std::string>> Build::squash(const StageResult& target) {
   CO_TRY(const std::string base, co_await workspace_.mount_image(target.base_id));
   const SquashJob job{target.image_id, target.base_id, BuildWorkspace::rootfs_of(base),

@@ -34,6 +34,7 @@ BuildFailure StageBuilder::make_failure(Error error, int line) const {
   return failure;
 }
 
+// Executes FROM, the ONBUILD triggers and the instructions in order. Returns the first failure, if any.
 Task<std::optional<BuildFailure>> StageBuilder::run_steps() {
   const Stage& stage = deps_.file.stages[index_];
   int number = deps_.plan.stages[index_].first_step;
@@ -144,6 +145,8 @@ Result<std::string> StageBuilder::apply_config_instruction(const Instruction& in
   return text;
 }
 
+// Executes one instruction. RUN, COPY, ADD and WORKDIR may add a layer. Any other instruction is a config
+// step, which changes only the image config or the build arguments.
 Task<Result<>> StageBuilder::execute(const Instruction& instruction) {
   const bool is_run = instruction.keyword == Keyword::kRun;
   const bool is_workdir = instruction.keyword == Keyword::kWorkdir;

@@ -8,7 +8,8 @@
 
 namespace panal {
 
-// Creates and locks a file without waiting. The lock lasts until the returned descriptor is closed.
+// Creates and locks a file without waiting. The lock lasts until the returned descriptor is closed. If
+// another process has the lock, `conflict_message` builds the error from a description of that process.
 static Result<Fd> lock_file(const std::string& path, int mode,
                             const std::function<std::string(const std::string& holder)>& conflict_message) {
   Fd fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, mode));

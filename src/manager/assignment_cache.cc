@@ -44,6 +44,8 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
 // Returns the ID in "node/ID".
 static std::string node_of(const std::string& node_scope) { return node_scope.substr(5); }
 
+// Counts one more task of the node that needs `scope`. Only the first such task changes what the node reads,
+// and likewise only the last one in unsubscribe().
 void AssignmentCache::subscribe(const std::string& node_scope, const std::string& scope) {
   if (++subscriptions_[node_scope][scope] > 1) return;
   subscribers_[scope].insert(node_of(node_scope));
@@ -177,9 +179,11 @@ void AssignmentCache::update_cluster_rows(const Store& store, std::set<std::stri
 // depend on the swarm's settings, on secrets and on the network of the HTTP ingress.
 void AssignmentCache::update_dependent_routes(const Store& store, const Touched& touched) {
   const bool reads_traefik_labels = store.cluster.ingress.traefik_labels;
+  // Turning Traefik labels on or off changes the routes of every service that has them.
   if (std::exchange(reads_traefik_labels_, reads_traefik_labels) != reads_traefik_labels)
     for (const auto& id : store.indexes.services_by_label(kTraefikEnableLabel))
       update_rows(store, Kind::kService, id);
+  // A service's rows depend on secrets only if its routes have password authentication.
   if (touched.contains(Kind::kSecret))
     for (const auto& id : routed_services(store))
       if (!password_secrets(store.service(id)->spec.labels).empty()) update_rows(store, Kind::kService, id);
@@ -279,6 +283,7 @@ std::optional<std::string> AssignmentCache::next_update(Cursor& cursor, uint64_t
   };
   add_scope(kGlobalScope);
   add_scope(node_scope);
+  // A node without its own scope is not a member, and receives only the "all" scope.
   if (wanted.contains(node_scope) && !nodes_without_http_.contains(cursor.node_id))
     add_scope(kHttpIngressScope);
   if (auto subscriptions = subscriptions_.find(node_scope);

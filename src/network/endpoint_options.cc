@@ -37,6 +37,7 @@ Result<EndpointOptions> parse_endpoint_options(const std::map<std::string, std::
         out.sysctls.push_back(std::move(sysctl));
       }
     } else if (key == "com.docker.network.endpoint.ifname") {
+      // The name must be valid for the kernel, and must not be that of the loopback interface.
       if (value.empty() || value.size() > 15 || value == "." || value == ".." || value == "lo" ||
           std::ranges::any_of(value, [](char c) { return c <= ' ' || c == '/' || c == ':' || c == 127; }))
         return fail(Code::kInvalid, "invalid endpoint settings:\n'" + value.substr(0, 64) +

@@ -103,7 +103,8 @@ std::string pick_resolved_address(const NetworkFacts& facts, const std::string& 
 
 // Guesses the source of an address that an older release chose. An address that the host does not have may be
 // forwarded to it, so only one on the same network replaces it. On a host with several networks, the user may
-// have chosen one of them, so the node stays on that interface.
+// have chosen one of them, so the node stays on that interface. This updates `address` and `source`, and
+// leaves both unchanged if the host has neither the address nor one on its network.
 static void adopt_unknown(const Host& host, std::string& address, AddressSource& source) {
   if (is_unspecified_ip(address)) {
     source = {Kind::kExternal};

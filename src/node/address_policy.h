@@ -30,6 +30,7 @@ struct AddressPlan {
   std::string error = {};
 };
 
+// Returns the addresses that the node should use from now on, and which of them the host lacks.
 AddressPlan reconcile_addresses(const LocalAddresses& current, const NetworkFacts& facts);
 
 // Returns null if the host does not have this IP address.

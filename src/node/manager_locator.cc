@@ -120,9 +120,11 @@ Task<void> ManagerLocator::search() {
 }
 
 // Searches the LAN on the UDP port with the number of the management port, until the locator stops. The usual
-// ports depend on the transport: both are taken during a switch, and a node that has missed a switch asks on
-// the wrong one. A node binds this port only while it has been without a session for a whole interval, or
-// while it manages a swarm that has ever had a tunnel.
+// ports depend on the transport, plain or WireGuard: both are taken during a switch between the two, and a
+// node that has missed a switch asks on the wrong one.
+//
+// A node binds this port only while it has been without a session for a whole interval, or while it manages a
+// swarm that has ever had a tunnel.
 Task<void> ManagerLocator::run_fallback_search() {
   Scope receiving;
   LanDiscovery lan(lan_deps(receiving, kManagementPort));
@@ -132,6 +134,7 @@ Task<void> ManagerLocator::run_fallback_search() {
     if (was_stopped || !running_) break;
     const ManagerPtr& manager = deps_.host.manager();
     // The generation counts the phases of switches, so it is 0 in a swarm that has never had a tunnel.
+    // `enabled_` is false while WireGuard has the usual port.
     const bool serves = manager && (!enabled_ || manager->store().cluster.transport.generation != 0);
     if (deps_.is_connected() || deps_.identity.is_sealed()) next_query.reset();
     const bool searches = next_query.has_value();
@@ -145,6 +148,7 @@ Task<void> ManagerLocator::run_fallback_search() {
     const MonoTime now = deps_.loop.now();
     const bool is_due = searches && now >= *next_query;
     if (is_due) lan.query();
+    // The first round without a session only schedules a query, which a later round sends.
     if (is_due || (!searches && !deps_.is_connected()))
       next_query = now + search_spread(deps_.entropy, node_count_);
   }
@@ -154,6 +158,7 @@ Task<void> ManagerLocator::run_fallback_search() {
 
 Task<std::vector<std::string>> ManagerLocator::resolve_join_hosts() {
   std::vector<std::string> addresses;
+  // The list is copied, because the membership may change while a name is resolved.
   for (const std::string& text : std::vector(deps_.identity.membership().join_hosts)) {
     const auto host = parse_host_port(text, kManagementPort);
     if (!host || !should_search()) continue;
@@ -200,6 +205,7 @@ Task<void> ManagerLocator::ask_manager(std::string address) {
 
 void ManagerLocator::on_lan_response(const LanDiscovery::Response& response) {
   const auto locations = decode_manager_locations(response.payload);
+  // A response counts only if it comes from a manager and reports the location of that manager alone.
   if (response.role == "manager" && locations && locations->size() == 1 &&
       locations->front().node_id == response.node_id)
     record_location(locations->front());

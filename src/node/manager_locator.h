@@ -3,8 +3,10 @@
 // ManagerAnnouncer at any time. It records what it learns in the membership's list of managers and in the
 // Raft address book.
 //
-// It only moves managers that the node already knows, so that a restored copy of the swarm on the same LAN
+// It only updates the addresses of known managers, so that a restored copy of the swarm on the same LAN
 // cannot take over its nodes.
+//
+// A session is the agent's connection to a manager. A node is sealed while autolock waits for the unlock key.
 #pragma once
 #include "node/lan_discovery.h"
 #include "node/manager_client.h"

@@ -15,6 +15,8 @@ static void log_failure(const std::string& id, const Result<>& armed) {
 void LeaseGuard::load() {
   for (const LeaseWatchdog::Lease& stored : watchdog_.leases()) {
     const CopyPtr copy = context_.copies.find(stored.key);
+    // The watchdog does not store the epoch, so it comes from the copy. reconcile() kills the containers of a
+    // lease that has no copy.
     leases_[stored.key] = {copy ? copy->record.primary_epoch : 0, stored.deadline, stored.users};
   }
 }
@@ -42,7 +44,7 @@ Task<void> LeaseGuard::extend_for_restart() {
 }
 
 // Drops the leases that no longer apply, killing their containers if this node has lost the epoch. It then
-// gives the client the volumes whose leases it must renew.
+// gives `client_` the volumes whose leases it must renew.
 void LeaseGuard::reconcile() {
   for (auto it = leases_.begin(); it != leases_.end();) {
     auto& [id, lease] = *it;

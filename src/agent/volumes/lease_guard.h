@@ -1,6 +1,10 @@
 // Keeps the watchdog in step with the leases of the volumes that have automatic failover. Every container of
 // such a volume is under the watchdog before it starts. When the node is no longer the primary, the
 // containers are killed without running again.
+//
+// A lease is the leader's permission to write to a volume until a deadline. The watchdog freezes the volume's
+// containers, which are its "users", at that deadline. An epoch is the period in which one node is the
+// primary, and a "copy" is this node's data of one volume.
 #pragma once
 #include "agent/volumes/context.h"
 #include "io/lease_watchdog.h"
@@ -24,6 +28,7 @@ class LeaseGuard {
 
   // Call it after any copy's assignment has changed.
   void reconcile();
+  // Gives the watchdog the current containers of the volume `id`, if it has a lease.
   void on_users_changed(const std::string& id);
   // Returns true if the volume needs no lease, or has one that has not expired.
   bool permits_writes(const VolumeCopy& copy) const;

@@ -387,6 +387,7 @@ static Task<Result<>> remove(Api& api, Call& call) {
                                                               call.request().flag("v"));
 }
 
+// Parses the query parameter `key` as a number of terminal rows or columns. `name` describes it in errors.
 static Result<int> parse_dimension(const HttpRequest& request, const char* key, const char* name) {
   const std::string text = request.param(key);
   const auto n = parse_int(text);
@@ -430,6 +431,7 @@ static Task<Result<>> prune(Api& api, Call& call) {
     // "diff" is the container's writable layer.
     const int64_t size = co_await deps.layers.disk_usage(deps.containers.rootfs(live->record) + "/diff");
     const int64_t logs = co_await log_bytes(deps.loop, deps.containers, live->record);
+    // A container that cannot be removed, for example because it has been started meanwhile, is skipped.
     auto result = co_await deps.containers.lifecycle().remove(live, /*force=*/false, /*volumes=*/false);
     if (!result) continue;
     deleted.push_back(Json(live->record.id));

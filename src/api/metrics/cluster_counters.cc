@@ -28,6 +28,7 @@ std::optional<FailureReason> failure_in(const Store& store, const ClusterTask& a
   if (before && (is_terminal(before->status.state) || before->desired_state > TaskState::kRunning))
     return std::nullopt;
   if (failed) return reason_of(after.status);
+  // The task has not failed, and this write tells it to stop. That counts only if its node is down.
   const Node* node = store.node(after.node_id);
   if (node && node->state == NodeState::kDown && after.status.state >= TaskState::kAssigned)
     return FailureReason::kNodeDown;
@@ -100,6 +101,7 @@ void ClusterCounters::refresh(const Store& store) {
   std::erase_if(job_successes_, is_removed);
   for (const auto& [id, service] : store.services) {
     if (!is_job(service.spec.mode)) continue;
+    // The known time stays if the tasks of that run have been pruned from the history.
     WallTime& last = job_successes_[id];
     last = std::max(last, last_success_in_history(store, service));
   }

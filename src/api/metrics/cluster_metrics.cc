@@ -96,6 +96,8 @@ void write_slots(Exposition& out, const Store& store, const NodeSamples& samples
     if (!node) continue;
     for (const auto& [task_id, sample] : node_sample.tasks) {
       const ClusterTask* task = store.task(task_id);
+      // A sample may be older than the store, so it counts only for a live task that is assigned to this
+      // node.
       if (!task || task->node_id != node_id || is_terminal(task->status.state)) continue;
       SlotRow& row = slots[task->service_name + "." + slot_name(*task)];
       if (!row.task || row.task->meta.create_index < task->meta.create_index) row = {task, node, &sample};

@@ -127,6 +127,7 @@ Task<void> MetricsEndpoint::handle(HttpExchange& http) {
   if (const ManagerPtr manager = deps_.swarm->manager()) {
     write_swarm(out, *manager, samples);
   } else {
+    // A worker or a standalone daemon reports only its own sample: its disk usage and certificate expiry.
     const std::string& id = deps_.swarm->node_id();
     const auto sample = samples.find(id);
     write_node_samples(out, {{node_labels(deps_.system_info.node_name, id),

@@ -15,6 +15,7 @@ uint64_t ClusterFeed::subscribe(Manager& manager) {
 }
 
 void ClusterFeed::unsubscribe() {
+  // The last subscriber releases all pending changes and buffered lines.
   if (--subscribers_ > 0) return;
   changed_.clear();
   store_replaced_ = false;

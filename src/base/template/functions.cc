@@ -297,6 +297,7 @@ std::string escape_html(std::string_view text) {
 std::string escape_query(std::string_view text) {
   std::string out;
   for (const auto& part : split(text, ' ')) out += url_encode(part) + "+";
+  // This drops the "+" after the last part.
   return out.substr(0, out.size() - 1);
 }
 
@@ -349,6 +350,7 @@ std::string format_template_value(const Json& value) {
   if (value.is_string()) return str(value);
   if (value.is_double()) {
     const double d = value.get_double();
+    // A whole number is printed without a fraction or an exponent, unless it has more than 21 digits.
     return d == std::trunc(d) && std::abs(d) < 1e21 ? fmt::format("{:.0f}", d) : fmt::format("{}", d);
   }
   std::string out;

@@ -107,10 +107,12 @@ Task<Result<std::string>> ResultExporter::push_as(const std::string& id, const I
   co_return co_await deps_.push.push_image(id, ref, auth, session_->closed(), report);
 }
 
+// Pushes the image `id` under each of the output's names, and sets the pushed manifest's digest in `out`.
 Task<Result<>> ResultExporter::push_names(const BuildOutput& output, const std::string& id,
                                           buildkit::SolveResponse& out) {
   for (const auto& name : output.names) {
     CO_TRY(ImageRef ref, parse_tagged_reference(name));
+    // With push-by-digest, the registry gets the manifest without a tag.
     if (output.by_digest) ref.tag.clear();
     const std::string vertex = progress_.start_vertex("pushing " + ref.full());
     const auto manifest = co_await push_as(id, ref, vertex);

@@ -1,5 +1,6 @@
 // Exports the images of a finished solve. It stores and pushes them, or sends them to the client as files,
-// an archive or an OCI layout. Each export appears as a vertex.
+// an archive or an OCI layout. Each export appears as a vertex, which is one step in the client's progress
+// output. A solve is one build that a BuildKit client has requested.
 #pragma once
 #include "build/buildkit/deps.h"
 #include "build/buildkit/outputs.h"

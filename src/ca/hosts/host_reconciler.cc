@@ -192,6 +192,7 @@ void HostReconciler::read_secret(const CertificateRequest& request, HostCertific
 void HostReconciler::reconcile_unrouted(const HostCertificate& stored, WallTime now, Plan& plan) const {
   const AcmeState& acme = stored.acme;
   const WallTime useful_until = std::max(acme.certificate.not_after, acme.retry_at + kFailureMemory);
+  // The object stays while it has an ACME order, an unexpired certificate or a recent failure.
   if (!acme.order && plan.is_due(useful_until, now)) {
     plan.changes.removed_hosts.push_back(stored.meta.id);
     return;

@@ -110,6 +110,7 @@ ServiceProgress measure_service_progress(const ServiceInfo& service, const std::
     if (!is_running && !task->error.empty()) out.error = task->error;
     add_row(format_task_progress(*task));
   }
+  // A slot without a task gets an empty row.
   for (size_t row = out.rows.size(); row < std::min(out.desired, kMaxRows); ++row) add_row("");
   out.headline = fmt::format("overall progress: {} out of {} tasks", out.running, out.desired);
   return out;
@@ -176,6 +177,7 @@ class ServiceWaiter {
     const ServiceProgress progress = service.is_job() ? measure_job_progress(service, tasks, nodes)
                                                       : measure_service_progress(service, tasks);
     last_failure_ = describe_last_failure(tasks);
+    // A strict wait gives up on tasks that make no progress. The reason is empty while it should continue.
     const std::string stall_reason =
         options_.strict ? stall_detector_.observe(service, tasks, progress.is_complete(), wall_time_now())
                         : "";

@@ -39,6 +39,7 @@ class Normalizer {
     const Field* previous = fields.data();
     for (YamlEntry& entry : node.entries) {
       const Field* field = find_field(fields, entry.key);
+      // `fields` is an array in the output order, so comparing the pointers compares the positions.
       is_sorted = is_sorted && field && field >= previous;
       previous = field;
       if (!field && entry.key.starts_with("x-")) continue;

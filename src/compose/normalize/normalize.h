@@ -20,7 +20,8 @@ struct PathContext {
   MergeRules merge_rules = MergeRules::kCompose2;
   // The file is not merged yet. Nulls and invalid scalars pass, because another file may replace them.
   bool is_partial = false;
-  // Lists keep their repeated items, and each item records its spelling, so that the merge can choose.
+  // Lists keep their repeated items, and each item records its spelling, which is its form in the file before
+  // normalization. The merge then decides which items are duplicates.
   bool records_spellings = false;
 
   std::string resolve(std::string_view path) const;

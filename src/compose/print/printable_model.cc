@@ -75,6 +75,7 @@ YamlNode printable_model(const YamlNode& model, OutputFormat format, Interpolati
     if (section.key.starts_with("x-")) sort_keys(section.value);
   }
   if (interpolation == Interpolation::kApplied) escape_dollars(out);
+  // Only the JSON output has Go's zero values and sorted top-level keys.
   if (format == OutputFormat::kYaml) return out;
   add_always_emitted_fields(out, kFileSchema);
   std::ranges::sort(out.entries, {}, &YamlEntry::key);

@@ -27,6 +27,7 @@ Task<Result<RootfsView>> ContainerFiles::open_with_mounts(LivePtr live) {
     if (mount.type != "tmpfs")
       view.mounts.push_back({deps_.paths.mount_source(c, mount), mount.destination, !mount.rw});
   }
+  // With --network container:NAME, the generated files are those of the other container.
   const std::string etc_dir = deps_.paths.dir(deps_.records.network_owner(c));
   for (const std::string name : {"/hosts", "/hostname", "/resolv.conf"})
     if (!destinations.contains("/etc" + name) && deps_.files.exists(etc_dir + name))

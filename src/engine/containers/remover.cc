@@ -19,7 +19,8 @@ Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers lefto
     co_await deps_.bundles.tear_down(live, Records::Write::kDelayed);
   }
   co_await deps_.logs.wait_until_idle(live);
-  // A quota that remains limits nothing once the directory is gone.
+  // The size 0 removes the quota of --storage-opt. A failure is ignored, because a quota that remains limits
+  // nothing once the directory is gone.
   if (!c.host.storage_opt.empty()) (void)deps_.settings.set_quota(deps_.paths.rootfs(c), 0);
 
   // Only --rm gets here straight from a clean teardown, and then no client waits for the result.
@@ -98,6 +99,7 @@ Task<void> ContainerRemover::remove_files_in_background(std::string id) {
 Task<void> ContainerRemover::remove_orphans() {
   co_await remove_orphaned_volumes();
   deps_.execs.remove_orphans();
+  // A mapped root is the second mount of a container's root file system, which userns-remap needs.
   for (const auto& id : deps_.files.list_dir(deps_.settings.mapped_roots_dir))
     if (const LivePtr live = deps_.records.get(id); !live || !lifecycle::holds_resources(live->state()))
       deps_.namespaces.remove_mapped_root(id);

@@ -48,6 +48,7 @@ Task<void> RestartScheduler::restart_when_ready(LivePtr live) {
       const LivePtr dependency = records_.find(reference).value_or(nullptr);
       if (!dependency || dependency == live || is_up(dependency->record.state.phase)) break;
       const State state = dependency->state();
+      // Only a dependency that is starting or may restart is worth waiting for.
       if (state != State::kExiting && state != State::kRestarting && state != State::kStarting) break;
       co_await dependency->changed.wait(loop_, 1s);
     }

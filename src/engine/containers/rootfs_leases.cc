@@ -45,6 +45,7 @@ void RootfsLeases::release(const LivePtr& live, RootfsLease* lease) {
 
 Task<void> RootfsLeases::unmount_if_unused(LivePtr live) {
   const auto lock = co_await live->mutex.lock(loop_);
+  // The container may have been started, removed or leased again during the wait for the mutex.
   if (lifecycle::is_active(live->state()) || live->removed || !live->leases.empty()) co_return;
   co_await mounts_.tear_down(live->record);
 }

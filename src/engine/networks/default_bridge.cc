@@ -58,6 +58,7 @@ Task<Result<>> DefaultBridge::reconcile(Network& network, bool has_running_conta
     log::warn("IPv6 is disabled on the default bridge because the kernel does not support it");
 
   const IpamPool* const pool6 = pool_of(network, true);
+  // Without fixed-cidr-v6, any existing IPv6 subnet is acceptable.
   const bool same_ipv6 =
       ipv6 ? pool6 && (defaults.fixed_cidr6.empty() || pool6->subnet == defaults.fixed_cidr6) : !pool6;
   const bool same_ipv4 = !network.pools.empty() && wanted.subnet == network.pools[0].subnet &&
@@ -79,6 +80,7 @@ Task<Result<>> DefaultBridge::reconcile(Network& network, bool has_running_conta
     CO_TRY(IpamPool ipv6_pool, subnets_.choose_subnet({.subnet = defaults.fixed_cidr6}, true));
     network.pools.push_back(std::move(ipv6_pool));
   }
+  // The existing interface still has the addresses of the old pools.
   if (!before.empty() && kernel_.interface_exists(network.bridge))
     CO_TRYV(co_await kernel_.remove_bridge(network.bridge));
   co_return Result<>{};

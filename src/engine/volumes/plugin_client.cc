@@ -33,6 +33,8 @@ static PluginVolume read_plugin_volume(const Json& json) {
           status.is_object() ? status.get_object() : JsonObject{}};
 }
 
+// Returns the JSON body of a successful response. A plugin reports a failure in the field "Err", or with an
+// HTTP status other than 200.
 static Result<Json> read_plugin_response(const PluginResponse& response) {
   auto json = parse_json(response.body);
   std::string message = json ? plugin_text(*json, "Err") : "";
@@ -56,6 +58,7 @@ Task<Result<Json>> PluginClient::post(std::string method, JsonObject arguments, 
   else
     response = fail(socket.error());
   if (!response && (!socket || response.error().code == Code::kUnavailable)) {
+    // The plugin may be restarting, so the next call repeats the handshake.
     state_ = State::kUnknown;
     co_return fail(socket ? Code::kInternal : socket.error().code, kPluginMissing,
                    "error looking up volume plugin " + name_ + ": " + response.error().message);
@@ -84,7 +87,8 @@ Task<Result<>> PluginClient::activate() {
                                       ": Plugin does not implement the requested driver");
 }
 
-// This only connects, because plugins log their requests.
+// The liveness check has no method, so it only connects, because plugins log their requests. If it fails,
+// activate() repeats the handshake and reports the error.
 Task<Result<>> PluginClient::probe() {
   if (const auto socket = find_plugin_socket(files_, name_); socket && is_active()) {
     const PluginRequest connection{.socket_path = *socket, .timeout = kHandshakeTimeout};

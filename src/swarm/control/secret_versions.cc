@@ -100,6 +100,7 @@ Result<Command> change_content(const Store& store, Kind kind, const SecretObject
   std::set<std::string> version_ids = {current.meta.id};
   for (const auto& [number, object] : earlier) version_ids.insert(object->meta.id);
 
+  // The current object keeps its ID and becomes the newest previous version.
   SecretObject before = current;
   before.name =
       free_version_name(store, kind, current.name, earlier.empty() ? 1 : earlier.rbegin()->first + 1);

@@ -57,7 +57,8 @@ static Verdict evaluate_task(ServiceSlots& slots, const ClusterTask& task) {
   return completed_normally || ran_longer_than(task, monitor.count()) ? Verdict::kPassed : Verdict::kFailed;
 }
 
-// Counts the slots that this rollout has to update. It is the denominator of the failure ratio.
+// Counts the slots that this rollout has to update: those with only older tasks, and those whose new task
+// awaits its verdict. It is the denominator of the failure ratio.
 static uint64_t count_slots_to_update(const ServiceSlots& slots) {
   return static_cast<uint64_t>(std::ranges::count_if(slots.desired, [&](const Slot* slot) {
     const ClusterTask* task = slots.current_task(*slot);
@@ -97,6 +98,7 @@ bool evaluate_rollout(ServiceSlots& slots) {
     evaluated.verdict = verdict;
     slots.update_task(*slot, std::move(evaluated));
   }
+  // Only a new failure can stop the rollout. Otherwise, the status is written if its counters have changed.
   if (failed_task_id.empty() || !exceeds_failure_ratio(slots, next)) {
     const UpdateStatus& current = *slots.service.update;
     if (next.target_version != current.target_version || next.slot_count != current.slot_count ||
@@ -104,6 +106,8 @@ bool evaluate_rollout(ServiceSlots& slots) {
       set_update(slots, std::move(next));
     return true;
   }
+  // Too many slots have failed. The rollout pauses unless it is configured to roll back and can do so. A
+  // failed rollback always pauses.
   const std::string cause = " due to failure or early termination of task " + failed_task_id;
   const bool is_rollback = is_rolling_back(slots.service);
   const bool wants_rollback =

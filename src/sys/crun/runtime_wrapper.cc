@@ -19,11 +19,13 @@ static std::string set_oom_score(int score) {
   return "{ echo " + std::to_string(score) + " > /proc/self/oom_score_adj; } 2> /dev/null; ";
 }
 
-// The runtime applies any other score from the container's configuration.
+// The wrapper only resets the inherited OOM score to 0. The runtime applies any other score from the
+// container's configuration.
 RuntimeWrapper make_runtime_wrapper(const ConmonOptions& spec, DaemonOomScore daemon) {
   RuntimeWrapper wrapper;
   if (daemon == DaemonOomScore::kAdjusted) wrapper.before = set_oom_score(0);
-  // With a terminal, the runtime's standard output is /dev/null too, so it is redirected to standard error.
+  // In a user namespace, the runtime must not get the host's /dev/null as a stream, so an empty pipe replaces
+  // the input. With a terminal, the standard output is /dev/null too, so it is redirected to standard error.
   if (spec.has_user_namespace && (!spec.open_stdin || spec.tty))
     wrapper.after = std::string(spec.tty ? " >&2" : "") + kEmptyPipe;
   return wrapper;

@@ -111,6 +111,7 @@ static void hold_small_entries(int directory, std::vector<Fd>& held) {
     if (const std::string_view name = entry->d_name; name == "." || name == "..") continue;
     Fd fd = open_resolved(directory, entry->d_name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
     struct stat info{};
+    // An entry without blocks has nothing to free. st_blocks counts units of 512 bytes.
     if (fd && ::fstat(fd.get(), &info) == 0 && info.st_blocks > 0 &&
         info.st_blocks * 512 <= kMaxHeldFileBytes)
       held.push_back(std::move(fd));

@@ -76,7 +76,9 @@ void Docker0Alias::assign(const std::string& bridge) {
 Task<void> Docker0Alias::release_when_docker_appears(std::shared_ptr<AsyncFd> watch) {
   std::array<char, 4096> events;
   while (co_await watch->readable() != AsyncFd::Ready::kClosed) {
+    // The events are discarded, because docker_is_present() checks the files itself.
     while (::read(watch->get(), events.data(), events.size()) > 0) continue;
+    // assign() may have replaced this watch, in which case it is closed and the loop ends.
     if (watch != watch_ || !docker_is_present()) continue;
     log::info("Docker was installed or started; releasing the interface name docker0");
     assign("");

@@ -29,7 +29,8 @@ static Result<> create_sandbox(const std::string& namespaces_dir, const std::str
     for (const char* key : {"send_redirects", "accept_redirects"})
       TRYV(sysctl("net/ipv4/conf/" + name + "/" + key, "0"));
   TRYV(ipv6_sysctl("default", "disable_ipv6", "1"));
-  // A node must reach a manager over a narrow path before it has the tables for probing that path.
+  // TCP finds the path's MTU itself, because a node must reach a manager over a path with a small MTU before
+  // it has the tables for probing that path.
   TRYV(sysctl("net/ipv4/tcp_mtu_probing", "2"));
   return rtnl.set_up("lo");
 }
@@ -72,7 +73,8 @@ std::vector<LocalSubnet> local_subnets(const std::string& self) {
   return {{kTunnelSubnet, self}, {kLinkSubnet, link_address(tunnel_index(self).value_or(0))}};
 }
 
-// Adds a route with `mtu` to one node, or removes that route if the path is as wide as the device.
+// Adds a route with `mtu` to the node with the tunnel address `address`, or removes that route if the path is
+// as wide as the device. `self` is this node's tunnel address.
 Result<> program_path_mtu(Rtnl& rtnl, const std::string& self, const std::string& address, int mtu) {
   Route route{.destination = address + "/32", .device = kTunnelInterface};
   if (mtu >= kTunnelMtu) return rtnl.remove_route(route);

@@ -1,6 +1,9 @@
 // Owns the namespace `wire`, which holds the WireGuard device and every socket that uses it. The namespace
 // has no other interface, so nothing in it can send plain text. It exists independently of the device, so
 // that its sockets survive when the device is replaced.
+//
+// A node's tunnel address is its IP address inside the tunnel. A relay is a node that forwards packets
+// between two nodes that have no direct path.
 #pragma once
 #include "io/async_mutex.h"
 #include "io/tunnel.h"

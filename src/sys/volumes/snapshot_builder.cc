@@ -102,12 +102,14 @@ Result<bool> SnapshotBuilder::is_unchanged() {
   index_previous_snapshot();
   size_t entry_count = 0;
   const auto scanned = scan_directory(data_dir_, [&](FileEntry& entry, int, const std::string&) -> Result<> {
+    // The error only ends the scan at the first difference.
     if (!index_.find(entry)) return fail(Code::kCancelled, kFoundChange, "");
     ++entry_count;
     count(entry);
     return {};
   });
   if (!scanned && !scanned.error().is(kFoundChange)) return fail(scanned.error());
+  // A lower count means that an entry has been deleted.
   return scanned && entry_count == index_.size();
 }
 
@@ -145,7 +147,8 @@ Result<bool> SnapshotBuilder::clone_file(FileEntry& entry, int dir, const std::s
   return true;
 }
 
-// Completes the entry of a file that has changed. Returns false if the file has disappeared.
+// Completes the entry of a file that has changed, and clones its data. The file is `name` in the directory
+// `dir`. Returns false if the file has disappeared.
 Result<bool> SnapshotBuilder::capture(FileEntry& entry, int dir, const std::string& name) {
   const FileTime tick = read_clock(CLOCK_REALTIME_COARSE);
   Result<bool> is_stable = true;
@@ -213,6 +216,8 @@ Result<> SnapshotBuilder::write_manifest() {
     TRY(changed, changes.next());
     return {};
   };
+  // Both manifests are in path order, so they are merged like two sorted lists. An old entry that the scan
+  // did not mark as unchanged has been replaced or deleted.
   const auto add_if_unchanged = [&](const FileEntry& old) -> Result<> {
     if (const auto known = index_.find(old); !known || !is_unchanged_[*known]) return {};
     while (changed && path_precedes(changed->path, old.path)) TRYV(add_next_change());

@@ -4,6 +4,9 @@
 // A file counts as unchanged if it has the same inode and ctime, because applications can set the mtime. A
 // ctime is recorded only if every later write must change it: the file was cloned, which flushes its memory
 // mappings, in a later tick of the kernel's clock.
+//
+// A snapshot consists of a manifest, which lists the entries in path order, and of clones, which are reflink
+// copies of the files' data.
 #pragma once
 #include "filetree/manifest.h"
 #include "sys/volumes/manifest_index.h"

@@ -49,6 +49,7 @@ Result<archive_entry*> LocalArchiveReader::next() {
   if (size < 0 || size > kMaxLayerBytes - declared_bytes_)
     return fail(Code::kInvalid, name_ + ": the content exceeds the size limit");
   declared_bytes_ += size;
+  // This rejects decompression bombs. Small content may have any compression ratio.
   if (declared_bytes_ > kUncheckedExpansionBytes && declared_bytes_ / kMaxExpansion > compressed_bytes_)
     return fail(Code::kInvalid, name_ + ": the archive expands to more than " +
                                     std::to_string(kMaxExpansion) + " times its compressed size");
@@ -60,6 +61,7 @@ Result<> LocalArchiveReader::copy_content(TarWriter& writer, int64_t size) {
     const la_ssize_t n = archive_read_data(reader_.get(), chunk_.data(),
                                            static_cast<size_t>(std::min(size, std::ssize(chunk_) + 0L)));
     if (n < 0) return last_error();
+    // The data of a sparse file ends before its declared size if the file ends in a hole.
     if (n == 0) return writer.write_zeros(size);
     size -= n;
     TRYV(writer.write_data({chunk_.data(), static_cast<size_t>(n)}));

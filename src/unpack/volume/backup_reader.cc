@@ -67,6 +67,8 @@ Result<> BackupReader::for_each_block(archive* reader, const BlockVisitor& visit
 
 // Chains the two readers: `decompressor_` reads `input`, and `tar_` parses its output.
 Result<> BackupReader::open(ArchiveInput& input) {
+  // The "raw" format presents all decompressed bytes as one entry. The "empty" format lets an empty input end
+  // with ARCHIVE_EOF instead of an error.
   archive_read_support_format_raw(decompressor_.get());
   archive_read_support_format_empty(decompressor_.get());
   archive_entry* whole = nullptr;
@@ -107,7 +109,8 @@ Result<BackupResult> BackupReader::run(ArchiveInput& input) {
     if (is_first) awaits_checksums_ = has_backup_marker(member);
     TRYV(read_member(member));
   }
-  // libarchive also reports the end if the input stops between two members.
+  // libarchive also reports the end if the input stops between two members. A complete archive has at least
+  // one block of zeros after its last member, and a complete backup has also delivered its checksums.
   const int64_t end_marker_bytes =
       archive_filter_bytes(tar_.get(), 0) - archive_read_header_position(tar_.get());
   if (end_marker_bytes < kTarBlockBytes || archive_errno(tar_.get()) != 0 || awaits_checksums_)
@@ -117,6 +120,8 @@ Result<BackupResult> BackupReader::run(ArchiveInput& input) {
   return result_;
 }
 
+// Passes one member to the builder, or only reads it if there is none. The checksum list of a backup is
+// verified instead, because it is not a file of the volume.
 Result<> BackupReader::read_member(archive_entry* member) {
   if (const char* link = archive_entry_hardlink(member)) {
     TRY(const std::string path, path_of_tar_member(archive_entry_pathname(member)));
@@ -143,6 +148,7 @@ Result<> BackupReader::read_file(const FileEntry& entry, int fd) {
   }));
   if (awaits_checksums_) hashes_.push_back(hash_of_line(checksum_line(hash.finish(entry.size), entry.path)));
   ++result_.file_count;
+  // The sum saturates, because an archive can declare sparse files of any size.
   result_.size_bytes += std::min(entry.size, INT64_MAX - result_.size_bytes);
   return {};
 }

@@ -96,7 +96,8 @@ Result<> Replica::apply_journal() {
 
 Result<std::string> Replica::recover() {
   if (auto applied = apply_journal(); !applied) {
-    // The pool may be able to grow now, so one more attempt is worthwhile.
+    // If the disk was full, claim() tries to grow the pool that holds the volumes, and the journal is applied
+    // once more. Any other failure is final.
     if (!space_.explain(applied.error()).is(kPoolFull) || !space_.claim(kFileOverheadBytes) ||
         !apply_journal())
       return fail(space_.explain(wrap("failed to apply the received changes", applied.error())));
@@ -143,7 +144,8 @@ void Replica::clean_up_after(const Error& error) {
   (void)remove_tree(path_of(kPartialJournalFile));
   // Resuming is not worth keeping a disk full.
   if (error.is(kPoolFull)) (void)remove_tree(path_of(kStagingDir));
-  // Without an ID, the next transfer compares hashes.
+  // Without the version file, the sender cannot assume what the files contain, so the next transfer compares
+  // hashes.
   if (error.is(kReplicaDamaged)) (void)remove_state_file(kVersionFile);
 }
 
@@ -155,6 +157,7 @@ Result<> Replica::stage_and_commit(Channel& channel) {
   TRY(const Fd journal, open_state_path(path_of(kPartialJournalFile), O_WRONLY | O_CREAT | O_TRUNC));
   StagingArea staging(staging_dir.get(), journal.get(), tree_, space_);
   TRYV(channel.send(Hello{.version_id = version.version_id}));
+  // The data that an interrupted transfer has staged need not be sent again.
   TRYV(staging.list_chunks([&](const Sha256Value& hash) { return channel.send(StagedChunk{hash}); }));
   TRYV(channel.send(EndOfList{}));
   TRYV(channel.flush());
@@ -172,6 +175,7 @@ Result<> Replica::stage_and_commit(Channel& channel) {
   return {};
 }
 
+// Adds the sender's messages to the staging area, up to and including its Commit.
 Result<> Replica::stage_changes(Channel& channel, StagingArea& staging) {
   TRY(Message message, channel.receive());
   // A sender that lacks this replica's version, or that verifies it, first requests the hashes of its files.
@@ -192,9 +196,11 @@ Result<> Replica::send_listing(Channel& channel) {
       TreeVersion::open({.live_dir = options_.data_dir}, options_.owners, options_.state_dir));
   TRYV(files.for_each([&](const FileEntry& entry, const std::string& link_to) -> Result<> {
     TRYV(channel.send(entry));
+    // A hard link has the same data as the path that was listed first.
     if (!entry.is_regular() || !link_to.empty()) return {};
     TRY(SparseFile file, files.open_data(entry));
     return file.for_each_chunk({0, entry.size}, [&](const FileChunk& chunk) {
+      // A chunk of zeros has no digest.
       const auto digest = chunk.digest();
       return digest ? channel.send(*digest) : Result<>{};
     });

@@ -2,7 +2,8 @@
 // the object exists, it holds a lock on that state.
 //
 // An update is committed when its journal gets its final name. Until then the files are untouched, and from
-// then on recover() completes it after any crash.
+// then on recover() completes it after any crash. The journal lists the update's changes, and the staging
+// directory holds their data.
 #pragma once
 #include "unpack/volume/channel.h"
 #include "unpack/volume/confined_tree.h"

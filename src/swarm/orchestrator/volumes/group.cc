@@ -51,6 +51,7 @@ bool VolumeGroup::is_ready(const std::string& node_id) const {
 }
 
 bool VolumeGroup::is_eligible(const Node& node) const {
+  // Releases before 0.8.0 do not support cluster volumes.
   if (node.spec.availability == Availability::kDrain || is_older(node, kRelease8)) return false;
   // The placement of a stopped service or a finished job counts only if no service is active.
   return std::ranges::all_of(
@@ -91,8 +92,8 @@ bool VolumeGroup::has_live_task(const ClusterVolume& volume) const {
 
 // ---- Reports
 
-// A connected node's own report decides. For any other node, the members may have heard from it more recently
-// than the leader, so their reports count, too.
+// A connected node's own report decides. For any other node, the nodes that hold the volume may have heard
+// from it more recently than the leader, so their reports count, too.
 SnapshotId VolumeGroup::snapshot_on(const ClusterVolume& volume, const std::string& node_id) const {
   const VolumeReport* own = observations.report(volume, node_id);
   SnapshotId snapshot = own ? own->snapshot : SnapshotId{};
@@ -147,6 +148,7 @@ bool VolumeGroup::is_backing_off(const ClusterVolume& volume, const std::string&
   if (!failure) return false;
   Duration backoff = kMinBackoff;
   for (uint32_t i = 1; i < failure->count && backoff < kMaxBackoff; ++i) backoff *= 2;
+  // If the backoff has not ended, has_elapsed() also schedules the pass for its end.
   return !draft.has_elapsed(subject(), failure->time, std::min(backoff, kMaxBackoff));
 }
 
@@ -180,6 +182,7 @@ static PrimaryRank rank_primary(const VolumeGroup& group, const std::string& nod
     rank.primaries += role == VolumeRole::kPrimary;
     rank.replicas += snapshot.is_set();
     rank.newest_replica = std::max(rank.newest_replica, snapshot);
+    // A node that already has the data needs no room for another copy.
     rank.has_room &= role == VolumeRole::kPrimary || snapshot.is_set() || group.has_room(volume, node_id);
   }
   return rank;
