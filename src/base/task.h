@@ -135,6 +135,7 @@ class Scope {
       [[noreturn]] void unhandled_exception() noexcept { std::terminate(); }
     };
   };
+  // Runs `task` in a coroutine that frees itself. The last task to finish resumes the caller of join().
   static Detached run(Scope* scope, Task<void> task) {
     co_await std::move(task);
     if (--scope->count_ == 0 && scope->joiner_) std::exchange(scope->joiner_, nullptr).resume();

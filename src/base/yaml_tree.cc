@@ -43,6 +43,8 @@ std::optional<std::string> normalize_integer(std::string text) {
   return (negative && number ? "-" : "") + std::to_string(number);
 }
 
+// Formats a decimal floating-point number as Go does. Returns nullopt for other text, including "inf" and
+// "nan", which from_chars() would accept.
 std::optional<std::string> normalize_float(std::string text) {
   std::erase(text, '_');
   std::string_view digits = text;

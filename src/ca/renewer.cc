@@ -92,6 +92,7 @@ Task<Result<>> CertificateRenewer::renew(NodeRole role) {
 
   Membership& membership = deps_.identity.membership();
   const NodeRole previous_role = membership.role;
+  // renew_expired() may return a certificate for another role. It is kept, but the node's role stays.
   if (issued->role == role) membership.role = role;
   if (auto saved = deps_.identity.replace_credentials(issued->credentials, deps_.loop.wall_now()); !saved) {
     membership.role = previous_role;

@@ -73,6 +73,8 @@ std::string format_options(const ReferenceEntry& entry, std::span<const Referenc
     const FlagList other_flags = visible_flags(other.command.flags);
     const FlagList missing = flags_except(other_flags, flags);
     const FlagList additional = flags_except(flags, other_flags);
+    // A link is used only if the shared options number at least kMinShared, and no fewer than the missing or
+    // the additional ones.
     if (flags.size() - additional.size() < std::max({kMinShared, missing.size(), additional.size()}))
       continue;
     std::vector<std::string> names;

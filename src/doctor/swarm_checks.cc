@@ -162,6 +162,7 @@ Problems check_node(const Store& store, const SwarmFacts& facts, const Node& nod
                     Duration skew) {
   Problems out;
   if (node.state == NodeState::kDown) out.push_back(node_down(node));
+  // That the node is down already explains why the survey could not reach it.
   if (node.state == NodeState::kDown && survey.status == Status::kUnreachable) return out;
   // If the peer port is closed, check_ports() reports that as the cause instead.
   if (survey.status == Status::kUnreachable && !survey.closed_to.contains(kPeerPort))
@@ -222,6 +223,8 @@ std::optional<Problem> check_replicas(const Store& store, const Service& service
   return problem;
 }
 
+// Reports services that run too few tasks, and paused updates and rollbacks. Jobs are skipped, because their
+// tasks are meant to end.
 void check_services(const Store& store, WallTime now, Problems& out) {
   PendingReasons reasons(store, now);
   for (const auto& [id, service] : store.services) {

@@ -51,6 +51,7 @@ class PacketReader {
       out += (out.empty() ? "" : ".") + lower(bytes(length));
       is_damaged_ |= length > kMaxNameLabelBytes || out.size() > kMaxNameBytes;
     }
+    // After a jump, reading continues behind the first pointer, which is where the name ends in the packet.
     offset_ = end.value_or(offset_);
     return out;
   }

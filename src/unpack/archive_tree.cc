@@ -94,6 +94,7 @@ Result<> TreeArchiver::add(int dir, const std::string& name, const std::string& 
   }
   if (epoch_) info.st_mtim.tv_sec = std::min<time_t>(info.st_mtim.tv_sec, *epoch_);
   set_entry(entry.get(), path, info);
+  // Only the first path of a file with hard links gets the content. Later ones become link entries.
   if (!S_ISDIR(info.st_mode) && info.st_nlink > 1) {
     const auto [first, is_new] = first_links_.emplace(std::pair{info.st_dev, info.st_ino}, path);
     if (!is_new) return tar_.write_hard_link(entry.get(), first->second);

@@ -63,6 +63,7 @@ Result<> run(const std::vector<std::string>& args) {
   if (command == "populate" && arg_count == 4) return populate_volume(args[1], args[2], args[3]);
   if (command == "fetch" && arg_count == 1) return fetch();
   if (command == "volume" && arg_count == 3) return run_volume_command(args[1], args[2]);
+  // The remaining commands take a TREE, and three of them also take a PATH.
   const bool takes_path = (command == "stat" || command == "get" || command == "put") && arg_count == 3;
   if (!takes_path && !((command == "export" || command == "upper" || command == "changes" ||
                         command == "digest" || command == "copy") &&

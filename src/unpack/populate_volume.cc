@@ -29,6 +29,7 @@ Error copy_error(int error, const std::string& call, const std::string& path) {
   return {Code::kInternal, call + " " + path + ": " + std::strerror(error)};
 }
 
+// Copies the extended attributes, except those that the target's file system rejects.
 Result<> copy_attributes(int from, int to, const std::string& path) {
   const ssize_t size = ::flistxattr(from, nullptr, 0);
   if (size == 0 || (size < 0 && errno == ENOTSUP)) return {};
@@ -92,6 +93,7 @@ Result<> VolumeCopier::copy_content(int from, int to, off_t size, const std::str
       offset += count;
     }
   }
+  // A hole at the end is not written, so the size must be set.
   if (offset < size && ::ftruncate(to, size) != 0) return fail(copy_error(errno, "truncate", path));
   return {};
 }
@@ -121,6 +123,7 @@ Result<> VolumeCopier::copy_entry(int from, int to, const std::string& name, con
     return fail(copy_error(errno, "stat", path));
   // A user namespace cannot create devices.
   if ((S_ISCHR(info.st_mode) || S_ISBLK(info.st_mode)) && in_user_namespace()) return {};
+  // The first path of a file with hard links is copied, and each later one links to that copy.
   if (!S_ISDIR(info.st_mode) && info.st_nlink > 1) {
     const auto [first, is_new] = first_links_.try_emplace({info.st_dev, info.st_ino}, path);
     if (!is_new && ::linkat(volume_, first->second.c_str(), to, name.c_str(), 0) != 0)

@@ -86,6 +86,7 @@ Task<Result<>> ProxyNetworks::connect(std::string id, std::string name) {
   if (local && local->driver == "bridge" && !bridge_options_of(*local).icc)
     co_return fail(Code::kConflict, "the network does not allow communication between containers (icc)");
   CO_TRYV(co_await containers_.networking().connect(proxy_.live(), name, {}));
+  // The name may have resolved to a newer network than the one with this ID.
   if (!connected().contains(id)) co_return fail(Code::kConflict, "the network has been replaced");
   co_return Result<>{};
 }

@@ -67,6 +67,7 @@ static Task<std::string> current_local_image(ApiDeps& deps, Service service, Ser
 
   ImagePeers& peers = deps.swarm->images();
   const auto pinned = co_await peers.find(requested, PeerScope::kAll);
+  // An image from a registry keeps its digest, as in Docker.
   if (pinned && pinned->from_registry) co_return requested;
 
   ImageRef moved = *ref;
@@ -93,6 +94,7 @@ static Task<std::string> current_local_image(ApiDeps& deps, Service service, Ser
 
 // Whether the update repeats the service's spec, as a second deployment after a push does.
 static bool is_redeployment(const Service& service, ServiceSpec next) {
+  // The daemon derives the image's platforms, so they are left out of the comparison.
   next.task.placement.image_platforms = service.spec.task.placement.image_platforms;
   return encode_json(next) == encode_json(service.spec);
 }

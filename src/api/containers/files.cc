@@ -21,6 +21,7 @@ static Error describe_missing_file(Error error, const Call& call) {
   return error;
 }
 
+// Handles HEAD /containers/{id}/archive, which returns the path's metadata in a header.
 static Task<Result<>> stat(Api& api, Call& call) {
   CO_TRY(const std::string path, path_param(call));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
@@ -31,6 +32,8 @@ static Task<Result<>> stat(Api& api, Call& call) {
   co_return Result<>{};
 }
 
+// Handles GET /containers/{id}/archive, which returns the path as a tar. The response starts only once
+// `begin` has the path's metadata for the header.
 static Task<Result<>> get(Api& api, Call& call) {
   CO_TRY(const std::string path, path_param(call));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));
@@ -44,6 +47,7 @@ static Task<Result<>> get(Api& api, Call& call) {
   co_return co_await call.http.end_chunked();
 }
 
+// Handles PUT /containers/{id}/archive, which extracts the tar in the request body into the path.
 static Task<Result<>> put(Api& api, Call& call) {
   CO_TRY(const std::string path, path_param(call));
   CO_TRY(const LivePtr live, api.deps().containers.find(call.arg()));

@@ -77,6 +77,7 @@ class LogStreamer {
     co_await catch_up();
     watch();
     if (query_.tail)
+      // The pending lines are the newest, so the file supplies only the rest of the tail.
       CO_TRYV(co_await reader_.seek_tail(deps_.loop, *query_.tail - count_pending(),
                                          [this](const LogLine& entry) { return matches(entry); }));
     if (query_.since && !query_.tail) co_await reader_.seek_time(deps_.loop, *query_.since);
@@ -155,6 +156,8 @@ class LogStreamer {
     for (const auto& line : pending_) CO_TRYV(co_await send_line(line));
     co_return flush_ ? co_await flush_() : Result<>{};
   }
+  // Sends one log entry, which may be only a part of a line. The timestamp and details precede the first
+  // part.
   Task<Result<>> send_line(const LogLine& line) {
     std::string text;
     if (line_start_[line.stream]) {

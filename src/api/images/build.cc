@@ -37,6 +37,7 @@ Result<> read_int_param(const HttpRequest& request, const std::string& name, int
   return {};
 }
 
+// Parses X-Registry-Config, which has the client's credentials by registry, as JSON in base64.
 Result<std::map<std::string, RegistryAuth>> parse_registry_config(const std::string& header) {
   std::map<std::string, RegistryAuth> out;
   if (header.empty()) return out;
@@ -51,6 +52,7 @@ Result<std::map<std::string, RegistryAuth>> parse_registry_config(const std::str
   return out;
 }
 
+// Parses the parameter "buildargs", a JSON object. An argument whose value is null maps to nullopt.
 Result<std::map<std::string, std::optional<std::string>>> parse_build_args(const HttpRequest& request) {
   std::map<std::string, std::optional<std::string>> out;
   const std::string text = request.param("buildargs");

@@ -44,6 +44,7 @@ Result<std::vector<RemoteCacheOptions>> parse_cache_exports(const buildkit::Solv
     TRY(RemoteCacheOptions cache, parse_cache_options(entry));
     if (!cache.unknown_type.empty())
       return fail(Code::kUnsupported, "--cache-to type=" + cache.unknown_type + " is not supported");
+    // The reference is parsed only to reject an invalid one before the build starts.
     if (!cache.local) TRYV(parse_reference(cache.location));
     out.push_back(std::move(cache));
   }

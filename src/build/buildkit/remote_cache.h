@@ -1,6 +1,8 @@
 // Implements `--cache-to` and `--cache-from`. An exported cache is an OCI index of the build's stage images,
 // stored in a registry or in a directory of the client. A later build, on any machine, reuses the steps that
 // match.
+//
+// A vertex is one step in BuildKit's progress output.
 #pragma once
 #include <string>
 #include <vector>

@@ -20,6 +20,7 @@ static constexpr Duration kNameServerPollInterval = 2s, kNameServerTimeout = 5mi
 Task<Result<>> edit_hosts(CertificateStore& store, std::vector<std::string> hosts, StateEdit edit) {
   const auto build = [&]() -> Result<CertificateChanges> {
     if (!store.is_active() || !store.issuer()) return fail(Code::kCancelled, "this node has stopped issuing");
+    // The edit works on copies, and only those that it has changed are committed.
     CertificateChanges changes{.issuer = *store.issuer()};
     for (const std::string& name : hosts) {
       const HostCertificate* stored = store.find_host(name);

@@ -1,5 +1,7 @@
 // Takes one ACME order from any state to its end. Each step stores its intent first and then acts on the
 // status that the CA reports, so the order can be interrupted anywhere and resumed by another leader.
+//
+// To charge is to count a request against the CA's rate limits, which the stored account tracks.
 #pragma once
 #include "ca/acme/client.h"
 #include "ca/acme/dns_challenge.h"

@@ -230,6 +230,7 @@ std::string find_placeholder(const Command& command, size_t index) {
     placeholder = token;
     if (position++ == index) break;
   }
+  // If `index` is beyond the last placeholder, that one applies only if the command is variadic.
   return position <= index && !command.arguments.contains("...") ? "" : placeholder;
 }
 

@@ -84,6 +84,7 @@ Result<int> show_image_tree(const Session& session, std::vector<client::ImageSum
   std::vector<Row> rows = {{"IMAGE", {}}};
   for (size_t i = 0; i < std::size(kColumns); ++i) rows[0].cells[i] = kColumns[i].heading;
   for (const auto& image : images)
+    // An image with neither a tag nor a digest is dangling, and is shown only with --all.
     if (session.args.get_bool("all") || !sorted_tags(image).empty() || !image.digests.empty())
       add_image(rows, image);
   size_t width = 0;

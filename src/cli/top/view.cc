@@ -182,6 +182,7 @@ std::vector<size_t> allocate_rows(const std::vector<TopSection>& sections, size_
     out.push_back(section.rows.size());
     used += section.rows.size() + 3;  // a blank line, the heading and the "more" line
   }
+  // The longest section gives up one row at a time, but none gives up its last row.
   for (; used > max_lines && max_lines > 0; --used) {
     const auto longest = std::ranges::max_element(out);
     if (longest == out.end() || *longest <= 1) break;

@@ -11,6 +11,7 @@ namespace {
 
 using Nodes = std::vector<YamlNode>;
 
+// Builds a map of strings, and omits the members whose text is empty.
 YamlNode make_string_map(const YamlMark& mark,
                          std::initializer_list<std::pair<std::string_view, std::string>> members) {
   YamlNode out = YamlNode::map(mark);

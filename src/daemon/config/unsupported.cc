@@ -139,6 +139,7 @@ void UnsupportedSettingFilter::filter_log_driver() {
   values_.erase("log-opts");  // The options belong to that driver.
 }
 
+// Warns about each enabled entry of "features", except for "cdi".
 void UnsupportedSettingFilter::warn_about_features() {
   const Json* features = values_.if_contains("features");
   if (!features || !features->is_object()) return;
@@ -177,6 +178,7 @@ Result<> UnsupportedSettingFilter::migrate_host_gateway_ip() {
 Result<std::vector<std::string>> UnsupportedSettingFilter::run() {
   TRYV(flatten_proxies());
   TRYV(migrate_host_gateway_ip());
+  // This check precedes the loop below, which removes the settings that it inspects.
   TRYV(reject_unenforced_limits());
   filter_log_driver();
   warn_about_features();

@@ -67,6 +67,7 @@ std::optional<Values> global_values(const Dockerfile& file, const Variables& pla
       const auto& [name, text] = instruction.pairs[i];
       const auto value = build_args ? build_args(name) : std::nullopt;
       if (value) out[name] = *value;
+      // A build argument overrides the default. An ARG with neither stays as it is.
       if (value || !instruction.has_value[i]) continue;
       const auto expanded = expand_word(text, file.escape, variables_from(out));
       if (!expanded) return std::nullopt;
@@ -116,6 +117,7 @@ void check_base_images(const Dockerfile& file, const LintContext& context, LintW
   for (const auto& stage : file.stages) {
     const auto report_undeclared = [&](const Expanded& used) {
       for (const auto& name : used.missing) {
+        // An argument that is declared but has no value is missing too, and is not reported.
         if (std::ranges::find(known, name) != known.end()) continue;
         const std::string suggestion = warnings.suggest_name(name, known);
         warnings.add("UndefinedArgInFrom", stage.from.line,

@@ -51,6 +51,7 @@ void check_stage_names(const Dockerfile& file, LintWarnings& warnings) {
     if (name != lower(name))
       warnings.add("StageNameCasing", line, "Stage name '" + name + "' should be lowercase");
     const bool is_lower = from == lower(from);
+    // AS must have the case of FROM. A FROM in mixed case is left to check_casing().
     if ((is_lower || from == upper(from)) && as != (is_lower ? lower(as) : upper(as)))
       warnings.add("FromAsCasing", line, "'" + as + "' and '" + from + "' keywords' casing do not match");
     if (stage.name == "context" || stage.name == "scratch")

@@ -149,6 +149,7 @@ Result<> JsonLog::resume_by_timestamp(int file, Checkpoint checkpoint) {
   }
   checkpoint.json_size = from + last + 1;
   TRYV(truncate_file(file, checkpoint.json_size));
+  // The last complete JSON line gives the time up to which the raw log has been converted.
   const size_t before = last == 0 ? std::string::npos : end.rfind('\n', last - 1);
   const size_t begin = before == std::string::npos ? 0 : before + 1;
   const auto line = parse_json_line(std::string_view(end).substr(begin, last - begin));
@@ -287,6 +288,7 @@ Result<JsonLog::Batch> JsonLog::read_batch(int text, const std::string& attribut
     out.next.flush_offset = reached;
     TRYV(save_checkpoint(out.next));
   }
+  // Unfinished lines are written at the saved flush position, and at the end of an older raw file.
   if (reached == out.next.flush_offset || (!last && out.reached_end)) joiner.flush();
   // The next step starts at the oldest unfinished line, and skips the lines that were written since then.
   const auto mark = joiner.resume_point().value_or(Joiner::ResumePoint{reached, 0});

@@ -77,6 +77,7 @@ std::string raw_log_path(const std::string& dir) {
 // The removal of container.log is the commit point. A crash before it leaves the legacy files complete.
 Result<> rename_legacy_log(const std::string& dir) {
   if (has_legacy_log(dir)) {
+    // Files under the current name can only be left over from an interrupted attempt.
     remove_files_named(dir, kName);
     for (const auto& name : list_dir(dir))
       if (name.starts_with(kLegacyName)) TRYV(link_under_current_name(dir, name));
@@ -92,12 +93,12 @@ std::map<uint64_t, LogSegment> numbered_files(const std::string& path) {
   const std::string dir = path.substr(0, path.rfind('/')), prefix = file_name(path) + ".";
   for (const auto& name : list_dir(dir)) {
     if (!name.starts_with(prefix)) continue;
-    std::string read_remaining = name.substr(prefix.size());
-    const bool compressed = read_remaining.ends_with(".gz");
-    if (compressed) read_remaining.resize(read_remaining.size() - 3);
-    const auto number = parse_int(read_remaining);
+    std::string suffix = name.substr(prefix.size());
+    const bool compressed = suffix.ends_with(".gz");
+    if (compressed) suffix.resize(suffix.size() - 3);
+    const auto number = parse_int(suffix);
     // A sign or a leading zero is rejected, so that each number has only one file name.
-    if (!number || *number <= 0 || (read_remaining[0] < '1' || read_remaining[0] > '9')) continue;
+    if (!number || *number <= 0 || (suffix[0] < '1' || suffix[0] > '9')) continue;
     const auto n = static_cast<uint64_t>(*number);
     if (!out.contains(n) || compressed)
       out[n] = {n, dir + "/" + name, compressed,
@@ -133,6 +134,7 @@ Result<> prepare_log(const std::string& path, const LogLimits& limits) {
   uint64_t number = all.empty() ? 1 : all.back().number + 1;
   // An existing active file gets a number if it has none. conmon appends to it unless it is half full.
   if (const auto active = status_of(path)) {
+    // all.back() is the active file, so this is its own number.
     --number;
     if (all.back().path == path && ::link(path.c_str(), numbered(path, number).c_str()) != 0)
       return fail(sys_error(errno, "link", path));

@@ -34,6 +34,7 @@ bool Negotiation::receive(const PathMessage& message) {
   last_received_ = message.id;
   peer_offer_ = message.offer;
 
+  // The offer is acknowledged if the peer has received a message of this session that carried it.
   is_acknowledged_ = message.ack.session == last_sent_.session && message.ack.sequence >= offer_sequence_;
   // Sessions have no order, so this may be a late message from before a restart. The response to a renewed
   // offer comes from the current session.

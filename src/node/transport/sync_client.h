@@ -1,6 +1,10 @@
 // A node's side of the key exchange. While the node has a session, it keeps the store's copy of its
 // NodeTransport current. While it has none, it asks the managers outside the tunnel for what it has missed:
 // new keys, new managers or a switch of the transport. A node of a plain swarm sends nothing.
+//
+// The transport is how traffic travels between nodes: plain, or in the WireGuard tunnel. The report is this
+// node's NodeTransport, which includes its public keys. The session is the agent's connection to the
+// managers.
 #pragma once
 #include "io/loop.h"
 #include "io/rpc/transport.h"

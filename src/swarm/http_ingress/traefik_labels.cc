@@ -298,6 +298,7 @@ std::vector<HttpRoute> parse_traefik_routes(const RouteSource& source, const Tra
     const HttpRoute& route =
         routers.emplace_back(parse_router(name, source, labels, middlewares, settings)).route;
     for (const RouteMatch& match : route.matches)
+      // The empty host stands for all hosts. It counts only for a router without an error.
       if (route.error.empty() || !match.host.empty()) own_hosts.insert(match.host);
   }
   std::vector<HttpRoute> routes;

@@ -1,5 +1,8 @@
 // Derives routes from the labels of Traefik's Docker and Swarm providers. A router that uses anything that
 // Panal does not implement gets an error, and so responds with 503. This code does no I/O.
+//
+// A source is a service or a container with routing labels. A match is one host and path of a route, and an
+// empty host matches any.
 #pragma once
 #include "model/ingress_settings.h"
 #include "swarm/http_ingress/route.h"

@@ -30,6 +30,7 @@ ImagePlatform node_platform(const NodeDescription& node) {
 }
 
 bool runs_on(const std::vector<std::string>& platforms, const NodeDescription& node) {
+  // A node that has not reported its architecture is not excluded.
   if (platforms.empty() || node.architecture.empty()) return true;
   // The scheduler checks every node, and most images have the node's platform under this very name.
   // 32-bit ARM is excluded from this shortcut, because its variants must be compared.
@@ -72,7 +73,8 @@ std::vector<std::string> platform_names(const std::vector<ImagePlatform>& platfo
   return {names.begin(), names.end()};
 }
 
-// Whether a user wrote Placement::platforms. Clients fill it in only when they pin the image.
+// Whether a user wrote Placement::platforms. Clients fill it in only when they pin the image, and then list
+// all of the image's platforms, so a list that omits one is the user's.
 static bool has_user_platforms(const TaskSpec& task) {
   const Placement& placement = task.placement;
   if (placement.image_platforms.empty()) return !task.container.image.contains('@');
@@ -105,6 +107,7 @@ std::string build_advice(const TaskSpec& task, const std::vector<const NodeDescr
       platforms.insert(missing->text());
   if (platforms.empty()) return "";
   for (const std::string& name : present)
+    // The new build must also cover the Linux platforms that the image has now.
     if (name.starts_with("linux/")) platforms.insert(name);
 
   auto ref = parse_tagged_reference(task.container.image);

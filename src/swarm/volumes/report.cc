@@ -27,6 +27,7 @@ std::optional<WallTime> replica_synced_at(const VolumeStatus& status, const std:
   const auto primary = status.reports.find(status.volume.primary);
   if (primary == status.reports.end()) return synced_at;
   for (const ReplicaProgress& replica : primary->second.replicas) {
+    // The primary's claim does not count if it names a newer snapshot than the replica itself reports.
     const bool is_confirmed = own == status.reports.end() || replica.snapshot <= own->second.snapshot;
     if (replica.node_id == node_id && replica.snapshot.is_set() && is_confirmed)
       synced_at = std::max(synced_at.value_or(WallTime{}), replica.synced_at);

@@ -31,6 +31,8 @@ class Xfrm {
     return Xfrm(std::move(socket));
   }
 
+  // Sends one request and reads the kernel's reply. The errno values in `ignored_errors` count as success.
+  // `what` names the operation in an error.
   Result<> request(nlmsghdr* message, std::string_view what, std::initializer_list<int> ignored_errors = {}) {
     TRYV(send(message));
     const ssize_t size = ::recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
@@ -112,6 +114,7 @@ Result<> add(Xfrm& xfrm, const Association& a, uint16_t port) {
   info->reqid = port;
   info->mode = XFRM_MODE_TRANSPORT;
   info->lft = unlimited_lifetime();
+  // The attribute is an xfrm_algo_aead, directly followed by the key.
   std::array<char, sizeof(xfrm_algo_aead) + kKeyBytes> cipher{};
   xfrm_algo_aead head{};
   std::strcpy(head.alg_name, kCipher);
@@ -307,6 +310,7 @@ Result<bool> reconcile(const OverlayEncryption& encryption) {
   for (const auto& [policy, installed] : policies_before)
     if (!wanted.contains(policy) || (!policy.peer.empty() && installed.self != encryption.self.address))
       TRYV(remove(xfrm, policy, installed.self, encryption.port));
+  // The loop over the desired associations has erased those from `before`, so the rest are obsolete.
   for (const auto& a : before) TRYV(remove(xfrm, a));
   return changed;
 }

@@ -58,8 +58,8 @@ Task<Result<std::string>> DiskLayerStore::run_unpack_command(std::vector<std::st
   };
   auto done = co_await run_unpack(loop_, std::move(args), std::move(source), sink);
   if (done) co_return output;
-  if (done.error().code != Code::kInvalid)
-    done.error().code = Code::kInternal;  // These paths did not come from the client.
+  // Only invalid input is the client's error. A missing or read-only path is one of the daemon's own.
+  if (done.error().code != Code::kInvalid) done.error().code = Code::kInternal;
   co_return fail(done.error());
 }
 
@@ -121,9 +121,9 @@ Task<Result<StoredLayer>> DiskLayerStore::unpack_into_layer(std::vector<std::str
   if (done && last.digest.empty())
     done = fail(Code::kInternal, "panal-unpack exited without a result for the layer");
   if (done) co_return StoredLayer{{"", "", "", last.blob, last.blob_size}, {last.digest, last.size}};
-  if (done.error().code != Code::kInvalid)
-    done.error().code = Code::kInternal;  // These paths did not come from the client.
-  (void)co_await remove_layer(number);    // The next startup removes a layer without a record.
+  // Only invalid input is the client's error. A missing or read-only path is one of the daemon's own.
+  if (done.error().code != Code::kInvalid) done.error().code = Code::kInternal;
+  (void)co_await remove_layer(number);  // The next startup removes a layer without a record.
   co_return std::unexpected(done.error());
 }
 
@@ -152,6 +152,7 @@ Task<Result<>> DiskLayerStore::write_archive(std::vector<ArchiveFile> files, Sin
     line.file = f.file;
     list += encode_json(line) + "\n";
   }
+  // panal-unpack reads the list from stdin. The source yields it once, and then the empty end of input.
   bool list_sent = false;
   const Source source = [&list, &list_sent]() -> Task<Result<std::string>> {
     co_return std::exchange(list_sent, true) ? std::string() : list;
@@ -200,6 +201,7 @@ Task<Result<>> DiskLayerStore::sync() {
 Task<Result<>> DiskLayerStore::remove_layer(int64_t number) {
   const std::string dir = layer_dir(number);
   const std::string trash = new_ingest_dir();
+  // The layer moves into a new ingest directory, which is then deleted with it.
   const bool moved = ::rename(dir.c_str(), (trash + "/layer").c_str()) == 0;
   co_await remove_ingest_dir(trash);
   if (moved || !exists(dir)) co_return Result<>{};

@@ -28,6 +28,7 @@ struct ThreadPool {
     }
     wake.notify_one();
   }
+  // Runs jobs on one thread. When the pool stops, it finishes the queued jobs before it returns.
   void work() {
     for (;;) {
       std::unique_lock lock(mutex);
@@ -105,6 +106,7 @@ TimerId AsioLoop::call_at(MonoTime when, std::function<void()> fn) {
 
 void AsioLoop::cancel(TimerId timer) { state_->timers.erase(timer); }
 
+// The work guard tells the io_context that a completion is outstanding while the job is in the pool.
 void AsioLoop::offload(std::function<void()> work, std::function<void()> done, Lane lane) {
   state_->pool_for(lane).add([this, work = std::move(work), done = std::move(done),
                               guard = asio::make_work_guard(state_->context.io)]() mutable {

@@ -31,6 +31,7 @@ table inet requests {
 )";
 }
 
+// Returns the packet count in the NFTA_OBJ_DATA attribute of a counter object.
 static uint64_t packets_of(const nlattr* data) {
   uint64_t packets = 0;
   each_nested(data, [&](const nlattr* a) {

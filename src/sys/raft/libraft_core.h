@@ -5,6 +5,9 @@
 // - A server that is not a voter in its own configuration neither votes nor forgets a silent leader, so the
 //   shim does both.
 // - It mishandles stray vote results and followers that have lost their log, so those messages are dropped.
+//
+// The shim is the C wrapper around libraft, whose names start with praft_. It reports the effects of a call
+// through the on_ callbacks, which record them in the Effects of that call.
 #pragma once
 #include "raft/core.h"
 

@@ -92,6 +92,7 @@ Task<Result<SnapshotResult>> Snapshotter::take(SnapshotStore store, std::string 
     co_return fail(Code::kConflict, "snapshot " + options.name + " already exists");
   SnapshotBuilder builder(store, std::move(data_dir), options.previous);
   SnapshotResult result{.time = loop_.wall_now()};
+  // If the volume still equals the previous snapshot, no new one is taken.
   const auto compare = [&builder] { return builder.is_unchanged(); };
   CO_TRY(const bool is_unchanged, co_await blocking(loop_, compare, Lane::kLong));
   result.changed = !is_unchanged;

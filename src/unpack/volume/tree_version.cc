@@ -61,12 +61,14 @@ Result<> TreeVersion::build_index() {
   for (;;) {
     TRY(const auto entry, reader.next());
     if (!entry) break;
+    // The root is the entry with the empty path.
     if (entry->path.empty()) root_offset_ = reader.entry_offset();
     if (!entry->is_directory()) inodes_.push_back({entry->inode, entry->type(), reader.entry_offset()});
     total_bytes_ += std::min(entry->size, INT64_MAX - total_bytes_);
   }
   // A manifest starts with its ID, so no entry has the offset 0.
   if (root_offset_ == 0) return fail(Code::kInvalid, "a manifest has no root");
+  // The offset is the last sort key, so the entry that remains for an inode is its first path.
   std::ranges::sort(inodes_);
   const auto later_links = std::ranges::unique(
       inodes_, {}, [](const Inode& inode) { return std::pair(inode.number, inode.type); });
@@ -102,7 +104,9 @@ std::optional<size_t> TreeVersion::find_inode(const FileEntry& entry) const {
 }
 
 Result<SparseFile> TreeVersion::open_data(const FileEntry& entry) {
+  // An empty file has no data to open.
   if (entry.size == 0) return SparseFile();
+  // A snapshot stores the data in a clone, which `entry.content` names.
   TRY(Fd fd, data_->open_file(kind_ == Kind::kLive ? entry.path : entry.content, O_RDONLY));
   struct stat info;
   if (::fstat(fd.get(), &info) != 0) return fail(sys_error(errno, "stat", entry.path));

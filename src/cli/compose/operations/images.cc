@@ -44,6 +44,7 @@ class ImageProvider {
       return fail(Code::kNotFound, "no such image: " + service_image(project_, name) +
                                        "; build it first, or run the command without --no-build");
     }
+    // The pull is quiet if a build can replace it.
     const auto pulled = pull_image(ctx_, project_, name, can_build(name) || options_.quiet_pull);
     if (!pulled) return can_build(name) ? build(name) : pulled;
     mark_updated(name);

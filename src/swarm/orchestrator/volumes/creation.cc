@@ -1,3 +1,5 @@
+// Chooses the first node of a cluster volume (model/cluster_volume.h), and follows the volume's creation or
+// adoption there. A namesake is a local volume that has the name of the cluster volume.
 #include "model/cluster_state.h"
 #include "swarm/orchestrator/volumes/steps.h"
 #include "swarm/scheduler/local_volume_records.h"
@@ -43,6 +45,8 @@ static bool needs_other_node(const VolumeGroup& group, const ClusterVolume& volu
   if (!group.draft.node(volume.primary)) return true;  // It has none yet, or the node was removed.
   if (find_local_namesake(group, volume)) return false;
   if (!volume.operation) return !group.has_room(volume, volume.primary);  // The last attempt has failed.
+  // A creation in progress moves if its node is not ready and has reported no recent failure. An adoption
+  // never moves, because the data is on that node.
   return volume.operation->kind == VolumeOperationKind::kCreate && !group.is_ready(volume.primary) &&
          !group.recent_failure(volume, volume.primary);
 }
@@ -65,6 +69,7 @@ void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
   const WallTime now = group.draft.now;
   if (volume.operation) follow_operation(group, volume);
   if (volume.has_data || volume.is_removed) return;
+  // An adoption cannot continue on another node, so it fails together with its node.
   if (volume.operation && volume.operation->kind == VolumeOperationKind::kAdopt &&
       !group.draft.node(volume.primary)) {
     finish_operation(volume, "its node was removed from the swarm", now);
@@ -79,6 +84,7 @@ void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume) {
   }
   if (!group.draft.node(volume.primary)) return;  // The scheduler explains why no node fits.
 
+  // A failed creation is retried on the same node after a backoff.
   if (!volume.operation && !group.is_backing_off(volume, volume.primary))
     start_creation(volume, volume.primary, VolumeOperationKind::kCreate, now);
   const std::string primary = group.name_of(volume.primary);
