@@ -30,6 +30,7 @@ bool is_opaque(const std::string& path) {
   return ::lgetxattr(path.c_str(), overlay_attribute("opaque").c_str(), nullptr, 0) > 0;
 }
 
+// Copies a directory's owner, mode, times and extended attributes, except those of overlayfs.
 Result<> copy_metadata(const std::string& from, const struct stat& info, const std::string& to) {
   if (::chown(to.c_str(), info.st_uid, info.st_gid) != 0 || ::chmod(to.c_str(), info.st_mode & 07777) != 0)
     return fail(sys_error(errno, "chown", to));
@@ -72,6 +73,7 @@ Result<> merge_layer_dir(const std::string& from, const std::string& to, const s
     }
 
     if (::mkdir(target.c_str(), 0700) != 0 && errno != EEXIST) return fail(sys_error(errno, "mkdir", target));
+    // A directory that replaces earlier content must also hide that of the base image, so it becomes opaque.
     if (replaces && is_directory(in_base) &&
         ::lsetxattr(target.c_str(), overlay_attribute("opaque").c_str(), "y", 1, 0) != 0)
       return fail(sys_error(errno, "setxattr", target));

@@ -93,6 +93,7 @@ Result<ImagePlatform> parse_platform(std::string_view text) {
                                       std::string(text.substr(0, 256)) + "\": invalid argument");
   if (parts.size() > 3) return invalid();
   if (parts.size() > 1) return normalize_platform({parts[0], parts[1], parts.size() > 2 ? parts[2] : ""});
+  // A single component is an operating system or an architecture, and the host supplies the other one.
   if (lower(parts[0]) == "macos") return normalize_platform({"darwin", host.architecture, host.variant});
   for (const char* os : {"linux", "windows", "darwin", "freebsd"})
     if (lower(parts[0]) == os) return normalize_platform({os, host.architecture, host.variant});

@@ -28,6 +28,7 @@ void IngressStatuses::start() {
 Task<void> IngressStatuses::join() { co_await transport_.stop_serving(kListMethod); }
 
 void IngressStatuses::record(const std::string& node_id, IngressStatus status) {
+  // An empty status has nothing to report, so it removes the entry.
   if (status == IngressStatus{}) return forget(node_id);
   if (status.problems.size() > kMaxProblems) status.problems.resize(kMaxProblems);
   sanitize(status.error);

@@ -59,6 +59,8 @@ Task<Result<>> ManagerClient::propose(Command command) {
   co_return co_await manager->propose(std::move(command));
 }
 
+// Each round calls the managers in turn until one succeeds or names the leader. The next round starts with
+// that address.
 Task<Result<std::string>> ManagerClient::call_leader(std::string method, std::string request,
                                                      OnRejection on_rejection) {
   Error last_error{Code::kUnavailable, "no manager responded"};

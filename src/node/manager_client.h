@@ -21,6 +21,7 @@ class ManagerClient final : public ClusterAccess {
 
   // What to do when a manager has handled the request and rejected it.
   enum class OnRejection { kRetry, kFail };
+  // Returns the leader's response. It retries for a limited time, and then fails with the last error.
   Task<Result<std::string>> call_leader(std::string method, std::string request, OnRejection on_rejection);
   // While this is set, call_leader() gives up after its current round of calls.
   void set_aborting(bool aborting) { aborting_ = aborting; }

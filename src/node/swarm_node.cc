@@ -182,7 +182,7 @@ Result<Crypto::IssuerInfo> SwarmNode::issuer() const {
 
 Task<Result<>> SwarmNode::resume() {
   CO_TRYV(identity_.load_membership());
-  // On a member, start_agent() starts the volumes.
+  // Outside a swarm, the cluster volumes start here. On a member, start_agent() starts them.
   if (!is_active() && deps_.volumes) deps_.volumes->start();
   if (!is_active()) co_return Result<>{};
   if (!identity_.is_sealed()) co_return resume_membership();
@@ -224,6 +224,7 @@ Task<Result<>> SwarmNode::unlock(std::string key) {
 
   auto resumed = resume_membership();
   if (!resumed) {
+    // The node returns to its locked state, so that the user can try again.
     autolock_.lock();
     start_agent();
   }
@@ -373,7 +374,8 @@ Task<Result<>> SwarmNode::update_addresses(AddressOptions options) {
   co_return co_await addresses_.update(std::move(options));
 }
 
-// Passes the node's current addresses on to the executor and the agent, and starts or stops the announcer.
+// Passes the node's current addresses on to the executor and the agent. It also starts or stops the
+// announcer, which tells other nodes the new address of a manager that has moved.
 void SwarmNode::on_addresses_changed() {
   const Membership& membership = identity_.membership();
   deps_.executor.set_data_address(membership.data_address.empty() ? membership.address
@@ -406,6 +408,7 @@ void SwarmNode::on_transport_changed() {
   on_addresses_changed();
 }
 
+// Stops the components that track this node's addresses, search for managers and announce a move.
 void SwarmNode::stop_following_addresses() {
   addresses_.stop();
   locator_.stop();
@@ -426,6 +429,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
     co_return fail(Code::kUnavailable,
                    "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this "
                    "message.");
+  // A role change holds the identity lock, and retries forever if no leader accepts it. --force ends it.
   if (force && !identity_.lock().changing_membership) co_await roles_.abort();
   if (identity_.lock().is_held()) co_return operation_in_progress();
   if (manager() && !force) co_return manager_leave_needs_force(*manager());
@@ -577,7 +581,8 @@ void SwarmNode::on_assignments(const Assignments& assignments) {
   roles_.set_desired_role(assignments.role);
 }
 
-// Updates the managers from which this node fetches images, and the nodes that may connect to it.
+// Updates the managers from which this node fetches images, the nodes that may connect to it, and the size of
+// the swarm, which decides how often the node searches for lost managers.
 void SwarmNode::update_peers(const Assignments& assignments) {
   if (deps_.images) {
     std::vector<std::string> managers;

@@ -4,6 +4,10 @@
 //
 // Its directory, swarm/ in the data root, holds the files of NodeIdentity, tables.json (SavedTables), raft/,
 // the files of TransportReconciler and the vault's keys.
+//
+// The assignments are what the leader sends to the agent. Their network part is called the tables. The
+// tunnel is the swarm's optional WireGuard transport. The identity is sealed while autolock waits for the
+// unlock key.
 #pragma once
 #include <functional>
 

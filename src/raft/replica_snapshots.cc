@@ -38,16 +38,19 @@ void Replica::commit_snapshot(Result<Snapshot> written) {
     if (snapshot_ && snapshot_->index >= saved_snapshot.index) return {};  // A newer one was installed.
     const uint32_t trailing = trailing_entries(saved_snapshot.index);
     TRYV(core_->snapshot_taken(now_ms_, saved_snapshot, trailing, out));
+    // Entries that were applied while the snapshot was being written count toward the next one.
     snapshot_taker_.clear_applied_bytes();
     for (Index i = saved_snapshot.index + 1; i <= applied_; ++i)
       snapshot_taker_.add_applied_bytes(entry(i)->data.size());
-    // Freeing hundreds of megabytes would block the event loop.
+    // The old snapshot and entries are freed in the background, because freeing hundreds of megabytes would
+    // block the event loop.
     struct Garbage {
       std::optional<Snapshot> snapshot;
       std::vector<Entry> entries;
     };
     const auto garbage = std::make_shared<Garbage>();
     garbage->snapshot = std::exchange(snapshot_, saved_snapshot);
+    // Drop the entries that the snapshot covers, except the last `trailing` of them.
     if (saved_snapshot.index > trailing && saved_snapshot.index - trailing >= log_.start) {
       const Index drop = saved_snapshot.index - trailing;
       const auto end = log_.entries.begin() + static_cast<long>(drop - log_.start + 1);

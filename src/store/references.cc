@@ -67,6 +67,7 @@ bool is_rollback_broken(const Store& store, const Service& service) {
 Result<> check_references(const Store& store, const Command& command) {
   const References references = references_of(store, command);
   for (const auto& id : references.added) {
+    // An object that the same command creates is not in the store yet, but may be referenced.
     const bool is_in_command =
         std::ranges::any_of(command.changes, [&id](const Change& c) { return c.id == id; });
     if (references.removed.contains(id) || (!is_stored(store, id) && !is_in_command))

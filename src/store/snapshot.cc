@@ -74,11 +74,11 @@ bool StoreSnapshotSource::copy_table(const std::map<std::string, T>& current, st
     // after the snapshot began.
     const bool use_saved = saved != preserved.end() && (live == current.end() || saved->first <= live->first);
     last_id_ = use_saved ? saved->first : live->first;
-    const T* find_object =
+    const T* snapshot_value =
         use_saved ? (saved->second ? &std::get<T>(*saved->second) : nullptr) : &live->second;
-    if (find_object) {
-      out.emplace_hint(out.end(), *last_id_, *find_object);
-      bytes_ += estimate_size(*find_object);
+    if (snapshot_value) {
+      out.emplace_hint(out.end(), *last_id_, *snapshot_value);
+      bytes_ += estimate_size(*snapshot_value);
     }
     if (live != current.end() && live->first == *last_id_) ++live;
     if (use_saved) ++saved;
@@ -124,6 +124,7 @@ std::function<std::string()> StoreSnapshotSource::next_chunk() {
   const auto chunk = std::make_shared<Store>();
   chunk->index = index_;
   bytes_ = 0;
+  // A table that ends before the chunk is full is followed by the next one in the order of Kind.
   while (!copy_current_table(*chunk)) {
     preserved_.erase(current_kind_);
     current_kind_ = static_cast<Kind>(static_cast<int>(current_kind_) + 1);

@@ -30,6 +30,7 @@ Task<Result<>> HaproxyClient::reload() {
     const auto after = co_await processes();
     if (!after && !is_running_()) co_return fail(after.error());
     if (after && after->reloads > before.reloads) {
+      // HAProxy counts only the failures since the last successful reload.
       if (after->failed_reloads == 0) co_return Result<>{};
       co_return fail(Code::kInvalid, kProxyConfigRejected, "haproxy rejected the configuration");
     }

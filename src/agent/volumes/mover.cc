@@ -91,6 +91,7 @@ Task<void> VolumeMover::follow_phase(CopyPtr copy, VolumeOperation move, std::fu
 // snapshot needs no hooks, because only the final one becomes the volume's data.
 Task<Result<>> VolumeMover::copy_ahead(CopyPtr copy, const VolumeOperation& move,
                                        std::function<bool()> has_ended) {
+  // A pool without reflinks has no snapshots, and the live data is sent instead.
   if (snapshots_.check_supported()) {
     const auto lock = co_await copy->mutex.lock(context_.loop);
     const auto taken = co_await snapshots_.take_locked(copy);
@@ -106,8 +107,10 @@ Task<Result<>> VolumeMover::copy_ahead(CopyPtr copy, const VolumeOperation& move
 // Fails unless there is room for the final snapshot and for the record that seals the volume. The tasks must
 // not stop for a move that cannot finish. The pool and the record may be on different disks.
 Task<Result<>> VolumeMover::check_room_for_seal(CopyPtr copy) {
+  // A move becomes prepared only after a round that has passed this check.
   if (copy->operation.state == OperationState::kPrepared) co_return Result<>{};
   CO_TRYV(co_await context_.pool.reserve(kSealReserveBytes));
+  // Writing the unchanged record shows whether its disk has room.
   co_return co_await context_.copies.rewrite(copy);
 }
 
@@ -115,8 +118,9 @@ Task<Result<>> VolumeMover::check_room_for_seal(CopyPtr copy) {
 // version to the target.
 Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
                                       std::function<bool()> has_ended) {
+  // A retry finds the volume sealed already, and only repeats the transfer.
   if (copy->record.sealed_by != move.id) {
-    // The leader has stopped only the tasks.
+    // The leader has stopped only the tasks, so other containers may still use the volume.
     CO_TRYV(co_await context_.host.stop_users(copy->id()));
     const auto lock = co_await copy->mutex.lock(context_.loop);
     if (has_ended()) co_return fail(Code::kCancelled, "the move was cancelled");
@@ -138,7 +142,8 @@ Task<Result<>> VolumeMover::send_latest(CopyPtr copy, const VolumeOperation& mov
     (void)co_await copy->changed.wait(context_.loop);
   }
   const LinkPtr link = copy->links.at(move.target);
-  // A new snapshot has already made its request.
+  // A new snapshot has already requested a transfer, which is awaited instead of requesting another. Each
+  // request is a number, which a later attempt satisfies.
   const bool has_pending_request = link->attempted < link->requested && snapshots_.check_supported();
   const uint64_t request = has_pending_request ? link->requested : link->request();
   co_return co_await sender_.wait_for_attempt(copy, link, request, kMaxTransferTime, has_ended);
@@ -154,6 +159,8 @@ Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
     version = {next_snapshot_id(*copy), context_.loop.wall_now(), copy->version.size_bytes,
                /*is_promotable=*/true};
   }
+  // is_sealed() is already true in the final phase of a move, before the record has the seal. This check
+  // detects that the phase or the role has ended meanwhile.
   if (!copy->is_primary() || !copy->is_sealed()) co_return fail(Code::kCancelled, "the move was cancelled");
   CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
     record.version = version;

@@ -38,6 +38,7 @@ Result<TransportKind> initial_transport(const ApiDeps& deps, const Json& spec, b
   return requested.value_or(deps.swarm->default_transport());
 }
 
+// Returns the timeout error, which names a node that has not completed the current phase, if there is one.
 static std::unexpected<Error> still_switching(const Store& store) {
   const Node* pending = find_pending_node(store);
   return fail(

@@ -23,6 +23,8 @@ struct Member {
   NodeSurvey result;
 };
 
+// Runs three steps, each on all nodes before the next: "listen" makes them listen for UDP probes, "probe"
+// makes them test their peers, and "collect" asks which UDP probes were lost. A member is one node.
 class Survey {
  public:
   Survey(ApiDeps& deps, NodeInspector& inspector, const Store& store)
@@ -41,6 +43,7 @@ class Survey {
   Task<std::map<std::string, NodeSurvey>> run() {
     co_await for_each_member(&Survey::listen);
     for (Member& member : members_) {
+      // A node that is marked down and has not responded either is not probed by the others.
       if (member.is_down && member.result.status == Status::kUnreachable) continue;
       targets_.push_back(&member);
       if (!member.manager_address.empty() && managers_.size() < kMaxManagers) managers_.push_back(&member);

@@ -7,6 +7,7 @@
 
 namespace panal {
 
+// Returns the names of all image outputs, except those of outputs that are pushed by digest only.
 static std::vector<std::string> image_tags(const std::vector<BuildOutput>& outputs) {
   std::vector<std::string> out;
   for (const auto& output : outputs)
@@ -60,6 +61,7 @@ Result<SolveSpec> parse_solve_spec(const buildkit::SolveRequest& request, const 
     // The exporter stores and tags a multi-platform image, once all of its variants are built.
     build.keep_image = !spec.is_multi_platform() && keeps_image(spec.outputs);
     if (!spec.is_multi_platform()) build.tags = image_tags(spec.outputs);
+    // An upload is an archive that the client sends through its session. Any other URL is a remote context.
     if (!url.empty() && !is_upload(url)) build.remote = url;
   }
 

@@ -42,6 +42,8 @@ std::string unquote(std::string_view text) {
   return std::string(quoted ? text.substr(1, text.size() - 2) : text);
 }
 
+// Parses FIELD, which tests that the field is set, or FIELD followed by "==", "=", "!=" or "~=" and a value.
+// "~=" takes a regular expression.
 Result<Condition> parse_condition(const std::string& expression) {
   Condition out;
   const size_t pos = expression.find_first_of("=!~");
@@ -98,16 +100,15 @@ Result<CacheFilter> parse_cache_filter(const std::vector<std::string>& expressio
   for (const auto& expression : expressions) {
     if (trim(expression).empty()) continue;
     auto& conditions = alternatives.emplace_back();
-    for (const auto& condition_text : split(expression, ',')) {
-      TRY(conditions.emplace_back(), parse_condition(condition_text));
+    for (const auto& clause : split(expression, ',')) {
+      TRY(conditions.emplace_back(), parse_condition(clause));
     }
   }
   if (alternatives.empty()) return CacheFilter();
   return [alternatives = std::move(alternatives)](const CacheUsage& usage) {
     return std::ranges::any_of(alternatives, [&](const auto& conditions) {
-      return std::ranges::all_of(conditions, [&](const Condition& condition_text) {
-        return matches_condition(condition_text, usage);
-      });
+      return std::ranges::all_of(conditions,
+                                 [&](const Condition& clause) { return matches_condition(clause, usage); });
     });
   };
 }

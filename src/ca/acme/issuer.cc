@@ -40,6 +40,7 @@ Task<void> Issuer::run() {
     }
     // If the store accepts no writes, this delay is all that limits the requests to the CA.
     log::debug("an ACME step was interrupted", {{"error", has_worked.error().message}});
+    // The delay is slept in steps, so that it ends soon after the store becomes inactive.
     for (Duration waited{}; waited < delay && deps_.store.is_active(); waited += 1s)
       co_await deps_.loop.sleep(1s);
     delay = std::min(delay * 2, kMaxInterruptedDelay);
@@ -59,6 +60,8 @@ Task<Result<bool>> Issuer::do_next() {
   const CertificateIssuer* issuer = deps_.store.issuer();
   if (!issuer || issuer->account.settings != deps_.store.settings().acme) co_return false;
 
+  // The agenda lists the hosts that cannot proceed and must be given the reason (`explanations`), those whose
+  // order is over (`finished`), and those whose order may start or resume (`due`).
   Agenda agenda = make_agenda(issuer->account, deps_.store.hosts(), deps_.loop.wall_now());
   if (agenda.next_due) wake_at(*agenda.next_due);
   if (!agenda.explanations.empty()) {
@@ -114,6 +117,7 @@ Task<Result<>> Issuer::order(std::vector<std::string> due) {
     result = co_await runner.run();
     renewal_checks_.erase(due.front());
   }
+  // An interruption has a local cause, such as a lost leadership, so it causes no backoff for the host.
   if (result || result.error().is(kInterrupted)) co_return result;
   // A failure under settings that the user has replaced must not delay the attempt with the new ones.
   if (!deps_.store.is_active() || deps_.store.settings().acme != settings) co_return result;
@@ -177,6 +181,8 @@ std::optional<std::string> Issuer::next_renewal_check() {
     if (is_ahead(time, now)) earliest = std::max(earliest, time);
 
   for (const auto& [name, host] : deps_.store.hosts()) {
+    // A check is needed only for a certificate from the current CA that a route still wants, and whose
+    // renewal is not due already.
     if (!is_wanted(account.settings, host) || !is_renewal(account, host) || host.acme.renew_at <= now)
       continue;
     const auto check = renewal_checks_.find(name);
@@ -193,6 +199,7 @@ Task<Result<>> Issuer::check_renewal(std::string host) {
   const IssuedCertificate certificate = deps_.store.find_host(host)->acme.certificate;
   Client client = make_client();
   const auto loaded = co_await client.load_directory();
+  // An unreachable CA, or one that suggests no renewal times, postpones the checks of all hosts.
   if (!loaded || !client.suggests_renewals()) {
     no_renewal_checks_before_ =
         deps_.loop.wall_now() + (loaded ? kMaxRenewalCheckInterval : kRenewalCheckInterval);

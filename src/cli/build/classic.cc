@@ -207,6 +207,7 @@ Result<int> upload_stdin(Session& session, JsonProgressPrinter& progress) {
   }
   TRY(const std::string query,
       build_query(session, session.args.has("file") ? session.args.get("file") : "Dockerfile"));
+  // The worker puts the block that was already read in front of the rest of stdin.
   PipeWorker worker(PipeWorker::Direction::kWorkerWrites, [&](int fd) -> Result<int64_t> {
     TRYV(write_all(fd, prefix));
     std::string data(1 << 18, '\0');

@@ -198,6 +198,7 @@ class Solver {
     (void)co_await call(std::string(kBridgeService) + "Return", return_request.SerializeAsString());
   }
 
+  // Calls Control.Status, and passes each message to the display and the trace until the stream ends.
   Task<void> stream_status() {
     buildkit::StatusRequest status_request;
     status_request.set_ref(request_.solve_request.ref());

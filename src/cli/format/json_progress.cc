@@ -51,6 +51,7 @@ std::string JsonProgressPrinter::format_bar(const Json& message) const {
          (units.empty() ? "" : " " + units);
 }
 
+// Rewrites the terminal row of `id` with `text`. A new ID gets a row at the bottom.
 void JsonProgressPrinter::update_row(const std::string& id, const std::string& text) {
   const auto [row, is_new] = rows_.try_emplace(id, rows_.size());
   if (is_new) std::fputc('\n', out_);

@@ -39,12 +39,14 @@ Task<void> UiServer::route_authenticated(HttpExchange& http) {
   const HttpRequest& request = http.request();
   if (request.path.starts_with("/engine")) co_return co_await proxy_to_daemon(http);
   if (request.path.starts_with("/stacks")) co_return co_await deps_.stacks->handle(http);
+  // needs_token() admits only three prefixes, so the remaining paths are under /lab.
   if (deps_.lab) co_return co_await deps_.lab->handle(http);
   co_await reply_error(http, {Code::kNotFound, "this client does not support labs"});
 }
 
 Task<void> UiServer::proxy_to_daemon(HttpExchange& http) {
   client::Headers auth_headers;
+  // The browser has no registry credentials, so this server adds them to the requests that need them.
   if (const auto credentials = find_credential_request(http.request())) {
     const std::function<Result<client::Headers>()> lookup = [&] {
       return registry_auth_headers(*credentials, deps_.config_dir);
@@ -108,7 +110,8 @@ static std::string code_from_form(const std::string& form) {
   return "";
 }
 
-// Handles the launcher's form. The response is index.html with the session token inserted.
+// Handles the form of the launcher, a local file that `panal ui` opens in the browser and that posts a login
+// key. The response is index.html with the session token inserted.
 Task<void> UiServer::log_in_with_form(HttpExchange& http, const std::string& form) {
   const auto token = authenticator_.log_in_with_key(code_from_form(form));
   if (!token) co_return co_await reject_code(http, authenticator_);

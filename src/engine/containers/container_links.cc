@@ -50,6 +50,7 @@ std::vector<ContainerLinks::Target> ContainerLinks::targets(const Container& c) 
     const std::string& address = endpoint.ip_address.empty() ? endpoint.ip6_address : endpoint.ip_address;
     if (!address.empty()) out.push_back({*target, link->alias, address, endpoint.ip6_address});
   };
+  // Links come from the HostConfig and from the endpoint on each network.
   for (const auto& text : c.host.links) add(text, network_of_links(c));
   for (const auto& [network, endpoint] : c.networks)
     for (const auto& text : endpoint.links) add(text, network);

@@ -82,6 +82,7 @@ class ImageArchive {
     if (blobs_.insert(digest).second) files_.push_back({path, "", layers_.blob_path(digest), digest, 0});
     return path;
   }
+  // Adds generated text to the archive at the path `name`. The text is written to a file in `dir_` first.
   Result<> add_document(const std::string& name, const std::string& text) {
     const std::string file = dir_ + "/" + name.substr(name.rfind('/') + 1);
     // Several images may share a manifest, which the archive then contains only once.
@@ -127,6 +128,8 @@ static Result<ImageArchiveEntry> make_entry(const LayerStore& layers, const Name
   }
   if (!named.multi || (!is_whole && variants.size() == 1)) return entry;
 
+  // `kept` maps the digests in the original index to the manifests that the archive has. A stored manifest
+  // can have another digest than the index lists, and the index must then be rewritten.
   std::map<std::string, IndexEntry> kept;
   bool is_as_listed = true;
   for (size_t i = 0; i < variants.size(); ++i) {
@@ -164,6 +167,7 @@ Result<std::vector<ImageArchiveEntry>> archive_entries_for(const Images& images,
     if (!entries_by_id.contains(named.id())) {
       TRY(entries_by_id[named.id()], make_entry(layers, named, variants, /*is_whole=*/platforms.empty()));
     }
+    // A name that is not a tag of the image, such as its ID, adds no tag to the archive.
     if (auto ref = parse_tagged_reference(name); ref && std::ranges::count(named.tags(), ref->familiar()) > 0)
       entries_by_id[named.id()].tags.insert(ref->familiar());
   }

@@ -28,6 +28,7 @@ PortTarget PortAllocator::target_of(const Container& container) const {
   for (const auto& name : registry_.gateway_order(container)) {
     const Network* network = registry_.find(name).value_or(nullptr);
     const Endpoint& endpoint = container.networks.at(name);
+    // A negative index means that the container has no interface on the network.
     if (!network || network->driver != "bridge" || network->internal || endpoint.index < 0) continue;
     const BridgeOptions options = bridge_options_of(*network);
     if (out.ipv4.empty() && !endpoint.ip_address.empty()) {
@@ -44,6 +45,8 @@ PortTarget PortAllocator::target_of(const Container& container) const {
   return out;
 }
 
+// Returns true if the host port is reserved on an address of the same IP version that overlaps with that of
+// `port`. An unspecified address overlaps with all others.
 bool PortAllocator::is_reserved(const PublishedPort& port) const {
   for (auto it = reserved_.lower_bound({port.protocol, port.host_port, ""}); it != reserved_.end(); ++it) {
     const auto& [protocol, host_port, ip] = *it;
@@ -129,6 +132,8 @@ Result<std::vector<PublishedPort>> PortAllocator::allocate(const PortRequest& re
     add_binding(request.host_ip);
   } else {
     if (!target.ipv4.empty()) add_binding(target.host_binding);
+    // A container with an IPv4 address also gets "::" only if the network binds all addresses, and if the
+    // container has an IPv6 address too or the daemon can relay the traffic to its IPv4 address.
     if ((target.ipv4.empty() || target.host_binding == "0.0.0.0") && kernel_.has_ipv6() &&
         (!target.ipv6.empty() || (request.protocol != "sctp" && !target.routed4)))
       add_binding("::");
@@ -159,6 +164,7 @@ Result<std::vector<PublishedPort>> PortAllocator::reserve(const Container& conta
                                                           const PortTarget& target,
                                                           const std::vector<PortRequest>& requests) {
   std::set<MeshPorts::Key> static_ports;
+  // A dynamic port must not take one that a container requests by number.
   if (hooks_.static_allocations && std::ranges::any_of(requests, is_dynamic))
     static_ports = hooks_.static_allocations->static_ports();
 

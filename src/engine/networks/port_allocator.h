@@ -20,7 +20,8 @@ struct PortRequest {
 };
 
 // The addresses that a container's published ports lead to, from its first non-internal bridge network of
-// each IP version.
+// each IP version. `host_binding` is the network's default host address for published ports. `routed4` and
+// `routed6` stand for the gateway mode "routed", in which ports are reached at the container's own address.
 struct PortTarget {
   std::string ipv4, ipv6, host_binding;
   bool routed4 = false, routed6 = false;

@@ -87,6 +87,8 @@ static Task<void> copy_http_request(Stream& from, Stream& to) {
   to.close_write();
 }
 
+// Connects to `port` on the first target that accepts, and copies in both directions until the service has
+// finished or the client hangs up.
 Task<void> PortForwarder::forward_connection(uint16_t port, Stream& client) {
   const std::function<Result<Fd>()> connect = [targets = find_targets_(), port] {
     Result<Fd> last = fail(Code::kUnavailable, "no lab node is running");

@@ -93,6 +93,7 @@ Task<Result<>> TransportReconciler::join(std::string remote) {
   const auto entered = co_await enter_tunnel(remote);
   if (entered) {
     start();
+    // The manager has already admitted this node, so a failed join asks it to remove the node again.
   } else if (const auto removed =
                  co_await deps_.transport.call(remote, kAbandonJoinMethod, "", kAbandonJoinTimeout);
              !removed) {
@@ -253,7 +254,8 @@ void TransportReconciler::on_assignments(const Assignments& assignments) {
 }
 
 void TransportReconciler::on_tables_applied(const Assignments& assignments) {
-  // Saved tables have the index 0, and are applied only in part.
+  // Only the tables from a leader advance a switch. Those loaded from disk have the Raft index 0, and are
+  // applied only in part.
   if (assignments.index == 0 || !assignments.transport.is_switching()) return;
   switch_.on_tables_applied(assignments.transport.generation);
   wake();
@@ -370,6 +372,7 @@ Task<Result<>> TransportReconciler::reconcile_device() {
 Result<> TransportReconciler::renew_key() {
   TunnelKeyring& keyring = device_.keyring();
   const TunnelMember* self = deps_.directory.find(deps_.directory.own_id());
+  // The delay starts over unless this node has a session and the leader's assignments list its next key.
   if (keyring.next().public_key.empty() || !self || self->next_public_key != keyring.next().public_key ||
       !deps_.has_session()) {
     next_key_known_since_.reset();
@@ -439,6 +442,8 @@ std::vector<std::string> TransportReconciler::outer_manager_addresses() const {
     if (id != membership.node_id) addresses.insert(address);
   }
 
+  // Add the advertised address of each manager that the membership does not list, and the host of each
+  // manager's WireGuard endpoint.
   const TunnelPaths::Endpoints endpoints = paths() ? paths()->endpoints() : TunnelPaths::Endpoints{};
   for (const std::string& id : deps_.directory.manager_ids()) {
     if (id == membership.node_id) continue;
@@ -461,6 +466,7 @@ std::string TransportReconciler::vpn_device() const {
 std::string TransportReconciler::error() const {
   if (!deps_.directory.settings().uses_tunnel()) return "";
   if (!device_error_.empty()) return "this swarm uses the WireGuard transport: " + device_error_;
+  // Without a session, the cause is a manager's refusal of this node, or a tunnel that reaches no manager.
   if (deps_.has_session()) return "";
   if (!client_.refusal().empty()) return client_.refusal();
   if (!paths() || !paths()->is_isolated()) return "";

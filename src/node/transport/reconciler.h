@@ -5,6 +5,10 @@
 //
 // The transport is how the traffic between nodes travels: plain, or inside the WireGuard tunnel. A switch
 // changes it in several phases. The class Transport is something else: it carries the RPCs.
+//
+// A node's index determines its tunnel address. Its report is the NodeTransport that it sends to the
+// managers. An outer address is one outside the tunnel. In a resync, a node without a session asks a manager
+// at an outer address for the current settings and keys.
 #pragma once
 #include "ca/identity.h"
 #include "io/host_network.h"

@@ -4,6 +4,8 @@ namespace panal {
 
 static constexpr Duration kPathCheckInterval = 500ms;
 
+// The generation identifies the current phase of the switch. A checking phase starts check_paths() once,
+// which records its completion. Any other phase is recorded here as soon as is_complete() holds.
 void SwitchParticipant::reconcile(const TransportSettings& settings, DeviceState device) {
   if (!settings.is_switching() || progress_.completed_generation == settings.generation) return;
 
@@ -34,6 +36,7 @@ Task<void> SwitchParticipant::check_paths(TransportSettings settings) {
   const auto is_current = [this, generation = settings.generation] {
     return progress_.checking_generation == generation && deps_.directory.settings().generation == generation;
   };
+  // The check of the plain transport needs a socket on the VXLAN port.
   if (is_current() && settings.target() == TransportKind::kPlain) data_port_.open(deps_.data_port());
   while (is_current()) {
     auto unreachable = co_await checker_.find_unreachable(settings.target(), deps_.own_addresses());

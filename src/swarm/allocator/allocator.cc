@@ -147,7 +147,8 @@ class AddressLeases {
     draft_.inventory.acquire_address(released.network_id, *ip);
     quarantined_.emplace_back(released.network_id, *ip);
   }
-  // Ends the leases after their holders were put into the draft.
+  // Ends the leases after their holders were put into the draft. The inventory now counts each address for
+  // its holder, so releasing the lease does not free it.
   void commit() {
     for (const auto& lease : leases_) draft_.inventory.release_address(lease.network_id, lease.address);
     leases_.clear();
@@ -186,6 +187,7 @@ std::vector<PortConfig> assign_ports(Inventory& inventory, const Service& servic
   for (const auto& port : held) inventory.release_port(port);
   std::vector<PortConfig> ports = service.spec.ports;
   for (const auto& port : ports) acquire(port);
+  // Ingress ports without a requested number first take their previous one, if it is still free.
   std::multimap<std::pair<std::string, uint32_t>, uint32_t> previous;  // protocol, target -> published
   for (const auto& old : service.ports)
     if (old.mode == PublishMode::kIngress && old.published)
@@ -345,6 +347,7 @@ void allocate_node(Draft& draft, AddressLeases& leases, const ClusterNetwork* in
   // All indices are taken, so the node stays unallocated.
   if (node.mesh_index > kMaxMeshNodes) return;
   const auto address = ingress ? leases.acquire(ingress->meta.id) : std::nullopt;
+  // A known node without a new address has nothing to store.
   if (!address && !is_new) return;
   if (address) node.mesh_address = address->substr(0, address->find('/'));
   draft.put(std::move(node));

@@ -37,8 +37,8 @@ SwarmUpdate unchanged_swarm(const Store& store) {
           .autolock = !store.cluster.unlock_key.empty()};
 }
 
-// Fails if a manager's release lacks one of the settings, or if changed labels have an invalid volume
-// affinity.
+// Fails if a manager runs a release that does not know one of the settings in use, or if changed labels have
+// an invalid volume affinity.
 static Result<> check_settings_are_supported(const Store& store, const ClusterSettings& settings) {
   if (settings.log_driver) TRYV(check_managers_support(store, "a default log driver for tasks", kRelease5));
   if (settings.snapshot_interval || settings.trailing_entries)
@@ -54,6 +54,7 @@ Result<Command> update_swarm(const Context& context, SwarmUpdate update) {
   ClusterSettings& settings = update.settings;
   TRYV(check_settings_are_supported(context.store, settings));
 
+  // The stored unlock key is what turns autolock on. An existing key is kept unless it is rotated.
   if (!update.autolock) {
     settings.unlock_key.clear();
   } else if (update.rotate_unlock_key || settings.unlock_key.empty()) {
@@ -69,6 +70,7 @@ Result<Command> update_swarm(const Context& context, SwarmUpdate update) {
     TRY(settings.transport, request_transport(context.store, *update.transport));
   }
 
+  // A join token contains one of these secrets, so a new secret invalidates the old token.
   if (update.rotate_worker_token) settings.worker_secret = context.entropy.swarm_id();
   if (update.rotate_manager_token) settings.manager_secret = context.entropy.swarm_id();
   return replacement(context, Kind::kCluster, std::move(settings), update.version);

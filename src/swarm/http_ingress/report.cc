@@ -13,6 +13,8 @@ namespace panal {
 
 static constexpr size_t kMaxProxyErrors = 100;
 
+// Sets the entry's certificate source, expiry and error. `host` is null if it has no stored state yet. The
+// source is "pending" until the host has a certificate.
 static void describe_certificate(const HostCertificate* host, WallTime now, RouteReport& entry) {
   entry.certificate = "pending";
   if (!host) return;
@@ -41,6 +43,7 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
     RouteReport& entry = report.routes.emplace_back(common);
     entry.host = match.host.empty() ? "*" : match.host;
     entry.path = match.path;
+    // Only a host name with TLS has a certificate. The other entries keep "off".
     if (route.tls == RouteTls::kOff || match.host.empty() || is_address_host(match.host)) continue;
     const auto certificate = certificates.find(match.host);
     describe_certificate(certificate == certificates.end() ? nullptr : &certificate->second, now, entry);
@@ -49,10 +52,12 @@ void add_route_reports(const HttpRoute& route, RouteReport common,
 
 // Counts the tasks that can receive the route's requests, and sets an error if the port of one is unknown.
 static void count_route_tasks(const Store& store, const HttpRoute& route, RouteReport& entry) {
+  // A route that only redirects has no tasks.
   if (!route.has_servers) return;
   for (const std::string& id : store.indexes.tasks_by_service(route.source_id)) {
     const ClusterTask& task = *store.task(id);
     const Node* node = store.node(task.node_id);
+    // A task that is not `serving` has been withdrawn from load balancing before it stops.
     if (!task.serving || !is_running_healthy(task) || !should_run(task) || !node || !is_node_serving(*node))
       continue;
     // A route without a port uses the image's only exposed port, which nodes report since release 0.8.0.

@@ -58,6 +58,7 @@ std::optional<uint64_t> Autoscaler::recommend(const Draft& draft, const Service&
     if (!should_run(task) || !is_running_healthy(task) || !task.serving) continue;
     ++running;
     const auto load = load_of(id, now, window);
+    // A task that has just started counts as running, but its load is not sampled yet.
     const bool is_warming_up =
         !has_elapsed(draft.now, task.started_at, std::min(kWindow, policy->scale_up_delay));
     if (!load || is_warming_up || (policy->requests && !load->requests)) continue;
@@ -71,6 +72,7 @@ std::optional<uint64_t> Autoscaler::recommend(const Draft& draft, const Service&
   const auto& limits = service.spec.task.limits;
   // Without a CPU limit, the target is a fraction of one CPU.
   const double cpu_limit = limits.nano_cpus > 0 ? static_cast<double>(limits.nano_cpus) : kNanosPerCpu;
+  // Each metric gives a ratio of the mean load to its target, and the highest one decides.
   double ratio = 0;
   if (policy->cpu) ratio = std::max(ratio, sum.cpu_ns / sampled / cpu_limit / *policy->cpu);
   if (policy->connections) ratio = std::max(ratio, sum.connections / sampled / *policy->connections);
@@ -103,10 +105,13 @@ void Autoscaler::scale(Draft& draft, MonoTime now) {
     while (now - history.recommendations.front().at > policy.scale_down_delay)
       history.recommendations.pop_front();
     const uint64_t highest = std::ranges::max(history.recommendations, {}, &Recommendation::tasks).tasks;
+    // Scaling up waits for the scale-up delay since the last change. Scaling down waits until this leader has
+    // observed the service for the whole scale-down delay.
     const bool grows = *recommendation > service.scaled_replicas &&
                        (history.scaled_at == MonoTime{} || now - history.scaled_at >= policy.scale_up_delay);
     const bool shrinks =
         highest < service.scaled_replicas && now - history.observed_since >= policy.scale_down_delay;
+    // can_change() is false if the draft is full, which leaves the change to a later pass.
     if ((!grows && !shrinks) || !draft.can_change(id)) continue;
     service.scaled_replicas = grows ? *recommendation : highest;
     history.scaled_at = now;

@@ -48,7 +48,7 @@ Task<Result<>> ConmonAttachment::write(std::string_view data) {
   if (!want_stdin_) co_return Result<>{};
   while (!data.empty()) {
     if (fd_.is_closed()) co_return fail(Code::kCancelled, "attach: closed");
-    // conmon silently truncates packets above 32768
+    // conmon silently truncates packets above 32 KiB, so the data is sent in smaller ones.
     const size_t length = std::min<size_t>(data.size(), 16384);
     const ssize_t n = ::send(fd_.get(), data.data(), length, MSG_NOSIGNAL);
     if (n > 0) {

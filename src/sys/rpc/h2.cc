@@ -109,6 +109,7 @@ struct Callbacks {
     return it == connection.streams_.end() ? nullptr : it->second;
   }
 
+  // Creates the H2Stream of a new request on a server. A client creates its streams in open().
   static int on_begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
     auto& connection = self(user_data);
     if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
@@ -305,6 +306,7 @@ void H2Connection::flush() {
   if (!outgoing_.frames.empty()) output_ready_.notify(loop_);
 }
 
+// Returns true while too much data waits for nghttp2, or more than `max_unsent` waits for the socket.
 static bool is_write_blocked(const H2Stream& stream) {
   return stream.out.size() - stream.out_offset > kMaxQueued || stream.unsent > stream.max_unsent;
 }
@@ -350,6 +352,7 @@ Task<void> H2Connection::run() {
     if (!n || *n == 0) break;
     if (closed_) break;
     if (nghttp2_session_mem_recv(session_, reinterpret_cast<const uint8_t*>(chunk.data()), *n) < 0) break;
+    // A read that fills the small buffer switches to the large one, and a shorter read frees that again.
     if (*n < kIdleReadBytes)
       busy_buffer.reset();
     else if (!busy_buffer)

@@ -21,12 +21,13 @@ Result<bool> Pause::begin(const StartWatchdog& start_watchdog) {
   TRYV(deadlines_.write(Deadlines::Kind::kPause, entry_));
   TRYV(start_watchdog(deadlines_));
 
+  // The entry lists only the containers that this pause freezes, so that no others are thawed at its end.
   for (const auto& user : users_)
     if (deadlines_.freezer(user.cgroup).is_thawed()) entry_.users.push_back({user.container_id, user.cgroup});
   start_ = boot_time();
   entry_.deadline = start_ + limit_;
   TRYV(deadlines_.write(Deadlines::Kind::kPause, entry_));
-  // A process cannot stop while it waits for the disk.
+  // A process cannot be frozen while it waits for the disk, so the freeze is polled until a timeout.
   const Duration timeout = std::min(limit_, std::max<Duration>(200ms, limit_ / 5));
   do {
     // With cgroup v1, a process that was forking may stop only at a repeated request.
@@ -42,10 +43,11 @@ bool Pause::is_intact() const {
 }
 
 Duration Pause::end() {
+  // The key is empty before begin() and after an earlier end().
   if (entry_.key.empty()) return {};
   const bool is_thawed = deadlines_.thaw(entry_.users, boot_time());
   const Duration length = entry_.users.empty() ? Duration{} : boot_time() - start_;
-  // Otherwise the watchdog tries again from the deadline on.
+  // If the thaw has failed, the entry stays, so that the watchdog tries again from the deadline on.
   if (is_thawed) deadlines_.erase(Deadlines::Kind::kPause, entry_.key);
   entry_.key.clear();
   return length;

@@ -105,7 +105,8 @@ Task<Result<>> PoolFileSystem::open_locked() {
 Task<Result<>> PoolFileSystem::mount_image() {
   CO_TRYV(co_await blocking(loop_, [this] { return image_.mount(); }, Lane::kLong));
   kind_ = PoolKind::kImage;
-  // This creates the balloon while there is room for it. The monitor repeats it if holes remain.
+  // A resize by 0 creates the balloon, the file that takes up blocks when the image shrinks, while there is
+  // room for it. It also allocates holes in the image, and monitor_size() repeats it if any remain.
   (void)co_await blocking(loop_, [this] { return image_.resize(0); });
   if (monitor_.size() == 0) monitor_.spawn(monitor_size());
   co_return Result<>{};
@@ -222,6 +223,7 @@ Task<void> PoolFileSystem::monitor_size() {
     const int64_t written_bytes =
         std::max<int64_t>(0, used_bytes - std::exchange(last_used_bytes, used_bytes));
     const int64_t expected_bytes = std::min(written_bytes * kSizeForecastIntervals, kMinHeadroomBytes);
+    // resize() also checks for holes, so it runs once per kHoleCheckInterval even if the size is right.
     if (plan_resize(expected_bytes) == 0 && loop_.now() < next_hole_check) continue;
     next_hole_check = loop_.now() + kHoleCheckInterval;
     const auto resized = co_await resize(expected_bytes);

@@ -26,6 +26,8 @@ class PoolFileSystem {
   // Creates the pool if necessary. It is not destroyed before `use` has returned, which runs on a thread.
   Task<Result<>> create(std::function<Result<>()> use);
   Task<void> destroy_if_empty();
+  // Grows the image, if there is one, so that `bytes` more can be written, and delays its next shrinking.
+  // Fails with kPoolFull if there is not enough room.
   Task<Result<>> reserve(int64_t bytes);
   // Ends the monitor of the image's size. The pool stays mounted.
   Task<void> stop();

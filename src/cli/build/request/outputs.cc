@@ -75,6 +75,7 @@ static Result<> add_output(Attributes output, const std::string& tags, const Att
                            BuildRequest& build) {
   std::string type = extract_attribute(output, "type");
   const std::string dest = extract_attribute(output, "dest");
+  // This type only fills the build cache, so it needs no exporter.
   if (type == "cacheonly") return {};
   if (type == "registry") output["push"] = "true";
   if (type == "image" || type == "registry" || (type == "docker" && dest.empty())) type = "moby";
@@ -130,6 +131,7 @@ static bool is_skipped_cache(const std::string& type, const Attributes& attribut
   return true;
 }
 
+// Adds the caches of --cache-from and --cache-to to the request.
 static Result<> add_caches(const Args& args, BuildRequest& build) {
   JsonArray imports;
   for (const bool is_import : {true, false}) {
@@ -173,6 +175,7 @@ Result<> add_outputs(const Args& args, BuildRequest& build) {
     TRY(Attributes output, parse_output(text));
     outputs.push_back(std::move(output));
   }
+  // --push applies to the first image output, and adds one if there is none.
   if (args.get_bool("push")) {
     const auto is_image = [](const Attributes& output) { return output.at("type") == "image"; };
     auto image = std::ranges::find_if(outputs, is_image);
@@ -182,12 +185,12 @@ Result<> add_outputs(const Args& args, BuildRequest& build) {
   // The output type "image" stores the result in the daemon. It is the default, and --load adds it.
   if (outputs.empty() || (args.get_bool("load") && args.has("output")))
     outputs.push_back({{"type", "image"}});
-  const bool has_image = std::ranges::all_of(outputs, [](const Attributes& output) {
+  const bool lacks_local_and_tar = std::ranges::all_of(outputs, [](const Attributes& output) {
     return output.at("type") != "local" && output.at("type") != "tar";
   });
-  if (args.has("iidfile") && !has_image)
+  if (args.has("iidfile") && !lacks_local_and_tar)
     return fail(Code::kInvalid, "local and tar exporters are incompatible with image ID file");
-  if (args.has("annotation") && !has_image)
+  if (args.has("annotation") && !lacks_local_and_tar)
     return fail(Code::kInvalid,
                 "--annotation requires an image output; the local and tar exporters do not create an image");
   const std::string tags = join(args.get_list("tag"), ",");

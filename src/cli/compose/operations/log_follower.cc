@@ -77,6 +77,8 @@ Result<> LogFollower::start_attached() {
   return {};
 }
 
+// Returns the container's entry with its current name and service, and registers the name with the printer. A
+// new entry's log starts at `since_`.
 LogFollower::TrackedContainer& LogFollower::track(const std::string& id, const std::string& name,
                                                   const std::string& service) {
   const auto [entry, is_new] = containers_.try_emplace(id);
@@ -183,6 +185,7 @@ void LogFollower::on_event(const Json& event) {
   if (action == "start") {
     // A replacement has a temporary name until just before it starts.
     TrackedContainer& container = track(id, attribute("name"), service);
+    // The exit of the previous run may still be unreported, because it waits for the reader.
     report_exit(container);
     container.is_running = true;
     container.is_expected = false;
@@ -202,6 +205,7 @@ void LogFollower::on_event(const Json& event) {
     container.was_signalled = true;
   } else if (action == "die") {
     const int code = static_cast<int>(parse_int(attribute("exitCode")).value_or(0));
+    // A container that its policy restarts stays tracked as running, and its exit is only printed.
     if (restarts) return printer_.print_exit(container.name, code, true);
     container.is_running = false;
     container.exit_code = code;
@@ -258,6 +262,8 @@ bool LogFollower::has_printed_exited_logs() const {
   const std::lock_guard lock(mutex_);
   return std::ranges::none_of(*current, [&](const ProjectContainer& container) {
     const auto entry = containers_.find(container.id);
+    // The events can lag behind the listing. An exited container that is still tracked as running or expected
+    // has a log that is yet to be printed.
     if (entry == containers_.end() || container.state != "exited") return false;
     return entry->second.is_running || entry->second.has_reader || entry->second.is_expected;
   });

@@ -35,6 +35,7 @@ Result<> ServiceWait::until(Condition condition) {
   }
 }
 
+// Reads the service and its tasks once, and returns whether it meets the condition.
 Result<bool> ServiceWait::poll(Condition condition) {
   // The name filter matches prefixes.
   TRY(const auto services, client_.services().list_with_status(client::Filters().add("name", name_)));

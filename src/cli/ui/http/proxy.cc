@@ -18,6 +18,7 @@ static constexpr size_t kProxyChunkBytes = 32 << 10;
 static constexpr size_t kMaxResponseHeadBytes = 128 << 10;
 static constexpr Duration kCloseTimeout = 2s;  // for the client to read the end of a response
 
+// The request holds its path and query in decoded form, so each part is encoded again.
 std::string daemon_target(const HttpRequest& request, std::string_view prefix) {
   std::string out;
   for (const auto& part : split(std::string_view(request.path).substr(prefix.size()), '/'))
@@ -39,6 +40,8 @@ static bool is_dropped_header(const std::string& header) {
   return std::ranges::find(kDropped, header) != kDropped.end();
 }
 
+// Returns the head of the request to the daemon. Unless `upgrades` is set, it omits the upgrade and WebSocket
+// headers and asks the daemon to close the connection after its response.
 static std::string daemon_request_head(const HttpRequest& request, const std::string& target,
                                        const client::Headers& extra_headers, bool upgrades) {
   RequestHead head(request.method, target);
