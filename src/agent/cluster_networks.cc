@@ -133,6 +133,7 @@ Task<void> ClusterNetworks::remove_abandoned_networks() {
   std::erase_if(assigned.networks, [this](const NetworkTable& table) {
     return tables_.outdated_networks.contains(table.network.meta.id);
   });
+  // `assigned` has no outdated networks, and this adds back those that still have containers.
   replace_assignments(assigned);
   on_endpoints_changed();
   co_await remove_idle_networks(assigned);
@@ -173,7 +174,8 @@ static bool has_dependencies(const NodeTables& tables, const ClusterTask& task) 
 }
 
 Task<Result<>> ClusterNetworks::prepare_task(const ClusterTask& task) {
-  // The worker starts a task at once, while the tables of the same update may wait for an earlier set.
+  // The worker starts a task at once, but the tables of the same update may still be waiting for earlier ones
+  // to be applied.
   const MonoTime deadline = loop_.now() + kTaskDependencyTimeout;
   while (!has_dependencies(tables_, task) && !interrupted_ && loop_.now() < deadline)
     (void)co_await tables_.changed.wait(loop_, 1s);

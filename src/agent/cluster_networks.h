@@ -1,6 +1,9 @@
 // Keeps this node's overlay networks, routing mesh and virtual IPs in line with the latest assignments. One
 // mutex serializes these changes, except in prepare_connectivity(), which relies on the mutexes of
 // ServiceVips and ContainerMtus.
+//
+// The tables are the leader's lists of each network's endpoints and virtual IPs. Saved tables are those that
+// an earlier daemon process stored, which the node uses until a manager sends current ones.
 #pragma once
 #include "agent/container_mtus.h"
 #include "agent/ingress_mesh.h"

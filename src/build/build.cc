@@ -178,7 +178,7 @@ Task<std::optional<BuildFailure>> Build::run_stages(BuildReporter& reporter) {
 }
 
 // Implements --squash: merges the layers that the target stage added to its base image into one, and returns
-// the ID of the new image. The image is pinned against removal until close().
+// the ID of the new image. The image is safe from garbage collection until close().
 Task<Result<std::string>> Build::squash(const StageResult& target) {
   CO_TRY(const std::string base, co_await workspace_.mount_image(target.base_id));
   const SquashJob job{target.image_id, target.base_id, BuildWorkspace::rootfs_of(base),

@@ -44,6 +44,7 @@ void remove_mount_stubs(const std::string& upper_dir, const std::vector<std::str
     struct stat info{};
     std::string path = upper_dir + target;
     if (::lstat(path.c_str(), &info) != 0) continue;
+    // Only an empty regular file that the image did not have can be a stub.
     if (!S_ISREG(info.st_mode) || info.st_size != 0 || exists_in_lower_layer(path) ||
         ::unlink(path.c_str()) != 0)
       continue;

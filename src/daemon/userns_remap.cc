@@ -92,6 +92,7 @@ Result<IdMap> load_userns_remap(const DaemonOptions& options) {
 Result<> make_mapped_roots(const std::string& dir, const IdMap& ids) {
   if (ids.empty()) return {};
   TRYV(make_dirs(dir, 0710));
+  // Besides the host's root, only the remapped root's group may enter the directory, and it cannot list it.
   if (::chown(dir.c_str(), 0, ids.root_gid()) != 0 || ::chmod(dir.c_str(), 0710) != 0)
     return fail(sys_error(errno, "chown", dir));
   return {};

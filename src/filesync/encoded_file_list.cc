@@ -45,6 +45,7 @@ Result<EncodedFileList> EncodedFileList::load(std::string_view encoded,
     if (edit(entry)) {
       list.append(entry);
     } else {
+      // An unchanged entry is copied as the bytes that decoding it has consumed.
       list.encoded_ += start.substr(0, start.size() - encoded.size());
       ++list.size_;
     }

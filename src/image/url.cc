@@ -83,6 +83,7 @@ std::string authority_of(std::string_view url) { return std::string(split_url(ur
 std::optional<HostPort> endpoint_of(std::string_view url) {
   const UrlParts parts = split_url(url);
   std::string_view authority = parts.authority;
+  // A URL may have an empty port, which selects the default.
   if (authority.ends_with(':')) authority.remove_suffix(1);
   auto endpoint = parse_host_port(lower(authority), lower(parts.scheme) == "https://" ? 443 : 80);
   if (!endpoint || endpoint->host.empty()) return std::nullopt;

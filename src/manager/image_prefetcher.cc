@@ -13,6 +13,7 @@ static constexpr Duration kPrefetchCallTimeout = 5s;
 bool ImagePrefetcher::poll(const ClusterTask& task) {
   const Service* service = store_.service(task.service_id);
   const Node* node = store_.node(task.next_node);
+  // There is nothing to wait for if the service or the next node has been removed.
   if (!service || !node) return true;
 
   const std::string& image = service->spec.task.container.image;
@@ -20,6 +21,7 @@ bool ImagePrefetcher::poll(const ClusterTask& task) {
   // This is the first poll for the task, or its next node or image has changed since the last one.
   if (prefetch.node_id != task.next_node || prefetch.image != image) {
     prefetch = {task.next_node, image, loop_.now()};
+    // Finished prefetches stay in the map, so those of removed tasks are dropped here.
     std::erase_if(prefetches_, [this](const auto& entry) { return !store_.task(entry.first); });
     const PrefetchRequest request{image, service->registry_auth};
     scope_.spawn(run(task.meta.id, prefetch.started, peer_address(store_.cluster.transport, *node),

@@ -61,6 +61,7 @@ bool descends_from(const ClusterVolume& volume, const SnapshotId& snapshot) {
   // A copy without a snapshot has no data that could have diverged.
   if (!snapshot.is_set() || snapshot.epoch == volume.epoch) return true;
   for (const EpochStart* start = find_epoch(volume, volume.epoch); start;) {
+    // The data continues from `base`, so the later snapshots of that epoch were left behind.
     if (start->base.epoch == snapshot.epoch) return snapshot.number <= start->base.number;
     // Either the chain has skipped the snapshot's epoch, or the history is invalid and would make this loop
     // endless.

@@ -98,6 +98,7 @@ void fields(A& a, ClusterVolume& v) {
   a.opt("Removed", v.is_removed);
   a.opt("Operation", v.operation);
   a.opt("OperationCount", v.operation_count);
+  // The key is not written until an operation has finished.
   if (A::kReading || v.last_result.id != 0) a("LastResult", v.last_result);
   a.opt("FailoverTarget", v.failover_target);
   a.opt("Diverged", v.diverged);

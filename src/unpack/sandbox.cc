@@ -199,7 +199,8 @@ Result<> install_seccomp_filter(NetworkAccess network) {
     for (const char* name : {"socket", "connect", "bind", "sendto", "sendmsg", "clone", "clone3"})
       TRYV(deny_syscall(filter, name));
   } else {
-    // libcurl resolves names in a thread. Without clone3, glibc starts it with clone.
+    // libcurl resolves names in a thread, so clone is allowed with CLONE_THREAD. seccomp cannot inspect the
+    // flags of clone3, so that call fails with ENOSYS, and glibc falls back to clone.
     TRYV(deny_syscall(filter, "clone3", ENOSYS));
     TRYV(deny_syscall(filter, "clone", EPERM, SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_THREAD, 0)));
   }

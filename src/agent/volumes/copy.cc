@@ -8,14 +8,15 @@ VolumeRole VolumeCopy::role() const {
   return ownership == Ownership::kAssigned ? role_of(volume, node_id) : VolumeRole::kNone;
 }
 
-// Whether the store has skipped past `epoch` without knowing of it. That happens after the swarm was restored
-// from a backup.
+// Whether the store has skipped past `epoch` without knowing of it: the epoch lies between the last two in
+// the volume's history. That happens after the swarm was restored from a backup.
 static bool has_skipped_epoch(const ClusterVolume& volume, uint64_t epoch) {
   const auto& history = volume.history;
   return history.size() >= 2 && history[history.size() - 2].epoch < epoch && epoch < volume.epoch;
 }
 
 bool VolumeCopy::is_deposed() const {
+  // Only a copy that has been the primary, and whose role the leader decides, can be deposed.
   if (record.primary_epoch == 0 || ownership != Ownership::kAssigned) return false;
   // Data that was written outside the swarm belongs to none of its epochs.
   if (role() != VolumeRole::kPrimary || record.was_standalone) return true;

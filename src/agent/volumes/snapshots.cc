@@ -44,7 +44,8 @@ Task<Result<>> VolumeSnapshots::take(CopyPtr copy) {
 
 Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
   if (!copy->is_primary()) co_return not_primary_error(*copy);
-  if (copy->record.sealed_by != 0) co_return Result<>{};  // The final snapshot stays the latest.
+  // A move has taken the final snapshot and stopped all writes, so that snapshot stays the latest.
+  if (copy->record.sealed_by != 0) co_return Result<>{};
   const SnapshotId id = next_snapshot_id(*copy);
   SnapshotOptions options;
   options.name = tree_name(id);
@@ -71,6 +72,7 @@ Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
   // The report carries these times with the next heartbeat, so an idle volume sends no message of its own.
   copy->unchanged_until = taken.time;
   for (const auto& [node_id, link] : copy->links) {
+    // A replica that has the latest snapshot is current as of now, without a transfer.
     if (link->progress.snapshot != copy->version.snapshot) continue;
     link->progress.synced_at = taken.time;
     link->last_duration = {};
@@ -85,7 +87,7 @@ void VolumeSnapshots::request_transfers(VolumeCopy& copy) {
 
 Task<Result<KeptSnapshot>> VolumeSnapshots::name_latest(CopyPtr copy, std::string name, std::string rule) {
   if (!copy->is_primary()) co_return not_primary_error(*copy);
-  // A name that follows the final copy of a move would stay behind.
+  // A move has taken its final snapshot, so a name that is added now would not reach the new primary.
   if (copy->record.sealed_by != 0)
     co_return fail(Code::kConflict, "volume " + copy->volume.name + " is being moved to another node");
   if (std::ranges::count(copy->record.named, name, &KeptSnapshot::name) > 0)
@@ -122,6 +124,7 @@ Task<Result<>> VolumeSnapshots::follow_named(CopyPtr copy, std::vector<KeptSnaps
   for (const KeptSnapshot& snapshot : wanted) {
     const std::string tree = tree_name(snapshot);
     const bool is_held = std::ranges::count(copy->record.named, snapshot) > 0 && copy->trees.contains(tree);
+    // A missing snapshot can be taken only from the replica's current data, and only in a pool with reflinks.
     if (!is_held && (snapshot.id != copy->version.snapshot || !check_supported())) continue;
     if (!copy->trees.contains(tree)) {
       SnapshotOptions options;

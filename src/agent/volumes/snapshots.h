@@ -1,5 +1,8 @@
 // Takes, names and removes the snapshots of this node's copies. The primary records a snapshot's ID before
 // anything is sent, so that one ID never stands for two states, even after a power loss.
+//
+// copy.h defines copy, primary, epoch and tree. A link is the primary's connection to one replica. A hook is
+// a command that runs in a service's container before or after a snapshot.
 #pragma once
 #include "agent/volumes/context.h"
 
@@ -18,7 +21,8 @@ class VolumeSnapshots {
   Task<Result<>> take(CopyPtr copy);
   // The same without hooks. The caller holds the copy's mutex.
   Task<Result<>> take_locked(CopyPtr copy);
-  // Keeps the primary's latest snapshot under a name. The caller holds the copy's mutex.
+  // Keeps the primary's latest snapshot under a name. `rule` is the retention rule that will remove it, or
+  // empty for a user's snapshot. The caller holds the copy's mutex.
   Task<Result<KeptSnapshot>> name_latest(CopyPtr copy, std::string name, std::string rule);
   Task<Result<>> remove_named(CopyPtr copy, std::vector<std::string> names);
   // Makes a replica's named snapshots follow the primary's list. It can add only those that equal its data.
@@ -27,7 +31,8 @@ class VolumeSnapshots {
   // Removes the snapshots that nothing needs.
   Task<void> prune(CopyPtr copy);
 
-  // Shows a failure of recurring work in the report and as an event, or clears it after a success.
+  // Shows a failure of recurring work in the report and as an event, or clears it after a success. `work`
+  // names it in the warning and the event, as in "hook".
   void set_outcome(VolumeCopy& copy, const std::string& work, const Result<>& result);
 
  private:

@@ -86,6 +86,7 @@ static Task<void> stream_exec(ApiDeps& deps, LivePtr live, std::shared_ptr<ExecS
     detach();
   };
   scope.spawn(pump_input(client, process, options.detach_keys, on_detach_keys));
+  // The watcher ends the streaming when the client disconnects, even if the process writes nothing.
   Scope watch;
   auto watcher = [&]() -> Task<void> {
     co_await client.wait_for_hangup();

@@ -12,8 +12,8 @@
 
 namespace panal {
 
-// Checks this host, its connections to the managers and its own paths. This is all that a worker can check,
-// because it may not send diagnostic requests to other nodes.
+// Checks this host, its connections to the managers and the network paths of its overlay traffic to other
+// nodes. This is all that a worker can check, because it may not send diagnostic requests to other nodes.
 static Task<DoctorReport> diagnose_node(ApiDeps& deps, NodeInspector& inspector) {
   DoctorReport report{co_await inspector.check_this_host()};
   const SwarmNode& swarm = *deps.swarm;
@@ -21,6 +21,7 @@ static Task<DoctorReport> diagnose_node(ApiDeps& deps, NodeInspector& inspector)
     std::vector<std::string> managers;
     for (const auto& [id, address] : swarm.remote_managers())
       if (id != swarm.node_id()) managers.push_back(address);
+    // probe_tcp() returns the addresses that it could not connect to.
     for (const auto& address : co_await inspector.probe_tcp(std::move(managers)))
       report.problems.push_back(
           {"ports",
@@ -31,7 +32,8 @@ static Task<DoctorReport> diagnose_node(ApiDeps& deps, NodeInspector& inspector)
         "Only this node was checked. Run `panal doctor` on a manager to check the swarm.");
   }
   for (Problem& problem : report.problems) problem.node = deps.system_info.node_name;
-  // Without a manager, the node does not know which of its peers are merely down.
+  // Paths are checked only while the node is connected to a manager, because it otherwise does not know which
+  // of its peers are merely down.
   if (swarm.is_connected()) {
     const SwarmPaths paths = co_await collect_paths(deps);
     check_paths(paths, {}, report);

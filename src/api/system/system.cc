@@ -244,6 +244,7 @@ static JsonObject runtimes_json(const NamedRuntimes& runtimes) {
   return out;
 }
 
+// Changes the response of GET /info to the form that API version 1.`minor` has.
 static void adapt_to_api_version(int minor, JsonObject& info) {
   if (minor < 25)  // Older versions report "name=seccomp,profile=builtin" as "seccomp".
     for (Json& option : info["SecurityOptions"].get_array())

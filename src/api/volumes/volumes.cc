@@ -24,8 +24,9 @@ void fields(A& a, VolumeCreateRequest& request) {
   a.reject("ClusterVolumeSpec");
 }
 
-// Returns the engine's record if a request for `name` refers to it and not to a cluster volume. As in Docker,
-// a local volume hides a cluster volume of the same name.
+// Returns the engine's record if a request for `name` refers to it and not to a cluster volume, and null
+// otherwise. As in Docker, a local volume hides a cluster volume of the same name. A record with the driver
+// "panal" does not hide it, because that is this node's copy of the cluster volume.
 static const Volume* find_engine_volume(const ApiDeps& deps, const std::string& name) {
   const Volume* volume = deps.volumes.find(name).value_or(nullptr);
   return volume && volume->driver == kClusterVolumeDriver && find_cluster_volume(deps, name) ? nullptr
@@ -36,9 +37,10 @@ static bool refers_to_cluster_volume(const ApiDeps& deps, const std::string& nam
   return find_cluster_volume(deps, name) && !find_engine_volume(deps, name);
 }
 
+// Returns true if no container on this node uses the volume and, for a cluster volume, no service does.
 static bool is_dangling(ApiDeps& deps, const Volume& volume) {
   const bool is_cluster_volume = volume.driver == kClusterVolumeDriver && is_in_swarm(deps);
-  // A worker does not know which services use a cluster volume.
+  // A worker does not know which services use a cluster volume, so it assumes that one does.
   if (is_cluster_volume && (!deps.swarm->manager() ||
                             !deps.swarm->manager()->store().indexes.services_by_volume(volume.name).empty()))
     return false;
@@ -77,6 +79,7 @@ static Task<Result<>> create_volume(Api& api, Call& call) {
   const bool exists_in_swarm = refers_to_cluster_volume(api.deps(), request.name);
   if (exists_in_swarm && !request.driver.empty() && request.driver != kClusterVolumeDriver)
     co_return fail(Code::kConflict, "volume " + request.name + " already exists with the driver panal");
+  // Outside a swarm, the engine creates a volume with the driver "panal" like any other volume.
   if (exists_in_swarm || (request.driver == kClusterVolumeDriver && is_in_swarm(api.deps()))) {
     const control::VolumeRequest cluster_request{request.name, request.labels, request.options};
     CO_TRY(const Volume volume, co_await create_cluster_volume(api, cluster_request));

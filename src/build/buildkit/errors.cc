@@ -52,6 +52,7 @@ RpcStatus build_failure_status(const BuildFailure& failure, const DockerfileText
   if (failure.line == 0) return status;
   const int last_line = source.last_line_of(failure.line);
   const std::string excerpt = source_around(source.text, failure.line, last_line);
+  // The excerpt would not fit into the trailer, so the client gets only the message.
   if (excerpt.size() > kMaxSourceBytes) return status;
 
   const JsonObject range{{"start", JsonObject{{"line", failure.line}}},

@@ -103,6 +103,7 @@ Task<Result<>> BuildKitSolve::open(FrontendOptions options, SolveInputs inputs) 
   auto lock = co_await open_mutex_.lock(deps_.loop);
   CO_TRY(spec_, parse_solve_spec(*request, options_, defaults));
   CO_TRYV(co_await connect());
+  // The solve is cancelled when the client's session ends.
   session_->closed()->on_cancel(this, [this] { cancel(); });
   if (is_cancelled()) co_return fail(Code::kCancelled, "context canceled");
 
@@ -131,6 +132,7 @@ Task<Result<buildkit::SolveResponse>> BuildKitSolve::run() {
   std::vector<std::string> stage_ids;
   for (const Target& target : targets_) {
     CO_TRY(const std::string id, co_await target.build->run(*target.reporter));
+    // The pin protects the image from garbage collection while the exports and dependent builds need it.
     outcome->pins.push_back(std::make_unique<Images::Pin>(deps_.images, std::vector{id}));
     CO_TRYV(record_build(deps_, id, ref_));
     images.push_back({id, target.platform});

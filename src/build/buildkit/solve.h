@@ -1,6 +1,9 @@
 // A solve is one build that a BuildKit client has requested, identified by its reference. It parses the
 // request, runs a Build for each platform and exports the results. The calls that belong to it arrive on
 // several connections, and BuildKitServer (server.h) handles them.
+//
+// A subrequest asks for information about the Dockerfile, such as lint results, instead of a build. A vertex
+// is one step in the client's progress output.
 #pragma once
 #include "build/buildkit/client_inputs.h"
 #include "build/buildkit/remote_sources.h"

@@ -145,6 +145,7 @@ class ServiceSummary {
     if (!dropped.empty()) add_line(" Drop: " + list(dropped));
   }
 
+  // Adds the mounts, the configs and the secrets.
   void add_mounts_and_files(const Json& container_spec) {
     if (const auto& mounts = array_at(container_spec, {"Mounts"}); !mounts.empty()) {
       add_line("Mounts:");
@@ -197,6 +198,7 @@ class ServiceSummary {
     add_line(" ");
   }
 
+  // Adds the endpoint mode and the published ports, followed by the health check.
   void add_endpoint() {
     const std::string mode = get({"Spec", "EndpointSpec", "Mode"});
     add_line("Endpoint Mode:\t" + mode);

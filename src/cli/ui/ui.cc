@@ -39,7 +39,7 @@ Result<> check_daemon(const client::Client& daemon) {
 }
 
 // Checks the session's daemon. If the user selected none and the default one is not running, it switches the
-// session to a daemon of the lab.
+// session to a daemon of the lab, which is the test cluster that `panal lab up` creates on this machine.
 Result<> select_daemon(Session& session) {
   auto found = check_daemon(session.client);
   const bool is_explicit = !session.connection.host.empty() || !client::get_env("DOCKER_HOST").empty() ||
@@ -83,6 +83,7 @@ class UiSession {
     if (!with_browser) return;
     if (const auto opened = launcher_.open(address_, server_.authenticator().new_key()); !opened)
       print_error(opened.error().message);
+    // The login file holds the key with which the browser logs in. It is removed even if no browser reads it.
     loop_.call_after(kBrowserStartTimeout, [this] { launcher_.remove_login_file(); });
   }
 
@@ -124,6 +125,7 @@ Task<void> shut_down_on_signal(AsioLoop& loop, UiSession& ui, SignalPipe& signal
   // Wait for any signal other than a terminal resize. next() returns 0 if no signal is pending.
   for (int number = SIGWINCH; number == SIGWINCH || number == 0; number = signals.next())
     (void)co_await signal_fd.readable();
+  // The timer stops the loop even if the shutdown hangs.
   loop.call_after(kShutdownTimeout, [&loop] { loop.stop(); });
   co_await ui.shut_down();
   loop.stop();

@@ -48,6 +48,7 @@ class FileFinder {
     return entry == out_.variables.end() ? "" : entry->second;
   }
   bool is_variable_true(const std::string& name) const {
+    // parse_yaml_bool() reports a YAML 1.1 spelling such as "yes" here, which makes no difference.
     bool is_legacy = false;
     return parse_yaml_bool(variable(name), is_legacy).value_or(false);
   }

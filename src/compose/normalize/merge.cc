@@ -146,6 +146,7 @@ void merge_object(YamlNode& base, YamlNode overlay, Fields fields) {
     const Field* field = find_field(fields, entry.key);
     const bool is_new = !index.find(entry.key);
     merge_value(index.at(entry.key), std::move(entry.value), field ? *field : kExtension);
+    // at() has appended the entry. It takes the overlay's position in the file, for error messages.
     if (is_new) base.entries.back().mark = entry.mark;
   }
 }

@@ -199,8 +199,10 @@ class ServiceSpecBuilder {
     if (is_job()) return {{"Condition", "none"}};
     if (restart_field.empty() || (restart_field == "no" && is_stack())) return {};
     if (restart_field == "no") return {{"Condition", "none"}};
+    // The remaining policies, "always" and "unless-stopped", restart a task after any exit.
     if (!restart_field.starts_with("on-failure")) return {{"Condition", "any"}};
     JsonObject out{{"Condition", "on-failure"}};
+    // "on-failure:N" limits the number of attempts.
     if (const size_t colon = restart_field.find(':'); colon != std::string::npos)
       out["MaxAttempts"] = parse_int(restart_field.substr(colon + 1)).value_or(0);
     return out;
@@ -299,6 +301,7 @@ class ServiceSpecBuilder {
     if (const YamlNode* ports = service_.find("ports")) {
       for (const YamlNode& port : ports->items) {
         const std::string published = port.text_of("published");
+        // `published` is a port or a range "FIRST-LAST". Without it, the port is 0 and the swarm chooses one.
         const size_t dash = published.find('-');
         const int64_t first =
             std::clamp<int64_t>(parse_int(published.substr(0, dash)).value_or(0), -1, kPortLimit);

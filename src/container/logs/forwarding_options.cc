@@ -43,6 +43,7 @@ static Result<bool> bool_option(const Options& options, const char* key) {
 // Returns whether `target` is "host:port" with a valid port.
 static bool has_port(const std::string& target) {
   const size_t colon = target.rfind(':');
+  // A colon before a closing bracket is part of an IPv6 address.
   if (colon == std::string::npos || colon == 0 || target.find(']', colon) != std::string::npos) return false;
   const auto port = parse_int(target.substr(colon + 1));
   return port && *port >= 1 && *port <= 65535 && target.size() <= 255;
@@ -71,6 +72,7 @@ static Result<LogTarget> gelf_target(const Options& options) {
     else
       out.max_retries = n;
   }
+  // This only validates the compression options, which are not part of the target.
   TRYV(parse_gelf_options(options));
   return out;
 }
@@ -110,6 +112,7 @@ static Result<LogAddress> fluentd_address(const std::string& text) {
   out.scheme = scheme == "tls" ? "tcp+tls" : scheme;
   out.target = colon == std::string::npos ? text : text.substr(colon + 3);
   if (scheme == "unix") {
+    // The path must fit into the address of a Unix socket.
     if (!out.target.starts_with('/') || out.target.size() > 100) return invalid();
     return out;
   }
@@ -166,6 +169,7 @@ static Result<LogTarget> fluentd_target(const Options& options) {
   if (const std::string text = string_option(options, "fluentd-buffer-limit");
       !text.empty() && !parse_bytes(text))
     return fail(Code::kInvalid, "invalid size: '" + text + "'");
+  // This only validates the remaining options, which are not part of the target.
   TRYV(parse_fluentd_options(options));
   return out;
 }

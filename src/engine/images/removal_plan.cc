@@ -15,6 +15,8 @@ static std::unexpected<Error> removal_conflict(const std::string& text) {
   return fail(Code::kConflict, "conflict: unable to " + text);
 }
 
+// Plans to remove the tag `ref`, and to delete the image if no other name remains and no running container
+// uses it. `name` is the tag as the client wrote it.
 static Result<ImageRemovalPlan> plan_removal_by_tag(const Image& image, const ImageRef& ref,
                                                     const std::string& name, bool force,
                                                     const ImageUser& user) {

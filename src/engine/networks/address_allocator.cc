@@ -108,6 +108,7 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
   // A container that disables IPv6 gets no IPv6 address, unless it would then have no address at all.
   const bool skips_ipv6 = !endpoint.ip_address.empty() && has_ipv6_disabled(container, endpoint);
   if (!skips_ipv6 && (pool_of(network, true) || !endpoint.ipam.ipv6_address.empty())) {
+    // On an overlay network, the IPv6 address is derived from the IPv4 address.
     const std::string paired =
         network.driver == "overlay" ? paired_ipv6_address(network.pools, endpoint.ip_address) : "";
     if (!paired.empty() && !endpoint.ipam.ipv6_address.empty())

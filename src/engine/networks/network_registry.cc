@@ -84,6 +84,7 @@ std::vector<std::string> NetworkRegistry::gateway_order(const Container& contain
     if (is_egress_endpoint(container, name)) return {INT64_MAX, Rank::kOther};
     const Network* network = find(name).value_or(nullptr);
     if (network && network->ingress) return {INT64_MIN, Rank::kIngress};
+    // The sort is ascending, so the negation puts the highest priority first.
     const int64_t priority = -int64_t{container.networks.at(name).gateway_priority};
     if (!network) return {priority, Rank::kMissing};
     return {priority, name == container.host.network_mode ? Rank::kPrimary : Rank::kOther};

@@ -50,6 +50,7 @@ class NetworkRegistry {
 
   // Returns a container's networks in the order in which they may provide the default route: the ingress
   // network, then by gateway priority, the primary network first, then by name. The egress bridge is last.
+  // The primary network is the one that NetworkMode names, and the egress bridge is docker_gwbridge.
   std::vector<std::string> gateway_order(const Container& container) const;
 
  private:

@@ -1,5 +1,5 @@
 // Handles the /lab routes of the web UI. Every change runs `panal lab` as a child process, so the web UI and
-// the command line behave identically.
+// the command line behave identically. A lab is a test cluster whose nodes all run on this machine.
 #include <unistd.h>
 
 #include <algorithm>
@@ -182,6 +182,7 @@ std::string terminal_name(const HttpRequest& request, const LabNode& node) {
   return node.name + "/" + request.param("terminal");
 }
 
+// Runs `panal lab shell` on the node, and connects the browser to its terminal until the session ends.
 Task<Result<>> LabUiHandler::open_terminal(HttpExchange& http, const LabNode& node) {
   const HttpRequest& request = http.request();
   const std::string shell = exists("/bin/bash") ? "/bin/bash" : "/bin/sh",

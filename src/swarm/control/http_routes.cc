@@ -63,6 +63,7 @@ static RouteReview review_spec_routes(const Store& store, const ServiceSpec& spe
   RouteReview review;
   const Labels labels = routing_labels(spec.labels, store.cluster.ingress);
   if (labels.empty()) return review;
+  // A problem with the whole service rejects each of its routing labels.
   if (const auto checked = check_can_have_routes(store, spec); !checked) {
     for (const auto& [key, value] : labels) review.rejections.push_back({key, checked.error()});
     return review;
@@ -133,6 +134,7 @@ Result<std::vector<std::string>> check_service_routes(const Store& store, const 
   if (current && !review.rejections.empty())
     tolerated = tolerated_rejections(store, spec, *current, image_port);
   for (const auto& [key, error] : review.rejections) {
+    // A new problem fails the request. One that the service already had becomes a warning.
     if (!tolerated.contains({key, error.message})) {
       if (error.code == Code::kInvalid) return invalid_argument(error.message);
       return fail(error);

@@ -81,6 +81,7 @@ Result<ClusterNetwork> new_network(const Context& context, Network requested) {
   return network;
 }
 
+// Creates the keys of a network with the option "encrypted". Any other network stays unchanged.
 static Result<> configure_encryption(const Context& context, ClusterNetwork& network) {
   TRY(const OverlayOptions options, parse_overlay_options(network.network.options));
   if (!options.encrypted) return {};
@@ -100,6 +101,7 @@ Result<Command> create_network(const Context& context, ClusterNetwork network) {
 
   if (network.network.ingress) TRYV(check_ingress_network(context.store, network.network));
   TRYV(choose_ipv6_pool(context.store, network, context.entropy));
+  // An automatic subnet avoids the routes of this host.
   const auto local_routes = context.local_routes ? context.local_routes() : std::vector<std::string>{};
   TRYV(choose_overlay_subnet(context.store, network, local_routes));
   TRYV(validate_paired_ipv6(all_pools(network)));

@@ -99,6 +99,7 @@ class TraefikRuleParser {
     return inner;
   }
 
+  // Parses a call such as Host(`a`, `b`). Its arguments are alternatives, so each becomes one match.
   Result<RuleMatches> parse_matcher() {
     const std::string name(trim(rest_.substr(0, rest_.find('('))));
     if (name.empty() || !is_alphanumeric_or(name, "") || !consume(name) || !consume("("))

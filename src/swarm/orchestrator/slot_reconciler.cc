@@ -51,6 +51,7 @@ LiveTasks classify_tasks(ServiceSlots& slots, Slot& slot) {
       else
         live.outdated.push_back(task);
     } else if (live.current && task->replaces == live.current->meta.id) {
+      // This task is the replacement in a rebalance. Both tasks run until it is healthy or finds no node.
       if (is_running_healthy(*task)) {
         slots.stop_task(slot, *live.current);
         live.current = task;
@@ -172,6 +173,7 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live)
   const ClusterTask& current = *slots.keep_serving(slot, live.current);
   const ClusterTask* survivor = nullptr;
   const bool is_unschedulable = current.status.state <= TaskState::kPending && !current.status.error.empty();
+  // An old task can stay only while the current one is not healthy, and never in a singleton.
   if (!is_running_healthy(current) && !slots.is_singleton_service()) {
     // With stop-first, an unschedulable task may be waiting for the old task's resources. With start-first,
     // the old task yields only its host ports and devices.
@@ -201,6 +203,8 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
   if (!survivor || is_rollout_paused(slots.service)) return;
   // The task keeps serving while its volumes are copied to the node of its successor.
   if (volume_demand(slots.draft, *survivor) == VolumeDemand::kStay) return;
+  // With start-first, a step creates the new task. With stop-first, it stops the old one, unless a singleton
+  // must wait for the next node to pull the image.
   if (slots.current_task(slot))  // the step was taken, but its new task failed
     fill_empty_slot(slots, slot);
   else if (!budget.try_acquire())
@@ -215,6 +219,7 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
 // slot keeps serving, except for a singleton.
 void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced) {
   const auto has_started = [](const ClusterTask* task) { return task->status.state >= TaskState::kStarting; };
+  // A singleton keeps running until the node of its successor has pulled the image.
   if (std::ranges::any_of(misplaced,
                           [&](const ClusterTask* task) { return slots.waits_for_prefetch(*task); }))
     return;

@@ -1,12 +1,16 @@
 // Reconciles one slot of a replicated or global service. Each call takes one step towards a slot with a
 // single task that is current, healthy and on an eligible node. It keeps a serving task for as long as the
 // update order allows.
+//
+// A task is current if it has the service's latest spec version, and serving while it is in the endpoint
+// tables. rolling_update.h defines update steps and verdicts.
 #pragma once
 #include "swarm/orchestrator/rolling_update.h"
 
 namespace panal {
 
-// A singleton is a service with one replica and the stop-first order. Its tasks never overlap.
+// Takes the next step for the slot. An update step starts only if `budget` has room for it. A singleton is a
+// service with one replica and the stop-first order. Its tasks never overlap.
 void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot);
 // Creates the slot's next task. Returns false if the restart policy does not allow another one.
 bool create_next_task(ServiceSlots& slots, Slot& slot);

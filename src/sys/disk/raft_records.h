@@ -1,6 +1,7 @@
 // The record format of Raft's files: a 32-bit length, a CRC-32 and the body. A body is never empty, because
 // some filesystems leave zeros at the end of a file after a crash. In an encrypted file, the first record is
-// the seal's name and all other bodies are encrypted.
+// the seal's name and all other bodies are encrypted. A seal encrypts the records of one file, and the vault
+// holds the keys.
 #pragma once
 #include <optional>
 

@@ -37,6 +37,7 @@ class IptablesRule : public Rule {
     load(NFT_PAYLOAD_NETWORK_HEADER, kDestinationOffset, sizeof resolver).equals(&resolver, sizeof resolver);
   }
 
+  // Completes the rule as `-j CHAIN`. Like the rules that iptables writes, it has a counter.
   void jump(const char* chain) {
     expression("counter", [] {});
     expression("immediate", [&] {
@@ -103,12 +104,14 @@ class IptablesRule : public Rule {
 
 Result<> add_dns_iptables_rules() {
   Batch batch;
+  // In each add(), the number after the family is the maximum size of the message's attributes in bytes.
   batch.add(NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_EXCL, Family::kIp, 64,
             [](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); });
   for (const char* chain : {kOutput, kDockerOutput})
     batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE, Family::kIp, 256, [&](nlmsghdr* h) {
       mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);
       mnl_attr_put_strz(h, NFTA_CHAIN_NAME, chain);
+      // Only OUTPUT is a base chain with a hook. Packets reach DOCKER_OUTPUT through a jump.
       if (chain != kOutput) return;
       mnl_attr_put_strz(h, NFTA_CHAIN_TYPE, "nat");
       nlattr* hook = mnl_attr_nest_start(h, NFTA_CHAIN_HOOK);

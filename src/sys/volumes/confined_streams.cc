@@ -59,6 +59,7 @@ Task<Result<VolumeJobReport>> ConfinedVolumeStreams::run(std::string command, Vo
   const UnpackHooks hooks{
       .serve_socket = [&](Stream& socket) { return handle_reports(socket, connections, report); },
       .on_output_end = connections.on_output_end};
+  // Without a sink, the output is discarded.
   if (!connections.sink) connections.sink = [](std::string_view) -> Task<Result<>> { co_return Result<>{}; };
   const Result<> result = co_await run_unpack(loop_, {unpack_path_, "volume", command, encode_json(job)},
                                               connections.source, connections.sink, on_process, hooks);
@@ -96,6 +97,7 @@ Task<Result<VolumeJobReport>> ConfinedVolumeStreams::run_transfer(std::string co
     if (!has_write_failed) close();
   };
   const Cancel cancel = connections.cancel;
+  // The address of `is_closed` serves only as the key of the callback.
   if (cancel) cancel->on_cancel(&is_closed, close);
   auto report = co_await run(std::move(command), std::move(job), std::move(connections));
   if (cancel) cancel->remove_callback(&is_closed);

@@ -49,6 +49,7 @@ static Result<> allocate_around_balloon(const Fd& image, const Fd& balloon, int6
     if (!extent || extent->offset >= balloon_bytes) break;
     holes.emplace_back(extent->physical, std::min(extent->end(), balloon_bytes) - extent->offset);
   }
+  // An empty hole at the end makes the loop below also allocate the range after the last real one.
   holes.emplace_back(size_of(image), 0);
   std::ranges::sort(holes);
   int64_t allocated_to = 0;
@@ -89,6 +90,7 @@ FileSystemSpace file_system_space(const std::string& path) {
 
 bool PoolImage::is_mounted() const {
   const dev_t device = stat_or_zeros(mount_point_).st_dev;
+  // A mount point is on another device than its parent directory.
   return device != 0 && device != stat_or_zeros(parent_of(mount_point_)).st_dev;
 }
 
@@ -176,6 +178,7 @@ Result<> PoolImage::grow(const Fd& image, const Fd& balloon, int64_t bytes) cons
   TRY(const LoopDevice device, attach_loop_device(path_));
   TRYV(update_loop_capacity(device));
   const XfsGrowRequest request{.block_count = static_cast<uint64_t>(size_of(image) / kXfsBlockBytes)};
+  // The ioctl needs any open file in the file system, and the balloon is one.
   if (::ioctl(balloon.get(), kXfsGrow, &request) != 0) return fail(sys_error(errno, "grow", mount_point_));
   return {};
 }

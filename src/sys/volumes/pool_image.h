@@ -28,8 +28,8 @@ class PoolImage {
   bool is_mounted() const;
   PoolSpace space() const;
 
-  // An image is created in three steps, and appears only at the last. allocate() returns the command line for
-  // the second.
+  // An image is created in three steps: allocate(), the mkfs command that it returns, and finish_creation().
+  // The image appears under its path only in the last step.
   Result<std::vector<std::string>> allocate(int64_t size_bytes, const std::string& mkfs_program) const;
   Result<> finish_creation() const;
 

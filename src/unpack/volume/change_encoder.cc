@@ -57,6 +57,7 @@ Result<> ChangeEncoder::add_entry(const FileEntry& entry, const std::string& lin
 }
 
 Result<> ChangeEncoder::add_directory(const FileEntry& entry, const OldEntry& old) {
+  // This skips only the old entry itself, because its children are compared with those of `entry` next.
   if (old) {
     TRY(next_old_, base_cursor_.next());
   }
@@ -96,6 +97,7 @@ Result<> ChangeEncoder::add_special(const FileEntry& entry, const OldEntry& old)
 
 Result<> ChangeEncoder::add_regular(const FileEntry& entry, const OldEntry& old) {
   const auto inode = find_source(entry, old);
+  // The receiver has no file from which this one can be derived, so all its data is sent.
   if (!inode) {
     TRY(SparseFile file, open_and_record(entry));
     TRYV(emit_change(entry.path, PutFile{portable(entry), ""}));

@@ -3,6 +3,9 @@
 // sent.
 //
 // At most one change names each path, and a directory is created before its children.
+//
+// The base is the version that the receiver has. A manifest lists the entries of one version. An inode of a
+// version is the number that TreeVersion::find_inode() returns, which all hard links of a file share.
 #pragma once
 #include <optional>
 #include <vector>

@@ -39,6 +39,7 @@ Result<> JournalPlayer::begin_file(const PutFile& file) {
   return {};
 }
 
+// Copies one range of the file's staged data to the same offset of the file that is being patched.
 Result<> JournalPlayer::copy_staged(const Staged& staged) {
   if (!file_) return unexpected_message();
   if (!staged_file_)

@@ -23,6 +23,7 @@ int64_t SpaceGuard::free_bytes() const {
 }
 
 Result<> SpaceGuard::claim(int64_t bytes) {
+  // Small writes draw on the allowance from the last check, which saves a system call for each.
   if (bytes <= unchecked_bytes_) {
     unchecked_bytes_ -= bytes;
     return {};

@@ -24,6 +24,7 @@ SshKeyAgent::SshKeyAgent(SshKeyAgent&& other) noexcept
 
 SshKeyAgent::~SshKeyAgent() {
   if (pid_ == 0) return;
+  // This is the write end of the command's stdin, so closing it makes the agent exit.
   keepalive_.reset();
   (void)client::wait_for_process(pid_);  // The agent is no longer needed, however it exits.
 }
@@ -34,6 +35,7 @@ Result<SshKeyAgent> SshKeyAgent::start(const std::string& socket, const std::vec
                                       .stdin_fd = pipe.first.get(),
                                       .stdout_fd = client::kNullStream}));
   SshKeyAgent agent(pid, std::move(pipe.second));
+  // The agent creates its socket asynchronously. If the socket never appears, ssh-add fails below.
   for (int attempt = 0; attempt < kMaxSocketPolls && !exists(socket); ++attempt) ::usleep(10'000);
   std::vector<std::string> command = {"env", "SSH_AUTH_SOCK=" + socket, "ssh-add", "-q", "--"};
   command.insert(command.end(), keys.begin(), keys.end());
