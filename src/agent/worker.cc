@@ -117,6 +117,7 @@ void Worker::update_task(LocalTask& local, const ClusterTask& task) {
   local.task = task;
   const bool should_run = task.desired_state <= TaskState::kRunning;
   if (std::exchange(local.should_run, should_run) != should_run) local.changed.notify(loop_);
+  // A task that should no longer run must not wait for its image pull to finish.
   if (!should_run && local.is_managed) executor_.cancel_prepare(task.meta.id);
 }
 
@@ -190,7 +191,8 @@ Task<void> Worker::wait_for_devices(TaskPtr local) {
 // kVolumeWaitNoticeDelay, the task's status shows the reason as its error.
 Task<void> Worker::wait_for_volumes(TaskPtr local) {
   if (local->task.volumes.empty()) co_return;
-  // The leader does not wait for the task of a removed service, or for one on a node that was down.
+  // The leader does not wait for the task of a removed service, or for one on a node that was down. Such a
+  // task's container may still be running with the volume, and this task must wait until it has stopped.
   const auto is_stopping_task = [this](const std::string& container_id) {
     for (const auto& [task_id, task_container] : executor_.task_containers()) {
       if (task_container != container_id) continue;
@@ -220,6 +222,7 @@ Task<void> Worker::wait_for_exit(TaskPtr local) {
   const auto report_health = [this, local](bool healthy, int pid) { on_health(*local, healthy, pid); };
   const auto exit = co_await executor_.wait(local->container_id, report_health);
   if (!stopping_) on_exit(*local, exit);
+  // This wakes stop_when_requested(), which returns once the task has ended or the agent is stopping.
   local->changed.notify(loop_);
   co_await stopper.join();
 }
@@ -245,7 +248,8 @@ void Worker::on_exit(LocalTask& local, const Result<Executor::Exit>& exit) {
   local.status.healthy = false;
   local.status.ports.clear();
 
-  // The leader replaces a task that was shut down whatever its restart policy is.
+  // A container that was stopped to restore its volume is reported as shut down, because the leader then
+  // replaces the task whatever its restart policy is.
   const std::string stop_reason = volumes_ ? volumes_->stop_reason(local.container_id) : "";
   if (!local.should_run || !stop_reason.empty())
     set_status(local, TaskState::kShutdown, stop_reason.empty() ? "shutdown" : stop_reason);
@@ -268,6 +272,7 @@ Task<void> Worker::stop_when_requested(TaskPtr local) {
 }
 
 Task<void> Worker::stop_container(std::string task_id, std::string container_id) {
+  // The container stops only once this node sends it no new connections, or after a few seconds.
   co_await tables_.wait_until_unrouted(task_id);
   if (stopping_) co_return;
   log::debug("stopping task", {{"task", task_id}, {"container", container_id}});

@@ -64,6 +64,7 @@ void JsonReader::operator()(std::string_view key, T& value) {
 // Also accepts a floating-point number without a fraction, such as 1e3.
 template <std::integral T>
 void JsonReader::decode_integer(const Json& v, T& value, const JsonLocation& location) {
+  // The JSON parser yields a uint64 only above INT64_MAX, and 0x1p63 is the limit of int64_t.
   int64_t n = 0;
   if (v.is_int64())
     n = v.get_int64();

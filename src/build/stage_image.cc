@@ -198,6 +198,7 @@ Task<Result<>> StageImage::add_config_step(std::string created_by) {
 
 Task<Result<>> StageImage::commit_deferred_steps() {
   if (deferred_history_.empty()) co_return Result<>{};
+  // The image's cache key covers the texts of all deferred steps.
   const auto hasher = deps_.engine.layers.hasher();
   for (const auto& entry : deferred_history_) hasher->update(entry.created_by + '\0');
   const Step last{deferred_history_.back().created_by, hasher->finish()};

@@ -1,5 +1,7 @@
 // The image that a stage has built so far, and the config for its next step. A step advances it either from
 // the cache or by a commit. Every image that it has referred to stays pinned until the pins are released.
+//
+// The draft is that config together with the author. A pin keeps an image from being removed.
 #pragma once
 #include "build/stage_deps.h"
 #include "dockerfile/config_instructions.h"

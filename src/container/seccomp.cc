@@ -196,6 +196,7 @@ Result<std::string> seccomp_config(const std::string& profile, const std::vector
   if (auto valid = check_profile(*parsed); !valid)
     return fail(wrap("invalid seccomp profile", valid.error()));
   Profile& p = *parsed;
+  // A profile has either a fixed list of architectures, or an archMap from which this host's entry is taken.
   std::vector<std::string> architectures = p.architectures;
   for (const auto& m : p.arch_map)
     if (m.architecture == native_architecture(machine.architecture)) {

@@ -86,6 +86,7 @@ class OutlineBuilder {
       if (step.keyword == Keyword::kArg) {
         for (size_t i = 0; i < step.pairs.size(); ++i) {
           const auto& [name, text] = step.pairs[i];
+          // --build-arg takes precedence over the default, and that over a global ARG of the same name.
           std::optional<std::string> value = build_args_(name);
           if (!value && step.has_value[i]) {
             TRY(value, expand_word(text, file_.escape, lookup));

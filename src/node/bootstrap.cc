@@ -15,6 +15,7 @@ static Result<ClusterNetwork> make_ingress(const ClusterSettings& settings, cons
   ingress.network.ingress = true;
   ingress.network.created = now;
 
+  // choose_overlay_subnet() needs a store, which the swarm does not have yet.
   Store store;
   store.cluster = settings;
   store.nodes[self.meta.id] = self;
@@ -57,7 +58,8 @@ Task<Result<>> SwarmBootstrap::create(InitOptions options) {
   CO_TRYV(deps_.identity.use_credentials({certificate, csr.key, root.certificate}));
   CO_TRYV(deps_.identity.save());
 
-  // A new swarm skips the phases of a switch. Its only node is the relay for nodes without a direct path.
+  // A new swarm starts directly in the final phase of a switch to WireGuard. Its only node is the relay for
+  // nodes without a direct path.
   if (options.transport == TransportKind::kWireGuard)
     options.spec.transport = {
         .phase = TransportPhase::kWireGuard, .generation = 1, .relay = membership.node_id};
@@ -167,8 +169,8 @@ Task<bool> SwarmBootstrap::wait_for_leadership() {
   co_return manager->is_leader();
 }
 
-// Returns this node's object. If the swarm has a tunnel, this opens it, for which the node needs its index
-// before the leader could allocate one.
+// Returns this node's object. If the swarm has a WireGuard tunnel, this opens it. The tunnel address depends
+// on the mesh index, which the leader cannot have allocated yet, so the node takes `free_index`.
 Task<Result<Node>> SwarmBootstrap::prepare_own_node(Availability availability, TransportSettings transport,
                                                     uint32_t free_index) {
   const Membership& membership = deps_.identity.membership();

@@ -30,6 +30,7 @@ void add_transport_info(const SwarmNode& swarm, JsonObject& info) {
   if (const auto warnings = transport_warnings(swarm); !warnings.empty())
     info["TransportWarnings"] = to_json(warnings);
 
+  // Only a manager's /info has a Cluster object.
   if (!manager) return;
   JsonObject& cluster = info["Cluster"].get_object();
   cluster["Spec"].get_object()["Transport"] = name_of(settings.target());
@@ -39,11 +40,13 @@ void add_transport_info(const SwarmNode& swarm, JsonObject& info) {
 // Returns an empty string for a node that is in the tunnel or has not finished joining.
 static std::string node_warning(const Node& node, const TransportSettings& settings) {
   const std::string& name = node.description.hostname;
+  // A node has no hostname until its agent has connected.
   if (name.empty()) return "";
   if (!node.transport.error.empty())
     return fmt::format("WARNING: Node {} cannot use WireGuard: {}", name, node.transport.error);
 
-  // A node that has completed the switch has reported the generation before the current one.
+  // Each phase of the switch increments the generation. A node that has completed the switch has reported at
+  // least the generation before the current one.
   const bool went_down_midway = node.state == NodeState::kDown && node.transport.generation != 0 &&
                                 settings.phase == TransportPhase::kWireGuard &&
                                 node.transport.generation + 1 < settings.generation;

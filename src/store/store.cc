@@ -153,6 +153,7 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
   }
   for (const auto& c : command.changes) {
     touched[c.kind].insert(c.id);
+    // Both are notified first, so that they can still read the old value.
     if (snapshot_source.target) snapshot_source.target->before_write(c.kind, c.id);
     if (observer.target) observer.target->before_write(c.kind, c.id);
     const auto write = [&](auto& table) {
@@ -170,12 +171,14 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
       object.meta.create_index = old ? old->create_index : new_index;
       object.meta.updated = command.time;
       object.meta.version = new_index;
-      // A change with a base version counts as a user's. All others, such as a plan's, keep the user version.
+      // The user version is the index of the last write by a user, and decides whether a client's update is
+      // out of sequence. Only a change with a base version counts as a user's.
       object.meta.user_version = c.base_version ? new_index : old ? old->user_version : 0;
       indexes.add(c.kind, c.id, object);
       table[c.id] = std::move(object);
     };
     visit_table(*this, c.kind, write);
+    // The cluster settings are in no table, so visit_table() has not written them.
     if (c.kind == Kind::kCluster && c.object) {
       const WallTime created = cluster.meta.id.empty() ? command.time : cluster.meta.created;
       cluster = std::get<ClusterSettings>(*c.object);

@@ -1,6 +1,8 @@
 // The replicated state of the swarm: one table per kind of object, changed only by commands. apply() is
 // deterministic, so every manager has the same tables at the same index. IDs, times and random choices are
 // part of the command.
+//
+// A plan is a command that the leader has computed itself, for example to schedule tasks.
 #pragma once
 #include <map>
 #include <set>

@@ -90,7 +90,8 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
   CO_TRYV(check_names(offer.named));
   CO_TRY(const CopyPtr copy, co_await authorize(peer, offer));
 
-  // The report passes on what the primary knows about the other replicas, so that a new leader learns it.
+  // This node's report to the leader passes on what the primary knows about the other replicas, so that a new
+  // leader learns it.
   copy->known_replicas.clear();
   for (const std::string& node_id : copy->volume.replicas)
     if (const auto it = std::ranges::find(offer.replicas, node_id, &ReplicaProgress::node_id);
@@ -133,7 +134,8 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
   CO_TRYV(co_await call.write_message(encode_json(state)));
   // The primary ends the call if this replica needs nothing.
   if (co_await call.read_message() != kTransferFollows) co_return Result<>{};
-  // A pre-copy changes the files without giving them a version.
+  // A primary without snapshots sends its live data directory. That changes the files without giving them a
+  // version, so the recorded one no longer applies.
   if (offer.is_live)
     CO_TRYV(co_await context_.copies.update(copy, [](CopyRecord& record) { record.version = {}; }));
   co_return co_await receive(copy, call, reception);
@@ -152,6 +154,8 @@ Task<Result<>> VolumeReceiver::prepare_directory(CopyPtr copy, const TransferOff
   co_return Result<>{};
 }
 
+// Applies the replication stream of the call, and takes the copy's new version from the stream's label. After
+// a failure, it completes the interrupted update, so that the version matches the files again.
 Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term reception) {
   call.set_timeout(kTransferTimeout);
   call.limit_reads(context_.receives);

@@ -1,5 +1,7 @@
 // A replica's end of replication. It accepts data only from the node that its own assignment names as the
 // primary, and only for that epoch. A new term cancels a transfer before the data changes its role.
+//
+// An offer is the message with which the primary starts a transfer. copy.h defines primary, epoch and term.
 #pragma once
 #include "agent/volumes/snapshots.h"
 

@@ -27,6 +27,7 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
     const bool has_replicas = !copy->volume.replicas.empty() && !copy->links.empty();
     if (has_replicas && !had_replicas) max_delay = kFirstSnapshotDelay;
     const MonoTime due = last_start + std::min(effective_interval(*copy), max_delay);
+    // A move has sealed the volume against writes, or the snapshot is not due yet.
     if (copy->is_sealed() || loop.now() < due) {
       (void)co_await copy->changed.wait(loop,
                                         copy->is_sealed() ? std::nullopt : std::optional(due - loop.now()));
@@ -37,7 +38,8 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
     max_delay = Duration::max();
     had_replicas = has_replicas;
     if (!has_replicas || !snapshots_.check_supported()) {
-      // The leader needs the size to choose the target of a move.
+      // No snapshot is taken, so the size is measured directly. The leader needs it to choose the target of a
+      // move.
       if (const auto usage = co_await context_.pool.usage(copy->id()))
         copy->version.size_bytes = static_cast<uint64_t>(usage->size_bytes);
       continue;
@@ -50,9 +52,8 @@ Task<void> VolumeSchedules::run_interval(CopyPtr copy, Term term) {
   }
 }
 
-// Warns about each replica that has missed the recovery point objective. The recovery point objective is one
-// interval and one transfer, which may take half an interval. A replica that has missed a whole snapshot is
-// beyond that.
+// Warns about each replica that has missed the recovery point objective, which is one interval and one
+// transfer. A transfer may take half an interval. A replica that has missed a whole snapshot is beyond that.
 void VolumeSchedules::check_lag(VolumeCopy& copy) {
   const Duration limit = effective_interval(copy) * 3 / 2;
   for (const auto& [node_id, link] : copy.links) {
@@ -101,6 +102,7 @@ Task<void> VolumeSchedules::run_calendar(CopyPtr copy, Term term) {
       const Attempt& last = attempts[job.key];
       const WallTime period = period_start(now, job.period);
       sleep = std::min({sleep, period + job.period - now, last.retry_at - loop.now()});
+      // A job is due if it has not run in the current period, or if its retry time has come.
       if (!due && (last.period != period || loop.now() >= last.retry_at)) due = std::move(job);
     }
     if (!due) {
@@ -189,6 +191,7 @@ Task<Result<std::vector<ReplicaCheck>>> VolumeSchedules::verify(CopyPtr copy) {
     else
       check.error = result ? "the volume is being moved" : result.error().message;
   }
+  // The verification counts as done if it has succeeded for at least one replica.
   if (std::ranges::any_of(checks, &std::string::empty, &ReplicaCheck::error))
     CO_TRYV(co_await context_.copies.update(
         copy, [this](CopyRecord& record) { record.last_verified = context_.loop.wall_now(); }));

@@ -1,6 +1,8 @@
 // The recurring work of a primary: a snapshot for the replicas at each interval, the named snapshots and
 // backups of the options `keep` and `backup`, and a monthly verification. An unchanged volume causes no
 // snapshot.
+//
+// copy.h defines primary, term and tree. A link is the primary's connection to one replica.
 #pragma once
 #include "agent/volumes/operations.h"
 #include "agent/volumes/sender.h"

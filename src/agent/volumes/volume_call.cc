@@ -9,6 +9,7 @@ Task<Result<std::unique_ptr<RpcStream>>> open_volume_call(Transport& transport, 
                                                           std::string node_id, std::string method) {
   if (address.empty()) co_return fail(Code::kUnavailable, "the address of node " + node_id + " is unknown");
   CO_TRY(auto call, co_await transport.open(address, std::move(method)));
+  // The check passes if the transport does not report the peer's ID.
   if (call->peer_node_id().value_or(node_id) != node_id)
     co_return fail(Code::kUnavailable, "another node than " + node_id + " responds at " + address);
   co_return call;

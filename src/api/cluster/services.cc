@@ -229,6 +229,7 @@ static Result<control::ServiceUpdate> parse_update_options(const Call& call) {
   return update;
 }
 
+// Like parse_service_spec(), but in the notation of the stored spec, so that the two can be compared.
 static Result<ServiceSpec> parse_updated_spec(const control::Context& context, const Json& request,
                                               const Service& current) {
   TRY(ServiceSpec spec, parse_service_spec(context, request));
@@ -244,9 +245,11 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
   CO_TRY(control::ServiceUpdate update, parse_update_options(call));
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const Service* found, control::find_service(manager->store(), call.arg()));
+  // The service is copied, because the store can change while this handler is suspended.
   const Service before = *found;
 
   std::vector<std::string> warnings;
+  // A rollback has no spec.
   if (update.spec) {
     CO_TRY(update.spec, parse_updated_spec(control_context(deps, *manager), json, before));
     warnings = spec_warnings(deps, manager->store(), *update.spec);
@@ -256,6 +259,8 @@ static Task<Result<>> handle_update_service(Api& api, Call& call) {
     const std::string& auth = update.registry_auth.empty() ? before.registry_auth : update.registry_auth;
     if (daemon_resolves_digest(call.request()) && image != before.spec.task.container.image)
       warnings.push_back(co_await pin_image(deps, image, auth));
+    // This adds the image's platforms. If the update starts new tasks and keeps the image, it also follows a
+    // tag that has moved since it was pinned.
     update.spec->task = co_await with_current_image(deps, before, *update.spec, auth);
   }
 

@@ -171,6 +171,7 @@ Json container_inspect(ApiDeps& deps, const LiveContainer& live) {
   for (const auto& m : c.mounts)
     if (is_listed_mount(c, m)) mounts.push_back(mount_json(m));
   for (const auto& [id, exec] : live.execs)
+    // ExecIDs omits the execs that have finished.
     if (exec->running || !exec->started) execs.push_back(Json(id));
   for (const auto& a : c.args) args.push_back(Json(a));
   JsonObject out;
@@ -240,6 +241,7 @@ Json container_summary(ApiDeps& deps, const Container& c, const LinkNames& links
   const bool up = is_up(c.state.phase);
   std::set<std::string> published;
   for (const auto& port : c.ports) {
+    // A routed port is reached at the container's own address and has no host port.
     if (port.routed) continue;
     ports.push_back(JsonObject{{"IP", port.host_ip},
                                {"PrivatePort", port.port},

@@ -63,6 +63,8 @@ class PipelineParser {
     return operand.kind == Operand::kLiteral || (operand.kind == Operand::kDot && operand.fields.empty());
   }
 
+  // Parses commands that are separated by "|", up to a closing parenthesis or the end of the action. It
+  // returns an empty list for an empty pipeline, for which each caller has its own error.
   Result<std::vector<TemplateCommand>> parse_commands() {
     std::vector<TemplateCommand> out;
     for (;;) {
@@ -101,6 +103,7 @@ class PipelineParser {
     } else if (token.kind == Token::kLeftParen) {
       TRYV(parse_parenthesized(operand));
     } else if (token.kind != Token::kDot) {
+      // unexpected() reports the token at the current position.
       --position_;
       return unexpected();
     }
@@ -273,6 +276,7 @@ class Parser {
     TRY(node.body, parse_list());
     loop_depth_ -= node.kind == Node::kRange;
     TRYV(parse_block_end(action_name, node));
+    // The variables that the block has declared go out of scope.
     variables_.resize(variable_count);
     --depth_;
     return {};

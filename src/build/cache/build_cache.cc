@@ -26,6 +26,7 @@ Task<std::vector<CacheUsage>> BuildCache::list_usage() {
     if (!image.history.empty()) usage.description = image.history.back().created_by;
     if (!image.parent.empty()) usage.parent = cache_record_id(image.parent);
     usage.in_use = has_container(id);
+    // A step counts as shared if other images use all of its layers.
     usage.shared = unique_bytes == 0 && image.size_bytes > 0;
     usage.size_bytes = unique_bytes;
     usage.created = image.created_at;

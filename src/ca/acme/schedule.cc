@@ -35,6 +35,7 @@ static WallTime due_time(const AcmeAccount& account, const HostCertificate& host
   const AcmeState& state = host.acme;
   // Only a host with a certificate from this CA and no open order can wait until its renewal time.
   const WallTime needed_at = !state.order && is_renewal(account, host) ? state.renew_at : now;
+  // The backoff after a failure postpones it, unless the retry time has passed or is implausibly far ahead.
   return is_ahead(state.retry_at, now) ? std::max(needed_at, state.retry_at) : needed_at;
 }
 
@@ -62,6 +63,7 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
     }
 
     WallTime time = due_time(account, host, now);
+    // An order with a URL already exists at the CA, so other limits apply to it than to a new one.
     const bool is_resuming = order && !order->url.empty();
     // A host that is due may still have to wait for a rate limit. The error of its last failure stays
     // visible.
@@ -117,7 +119,8 @@ void record_failure(AcmeState& state, const Error& error, WallTime now) {
   state.retry_at = now + std::min(backoff, kMaxBackoff);
   ++state.failures;
   state.error = error.message;
-  // A finalized order may already have its certificate, which counts against the CA's limits.
+  // After a transient error or a rate limit, a recent order is resumed instead of replaced. It may already
+  // have its certificate, which counts against the CA's limits.
   const bool is_usable = state.order && (error.is(kTransient) || error.is(kRateLimited)) &&
                          !state.order->url.empty() && !has_elapsed(now, state.order->started, kMaxOrderAge);
   if (!is_usable) end_order(state);

@@ -74,6 +74,8 @@ constexpr std::string_view kOneOrMoreContainers = "CONTAINER [CONTAINER...]";
 
 }  // namespace
 
+// Each entry has the name, the aliases, the arguments, the help text, the flags and the handler. A final
+// `true` stops flag parsing at the first positional argument.
 CommandTable container_commands() {
   static const Command kCommands[] = {
       {"container ls",
@@ -232,6 +234,7 @@ constexpr Flag kExecFlags[] = {
 
 }  // namespace
 
+// Returns the commands that create or start a container or a process, or attach to its streams.
 CommandTable container_stream_commands() {
   static const Command kCommands[] = {
       {"container run",

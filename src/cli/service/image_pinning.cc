@@ -22,6 +22,7 @@ Result<> set_image(const ImageResolveOptions& options, const std::string& refere
   // The spec holds the short name of a Docker Hub image, so that both spellings give the same spec.
   for (const std::string_view prefix : {"docker.io/", "index.docker.io/"})
     if (name.repository.starts_with(prefix)) name.repository.erase(0, prefix.size());
+  // "library/NAME" is the long form of an official image. The prefix has 8 characters.
   if (name.repository.starts_with("library/") && name.repository.find('/', 8) == std::string::npos)
     name.repository.erase(0, 8);
   std::string image = name.to_string();

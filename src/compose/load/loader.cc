@@ -117,6 +117,7 @@ Result<> finalize_model(Project& project, const LoadOptions& options, const Read
                           .dialect = options.dialect,
                           .merge_rules = options.merge_rules};
   const bool is_stack = options.dialect == Dialect::kStack;
+  // The values tagged `!reset` have served their purpose in the merge.
   drop_resets(model);
   TRYV(normalize_object(model, kFileSchema, "", paths, sources));
   model.at("name") = YamlNode::string(project.name);

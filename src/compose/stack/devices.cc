@@ -143,6 +143,7 @@ class DevicePlanner {
           fmt::format("Ignoring unsupported option {}: {}", path_of(field), parsed.error().message));
       return false;
     }
+    // The service already uses the field if the file declares its labels or the deployed service has them.
     if (has_labels_of(request, declared_labels_) || (current_ && has_labels_of(request, *current_)))
       return true;
 

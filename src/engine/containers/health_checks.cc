@@ -12,6 +12,7 @@ Task<void> HealthChecks::probe_loop(LivePtr live, Report report) {
   while (is_current()) {
     const MonoTime due = loop_.now() + next_health_check_delay(live->record, loop_.wall_now());
     while (is_current() && loop_.now() < due) co_await live->changed.wait(loop_, due - loop_.now());
+    // A paused container skips this probe, and the loop waits for the next one.
     if (!is_current() || live->record.state.phase != Phase::kRunning) continue;
     HealthResult result = co_await probe(live);
     if (is_current()) co_await report(live, std::move(result));

@@ -182,6 +182,7 @@ Result<> check_mount(const Mount& mount) {
   if (mount.type == "bind") return check_bind(mount);
   if (mount.type == "volume") return check_volume(mount);
   if (mount.type == "tmpfs") return check_tmpfs(mount);
+  // Only the type "image" remains.
   if (escapes_root(mount.image_subpath))
     return fail(Code::kInvalid, prefix + "subpath must be a relative path within the image");
   return {};

@@ -14,6 +14,7 @@ static std::string parent_of(const std::string& path) {
 }
 
 MountTable::Location MountTable::locate(const std::string& resolved_path) const {
+  // The nearest mount above the path holds it. The loop ends at the latest at the root, whose key is "".
   std::string destination = resolved_path;
   while (!sources_.contains(destination)) destination = parent_of(destination);
   return {sources_.at(destination), resolved_path.substr(destination.size())};
@@ -44,6 +45,7 @@ Result<MountTable::Resolved> MountTable::resolve(const std::string& path) const 
     }
     if (++symlinks > kMaxSymlinks) return fail(sys_error(ELOOP, "resolve mount point", path));
     out.through_symlink = true;
+    // The link's target replaces its name among the pending components. An absolute one restarts at the root.
     if (target.starts_with('/')) out.path.clear();
     const auto more = split(target, '/');
     pending.insert(pending.begin(), more.begin(), more.end());

@@ -72,6 +72,7 @@ LivePtr Records::get(const std::string& id) const {
 Result<LivePtr> Records::find(const std::string& reference) const {
   const std::string name = reference.starts_with('/') ? reference.substr(1) : reference;
   if (LivePtr live = get(name)) return live;
+  // A name may be reserved for a container that is still being created, and then matches nothing here.
   if (const auto it = names_.find(name); it != names_.end())
     if (LivePtr live = get(it->second)) return live;
   const auto has_prefix = [&](auto it) { return it != containers_.end() && it->first.starts_with(name); };
@@ -99,6 +100,7 @@ Result<LivePtr> Records::find_by_link_name(const std::string& name) const {
 
 const Container& Records::network_owner(const Container& c) const {
   const Container* owner = &c;
+  // `seen` ends a cycle of containers that refer to each other.
   for (std::set<std::string> seen; joins_network(*owner) && seen.insert(owner->id).second;) {
     const auto next = find(*joined_container(owner->host.network_mode));
     // A container with NetworkDisabled has no generated files in /etc that another one could use.
@@ -114,6 +116,7 @@ std::string Records::container_using_image(const std::string& image_id, bool& ru
   for (const auto& [id, live] : containers_) {
     const Container& c = live->record;
     const bool mounts_image = std::ranges::find(c.mounts, image_id, &MountPoint::image_id) != c.mounts.end();
+    // `image_index` is the ID of the multi-platform image from which the container's image was selected.
     if (c.image_id != image_id && c.image_index != image_id && !mounts_image) continue;
     user = id.substr(0, 12);
     running = is_up(c.state.phase);

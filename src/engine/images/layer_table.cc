@@ -108,6 +108,7 @@ Task<Result<LayerTable::Staged>> LayerTable::stage(Source source, std::string bl
 }
 
 Task<Result<>> LayerTable::commit(Layer record) {
+  // If the same layer exists or is being unpacked, that copy is used, and the staged directory is dropped.
   const bool is_duplicate = layers_.contains(record.chain_id) || unpacking_.contains(record.chain_id);
   const Result<> added = is_duplicate ? Result<>{} : add(record);
   if (is_duplicate || !added) co_await remove_dir(record.number);
@@ -167,6 +168,7 @@ void LayerTable::record_pushed(const std::string& diff_id, const LayerBlob& blob
 // Unpacks a layer again. Returns false if it is lost, and true if it is usable or a later attempt may
 // succeed.
 Task<bool> LayerTable::recover_layer(Layer record) {
+  // The layer is unpacked into a new directory, and the old one is removed only afterwards.
   const int64_t old_number = std::exchange(record.number, next_number_++);
   Result<UnpackedLayer> unpacked = fail(Code::kInvalid, "its blob is missing");
   if (files_.has_blob(record.blob_digest))

@@ -22,6 +22,7 @@ Task<Result<Volume>> PluginDriver::create(Volume volume) {
     CO_TRYV(co_await client_.create(volume.name, volume.options));
     found = co_await client_.get(volume.name);
   }
+  // The volume exists even if the second Get has failed. Only its mount point is then unknown.
   if (found) volume.mountpoint = found->mountpoint;
   co_return std::move(volume);
 }
@@ -95,6 +96,7 @@ Task<Result<>> PluginDriver::unmount_released(std::string volume_name) {
   Result<> result;
   for (const auto& id : released) {
     auto unmounted = co_await client_.unmount(volume_name, id);
+    // The plugin has not responded, so this and the remaining mounts are kept for a later call.
     if (!unmounted && !unmounted.error().is(kPluginRefused)) co_return unmounted;
     if (!unmounted) result = std::move(unmounted);
     mounts_.erase(id);

@@ -41,6 +41,7 @@ struct TerminalProcess {
   int pid = 0;
 };
 
+// Opens a pseudo-terminal of the requested size, and starts the process on its slave side.
 Result<TerminalProcess> run_on_terminal(TerminalOptions options) {
   TerminalProcess out;
   out.terminal = Fd(::posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC));
@@ -91,6 +92,7 @@ Task<void> serve_terminal(AsioLoop& loop, HttpExchange& http, TerminalOptions op
     });
     const auto read_input = [&]() -> Task<void> {
       co_await copy(browser, terminal);
+      // The browser has disconnected. Closing the terminal also ends the copy in the other direction.
       terminal.close();
     };
     Scope scope;

@@ -29,6 +29,7 @@ Membership::Membership(const Topology& topology)
       if (member->is_manager) other_managers_.push_back(member->index);
     }
   }
+  // A node announces its next key before a rotation. That key is dropped if another node already has it.
   for (auto& [index, peer] : peers_)
     if (!peer.next_public_key.empty() && !keys.insert(peer.next_public_key).second)
       peer.next_public_key.clear();
@@ -47,6 +48,7 @@ const Member* Membership::find(const std::string& node_id) const {
 }
 
 bool Membership::is_other_manager(NodeIndex index) const {
+  // The constructor has added the managers in the order of their indices.
   return std::ranges::binary_search(other_managers_, index);
 }
 

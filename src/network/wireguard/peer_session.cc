@@ -91,6 +91,7 @@ void PeerSession::on_message(const PathMessage& message, Channel channel, MonoTi
     link_.probe_now();
   }
   const bool was_link_shared = is_link_shared();
+  // A duplicate or outdated message changes nothing else.
   if (!negotiation_.receive(message)) return;
   if (!message.offer.addresses.empty()) search_.set_peer_addresses(message.offer.addresses);
   // The peer has lost the link, so this node checks its own side.
@@ -120,6 +121,7 @@ PeerSession::Output PeerSession::step(const Context& context) {
   if (const NodeIndex agreed = negotiation_.agreed_carrier(); agreed != kNoNode)
     set_carrier(agreed, context.now);
   fall_back(context);
+  // probe() counts a later failure of the link only if both nodes had agreed on it.
   if (is_link_shared()) has_used_link_ = true;
 
   output.message = negotiation_.poll(context.now, context.max_backoff);
@@ -177,7 +179,8 @@ void PeerSession::update_offer(const Context& context) {
 
   Offer offer{.is_link_up = link_.is_up() && link_hold_ == Duration::zero(),
               .is_wanted = context.upkeep != Upkeep::kWhileUsed || context.now < wanted_until_};
-  // Without these lists, the offers of direct paths do not change when a manager fails.
+  // The relays and addresses are left out while both nodes have the link, so that the offers of direct paths
+  // do not change when a manager fails.
   const auto& peer_offer = negotiation_.peer_offer();
   if (!offer.is_link_up || !peer_offer || !peer_offer->is_link_up) {
     offer.relays = context.relays;
@@ -215,7 +218,8 @@ bool PeerSession::has_ended(const Context& context) const {
   const auto& peer_offer = negotiation_.peer_offer();
   if (peer_offer && !peer_offer->is_wanted) return true;
   if (context.now < awake_until_) return false;
-  // The kernel of a peer whose daemon is stopped cannot follow to the default relay.
+  // A silent peer's daemon may be stopped, and its kernel then cannot follow to the default relay. A path
+  // that still works therefore ends only if it already uses that relay.
   return path_.is_down() || (!negotiation_.is_acknowledged() && carrier_ == context.default_relay &&
                              negotiation_.unacknowledged_since() < context.now - kAwakeDuration);
 }

@@ -127,6 +127,7 @@ class Claim {
                                [this](const std::string& unit) { return busy_units_.contains(unit); });
   }
 
+  // Whether this task already has the device, possibly under another name.
   bool is_claimed(const NamedDevice& device) const {
     return std::ranges::any_of(claimed_, [&](const NamedDevice& other) {
       return other.name == device.name ||

@@ -38,6 +38,7 @@ bool uses_required_affinity(const Store& store) {
 }
 
 VolumeAffinity volume_affinity(const Store& store, const ServiceSpec& spec) {
+  // An autoscaled service may get more replicas, whatever its spec says.
   if (spec.mode != ServiceMode::kReplicated || spec.replicas != 1 || spec.labels.contains(kAutoscaleLabel))
     return VolumeAffinity::kNone;
   return affinity_in(spec.labels)

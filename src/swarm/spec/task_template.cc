@@ -54,6 +54,7 @@ static TemplateFunctions file_functions(const TemplateFiles& files) {
       return Json(std::string_view(text));
     };
   };
+  // `env NAME` ignores the letter case, and yields an empty string for a variable that is not set.
   const auto variable = [env = files.env](const std::string& name) -> Result<std::string> {
     for (const auto& entry : env)
       if (const size_t equals = entry.find('=');

@@ -29,6 +29,8 @@ static bool is_down(const Store& store, const std::string& node_id) {
   return !node || node->state == NodeState::kDown;
 }
 
+// Determines a replica's state from its lag, unless no node has reported or its node is down. `summary` must
+// already have its interval and the primary's report.
 static ReplicaSummary summarize_replica(const Store& store, const VolumeStatus& status,
                                         const VolumeSummary& summary, const std::string& node_id,
                                         WallTime now) {
@@ -43,6 +45,7 @@ static ReplicaSummary summarize_replica(const Store& store, const VolumeStatus& 
   if (status.reports.empty()) out.state = ReplicaState::kUnknown;
   if (is_down(store, node_id)) out.state = ReplicaState::kDown;
 
+  // The replica's own error takes precedence over the one that the primary reports for it.
   if (const auto report = status.reports.find(node_id); report != status.reports.end())
     out.error = report->second.error;
   for (const ReplicaProgress& progress : summary.primary_report.replicas)
@@ -108,6 +111,7 @@ VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, W
   out.has_primary_report = status.reports.contains(volume.primary);
   if (out.has_primary_report) out.primary_report = status.reports.at(volume.primary);
   out.size_bytes = out.primary_report.size_bytes;
+  // The primary lengthens the interval if transfers are slow.
   out.interval = std::max(out.primary_report.interval, volume.options.interval);
   out.warnings = out.primary_report.warnings;
   for (const auto& [node_id, report] : status.reports)

@@ -29,6 +29,7 @@ static Result<> mount_mapped(const std::string& source, const std::string& user_
 }
 
 Result<> IdMappedRoot::mount(const IdMap& ids, const std::string& dir) {
+  // `user` pins a user namespace that has the ID map, and `view` is the mount point of the mapped data root.
   const std::string user = dir + "/user";
   const std::string view = dir + "/view";
   // An earlier daemon may have used another map. Running containers keep their mounts.

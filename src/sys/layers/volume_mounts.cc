@@ -124,7 +124,9 @@ Result<> mount_subpath(const std::string& root, const std::string& path, const s
   struct stat info{};
   if (::fstat(found.get(), &info) != 0) return fail(sys_error(errno, "stat", path));
   TRYV(unmount_all(target));
+  // The mount point must be a directory for a directory, and a file for anything else.
   TRYV(S_ISDIR(info.st_mode) ? make_dirs(target, 0700) : write_file(target, "", 0600));
+  // Mounting through the descriptor keeps a container from replacing the path with a symlink in the meantime.
   const std::string source = "/proc/self/fd/" + std::to_string(found.get());
   if (::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
     return fail(sys_error(errno, "mount", target));
@@ -134,6 +136,7 @@ Result<> mount_subpath(const std::string& root, const std::string& path, const s
 Result<> unmount_all(const std::string& target) {
   while (::umount2(target.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
   }
+  // EINVAL means that no mount is left.
   if (errno != EINVAL && errno != ENOENT) return fail(sys_error(errno, "umount", target));
   return {};
 }

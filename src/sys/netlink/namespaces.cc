@@ -64,6 +64,8 @@ Result<> create_net_namespace(const std::string& path) {
   if (!file) return fail(sys_error(errno, "open", path));
   Fd original(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
   if (!original) return fail(sys_error(errno, "open", "/proc/thread-self/ns/net"));
+  // The thread moves into a new namespace, pins it with a bind mount and returns to the original one. If it
+  // cannot return, the process aborts, because the thread must not continue in the wrong namespace.
   if (::unshare(CLONE_NEWNET) != 0) return fail(sys_error(errno, "unshare"));
   const int mounted = ::mount("/proc/thread-self/ns/net", path.c_str(), "", MS_BIND, nullptr);
   const int error = errno;
@@ -73,6 +75,7 @@ Result<> create_net_namespace(const std::string& path) {
 }
 
 Result<> unpin_namespace(const std::string& path) {
+  // EINVAL means that nothing is mounted on the file.
   if (::umount2(path.c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
     return fail(sys_error(errno, "umount", path));
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return fail(sys_error(errno, "unlink", path));

@@ -31,7 +31,8 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
     return status;
   };
   CO_TRY(const MeshStatus status, co_await blocking(loop_, work));
-  // If an upgrade changes only the host's rules, they are replaced together with their ports, without a gap.
+  // `status.rules` covers the rules in the sandbox and on the host. If only the host's are missing, as after
+  // an upgrade that changes them, they are loaded together with their ports, so that the ports have no gap.
   if (!status.sandbox_rules) CO_TRYV(co_await load_rules(table));
   if (status.sandbox_rules && !status.rules)
     CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table) + mesh_host_elements(table)));
@@ -45,7 +46,8 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
   host_rules_.watch_table(kMeshTable, repair);
   firewall_.add_interface(kMeshGatewayInterface, firewall::HostFirewall::Ownership::kOwn);
 
-  // A repair before the first set_table() needs a table too.
+  // A repair before the first set_table() needs a table too. An intact mesh keeps serving, so it gets the
+  // whole table. Otherwise, only the settings that the rules depend on are recorded.
   const bool is_complete = status.rules && status.links && !was_replaced;
   if (is_complete) {
     table_ = table;
@@ -60,7 +62,7 @@ Task<Result<bool>> RoutingMesh::ensure(MeshTable table) {
 
 Task<Result<>> RoutingMesh::set_table(MeshTable table) {
   remove_nodes_on_other_underlay(table);
-  // Each change would cost an RCU grace period.
+  // An unchanged table is not programmed again, because each nftables change costs an RCU grace period.
   if (is_programmed_ && table_ == table) co_return Result<>{};
   const StaleMeshFlows stale = stale_mesh_flows(table_, table);
   // The host forwards IPv6 only once a port needs it and the host has a global address for clients to reach.
@@ -107,6 +109,7 @@ Task<Result<>> RoutingMesh::release_device() {
 
 Task<Result<>> RoutingMesh::stop_repairing(Underlay underlay) {
   auto lock = co_await host_rules_.mutex().lock(loop_);
+  // Without a watch, there is no mesh to repair.
   if (!watch_ || underlay_of(table_.self.node_address) != underlay) co_return Result<>{};
   co_return co_await release_device();
 }

@@ -23,12 +23,14 @@ static std::string variable(const char* name) {
 
 Systemd Systemd::from_environment() {
   Systemd out;
+  // The sockets may be meant for another process, from which this one has inherited the environment.
   if (parse_int(variable("LISTEN_PID")) == ::getpid()) {
     const auto names = split(variable("LISTEN_FDNAMES"), ':');
     const int count = static_cast<int>(
         std::clamp<int64_t>(parse_int(variable("LISTEN_FDS")).value_or(0), 0, kMaxListenFds));
     for (int i = 0; i < count; ++i) {
       const int fd = kFirstFd + i;
+      // Child processes must not inherit the socket. The call fails if the descriptor is not open.
       if (::fcntl(fd, F_SETFD, FD_CLOEXEC) != 0) continue;
       out.sockets_.push_back(
           {Fd(fd), static_cast<size_t>(i) < names.size() ? names[static_cast<size_t>(i)] : ""});
@@ -36,6 +38,7 @@ Systemd Systemd::from_environment() {
   }
   out.notify_path_ = variable("NOTIFY_SOCKET");
   const std::string watchdog_pid = variable("WATCHDOG_PID");
+  // The upper bound keeps the conversion to nanoseconds from overflowing.
   if (const auto limit = parse_int(variable("WATCHDOG_USEC"));
       limit && *limit > 0 && *limit < INT64_MAX / 1000 &&
       (watchdog_pid.empty() || parse_int(watchdog_pid) == ::getpid()))

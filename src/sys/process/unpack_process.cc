@@ -96,6 +96,8 @@ Task<Result<>> run_unpack(AsioLoop& loop, std::vector<std::string> argv, Source 
   }
   CO_TRY(const int pid, spawn(options));
   if (on_process) on_process(pid);
+  // The program has its own copies of these ends. If they stayed open here, its exit would not end the
+  // streams.
   in.first.reset();
   out.second.reset();
   err.second.reset();

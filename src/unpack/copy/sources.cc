@@ -130,6 +130,8 @@ Result<> SourceResolver::expand(size_t tree, const std::string& dir, const Compo
     const std::string path = join_relative(dir, name);
     TRY(const mode_t kind, file_type_at(trees_[tree].get(), path));
     if (kind && last) out.insert(path);
+    // The search descends only if components are left, and only into a directory that may have included
+    // content.
     if (kind != S_IFDIR || last || (is_ignored(tree, path) && !ignore_[tree].may_include_descendant(path)))
       return {};
     return expand(tree, path, pattern, is_double_star ? at : at + 1, deep, out);
@@ -187,6 +189,7 @@ Result<> SourceResolver::walk(const WalkState& state, int dir, const CopyNode& p
     const size_t start_size = state.nodes.size();
     state.nodes.push_back(node);
     if (node.kind != S_IFDIR) continue;
+    // `child` is invalid if the entry is no longer a directory.
     TRY(const Fd child, open_entry(dir, name, info));
     if (child) TRYV(walk(state, child.get(), node, inside, depth + 1));
     if ((ignored || excluded) && state.nodes.size() == start_size + 1) state.nodes.pop_back();
@@ -213,6 +216,7 @@ Result<bool> SourceResolver::resolve_path(const CopyJobSource& source, const std
   if (found->kind == S_IFDIR) {
     resolved.kind = ResolvedSource::Kind::kDirectory;
     resolved.nodes.push_back({found->path, "", S_IFDIR});
+    // The node is copied, because the walk appends to the vector that holds it.
     TRYV(walk_from(tree, CopyNode(resolved.nodes[0]), "", resolved.nodes));
     // An ignored directory counts as missing unless an exception has included some of its content.
     if (resolved.nodes.size() == 1 && is_ignored(tree, found->path)) return false;
@@ -309,6 +313,7 @@ Result<> SourceResolver::collect_with_parents(size_t tree, const std::string& ro
     }
     // An ignored directory without included content is dropped, along with the parents added for it.
     if (skipped && nodes.size() == size) nodes.resize(start_size);
+    // Only the parents that have remained are recorded, so that later matches do not add them again.
     for (size_t i = start_size; i < nodes.size() && nodes[i].implied; ++i)
       implied.insert(nodes[i].destination);
   }

@@ -23,6 +23,7 @@ class PlainDisplay final : public BuildDisplay {
   explicit PlainDisplay(const Trace& trace) : trace_(trace) {}
 
   void refresh(bool is_final) override {
+    // A step is dirty while it has changes that have not been printed.
     std::vector<Step*> completed, active;
     for (Step* step : trace_.started_steps())
       if (step->is_dirty) (step->completed ? completed : active).push_back(step);

@@ -118,6 +118,7 @@ Result<> Converger::converge_all() {
     for (const Dependency& dependency : dependencies_of(service_node(name)))
       if (dependency.restart) restarts_with_.emplace(dependency.service, name);
   for (const std::string& name : selected_) TRYV(converge_service(name));
+  // The services below are running, so they are replaced only if the caller will also start the replacements.
   if (recreated_.empty() || !options_.start_containers) return {};
   // A service that is not selected is recreated too, at its current scale, if it shared a namespace with a
   // replaced container.

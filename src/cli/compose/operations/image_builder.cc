@@ -32,6 +32,7 @@ void add_secrets(BuildArgv& argv, const YamlNode& build, const Project& project)
   }
 }
 
+// Adds a --ulimit NAME=SOFT:HARD for each entry of `ulimits`.
 void add_limits(BuildArgv& argv, const YamlNode& build) {
   const YamlNode* limits = build.find("ulimits");
   if (!limits) return;
@@ -97,6 +98,7 @@ Result<> ImageBuilder::add_contexts(const std::string& service, const YamlNode& 
 }
 
 Result<> ImageBuilder::build(const std::string& service) {
+  // The service is marked before its build, which also ends a cycle of additional contexts.
   if (!started_.insert(service).second) return {};
   const YamlNode& build = *project_.find_service(service)->find("build");
   const std::string image = service_image(project_, service);

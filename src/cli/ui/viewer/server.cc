@@ -128,6 +128,7 @@ Task<void> ViewerServer::handle(HttpExchange& http) {
   co_await socket.close();
 }
 
+// Relays the daemon's stream that authorize_viewer() has allowed, through a ViewerFilter if it needs one.
 Task<void> ViewerServer::stream(HttpExchange& http, const ViewerRequest& allowed) {
   ViewerFilter filter;
   const ChunkFilter apply_filter = [&filter, needs_filter = allowed.needs_filter](std::string chunk) {

@@ -40,6 +40,8 @@ bool RegistryRequest::is_registry(const std::string& url) const {
   return origin_of(url) == origin_of(session_.endpoint.url);
 }
 
+// Returns the session's Authorization header for the origin of `url`. Each origin has its own, so that a
+// redirect never carries the registry's header to another host.
 std::string& RegistryRequest::authorization_for(const std::string& url) {
   return is_registry(url) ? session_.authorization : session_.redirect_authorizations[origin_of(url)];
 }
@@ -77,6 +79,7 @@ Task<Result<HttpResponse>> RegistryRequest::exchange(HttpClientRequest call, Cre
   call.cancel = session_.cancel;
   auto response = co_await follow_redirects(http_, std::move(call), prepare);
   const bool redirected = requests > 1;
+  // A redirect is a response from the registry too, even if the request has failed afterwards.
   if (to_registry && (response || redirected)) session_.responded = true;
   if (response || response.error().code == Code::kCancelled) co_return response;
 
@@ -140,6 +143,7 @@ Task<Result<bool>> RegistryRequest::authorize(HttpResponse response, std::string
   if (!repository) co_return false;
   const bool trusted = co_await may_receive_credentials(response.url);
   const RegistryAuth auth = trusted ? session_.auth : RegistryAuth{};
+  // The user has supplied a bearer token, so no token service is needed.
   if (!auth.registry_token.empty()) {
     authorization_for(response.url) = "Bearer " + auth.registry_token;
     co_return true;
