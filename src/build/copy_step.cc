@@ -32,6 +32,7 @@ static Result<std::pair<uint32_t, uint32_t>> resolve_chown(const std::string& te
   const std::string passwd = layers.read_in_root(root, "/etc/passwd").value_or(""),
                     groups = layers.read_in_root(root, "/etc/group").value_or("");
   TRY(const ResolvedUser resolved, resolve_user(user.empty() ? "0" : user, {}, passwd, groups));
+  // resolve_user() takes "user:group", so the group is looked up together with the user 0.
   const auto with_group = resolve_user("0:" + (group.empty() ? "0" : group), {}, passwd, groups);
   const bool name_alone = colon == std::string::npos && !parse_int(user);
   if (name_alone && (is_buildkit || !with_group)) return std::pair{resolved.uid, resolved.gid};
@@ -62,6 +63,7 @@ static time_t parse_last_modified(const std::string& text) {
   return ::strptime(text.c_str(), "%a, %d %b %Y %H:%M:%S", &time) ? ::timegm(&time) : 0;
 }
 
+// Returns the last segment of the URL's path, or an empty string if there is none.
 static std::string url_file_name(const std::string& url) {
   const std::string path = url.substr(0, url.find_first_of("?#"));
   const size_t host = path.find('/', path.find("//") + 2);
@@ -94,7 +96,9 @@ static Result<> verify_download_checksum(const std::string& expected, const std:
   return {};
 }
 
-// Serializes everything, apart from the source's content, on which the digest of a copy depends.
+// Returns the text that keys the cache of source digests. It holds `identity`, which stands for the content
+// of the context or the image, and the options of the copy. Each value has a length prefix, so that different
+// lists give different texts.
 static std::string copy_digest_key(const std::string& identity, const CopyRequest& request) {
   std::string out = identity;
   const auto add = [&out](std::string_view text) {
@@ -153,6 +157,7 @@ Result<> CopyStep::parse_paths() {
   return {};
 }
 
+// Sets the options of `request_` from --exclude, --chmod and --parents, and from the build's settings.
 Result<> CopyStep::parse_flags() {
   for (const auto& [flag, value] : instruction_.flags) {
     if (flag != "exclude") continue;

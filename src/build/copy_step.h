@@ -35,7 +35,8 @@ class CopyStep {
   StageState& stage_;
   const StageDeps& deps_;
   const Instruction& instruction_;
-  // Tree 0 is the context or the --from source. Each download adds another tree.
+  // A tree is a directory that sources are relative to. Tree 0 is the context or the --from source. Each
+  // download or Git checkout adds another tree.
   CopyRequest request_;
   StepSource source_;
   std::string source_mount_;  // set once the source image is mounted

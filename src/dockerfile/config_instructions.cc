@@ -122,6 +122,7 @@ ExposedPort split_exposed_port(const std::string& text) {
 Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, char escape,
                            const Variables& variables) {
   const auto expand = [&](const std::string& text) { return expand_word(text, escape, variables); };
+  // The exec form has its own arguments. The shell form becomes the last argument of the shell.
   const auto command = [&]() -> std::vector<std::string> {
     if (instruction.exec_form) return instruction.args;
     auto out = effective_shell(draft.config);
@@ -196,6 +197,7 @@ Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, ch
     case Keyword::kVolume:
       for (const auto& word : instruction.args) {
         Result<std::vector<std::string>> paths = std::vector<std::string>{word};
+        // A path of the JSON form is taken literally. Other paths are expanded and split into words.
         if (!instruction.exec_form) paths = expand_words(word, escape, variables);
         if (!paths) return fail(paths.error());
         for (const auto& path : *paths) {

@@ -97,6 +97,8 @@ class Expander {
   int depth_ = 0;
 
  private:
+  // These two add a character to the text and to the current word. append() takes it literally, whereas
+  // append_or_split() ends the word at whitespace.
   void append(char c) {
     expanded_ += c;
     word_ += c;

@@ -86,6 +86,7 @@ class FileReceiver {
   }
 
  private:
+  // Passes DATA packets to `on_chunk` until each file in `pending` has ended with an empty one.
   Task<Result<>> read_files(std::unordered_set<uint32_t> pending, const ChunkHandler& on_chunk) {
     while (!pending.empty()) {
       CO_TRY(const auto message, co_await stream_.read());
@@ -394,6 +395,7 @@ Task<Result<ReceivedDirectory>> receive_directory(Loop& loop, RpcStream& stream,
     bool started = false;
   };
   std::map<uint32_t, PartialFile> pending;
+  // A file's data is collected until it reaches kWriteChunkBytes, or until an empty chunk ends the file.
   const auto on_chunk = [&](uint32_t id, std::string data) -> Task<Result<>> {
     PartialFile& file = pending[id];
     const bool last = data.empty();

@@ -27,6 +27,7 @@ struct IpNetwork {
   int family = AF_INET, prefix = 32;
 };
 
+// Parses an IPv4 or IPv6 CIDR. An address without a prefix length is a network of that one address.
 std::optional<IpNetwork> parse_network(const std::string& text) {
   const size_t slash = text.find('/');
   IpNetwork n;

@@ -32,6 +32,7 @@ Result<SearchTerm> parse_search_term(const std::string& text) {
   SearchTerm out{"docker.io", text};
   const size_t slash = text.find('/');
   const std::string first = text.substr(0, slash);
+  // As in an image reference, the first component names a registry only if it looks like a host.
   if (slash != std::string::npos && (first.find_first_of(".:") != std::string::npos || first == "localhost"))
     out = {first == "index.docker.io" ? "docker.io" : first, text.substr(slash + 1)};
   if (out.index == "docker.io" && out.term.starts_with("library/")) out.term.erase(0, 8);

@@ -46,6 +46,7 @@ Task<bool> LeadershipCheck::confirm(raft::Id excluded) {
   size_t voters = 0;
   for (const raft::Server& server : raft_.replica().newest_configuration()) {
     if (server.role != raft::Role::kVoter) continue;
+    // An excluded voter still counts toward the size of the majority.
     ++voters;
     if (server.id == excluded) continue;
     if (server.id == raft_.id()) {

@@ -98,6 +98,7 @@ void PathMtuMonitor::on_announcement(const std::string& node, int mtu) {
 // A lost probe counts only if a small one was answered. Otherwise an outage would look like a narrow path.
 std::vector<PathMtuMonitor::Probe> PathMtuMonitor::next_round(const Responsiveness& responsiveness) {
   std::vector<Probe> out;
+  // The loop runs over a copy, because a finished search leaves `searching_`.
   for (const auto& node : std::set(searching_)) {
     Path& path = paths_.at(node);
     if (!path.search) continue;

@@ -8,6 +8,7 @@ namespace panal {
 
 using Kind = AddressSource::Kind;
 
+// Returns the host's addresses as pairs of an interface name and an IP address.
 static HostAddresses by_interface(const NetworkFacts& facts) {
   HostAddresses pairs;
   for (const InterfaceAddress& entry : facts.host) pairs.emplace_back(entry.interface, entry.address);
@@ -88,6 +89,7 @@ static uint16_t listen_port(const Membership& membership) {
 }
 
 Result<> check_address_options(const AddressOptions& options, const NetworkFacts& facts) {
+  // The setters validate each option, and their results are discarded.
   Membership unused;
   TRYV(set_listen(options.listen, facts, unused));
   TRYV(set_data_path(options.data_path, facts, unused));

@@ -65,6 +65,8 @@ Task<void> AddressTracker::run(uint64_t generation) {
   }
 }
 
+// Resolves the advertised host name and reconciles with the result, unless the tracker has stopped or the
+// name has changed meanwhile.
 Task<void> AddressTracker::resolve_name(uint64_t generation) {
   const AddressSource source = deps_.identity.membership().sources.advertise;
   auto resolved = co_await deps_.network.resolve(source.name);
@@ -82,7 +84,8 @@ std::optional<Duration> AddressTracker::poll_interval() const {
   return deps_.loop.now() - last_host_change_ < kDnsUpdatePeriod ? kRetryInterval : kResolveInterval;
 }
 
-// Returns the IP address of another manager. Without one, a documentation address selects the default route.
+// Returns the destination whose route shows which of the host's addresses this node sends from: the IP
+// address of another manager, or else a documentation address, which selects the default route.
 std::string AddressTracker::route_destination() const {
   const Membership& membership = deps_.identity.membership();
   for (const auto& [id, address] : membership.managers)
@@ -133,6 +136,7 @@ void AddressTracker::update_host(std::vector<InterfaceAddress> host) {
 
   bool has_new_address = false;
   for (const InterfaceAddress& entry : host)
+    // An address that has only returned does not count as new.
     has_new_address |= removed_.erase(entry.address) == 0 && !find_address(host_, entry.address);
   host_ = std::move(host);
   if (has_new_address)

@@ -71,8 +71,8 @@ std::string ManagerHost::address_of(const Peer& peer) const {
 }
 
 // Returns the address and port of a Raft member inside the tunnel, or an empty string if it is unknown or the
-// swarm does not use the tunnel. The store is the first to know a new member, but it is empty or outdated
-// until there is a leader.
+// swarm does not use the tunnel. The peer directory is asked first, because the store is empty or outdated
+// until there is a leader. The store is the fallback, because it is the first to know a new member.
 std::string ManagerHost::tunnel_address_of(raft::Id id) const {
   const PeerDirectory& directory = deps_.directory;
   if (!directory.settings().uses_tunnel()) return "";
@@ -95,6 +95,7 @@ void ManagerHost::restart_with_retry() {
 Task<void> ManagerHost::retry_start() {
   while (is_retrying() && !stopping_) {
     co_await deps_.loop.sleep(kManagerRetryInterval);
+    // The retries may have ended during the sleep. A leave or a recovery in progress postpones the attempt.
     if (!is_retrying() || stopping_ || deps_.identity.lock().changing_membership) continue;
     if (const auto started = start(RaftStartMode::kRestart); !started) {
       start_error_ = started.error().message;

@@ -36,6 +36,7 @@ void SnapshotTaker::write_next_chunk() {
     std::shared_ptr<SnapshotWriter> writer;
     Result<std::shared_ptr<const SnapshotFile>> done;
   };
+  // `make_chunk` is null after the last chunk. `done` holds an error, or else the file once it is finished.
   const auto work = std::make_shared<Work>(job_->source->next_chunk(), job_->writer);
   disk_.run_in_background(
       [work] {
@@ -45,6 +46,7 @@ void SnapshotTaker::write_next_chunk() {
           work->done = std::unexpected(added.error());
       },
       [this, alive = std::weak_ptr<Job>(job_), work] {
+        // The job has been cancelled, or this object no longer exists.
         if (alive.expired()) return;
         if (work->done && work->make_chunk) return write_next_chunk();
         Snapshot snapshot = std::move(job_->snapshot);

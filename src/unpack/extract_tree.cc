@@ -264,6 +264,8 @@ Result<Fd> open_target(const TreeJob& job, const std::string& path) {
 
 }  // namespace
 
+// Enters the container's root file system, and extracts the archive on standard input into the directory
+// `requested_path`.
 Result<> put_path(const TreeJob& job, const std::string& requested_path) {
   TRYV(enter_sandbox(job));
   const std::string path = absolute_path(requested_path);

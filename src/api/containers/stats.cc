@@ -17,6 +17,7 @@ static JsonObject cpu_json(const CgroupStats& u) {
     usage["percpu_usage"] = per_cpu;
   }
   JsonObject out{{"cpu_usage", usage}};
+  // An empty sample has no host CPU time, and omits the host's fields.
   if (u.host_cpu_ns) {
     out["system_cpu_usage"] = u.host_cpu_ns;
     out["online_cpus"] = u.online_cpus;
@@ -28,6 +29,7 @@ static JsonObject cpu_json(const CgroupStats& u) {
 
 static JsonObject memory_json(const CgroupStats& usage) {
   JsonObject out;
+  // An empty sample, such as that of a stopped container, gives an empty object.
   if (usage.memory_bytes == 0 && usage.memory.empty()) return out;
   JsonObject stats;
   for (const auto& [name, value] : usage.memory) stats[name] = value;
@@ -148,6 +150,7 @@ static Task<Result<>> stats(Api& api, Call& call) {
     co_await call.http.reply(200, encode_sample(take_sample(deps, live->record)));
     co_return Result<>{};
   }
+  // A disconnect wakes the wait between two samples.
   call.http.on_close([live, &deps] { live->changed.notify(deps.loop); });
   CO_TRYV(co_await call.http.begin_chunked(200, "application/json"));
   while (!call.http.is_closed() && !live->removed) {

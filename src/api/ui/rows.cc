@@ -70,6 +70,7 @@ static JobProgress count_tasks(const Store& store, const Service& service) {
 // Returns the number of tasks that a job must complete, or 0 for other services.
 static uint64_t completions_of(const Service& service, const JobProgress& count) {
   if (service.spec.mode == ServiceMode::kReplicatedJob) return service.spec.total_completions;
+  // For a global job, `desired` counts only the tasks that have yet to finish.
   return service.spec.mode == ServiceMode::kGlobalJob ? count.completed + count.desired : 0;
 }
 
@@ -85,12 +86,12 @@ static Json ports_json(const std::vector<PortConfig>& ports) {
   return out;
 }
 
-// Counts the slots that have finished their step of the current update.
+// Counts the replicas whose new task the current update has finished monitoring.
 static uint64_t count_updated_slots(const Store& store, const Service& service) {
   uint64_t out = 0;
   for (const auto& id : store.indexes.tasks_by_service(service.meta.id)) {
     const ClusterTask& task = *store.task(id);
-    // A new task gets its verdict once the update has finished monitoring it.
+    // The verdict of a new task is pending for as long as the update monitors it.
     out += task.desired_state == TaskState::kRunning && task.spec_version == service.update->target_version &&
            task.verdict != Verdict::kPending;
   }

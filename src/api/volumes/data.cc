@@ -38,8 +38,9 @@ static Task<Result<>> handle_backup(Api& api, Call& call) {
   co_return co_await call.http.end_chunked();
 }
 
-// Returns the ID of the node that has the local volume `source`, or an empty string for the primary. Without
-// the parameter `node`, that is the node that reports it as diverged data, or else this node if it has it.
+// Returns the ID of the node that has the local volume `source`, or an empty string for the primary. The
+// parameter `node` decides if it is set. Otherwise, it is the node on which a failover has left writes in a
+// volume of that name (a diverged volume), or else this node if it has the volume.
 static Result<std::string> find_source_node(ApiDeps& deps, const Call& call, const std::string& source) {
   if (!deps.swarm) return "";
   if (const std::string name = resolve_self(deps, call.request().param("node")); !name.empty()) {

@@ -33,7 +33,8 @@ bool is_true(const Json& value) {
   return member(value, kTemplatePointer) || is_template_true(underlying(value));
 }
 
-// Returns the member `name`, or a record's hidden field with that name, or null.
+// Returns the member `name`, or null. A record, which is an object that stands for a Go struct, may also keep
+// the field among the hidden ones in its marker.
 const Json* select_field(const Json& value, std::string_view name) {
   if (const Json* found = member(value, name)) return found;
   const Json* mark = member(value, kTemplateRecord);
@@ -104,6 +105,7 @@ class TemplateExecutor {
     if (node.kind == Node::kCall) return execute_template_call(node, dot);
     if (node.kind == Node::kBreak) return Flow::kBreak;
     if (node.kind == Node::kContinue) return Flow::kContinue;
+    // The variables that a block or its pipeline declares go out of scope at the end of the block.
     const size_t variable_count = variables_.size();
     TRY(const Json value, evaluate_pipeline(node.pipeline, dot));
     if (node.kind == Node::kPrint) {
@@ -187,6 +189,8 @@ class TemplateExecutor {
     if (Json* existing = find_variable(name)) *existing = value;
   }
 
+  // Passes each command's result to the next, and returns the last one. That value is also declared (:=) or
+  // assigned (=) to the pipeline's variables.
   Result<Json> evaluate_pipeline(const TemplatePipeline& pipeline, const Json& dot) {
     Json value;
     for (size_t i = 0; i < pipeline.commands.size(); ++i) {

@@ -48,6 +48,7 @@ void BuildKitStepReporter::on_plan(const Dockerfile& file, const BuildPlan& plan
   for (size_t i = 0; i < file.stages.size(); ++i) {
     const Stage& stage = file.stages[i];
     StageProgress state;
+    // An unnamed stage is labeled by its index, unless it is the only stage.
     state.label = platform_ + (!stage.name.empty()      ? stage.name + " "
                                : file.stages.size() > 1 ? "stage-" + std::to_string(i) + " "
                                                         : "");

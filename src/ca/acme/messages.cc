@@ -23,8 +23,10 @@ bool is_https_url(std::string_view url) {
 }
 
 bool is_base64url(std::string_view text) {
-  const auto is_digit = [](char c) { return std::isalnum(static_cast<uint8_t>(c)) || c == '-' || c == '_'; };
-  return !text.empty() && text.size() <= kMaxTokenBytes && std::ranges::all_of(text, is_digit);
+  const auto is_in_alphabet = [](char c) {
+    return std::isalnum(static_cast<uint8_t>(c)) || c == '-' || c == '_';
+  };
+  return !text.empty() && text.size() <= kMaxTokenBytes && std::ranges::all_of(text, is_in_alphabet);
 }
 
 std::string base64url(std::string_view bytes) {
@@ -83,6 +85,8 @@ static Result<Status> read_status(const Json& object) {
 
 // ---- Problems
 
+// Reads a problem document, and appends the details of its subproblems unless they are already included.
+// Returns nullopt if `object` has neither a type nor a detail.
 static std::optional<Problem> read_problem(const Json& object) {
   constexpr std::string_view kPrefix = "urn:ietf:params:acme:error:";
   std::string type = str(member(object, "type")), detail = str(member(object, "detail"));
@@ -121,6 +125,7 @@ Result<Order> parse_order(std::string_view body) {
   TRY(const Json json, parse_document(body));
   Order order{.error = read_problem(member(json, "error"))};
   TRY(order.status, read_status(json));
+  // Each URL is required only in the status in which the client needs it.
   const JsonArray& authorizations = elements(member(json, "authorizations"));
   if (authorizations.size() == 1) {
     TRY(order.authorization, read_url(authorizations.front(), "the authorization"));

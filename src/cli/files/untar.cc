@@ -38,6 +38,7 @@ class TarExtractor {
       if (status < ARCHIVE_WARN) return archive_error();
       TRYV(extract_entry(reader.get(), entry));
     }
+    // Children come before their parents, whose final mode may deny access to them.
     for (const DeferredDirectory& dir : dirs_ | std::views::reverse) apply_directory_metadata(dir);
     return bytes_;
   }
@@ -57,6 +58,7 @@ class TarExtractor {
     std::string path = clean_path(entry_path ? entry_path : "");
     std::string rest = path;
     if (!archive_root_.empty()) {
+      // An entry outside `archive_root_` keeps its path.
       if (path != archive_root_ && !path.starts_with(archive_root_ + "/")) return path;
       rest = path.size() > archive_root_.size() ? path.substr(archive_root_.size() + 1) : "";
     }

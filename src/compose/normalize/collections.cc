@@ -40,6 +40,7 @@ Result<> check_string_items(YamlNode& list, const FieldContext& ctx) {
     if (!item.is_scalar() || item.is_null()) return ctx.invalid(item, "must contain only strings");
     if (!ctx.field.accepts_numbers)
       return ctx.invalid(item, "must contain only strings: put " + item.text + " in quotes");
+    // Before the merge (`is_partial`), a number keeps its type if the field distinguishes it from a string.
     if (!ctx.paths.is_partial || !distinguishes_numbers(ctx)) item.kind = Kind::kString;
   }
   return {};
@@ -56,6 +57,7 @@ void drop_duplicates(YamlNode& list, const FieldContext& ctx) {
   });
 }
 
+// Replaces a command string with the list of its shell words.
 Result<> split_command(YamlNode& node, const FieldContext& ctx) {
   auto args = split_shell_words(node.text, is_stack(ctx) ? ShellSyntax::kStack : ShellSyntax::kCompose);
   if (!args) return ctx.invalid(node, "has an unterminated quote or an unquoted parenthesis: " + node.text);
@@ -168,6 +170,7 @@ Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx) {
   YamlNode map = YamlNode::map(node.mark);
   map.tag = node.tag;
   MapIndex index(map);
+  // The input is a list of "name=value" items or a map, so only one of the next two loops has any work.
   for (const YamlNode& item : node.items) {
     if (!item.is_string()) return ctx.invalid(item, "must contain strings such as \"name=value\"");
     const size_t equals = item.text.find('=');

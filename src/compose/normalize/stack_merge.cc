@@ -85,6 +85,9 @@ bool changes_log_driver(const YamlNode& base, const YamlNode& overlay) {
   return !earlier.empty() && !later.empty() && earlier != later;
 }
 
+// Merges one field of the later file, `overlay`, into `base`. Objects and maps are merged and lists are
+// appended. A command or a scalar replaces the earlier one unless it is empty or zero. Another log driver
+// replaces all of `logging`.
 void merge_value(YamlNode& base, YamlNode& overlay, const Field& field) {
   if (replaces(base, overlay) || (field.name == "logging" && changes_log_driver(base, overlay))) {
     base = std::move(overlay);
@@ -143,6 +146,8 @@ void merge_section(YamlNode& base, YamlEntry& section) {
 }  // namespace
 
 void merge_stack_files(YamlNode& base, YamlNode overlay) {
+  // Sections of named objects that both files have follow the stack's rules. All other entries are collected
+  // in `rest`, and follow Compose's rules.
   YamlNode rest = YamlNode::map();
   for (YamlEntry& section : overlay.entries) {
     const Field* field = find_field(kFileSchema, section.key);

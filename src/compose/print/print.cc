@@ -43,6 +43,7 @@ bool is_ambiguous_scalar(const std::string& text) {
 std::string in_double_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
+    // Each character of kLetters is escaped with the character at the same position in kNames.
     static constexpr std::string_view kLetters = "\n\t\r\"\\\a\b\v\f\x1b";
     static constexpr std::string_view kNames = "ntr\"\\abvfe";
     const size_t letter = kLetters.find(c);
@@ -115,6 +116,8 @@ class YamlWriter {
     }
   }
 
+  // Writes a non-empty map. If it is a list item (`in_list`), its first key stays on the line of the dash.
+  // The same holds for the first item in write_list().
   void write_map(const YamlNode& node, const std::string& indent, bool in_list) {
     bool follows_dash = in_list;
     if (!in_list && !out.empty()) out += "\n";

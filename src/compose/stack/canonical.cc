@@ -34,7 +34,8 @@ bool is_user_map(std::string_view key) {
   return key == "Labels" || key == "Options" || key == "DriverOpts" || key == "Sysctls";
 }
 
-// Drops empty members and sorts the others by key, so that equal values have equal text.
+// Drops empty members and sorts the others by key, so that equal values have equal text. `name` is the key
+// under which `value` is stored, and decides which empty members count.
 Json prune_empty(const Json& value, std::string_view name) {
   if (value.is_array()) {
     JsonArray items;
@@ -90,7 +91,8 @@ void normalize_container(JsonObject& container) {
   Capabilities capabilities = normalized_capabilities(added, ensure_array(container, "CapabilityDrop"));
   container["CapabilityAdd"] = std::move(capabilities.added);
   container["CapabilityDrop"] = std::move(capabilities.dropped);
-  // The order of one name's addresses matters.
+  // An entry is "ADDRESS NAME". The sort is by name and stable, because the order of one name's addresses
+  // matters.
   std::ranges::stable_sort(ensure_array(container, "Hosts"), {}, [](const Json& line) {
     const std::string text = str(line);
     return text.substr(text.find(' ') + 1);

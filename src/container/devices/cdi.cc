@@ -194,6 +194,7 @@ std::string_view required_version(const SpecFile& f, std::string_view device_cla
                      : "0.3.0";
 }
 
+// Fails unless the declared CDI version is known and has all features that the file uses.
 Result<> check_version(const SpecFile& f, std::string_view device_class) {
   // kVersions is in ascending order, so positions in it compare like versions.
   const auto at = [](std::string_view version) { return std::ranges::find(kVersions, version); };
@@ -204,6 +205,8 @@ Result<> check_version(const SpecFile& f, std::string_view device_class) {
   return {};
 }
 
+// Decodes JSON, if the text starts with a brace, or else YAML. It rejects unknown fields, which it finds by
+// encoding the result again and comparing the keys.
 Result<SpecFile> parse_spec_file(const std::string& text) {
   const size_t first = text.find_first_not_of(" \t\r\n");
   const bool json = first != std::string::npos && text[first] == '{';
@@ -306,6 +309,7 @@ Result<OciEdits> CdiDevices::edits(const std::vector<std::string>& names) const 
       continue;
     }
     const CdiSpec* spec = it->second;
+    // A spec's common edits apply once, however many of its devices are used.
     if (used.insert(spec).second) out.append(spec->edits);
     out.append(spec->devices.at(name.substr(name.find('=') + 1)));
   }

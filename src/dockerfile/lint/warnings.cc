@@ -61,6 +61,8 @@ bool includes_rule(const std::set<std::string>& list, std::string_view rule) {
 
 }  // namespace
 
+// Records for each instruction its keyword as written, and the options of the first "# check=" comment above
+// it.
 LintWarnings::LintWarnings(const DockerfileSource& source, const LintOptions& options) : options_(options) {
   for (const auto& line : source.lines) {
     const auto words = split_dockerfile_words(line.text, source.escape);
@@ -91,6 +93,8 @@ void LintWarnings::add(std::string_view rule, int line, std::string text, int re
   const auto it = line_options_.find(line);
   const LintOptions& line_options =
       definition.file_scoped || it == line_options_.end() ? kNoOptions : it->second;
+  // An experimental rule must be enabled, and any other runs unless it is skipped. Either can be set for the
+  // whole file or, unless the rule is file-scoped, for one instruction.
   const bool enabled =
       definition.experimental
           ? includes_rule(options_.experimental, rule) || includes_rule(line_options.experimental, rule)

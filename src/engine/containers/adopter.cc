@@ -7,6 +7,8 @@ namespace panal {
 Task<Result<>> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
   const auto no_restarts = co_await deps_.driver.suspend_restarts();
   const std::vector<LivePtr> containers = deps_.records.snapshot();
+  // The volumes and, further down, the addresses and ports of running containers are reserved before any
+  // container is adopted.
   for (const auto& live : containers)
     if (is_up(live->record.state.phase)) deps_.mounts.reserve_volumes(live->record);
   // An exit that is handled any earlier could unmount a volume that another container uses, and a restart
@@ -17,6 +19,7 @@ Task<Result<>> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
   co_await deps_.networking.reserve_recorded();
   for (const auto& live : containers) co_await adopt(live);
 
+  // The container of a build step never outlives the daemon that ran the build.
   for (const auto& live : containers) {
     if (!live->record.is_build_step || live->removed) continue;
     // The removal is forced and includes the anonymous volumes.
@@ -25,7 +28,8 @@ Task<Result<>> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
                 {{"container", live->record.id}, {"error", removed.error().message}});
   }
   if (stop_within_seconds) co_await deps_.lifecycle.interrupt_all(*stop_within_seconds);
-  // Any file may belong to a record that could not be read.
+  // Files without a record are removed only if all records could be read, because they may otherwise belong
+  // to an unreadable one.
   if (!deps_.records.has_unreadable_rows()) deps_.remover.start_removing_orphans();
   co_return Result<>{};
 }

@@ -94,6 +94,7 @@ Task<Result<>> LifecycleDriver::perform(Operation& operation, const lifecycle::A
   co_return Result<>{};
 }
 
+// Sets up a run and reports SetupDone. If either fails, it rolls the setup back and reports StartFailed.
 Task<Result<>> LifecycleDriver::set_up(Operation& operation) {
   // The setup fills in a copy of the record. Its networks and ports are stored with the result of the start.
   Container draft = operation.live->record;
@@ -118,6 +119,8 @@ Task<Result<>> LifecycleDriver::start_process(Operation& operation) {
   co_return co_await step(operation, lifecycle::ProcessStarted{});
 }
 
+// Starts the log processing of a new run, and updates the containers that link to this one, wait for it to
+// restart, or share its namespaces.
 void LifecycleDriver::announce_start(const LivePtr& live) {
   deps_.bundles.after_start(live);
   // Running containers that joined a namespace of the previous run are still in that old namespace. They are
@@ -149,6 +152,7 @@ Task<Result<>> LifecycleDriver::freeze(Operation& operation) {
 
 Task<Result<>> LifecycleDriver::unfreeze(Operation& operation, lifecycle::Unfreeze action) {
   const auto resumed = co_await deps_.runtime.resume(operation.live->record.id);
+  // An unfreeze that is not `requested` only lets a signal take effect, so its failure is ignored.
   if (!resumed && action.requested) co_return resumed;
   co_return co_await step(operation, lifecycle::Unfrozen{action.requested});
 }
@@ -158,6 +162,7 @@ Task<Result<>> LifecycleDriver::await_exit(Operation& operation, lifecycle::Awai
   LiveContainer& live = *operation.live;
   operation.lock.reset();  // handling the exit needs the mutex
   const MonoTime begin = loop.now();
+  // `exit_count` identifies the current run, and increases once that run has been torn down.
   while (live.exit_count == action.run && !live.removed) {
     std::optional<Duration> remaining;
     if (action.timeout) remaining = begin + *action.timeout - loop.now();

@@ -23,6 +23,8 @@ static void resolve_tmpfs(const MountRequest& request, MountPoint& point) {
 Task<Result<>> MountResolver::resolve(Container& c) {
   CO_TRY(auto requests, mount_requests(c));
   CO_TRYV(inherit(c, requests));
+  // An anonymous volume from -v or the image yields to a mount that --volumes-from has just added at the same
+  // target.
   std::erase_if(requests, [&](const MountRequest& request) {
     return request.is_implicit_volume() && has_mount_at(c, clean_absolute_path(request.mount.target));
   });
@@ -56,6 +58,7 @@ Result<> MountResolver::inherit(Container& c, const std::vector<MountRequest>& r
     const auto source = deps_.records.find(from.container);
     if (!source) return fail(Code::kInvalid, source.error().message);
     for (MountPoint point : (*source)->record.mounts) {
+      // A tmpfs or an image mount belongs to one container, and is not inherited.
       const bool is_private = point.type == "tmpfs" || point.type == "image";
       if (is_private || explicit_targets.contains(point.destination)) continue;
       point.rw = point.rw && !from.read_only;

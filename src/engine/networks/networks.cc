@@ -54,6 +54,7 @@ Task<Result<>> Networks::ensure_predefined(std::string name, std::string driver,
   network.name = name;
   network.driver = driver;
   network.created = loop_.wall_now();
+  // A stored network keeps its ID and its settings.
   for (const auto& [id, stored] : all())
     if (stored.name == name) network = stored;
 
@@ -77,6 +78,7 @@ Task<Result<>> Networks::remove_default_bridge() {
 
 Task<Result<>> Networks::setup(bool has_running_containers) {
   CO_TRYV(co_await kernel_.setup());
+  // The settings disable the default bridge, but it still exists and running containers may use it.
   const bool keeps_bridge = !options_.defaults.bridge && has_running_containers && !is_disabled("bridge");
   if (keeps_bridge) log::warn("cannot remove the default bridge while containers are running");
   if (options_.defaults.bridge || keeps_bridge) {
@@ -153,7 +155,8 @@ Result<> Networks::allocate_interface_and_subnets(Network& network) {
   if (network.enable_ipv6 && !kernel_.has_ipv6())
     return fail(Code::kInvalid, "IPv6 is not enabled on this host's kernel");
 
-  // Without this, the network would adopt the default bridge through its alias.
+  // The default bridge has the alternative name docker0. If this network requests that name for its own
+  // bridge, the alias is removed first, or the network would adopt the default bridge. A failure restores it.
   if (bridge_options_of(network).name == kDocker0Interface) kernel_.alias_as_docker0("");
   auto chosen = interfaces_.choose(network);
   if (chosen) chosen = subnets_.choose_subnets(network);

@@ -1,5 +1,6 @@
 // The registry of the RPC methods that a transport serves. It authorizes each call and tracks the running
-// ones. The daemon's and the simulator's transports share it.
+// ones. The daemon's and the simulator's transports share it. The roster gives each node's current role,
+// which may differ from the one in its certificate.
 #pragma once
 #include <list>
 #include <map>

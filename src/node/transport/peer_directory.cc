@@ -69,6 +69,8 @@ void PeerDirectory::merge(const DirectorySummary& summary, const std::string& au
   if (!summary.settings.has_tunnel()) return;
   if (summary.own_index != 0) own_index_ = summary.own_index;
 
+  // A current summary replaces the list of managers. A stale one only adds to it, and replaces a known entry
+  // only if that is the author's own or has no key.
   if (is_current) manager_ids_.clear();
   for (const TunnelMember& manager : summary.managers) {
     const TunnelMember* known = find(manager.id);
@@ -78,6 +80,7 @@ void PeerDirectory::merge(const DirectorySummary& summary, const std::string& au
 }
 
 void PeerDirectory::put(TunnelMember member) {
+  // A node without an index has no tunnel address yet.
   if (member.index == 0) return;
   if (const TunnelMember* known = find(member.id); known && *known == member) return;
   std::erase_if(members_, [&](const auto& entry) {

@@ -75,6 +75,7 @@ class PeerDirectory {
   // Returns the other managers and a few of the nodes that follow this one, so that the checks of all nodes
   // together grow linearly with the swarm. In a small swarm, these are all other nodes.
   std::vector<TunnelMember> nodes_to_check() const;
+  // Returns the members, the relay and the encrypted networks, from which the tunnel's paths are chosen.
   wireguard::Topology topology(const std::string& own_public_key) const;
 
  private:

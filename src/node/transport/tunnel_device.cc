@@ -30,6 +30,7 @@ Task<Result<>> TunnelDevice::open(const PeerDirectory& directory) {
   co_return Result<>{};
 }
 
+// Starts TunnelPaths, which finds the peers, with the saved endpoints and the hints that arrived earlier.
 Task<Result<>> TunnelDevice::start_paths(wireguard::Topology topology) {
   // Without the file, the node tries the advertised addresses.
   const std::string text = deps_.files->read(endpoints_path(), kMaxEndpointsFileBytes).value_or("{}");
@@ -75,6 +76,7 @@ void TunnelDevice::add_hint(const std::string& node_id, const std::string& ip) {
     early_hints_[node_id] = ip;
 }
 
+// Notifies the owner and starts a save of the endpoints after each change of the paths, until stop().
 Task<void> TunnelDevice::watch_paths() {
   while (is_running_) {
     deps_.on_paths_changed();

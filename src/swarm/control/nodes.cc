@@ -9,6 +9,8 @@
 
 namespace panal::control {
 
+// A promotion needs a release that supports the swarm's features, and a demotion must pass the context's
+// check, if it has one.
 static Result<> check_role_change(const Context& context, const Node& node, NodeRole role) {
   if (role == node.spec.role) return {};
   if (role == NodeRole::kManager)

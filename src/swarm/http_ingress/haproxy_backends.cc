@@ -31,6 +31,8 @@ static std::string haproxy_format_word(std::string_view text) {
   return haproxy_word(escape_bytes(text, "", double_percent));
 }
 
+// Behind a trusted proxy, or as the secondary proxy, which gets its requests from the primary one, HAProxy
+// cannot use the connection's source. The frontend then stores the client's address in txn.client.
 std::string client_address_sample(const HaproxyOptions& options) {
   return options.trusted_ranges.empty() && !options.is_secondary ? "src" : "var(txn.client)";
 }
@@ -89,6 +91,7 @@ class BackendWriter {
   std::string add_userlist(const PasswordUsers& users) {
     std::string text;
     for (const auto& [user, hash] : users) text.append(user).append(":").append(hash).append("\n");
+    // If other users already have the name, the next number is tried.
     for (size_t number = std::hash<std::string>()(text);; ++number) {
       std::string name = fmt::format("users-{:x}", number);
       if (userlists_.try_emplace(name, users).first->second == users) return name;
@@ -153,6 +156,7 @@ class BackendWriter {
   // because only in `replace-header` is the expression a word of its own.
   void add_step(const middleware::RedirectRegex& redirect) {
     const auto rewrite = translate_redirect_regex(redirect);
+    // An expression that cannot be translated for HAProxy makes the route reject all requests.
     if (!rewrite) return line("http-request deny deny_status 503");
     line("http-request set-header x-panal-url %[var(txn.scheme)]://%[req.fhdr(host)]%[pathq]");
     line("http-request set-var(txn.url) req.fhdr(x-panal-url)");

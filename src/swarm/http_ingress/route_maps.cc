@@ -55,7 +55,8 @@ const HttpRoute* best_route(const RouteCandidates& candidates) {
   return std::ranges::max(finalists, {}, specificity_order).route;
 }
 
-// Like best_route(), but also resolves conflicts between sources. A match that another source has taken
+// Like best_route(), but also resolves conflicts between sources, which are the services or containers whose
+// labels define routes. A match is taken if a source of a lower rank has the same host and path, and it then
 // yields to that source. It still competes with the other routes of its own source, which would otherwise
 // receive the requests that it protects.
 const HttpRoute* select_route(const RouteCandidates& matching) {
@@ -114,6 +115,7 @@ bool adds_prefix(const HttpRoute& route) {
   });
 }
 
+// Adds the site's entries to the maps, in the formats that RouteMaps describes.
 void add_site(const std::string& site, const RouteCandidates& candidates, RouteMaps& maps) {
   const WinnersByKey winners = select_routes(candidates);
   // One route serves the whole site, so the proxy can skip the lookup by path.

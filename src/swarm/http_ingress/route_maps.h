@@ -1,5 +1,7 @@
 // Decides ahead of time which route serves each host and path, so that the proxy needs one lookup by host
 // and, only if the host's routes differ by path, a second one by the longest prefix. This code does no I/O.
+//
+// A protected route rejects some or all requests: it has an allowlist, a password or an error.
 #pragma once
 #include <span>
 

@@ -57,7 +57,7 @@ void reconcile_manager_count(Draft& draft) {
   const Node* lost = nullptr;
   for (const auto& [id, node] : draft.base.nodes) {
     const bool is_manager = node.spec.role == NodeRole::kManager;
-    // Wait for a role change that is in progress.
+    // A role that does not match the Raft membership is a change in progress, which must finish first.
     if (is_manager != (node.raft_id != 0) && node.state == NodeState::kReady) return;
     managers += is_manager;
     // The node's last write is no earlier than the one that marked it down.

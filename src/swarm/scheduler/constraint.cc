@@ -9,6 +9,7 @@ namespace panal {
 Result<std::vector<Constraint>> parse_constraints(const std::vector<std::string>& expressions) {
   std::vector<Constraint> out;
   for (const auto& text : expressions) {
+    // The operator is the first "==" or "!=" in the expression.
     size_t position = text.find("==");
     const size_t not_equal = text.find("!=");
     Constraint constraint;
@@ -66,6 +67,7 @@ static bool matches_address(const std::string& address, const std::string& expec
 bool matches(const Constraint& constraint, const Node& node) {
   if (lower(constraint.key) == "node.ip")
     return matches_address(node.address, constraint.value) == constraint.equal;
+  // Values are compared as case-insensitive glob patterns, and architectures by their canonical names.
   std::string value = node_attribute(constraint.key, node), expected = constraint.value;
   if (lower(constraint.key) == "node.platform.arch") expected = canonical_architecture(expected);
   const bool is_match = glob_match(lower(expected), lower(value));

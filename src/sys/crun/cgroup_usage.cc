@@ -15,9 +15,8 @@ namespace {
 constexpr const char* kCgroupRoot = "/sys/fs/cgroup";
 
 std::string read_text(const std::string& path) { return read_file(path, 1 << 20).value_or(""); }
-uint64_t read_number(const std::string& path) {
-  return std::strtoull(read_text(path).c_str(), nullptr, 10);
-}  // "max" is read as 0
+// Returns 0 for a missing file and for "max".
+uint64_t read_number(const std::string& path) { return std::strtoull(read_text(path).c_str(), nullptr, 10); }
 
 // Parses a cgroup file whose lines are "NAME VALUE". The result is empty if the file cannot be read.
 std::map<std::string, uint64_t> read_counters(const std::string& path) {

@@ -77,6 +77,7 @@ static bool is_alive(int64_t pid, int64_t started) {
   const auto stat = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
   const size_t close = stat ? stat->rfind(')') : std::string::npos;
   if (close == std::string::npos) return false;
+  // The command name may contain spaces, so the split starts after it, at field 3.
   const auto fields = split(std::string_view(*stat).substr(close + 2), ' ');
   return fields.size() > 19 && parse_int(fields[19]) == started;
 }
@@ -90,6 +91,7 @@ bool is_cgroup_frozen(const std::string& cgroup, const std::string& cgroup_root)
   const auto read_value = [](const std::string& file) {
     return std::string(trim(read_file(file, 64).value_or("")));
   };
+  // freezer.state belongs to cgroup v1, and cgroup.freeze to v2.
   const std::string state = read_value(cgroup_root + "/freezer" + cgroup + "/freezer.state");
   return state == "FROZEN" || state == "FREEZING" ||
          read_value(cgroup_root + cgroup + "/cgroup.freeze") == "1";
@@ -129,10 +131,12 @@ bool remove_exited_container(const std::string& state, const std::string& cgroup
         config && config->contains("\"poststop\":["))
       return false;
   const std::string path = str(*group);
+  // Only a path below the cgroup root may be removed, and only after the init process has exited.
   if (path.size() < 2 || path[0] != '/' || path.find("/..") != std::string::npos ||
       is_alive(pid->get_int64(), started->get_int64()))
     return false;
   if (!remove_dir(cgroup_root + path)) return false;  // the kernel keeps a cgroup that has processes
+  // With cgroup v1, each controller has its own hierarchy below the root.
   for (const auto& name : list_dir(cgroup_root))
     if (!remove_dir(cgroup_root + "/" + name + path)) return false;
   return remove_state(state);

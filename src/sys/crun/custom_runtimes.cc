@@ -24,6 +24,7 @@ Result<> CustomRuntimes::assign(const std::string& id, const NamedRuntime& progr
     return fail(Code::kInvalid, "runtime " + program.name + ": exec: \"" + program.path +
                                     "\": executable file not found in $PATH");
   const std::string dir = dir_ + "/" + id;
+  // The runtime keeps its own state in the container's directory, next to the record.
   found.args.push_back(kRootFlag + dir);
   TRYV(make_dirs(dir, 0700));
   return write_file_atomic(dir + "/program", encode_json(found));
@@ -38,7 +39,8 @@ std::optional<NamedRuntime> CustomRuntimes::find(const std::string& id) const {
 
 Result<> CustomRuntimes::remove(const std::string& id) const { return remove_tree(dir_ + "/" + id); }
 
-// conmon writes the PID file once the container is created.
+// The --root flag that assign() adds ends with the container's ID. conmon writes the PID file once the
+// container is created, so the creation is in progress while that file is missing.
 std::string CustomRuntimes::container_being_created(const std::vector<std::string>& args) const {
   const std::string root_flag = kRootFlag + dir_ + "/";
   const auto root = std::ranges::find_if(args, [&](const auto& arg) { return arg.starts_with(root_flag); });

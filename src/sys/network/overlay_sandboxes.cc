@@ -58,7 +58,8 @@ static Result<bool> program_peers(const OverlayPlan& plan, const std::vector<Ove
   bool changed = false;
   std::set<netlink::FdbEntry> wanted;
   for (const auto& peer : peers) {
-    // The host would send a packet for a tunnel address to its default gateway, in plain text.
+    // A peer on the other underlay is skipped. From the host's namespace, a packet for a tunnel address would
+    // go to the default gateway in plain text.
     if (underlay_of(peer.node_address) != underlay) continue;
     wanted.insert({peer.mac, peer.node_address});
     if (!fdb.contains({peer.mac, peer.node_address})) {
@@ -82,7 +83,8 @@ static Result<bool> program_peers(const OverlayPlan& plan, const std::vector<Ove
 
 Task<Result<bool>> OverlaySandboxes::ensure(OverlayPlan plan) {
   auto lock = co_await mutex_.lock(loop_);
-  // After a failure, a repair must not bring back the device of an earlier plan.
+  // The plan is stored first, so that after a failure a repair cannot bring back the device of an earlier
+  // one.
   plans_[plan.sandbox] = plan;
   CO_TRY(const bool existed, co_await blocking(loop_, [plan] { return ensure_overlay(plan); }));
   if (existed) co_return true;
@@ -123,6 +125,7 @@ Task<Result<>> OverlaySandboxes::set_peers(std::string sandbox, std::vector<Over
   auto lock = co_await mutex_.lock(loop_);
   const auto found = plans_.find(sandbox);
   if (found == plans_.end()) co_return fail(Code::kNotFound, "the overlay in " + sandbox + " is not set up");
+  // The entry stays absent after a failure, so that the next call is not skipped.
   peers_.erase(sandbox);
   CO_TRYV(co_await blocking(loop_, [plan = found->second, peers] { return program_peers(plan, peers); }));
   peers_[sandbox] = std::move(peers);
@@ -140,6 +143,7 @@ Task<Result<bool>> OverlaySandboxes::repair(std::string sandbox) {
   auto lock = co_await mutex_.lock(loop_);
   const auto plan = plans_.find(sandbox);
   const auto peers = peers_.find(sandbox);
+  // Only an overlay whose plan and programmed peers are known can be restored.
   if (plan == plans_.end() || peers == peers_.end()) co_return false;
   auto work = [plan = plan->second, peers = peers->second]() -> Result<bool> {
     TRY(const bool existed, ensure_overlay(plan));

@@ -28,6 +28,7 @@ void for_each_slot_count(const std::function<void(int slots)>& fn) {
 static std::string versioned(std::string_view table, const std::string& body) {
   uint64_t hash = 14695981039346656037ull;  // FNV-1a
   for (const char c : body) hash = (hash ^ static_cast<uint8_t>(c)) * 1099511628211ull;
+  // The table is declared before it is deleted, so that the deletion cannot fail if it does not exist.
   return fmt::format("table {0} {{ }}\ndelete table {0}\ntable {0} {{\n  comment \"{1}{2:016x}\"\n{3}}}\n",
                      table, kCommentPrefix, hash, body);
 }

@@ -192,6 +192,7 @@ Result<WireguardState> read_device(const std::string& sandbox, WallTime now) {
 }  // namespace
 
 Task<bool> KernelWireguard::is_available() {
+  // The empty path keeps the thread in the host's namespace.
   return blocking(loop_, [] { return DeviceSocket::open("").has_value(); });
 }
 

@@ -7,6 +7,7 @@ namespace panal {
 
 class KernelWireguard final : public WireguardDevice {
  public:
+  // `sandbox` is the path of the network namespace that holds the device.
   KernelWireguard(Loop& loop, std::string sandbox) : loop_(loop), sandbox_(std::move(sandbox)) {}
 
   // Returns whether the kernel supports WireGuard. The check makes the kernel load the module if it has one.

@@ -20,6 +20,7 @@ static constexpr Duration kAttachRetryDelay = 50ms;
 // Direct I/O needs blocks that are at least as large as those of the disk below.
 static constexpr uint32_t kLoopBlockBytes = 4096;
 
+// Returns the loop device whose backing file has the device and inode numbers of `file`, if there is one.
 static std::optional<LoopDevice> find_attached(const Fd& file) {
   struct stat info{};
   if (::fstat(file.get(), &info) != 0) return std::nullopt;
@@ -61,6 +62,7 @@ Result<LoopDevice> attach_loop_device(const std::string& file_path) {
   if (!file) return fail(sys_error(errno, "open", file_path));
   for (int attempt = 0; attempt < kAttachAttempts; ++attempt) {
     if (auto attached = find_attached(file)) return std::move(*attached);
+    // The attempt is repeated if another holder has the lock, or if another program takes the free device.
     if (::flock(file.get(), LOCK_EX | LOCK_NB) == 0)
       if (auto device = attach_free_device(file); device || device.error().code != Code::kConflict)
         return device;

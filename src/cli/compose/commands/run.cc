@@ -25,6 +25,7 @@ Result<std::string> random_slug() {
   return hex(bytes);
 }
 
+// These two return the service's field, and first replace it with an empty list or map unless it is one.
 YamlNode& list_field(YamlNode& service, std::string_view field) {
   YamlNode& node = service.at(field);
   if (!node.is_list()) node = YamlNode::list();

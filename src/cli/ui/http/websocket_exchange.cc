@@ -13,6 +13,7 @@ bool wants_websocket_response(const HttpRequest& request) {
   return is_websocket(request) && !request.path.ends_with("/ws") && !request.path.ends_with("/terminal");
 }
 
+// Accepts the WebSocket handshake, and starts to read so that a close by the browser is noticed.
 Task<Result<>> WebSocketExchange::open() {
   CO_TRY(transport_, co_await accept_websocket(inner_));
   socket_ = std::make_unique<WebSocketStream>(*transport_);
@@ -35,6 +36,7 @@ Task<void> WebSocketExchange::close() {
   on_close_ = nullptr;
   if (!socket_) co_return;
   (void)co_await end_chunked();  // A write fails only if the browser has disconnected.
+  // Wait for the browser to close its side, which ends discard_input(), but not beyond the timeout.
   transport_->close_write();
   const TimerId timeout = loop_.call_after(kCloseHandshakeTimeout, [this] { transport_->close(); });
   co_await scope_.join();
@@ -61,6 +63,7 @@ static std::string close_frame(int status, const std::string& body) {
 }
 
 Task<void> WebSocketExchange::reply(int status, std::string body, std::string) {
+  // If the WebSocket handshake fails, the client gets a plain HTTP error.
   if (!co_await open()) co_return co_await inner_.reply(400, "");
   // These are the last writes, and they fail only if the browser has disconnected.
   if (status < 400) {
