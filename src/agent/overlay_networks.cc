@@ -131,8 +131,8 @@ Task<void> OverlayNetworks::remove_idle(const Assignments& assigned) {
 
   std::set<std::string> candidates = overlays_;
   for (const auto& [id, network] : networks_.all()) {
-    const bool is_current_ingress =
-        network.ingress && network.name != id;  // A retired one is named by its ID.
+    // The current ingress network belongs to IngressMesh. One that the swarm has removed is named by its ID.
+    const bool is_current_ingress = network.ingress && network.name != id;
     if (network.driver == "overlay" && !is_current_ingress) candidates.insert(id);
   }
   for (const NetworkTable& table : assigned.networks) candidates.erase(table.network.meta.id);
@@ -156,11 +156,12 @@ Task<void> OverlayNetworks::remove_idle_local_networks(const Assignments& assign
 }
 
 Task<void> OverlayNetworks::remove_overlay(std::string id) {
+  // The removal uses only the plan's sandbox path, which depends on nothing but the ID.
   ClusterNetwork network;
   network.meta.id = id;
   if (const auto removed = co_await networks_.kernel().remove_overlay(make_plan(network)); !removed)
     log::warn("failed to remove an overlay network", {{"error", removed.error().message}});
-  // Leftover IPsec state only protects a port that no network uses any more.
+  // A failure is ignored, because leftover IPsec state only protects a port that no network uses any more.
   if (const auto encryption = encryption_.extract(id))
     (void)co_await networks_.kernel().remove_encryption(encryption.mapped().port);
   overlays_.erase(id);

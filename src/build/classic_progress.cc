@@ -88,6 +88,7 @@ Task<std::string> ClassicProgress::next() {
     if (!buffer.pending.empty()) {
       std::string out = std::move(buffer.pending);
       buffer.pending.clear();
+      // This wakes a stage that waits in emit() for room in its buffer.
       changed_.notify(loop_);
       co_return out;
     }

@@ -1,5 +1,5 @@
 // Wraps a socket in TLS. A thread relays data between the TLS connection and a socket pair until the daemon
-// closes the connection.
+// closes the connection. LATE(f) is the OpenSSL function f, which is loaded at run time (openssl_loader.h).
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>

@@ -60,6 +60,7 @@ Result<std::vector<BoundSocket>> take_activated_sockets(const std::string& selec
   return out;
 }
 
+// `host` is "ADDRESS:PORT" without a scheme. An IPv6 address is in brackets.
 Result<BoundSocket> bind_tcp(const std::string& host) {
   const size_t colon = host.rfind(':');
   std::string address = host.substr(0, colon);
@@ -87,6 +88,7 @@ Result<ApiListeners> open_api_listeners(const DaemonOptions& options, Systemd& s
       TRY(auto sockets, take_activated_sockets(host.substr(5), supervisor, options, out.warnings));
       for (auto& socket : sockets) bound.push_back(std::move(socket));
     } else {
+      // The only other scheme is "tcp://".
       auto opened = bind_tcp(host.substr(6));
       if (!opened) return fail(wrap("failed to load listeners", opened.error()));
       bound.push_back(std::move(*opened));

@@ -48,6 +48,7 @@ Task<Result<>> Proposer::propose(Command command) {
     if (raft_.is_stopping()) co_return fail(Code::kUnavailable, "this node is leaving the swarm");
     if (replica.is_leader()) {
       co_await wait_while_paused();
+      // Leadership may have been lost during the wait, and the next iteration then forwards the command.
       if (replica.is_leader()) co_return co_await commit(std::move(command));
       continue;
     }

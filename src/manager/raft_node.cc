@@ -104,7 +104,7 @@ void RaftNode::on_replica_event() {
   const auto can_promote = [this](const raft::Server& server) { return is_promotable(server); };
   const Progress progress{replica_.applied(), replica_.leader_id(), replica_.is_ready(),
                           replica_.has_failed(), std::ranges::any_of(replica_.configuration(), can_promote)};
-  if (std::exchange(progress_, progress) == progress) return;  // Only a heartbeat.
+  if (std::exchange(progress_, progress) == progress) return;  // For example, after a heartbeat.
   changed_.notify(deps_.loop);
   listener_.on_progress();
 }

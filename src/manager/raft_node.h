@@ -2,6 +2,8 @@
 // clock, the disk and the other managers. The store changes only when a committed command is applied or a
 // snapshot is installed.
 //
+// A standby is a member that receives the log but does not vote. Promoting it makes it a voter.
+//
 // Call start() once, then stop() and join(). Afterwards the store keeps its last state and every write fails.
 #pragma once
 #include <functional>

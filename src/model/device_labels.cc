@@ -81,6 +81,7 @@ Result<GpuOptions> parse_gpu_options(std::string text) {
   std::string key;
   for (const std::string& token : tokens) {
     const size_t equals = token.find('=');
+    // A CDI name such as "vendor.com/gpu=0" also contains "=", but is a value.
     const bool has_key = equals != std::string::npos && !is_cdi_name(token);
     if (has_key)
       key = token.substr(0, equals);

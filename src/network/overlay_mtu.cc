@@ -26,6 +26,8 @@ OverlayMtu overlay_mtu(const OverlayOptions& options, OverlayFamilies families, 
   const int wanted = options.has_mtu ? options.mtu : std::min(source.device_mtu, kDefaultMtu) - overhead;
   // An interface loses IPv6 if its MTU is below the minimum, so only the IPv4 routes may go lower.
   const int link = families == OverlayFamilies::kDualStack ? std::max(wanted, kMinIpv6Mtu) : wanted;
+  // Routes are also limited by the narrowest path. They need an MTU of their own only if it is below the
+  // link's.
   const int route = std::min(wanted, std::min(path_mtu, source.device_mtu) - overhead);
   return {.link = link, .route = route < link ? route : 0};
 }

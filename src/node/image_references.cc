@@ -28,6 +28,7 @@ void ImageReferences::add(const TaskSpec& spec) {
 bool ImageReferences::matches(const ImagePeers::ImageNames& image) const {
   for (const auto& tag : image.tags)
     if (tags_.contains(tag)) return true;
+  // `image.digests` includes the image's ID, so the ID prefixes are matched against it too.
   for (const auto& digest : image.digests) {
     const auto starts_digest = [&](const std::string& prefix) { return digest.starts_with(prefix); };
     if (digests_.contains(digest) || std::ranges::any_of(id_prefixes_, starts_digest)) return true;

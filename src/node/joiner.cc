@@ -78,6 +78,8 @@ Task<void> Joiner::run(AttemptPtr attempt) {
     if (attempt_ == attempt) response = co_await request_admission(attempt);
   }
 
+  // If `attempt_` has changed, this attempt was cancelled. Otherwise it stops being pending here. Once the
+  // user's request has timed out, a failure can only be reported through error().
   Result<> result = fail(Code::kCancelled, "the attempt to join the swarm was canceled");
   if (attempt_ == attempt) {
     attempt_.reset();

@@ -16,6 +16,7 @@ PrefetchServer::PrefetchServer(Loop& loop, Transport& transport, ImagePeers* ima
 // must poll again.
 Task<Result<std::string>> PrefetchServer::on_prefetch(std::string bytes) {
   CO_TRY(const auto prefetch, decode_json<PrefetchRequest>(bytes));
+  // The response "{}" means that the prefetch has finished. A node that cannot pull reports that at once.
   if (!images_) co_return std::string("{}");
 
   std::shared_ptr<Pull> pull = pulls_[prefetch.image];

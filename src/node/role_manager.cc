@@ -15,6 +15,8 @@ void RoleManager::set_desired_role(NodeRole role) {
 }
 
 void RoleManager::reconcile() {
+  // No change starts while another operation changes the node's identity, or while the manager's start has
+  // failed and is being retried.
   if (stopping_ || !desired_role_ || deps_.identity.lock().is_held() || deps_.host.is_retrying()) return;
   if (!has_role(*desired_role_)) deps_.background.spawn(change_role(*desired_role_));
 }
@@ -31,6 +33,7 @@ Task<void> RoleManager::abort() {
 bool RoleManager::has_role(NodeRole role) const {
   const Membership& membership = deps_.identity.membership();
   if (membership.role != role || !deps_.identity.is_certified_as(role)) return false;
+  // A demotion is complete once the manager has stopped and autolock is off.
   if (role == NodeRole::kWorker) return !deps_.host.manager() && !deps_.vault.requires_unlock_key();
 
   // Check the leader's list as well, because a removed member never sees the removal in its own log.
@@ -50,6 +53,7 @@ Task<void> RoleManager::change_role(NodeRole role) {
               {{"role", name_of(role)}, {"error", changed.error().message}});
     co_await deps_.loop.sleep(kRoleChangeRetryDelay);
   }
+  // This retries a failed change, or follows a role that the leader has assigned in the meantime.
   if (!changed || desired_role_ != role) reconcile();
 }
 

@@ -15,6 +15,8 @@
 namespace panal {
 
 Result<std::vector<ListedEntry>> list_entries(int dir) {
+  // The directory is opened again, because fdopendir() takes ownership of its descriptor and moves its
+  // offset.
   std::unique_ptr<DIR, int (*)(DIR*)> list(
       ::fdopendir(::openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)), ::closedir);
   if (!list) return fail(sys_error(errno, "opendir"));

@@ -126,6 +126,7 @@ ContainerRoutes collect_container_routes(Containers& containers, const Networks&
 
   for (const auto& [source_id, container] : newest) {
     routes.sources.push_back(container_route_source(containers, networks, *container, settings));
+    // The lower rank wins a conflict, so a stopped source yields to every running one.
     if (!routes.running_sources.contains(source_id)) routes.sources.back().rank += kStoppedRank;
   }
   return routes;

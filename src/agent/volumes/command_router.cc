@@ -55,6 +55,7 @@ static Task<Result<std::string>> read_chunk(VolumeCall& call, bool& has_ended) {
   co_return chunk;
 }
 
+// Sends the chunks of an archive, followed by the empty message that marks its end.
 static Task<Result<>> upload(VolumeCall& call, Source input) {
   for (bool has_ended = false; !has_ended;) {
     CO_TRY(std::string chunk, co_await input());
@@ -157,6 +158,7 @@ Result<std::string> CommandRouter::find_primary_node(const std::string& name) co
   if (volume && volume->primary.empty())
     return fail(Code::kConflict, "volume " + name + " has no data yet, because nothing has used it");
   if (volume) return volume->primary;
+  // The swarm has such a volume, but this node does not know its primary.
   if (context_.swarm.volume_names.contains(name))
     return fail(Code::kForbidden,
                 "this worker has no copy of volume " + name + ": run the command on a manager");
@@ -192,6 +194,7 @@ Task<Result<CommandOutput>> CommandRouter::forward(std::string node_id, VolumeCo
   VolumeCall call(context_.loop, **stream, std::make_shared<CancelToken>(), kCommandTimeout);
   CO_TRYV(co_await call.write_message(encode_json(command)));
   if (input) CO_TRYV(co_await upload(call, std::move(input)));
+  // The server first sends the output, if any, then an empty message, and then the result.
   for (;;) {
     CO_TRY(const std::string chunk, co_await call.read_message());
     if (chunk.empty()) break;

@@ -25,6 +25,7 @@ std::vector<std::string> expired_snapshots(const std::vector<KeptSnapshot>& name
                                            const std::vector<RetentionRule>& rules) {
   std::vector<std::string> expired;
   for (const RetentionRule& rule : rules) {
+    // `named` is ordered from oldest to newest, so the first snapshots of a rule expire until `count` remain.
     auto remaining = static_cast<size_t>(std::ranges::count(named, rule.name, &KeptSnapshot::rule));
     for (const KeptSnapshot& snapshot : named)
       if (snapshot.rule == rule.name && remaining-- > rule.count) expired.push_back(snapshot.name);

@@ -39,6 +39,7 @@ int64_t count_containers(ApiDeps& deps, const NamedImage& image) {
   });
 }
 
+// Returns the total size of these blobs on disk. A blob that this node does not store counts as 0.
 static int64_t stored_bytes(const LayerStore& layers, const std::vector<std::string>& digests) {
   int64_t total = 0;
   for (const auto& digest : digests) {

@@ -59,7 +59,8 @@ static Task<Result<std::optional<NodeVolume>>> describe_volume_on(ApiDeps& deps,
 static Task<Result<>> wait_for_creation(ApiDeps& deps, Manager& manager, std::string name,
                                         uint64_t operation_id) {
   CO_TRY(const ClusterVolume* volume, control::find_volume(manager.store(), name));
-  // The request has only changed the options of an existing volume.
+  // If the volume already has data, the request has only changed its options. The operation is then another
+  // request's, such as a move, and is not waited for.
   if (volume->has_data && volume->operation) co_return Result<>{};
   CO_TRYV(co_await manager.volumes().wait_for_operation(volume->meta.id, operation_id, kCreationTimeout));
   co_await wait_until_mountable(deps, name);

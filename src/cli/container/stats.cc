@@ -168,6 +168,7 @@ Result<int> show_stats(Session& session) {
     screen.pop_back();
     write_or_exit(1, screen + "\x1b[J");
   }
+  // With --no-stream, each thread ends after one sample, and the table is printed once all have ended.
   while (!collector.is_done()) ::usleep(10'000);
   if (one_shot) {
     TRY(const std::string text,

@@ -73,6 +73,7 @@ std::string short_id(std::string_view id) {
 }
 
 std::string ellipsize(std::string_view text, size_t max_characters) {
+  // These are the byte offsets of the UTF-8 characters. An invalid byte counts as one character.
   std::vector<size_t> offsets;
   for (size_t offset = 0; offset < text.size();
        offset += std::max<size_t>(1, utf8_length(text.substr(offset))))
@@ -112,6 +113,7 @@ bool natural_less(std::string_view a, std::string_view b) {
   };
   while (!a.empty() && !b.empty()) {
     if (is_digit(a[0]) && is_digit(b[0])) {
+      // take_digits() drops leading zeros, so the shorter run of digits is the smaller number.
       const auto left = take_digits(a), right = take_digits(b);
       if (left.size() != right.size()) return left.size() < right.size();
       if (left != right) return left < right;

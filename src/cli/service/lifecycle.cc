@@ -35,6 +35,7 @@ Result<> set_initial_mode(const Args& args, JsonObject& spec) {
   if (mode == "replicated-job" && !args.has("max-concurrent"))
     ensure_object(ensure_object(spec, "Mode"), "ReplicatedJob")["MaxConcurrent"] =
         args.has("replicas") ? args.get_int("replicas") : 1;
+  // Every other valid mode has set "Mode" above.
   if (mode == "replicated" || spec.contains("Mode")) return {};
   return fail(Code::kInvalid, "Unknown mode: " + mode + ", only replicated and global supported");
 }
@@ -121,6 +122,7 @@ Result<int> update_service(Session& session) {
   TRYV(raise_api_version_for_swap(session));
   const std::string name = session.args.positional[0];
   const auto edit = [&](JsonObject& spec) -> Result<> {
+    // A rollback needs no edit, because the daemon restores the previous spec.
     if (session.args.get_bool("rollback")) return {};
     TRYV(apply_scalar_flags(session.args, spec));
     TRYV(apply_list_flags(session, spec));

@@ -181,6 +181,7 @@ Result<> fill_defaults(YamlNode& model, const std::string& project, const PathCo
       if (networks && networks->find("default")) needs_default = true;
     }
   }
+  // The default network is declared implicitly. at() adds it with a null value if it is missing.
   if (needs_default) {
     YamlNode& networks = model.at("networks");
     if (networks.is_null()) networks = YamlNode::map();

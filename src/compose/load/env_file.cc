@@ -149,6 +149,7 @@ class EnvFileParser {
   // interpolation and every escape except \'.
   Result<std::string> parse_quoted(char quote) {
     size_t end = 1;
+    // A backslash skips the next character, so an escaped quote does not end the value.
     while (end < text_.size() && text_[end] != quote) end += text_[end] == '\\' ? 2 : 1;
     if (end >= text_.size()) return invalid(std::string("missing closing quote (") + quote + ")");
     const std::string_view content = text_.substr(1, end - 1);
@@ -204,6 +205,7 @@ Result<std::vector<EnvEntry>> parse_raw_env_file(std::string_view text, const Va
     if (name.empty() || std::ranges::any_of(name, is_blank_char))
       return fail(Code::kInvalid,
                   "line " + std::to_string(number) + ": variable '" + name + "' contains whitespaces");
+    // The whole line stands in for the value, which has not been split off yet.
     TRYV(check_encoding({name, std::string(line)}, number));
     if (equals != std::string_view::npos)
       out.push_back({name, std::string(line.substr(equals + 1))});

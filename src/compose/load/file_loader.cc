@@ -16,7 +16,8 @@ namespace {
 
 constexpr size_t kMaxNestingDepth = 50;  // for chains of `include` or `extends`
 
-// Interpolates all values below `node`. Keys are never interpolated.
+// Interpolates all values below `node`, but no keys. `path` is the node's dotted path for error messages.
+// Each result is charged against the limit on how far the files may expand.
 Result<> interpolate_tree(YamlNode& node, const std::string& path, const VariableLookup& lookup,
                           SourceFiles& sources) {
   const auto child_path = [&](const std::string& name) { return path.empty() ? name : path + "." + name; };
@@ -143,6 +144,8 @@ class FileLoader {
     return {};
   }
 
+  // Resolves `extends` in each service of `document`, which was read from `path`. `earlier` is the merged
+  // model of the documents before it.
   Result<> resolve_all_extends(YamlNode& document, const YamlNode& earlier, const std::string& path) {
     YamlNode* services = document.find("services");
     const auto extends = [](const YamlEntry& entry) { return entry.value.find("extends") != nullptr; };
@@ -179,6 +182,7 @@ class FileLoader {
                              : resolve_extends_from_file(
                                    resolve_path(base_dir_of(path), file, home_dir_of(scope_.variables)),
                                    base_name, chain);
+    // A missing file or base service is reported at the position of `extends`.
     if (!base && base.error().code == Code::kNotFound)
       return sources_.invalid(mark, "services." + name + ".extends: " + base.error().message);
     if (!base) return fail(base.error());

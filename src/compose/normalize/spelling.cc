@@ -110,6 +110,7 @@ void rebase_spellings(YamlNode& file, const std::string& from_dir, const std::st
     path = absolute == path || path.starts_with('~') ? absolute : path_relative_to(to_dir, absolute);
   };
   for_each_list_item(file, kFileSchema, [&](YamlNode& item, const Field& list) {
+    // An env file keeps its written path in `text`, even without a recorded spelling.
     if (list.short_syntax == ShortSyntax::kEnvFile && item.is_map()) rebase(item.text);
     YamlNode* spelling = item.find(kSpellingKey);
     if (!spelling) return;

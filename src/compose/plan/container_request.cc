@@ -103,6 +103,7 @@ JsonArray container_links(const Project& project, const YamlNode& service, const
                           const ContainerRefsByService& running) {
   JsonArray out;
   for (const Json& link : to_string_array(service.find("links"))) {
+    // A link is "SERVICE" or "SERVICE:ALIAS", so without an alias the last part is the name of the service.
     const std::vector<std::string> parts = split(str(link), ':');
     const auto linked = running.find(parts.front());
     if (linked == running.end()) continue;

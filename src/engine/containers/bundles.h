@@ -1,6 +1,9 @@
 // Sets up everything that a container's process needs, and tears it down after the exit: conmon, the root
 // file system, the network, the mounts and the OCI configuration. All of it is named by the container's ID,
 // so a teardown needs no record of how far the setup came. The caller holds the container's mutex.
+//
+// A run lasts from one start of a container to its exit. conmon is the process that monitors a run, and a
+// spare conmon is one that was started in advance to speed up a later start.
 #pragma once
 #include "engine/containers/conmon_pool.h"
 #include "engine/containers/container_logs.h"

@@ -116,6 +116,7 @@ Task<Result<std::shared_ptr<RunningExec>>> Execs::launch(LivePtr live, ExecPtr e
   CO_TRY(const std::string apparmor, co_await prepare_apparmor_profile(deps_.settings, c));
   CO_TRY(auto conmon, co_await deps_.conmon_pool.acquire_for_exec(conmon_options));
 
+  // A change of this count shows that the container has exited while the exec was starting.
   const uint64_t run = live->exit_count;
   RuntimeExecOptions options = conmon_options;
   options.process_json = oci_process(c, exec->config, user, deps_.runtime.capabilities(), exec->rows,
@@ -162,6 +163,7 @@ Task<void> Execs::wait_for_exit(LivePtr live, ExecPtr exec) {
 void Execs::kill_process_tree(int root_pid, const std::string& cgroup) {
   constexpr int kMaxRounds = 16;
   std::set<int> stopped;
+  // A process may fork before it is stopped, so the scan repeats until it finds no new one.
   for (int round = 0; round < kMaxRounds; ++round) {
     const size_t before = stopped.size();
     for (const int pid : process_tree(deps_.files, root_pid, deps_.runtime.processes(cgroup)))
@@ -171,6 +173,7 @@ void Execs::kill_process_tree(int root_pid, const std::string& cgroup) {
   for (const int pid : stopped) (void)deps_.runtime.signal(pid, SIGKILL);
 }
 
+// Reads the output to its end, so that the probe never blocks, but keeps only the first kMaxProbeOutputBytes.
 static Task<std::string> read_probe_output(std::shared_ptr<RunningExec> process) {
   std::string output;
   while (AttachStream* stream = process->attachment()) {

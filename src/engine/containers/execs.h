@@ -1,5 +1,8 @@
 // Runs additional processes in running containers, for `docker exec` and for health checks. An exec exists
 // only in memory, and stays available for a while after its exit so that clients can read the exit code.
+//
+// conmon is the process that monitors an exec. A spare conmon was started in advance to speed up the next
+// one.
 #pragma once
 #include "engine/containers/conmon_pool.h"
 #include "engine/containers/container_events.h"

@@ -102,9 +102,11 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
     const Network* other = deps_.registry.find_by_id(id);
     return other && other->ingress;
   };
+  // On the ingress network, the container's default route leads to the routing mesh. Replies from this
+  // endpoint's address must leave through its own gateway instead.
   if (!endpoint.gateway.empty() &&
       std::ranges::any_of(deps_.registry.networks_of(container.id), is_ingress)) {
-    plan.reply_address = endpoint.ip_address;  // The default route leads to the mesh.
+    plan.reply_address = endpoint.ip_address;
     plan.reply_gateway = endpoint.gateway;
   }
 
@@ -184,6 +186,7 @@ Task<Result<>> NetworkEndpoints::disconnect(const Container& container, const st
   // explicitly, or a restarted container would find its address in use.
   const bool needs_detach =
       !namespace_removed || (found && uses_parent_interface(found->driver) && endpoint.index >= 0);
+  // With `namespace_removed`, the endpoint's own number selects the interface, and `index` is ignored.
   const std::string interface =
       interface_name(found ? *found : Network{}, endpoint, namespace_removed ? endpoint.index : index);
 
@@ -319,6 +322,7 @@ Task<void> NetworkEndpoints::remove_stale_veths(const std::set<std::string>& ids
 
 // Removes only interfaces with the engine's names, because a container may have created some of its own.
 Task<void> NetworkEndpoints::remove_stale_subinterfaces(const Container& container) {
+  // Without any macvlan or ipvlan network, the container's namespace is not searched.
   if (std::ranges::none_of(deps_.registry.all(),
                            [](const auto& network) { return uses_parent_interface(network.second.driver); }))
     co_return;

@@ -1,6 +1,9 @@
 // Connects running containers to networks and disconnects them. It keeps three things consistent: the
 // Endpoint in the container's record, the member in the registry and the interface in the kernel. The caller
 // owns the container's namespace, stores its record and serializes the calls for one container.
+//
+// A member is the registry's entry for one container on one network. A subinterface is a macvlan or ipvlan
+// interface, and its parent is the host interface that carries it.
 #pragma once
 #include "engine/events.h"
 #include "engine/networks/address_allocator.h"

@@ -43,7 +43,7 @@ Result<IpamPool> SubnetAllocator::choose_subnet(IpamPool pool, bool ipv6, bool n
     const auto routes = host_routes();  // Routes change, so they are read each time.
     used.insert(used.end(), routes.begin(), routes.end());
     auto found = find_free_subnet(pools_, ipv6, used);
-    // A random unique local prefix (RFC 4193).
+    // If the pools have no free IPv6 subnet, a random unique local prefix (RFC 4193) is used.
     for (int attempt = 0; ipv6 && !found && attempt < 16; ++attempt) {
       // The /64 consists of 0xfd, a random 40-bit global ID and the subnet ID 0.
       IpSubnet random{{true, 0xfd}, 64};
@@ -80,6 +80,7 @@ Result<> SubnetAllocator::choose_subnets(Network& network) const {
           "invalid network config:\nsubnet " + requested[ipv6][0].subnet + " is an IPv" + (ipv6 ? "6" : "4") +
               " subnet, but that IP version is not enabled for this network: add --ipv" + (ipv6 ? "6" : "4"));
   const bool uses_parent = uses_parent_interface(network.driver);
+  // An isolated network has no gateway, and neither does an ipvlan network in an L3 mode.
   const auto needs_gateway = [&](bool ipv6) {
     if (!uses_parent) return bridge_options_of(network).mode(ipv6) != GatewayMode::kIsolated;
     return !is_isolated(network) && !parent_options_of(network).is_routed();
@@ -92,10 +93,12 @@ Result<> SubnetAllocator::choose_subnets(Network& network) const {
     if (!enabled[ipv6]) continue;
     if (requested[ipv6].size() > 1 && !uses_parent)
       return fail(Code::kForbidden, "bridge driver doesn't support multiple subnets");
+    // An empty pool makes choose_subnet() allocate a subnet.
     if (requested[ipv6].empty()) requested[ipv6].emplace_back();
     for (const auto& requested_pool : requested[ipv6]) {
       TRY(IpamPool pool, choose_subnet(requested_pool, ipv6, needs_gateway(ipv6)));
       const IpSubnet subnet = *parse_subnet(pool.subnet);
+      // choose_subnet() has checked only the existing networks, not the other subnets of this one.
       for (const auto& earlier : network.pools)
         if (parse_subnet(earlier.subnet)->overlaps(subnet))
           return fail(Code::kForbidden,

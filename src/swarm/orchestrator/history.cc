@@ -11,7 +11,9 @@ static void clear_removed_slot(ServiceSlots& slots, Slot& slot) {
   if (!std::ranges::all_of(slot.tasks, has_ended)) return;
   for (const auto* task : TaskList(slot.tasks))
     if (!has_self_terminated(*task)) slots.delete_task(slot, *task);
-  if (!slot.tasks.empty()) slots.remove_slot(slot);  // the last task marks the slot as free
+  // A slot counts as free if its last task has the desired state "remove". That task may just have been
+  // deleted, so the new last one gets this state.
+  if (!slot.tasks.empty()) slots.remove_slot(slot);
 }
 
 // A slot always keeps its latest task, because the restart policy and the rollout depend on it.
@@ -59,12 +61,14 @@ void remove_orphans(Draft& draft, const AgentProgress& agents) {
   });
   for (const auto& id : ids) {
     ClusterTask task = *draft.task(id);
+    // The changes of one pass are limited. If the draft is full, the next pass handles this task.
     if (!draft.has_room_for(subject_of(task))) continue;
     const Node* node = draft.node(task.node_id);
     if (can_delete_orphan(draft, task, node)) {
       draft.erase_task(id);
       continue;
     }
+    // An attachment ends only with its container, and a task that is marked for removal is already stopping.
     if (is_attachment(task) || task.desired_state == TaskState::kRemove) continue;
     const bool is_reachable = task.status.state == TaskState::kRunning && node->state == NodeState::kReady;
     // Withdraw the task from the endpoint tables first, and stop it once the nodes have applied that.

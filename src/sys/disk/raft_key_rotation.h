@@ -1,6 +1,9 @@
 // Re-encrypts Raft's files after the vault has generated a new key, and then lets the vault delete the old
 // keys. It copies one file at a time in the background and renames the copy over the original, so a crash
 // leaves every file readable. A file that cannot be copied keeps its old key.
+//
+// The vault holds the keys for data at rest. A segment is one file of the Raft log, and a seal is the cipher
+// of one file, whose header names it.
 #pragma once
 #include "sys/disk/raft_log.h"
 #include "sys/disk/raft_snapshots.h"

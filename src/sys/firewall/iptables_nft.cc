@@ -101,7 +101,8 @@ class RuleReader {
     const nlattr* value = find_attribute(find_attribute(content, NFTA_CMP_DATA), NFTA_DATA_VALUE);
     const std::string_view bytes = payload_of(value);
     if (number_of(find_attribute(content, NFTA_CMP_OP)) != NFT_CMP_EQ) field = Field::kOther;
-    if ((field == Field::kIn || field == Field::kOut) && bytes.contains('\0'))  // otherwise a prefix
+    // An interface name without a NUL is a prefix match, which FilterRule cannot express.
+    if ((field == Field::kIn || field == Field::kOut) && bytes.contains('\0'))
       (field == Field::kIn ? rule_.in : rule_.out) = text_of(value);
     else if (field == Field::kProtocol && bytes.size() == 1)
       rule_.protocol = mnl_attr_get_u8(value);
@@ -167,6 +168,7 @@ class RuleWriter : public nft::Rule {
       u32(NFTA_META_DREG, NFT_REG_1);
       u32(NFTA_META_KEY, key);
     });
+    // The terminating NUL makes this an exact match instead of a prefix match.
     equals(name.c_str(), name.size() + 1);
   }
 

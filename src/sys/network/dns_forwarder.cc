@@ -52,6 +52,7 @@ static Task<Result<Fd>> connect_upstream(AsioLoop& loop, KernelNetwork::DnsUpstr
       return fail(sys_error(errno, "connect", server.address));
     return fd;
   };
+  // An empty path means the host's namespace. Only entering another one needs the thread pool.
   if (server.ns_path.empty()) co_return open();
   co_return co_await blocking(loop, open);
 }
@@ -68,6 +69,7 @@ static Task<Result<std::string>> query_udp(AsioLoop& loop, std::string query,
     if (co_await socket.readable(deadline - loop.now()) != AsyncFd::Ready::kYes) break;
     const ssize_t n = ::recv(socket.get(), response.data(), response.size(), MSG_DONTWAIT);
     if (n < 0 && errno != EAGAIN) co_return fail(sys_error(errno, "recv", server));
+    // A datagram that is not the response to this query is ignored, and the wait continues.
     if (n > 0 && is_response_to({response.data(), static_cast<size_t>(n)}, query))
       co_return response.substr(0, static_cast<size_t>(n));
   }
@@ -79,6 +81,7 @@ static Task<Result<std::string>> query_tcp(AsioLoop& loop, std::string query,
   const std::string server = upstream.address;
   CO_TRY(Fd fd, co_await connect_upstream(loop, upstream, SOCK_STREAM));
   FdStream stream(loop, std::move(fd));
+  // Closing the stream makes the pending read or write fail, which implements the timeout.
   const TimerId deadline = loop.call_after(timeout, [&stream] { stream.close(); });
   const auto exchange = [&]() -> Task<Result<std::string>> {
     CO_TRYV(co_await stream.write(add_length_prefix(query)));

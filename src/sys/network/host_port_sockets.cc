@@ -91,8 +91,8 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
   const bool tcp = port.protocol == "tcp";
   const socklen_t length = to_sockaddr(port.host_ip, port.host_port, address);
   if (length == 0) return fail(Code::kInvalid, "invalid IP address: " + port.host_ip);
-  for (const int reuse :
-       {0, 1}) {  // The second attempt succeeds if only TIME_WAIT connections hold the port.
+  // The second attempt sets SO_REUSEADDR, and succeeds if only TIME_WAIT connections hold the port.
+  for (const int reuse : {0, 1}) {
     Fd fd(::socket(ipv6 ? AF_INET6 : AF_INET, (udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC,
                    port.protocol == "sctp" ? IPPROTO_SCTP : 0));
     if (!fd && errno == EPROTONOSUPPORT)
@@ -105,8 +105,8 @@ static Result<Fd> bind_port(const PublishedPort& port, bool listening, Stack sta
     if (reuse) ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
     if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), length) == 0 &&
         (!listening || ::listen(fd.get(), 256) == 0)) {
-      ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &none,
-                   sizeof none);  // Otherwise a server that sets it could bind the same port.
+      // SO_REUSEADDR is cleared again, because a server that also sets it could otherwise bind the same port.
+      ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &none, sizeof none);
       return fd;
     }
     if (errno != EADDRINUSE || !tcp) break;
@@ -195,6 +195,8 @@ void HostPorts::stop() {
   bindings_.clear();
 }
 
+// Accepts TCP connections until the listener is closed. A connection is closed at once beyond kMaxRelayed, or
+// if the port has been released.
 Task<void> HostPorts::accept_loop(std::shared_ptr<Relay> relay) {
   for (;;) {
     auto client = co_await accept_fd(relay->listener, nullptr);
@@ -301,7 +303,8 @@ Task<void> HostPorts::relay_udp_responses(std::shared_ptr<Relay> relay,
     if (ready == AsyncFd::Ready::kClosed) break;
     for (int n = 0; ready == AsyncFd::Ready::kYes && n < kMaxDatagramsPerWakeup; ++n) {
       const ssize_t size = ::recv(flow->upstream.get(), datagram_.data(), datagram_.size(), MSG_DONTWAIT);
-      if (size < 0 && errno != ECONNREFUSED) break;  // The container may start to listen later.
+      // ECONNREFUSED only reports that an earlier datagram found no listener, so reading continues.
+      if (size < 0 && errno != ECONNREFUSED) break;
       if (size < 0) continue;
       flow->last_active = loop_.now();
       alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))> control{};

@@ -58,6 +58,8 @@ bool is_limitable(const ListedRoute& route) {
   return is_ip && route.header.rtm_type == RTN_UNICAST && !is_cached && !is_link_local;
 }
 
+// Writes the route again with this MTU, or without one if it is 0. `device` is the interface's name for error
+// messages. A route or interface that has disappeared is no error.
 Result<> replace_route(Rtnl& rtnl, const ListedRoute& route, uint32_t mtu, const std::string& device) {
   netlink::Message message(RTM_NEWROUTE, NLM_F_REPLACE);
   rtmsg* header = message.body<rtmsg>();

@@ -44,6 +44,7 @@ void LinuxNetwork::stop() {
 // ---- Namespaces and interfaces
 
 Task<Result<>> LinuxNetwork::create_namespace(std::string path, std::optional<NamespaceOwner> owner) {
+  // A new namespace starts without rules, even if an earlier one had the same path.
   container_rules_.forget(path);
   auto work = [=] { return create_container_namespace(path, owner); };
   co_return co_await blocking(loop_, work);

@@ -53,7 +53,8 @@ Result<bool> ensure_vxlan(const VxlanDevice& device) {
   // The device is created in its underlay, where its socket stays when the device moves into the sandbox.
   TRY(auto ns, NamespaceGuard::enter(underlay_namespace(namespaces_dir, device.local_address)));
   TRY(auto rtnl, Rtnl::open());
-  // Short enough for an interface name.
+  // Until it moves, the device has a name derived from its VNI, in hex to fit the limit of 15 characters. An
+  // interrupted attempt may have left a device of that name behind.
   const std::string temporary = fmt::format("panal-vx{:x}", device.vni);
   TRYV(rtnl.remove(temporary));
   TRYV(netlink::add_vxlan(rtnl, temporary, device.vni, device.port, device.local_address, device.answers_arp,

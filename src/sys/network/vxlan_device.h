@@ -2,6 +2,7 @@
 // namespace of its socket. With a tunnel address it is the tunnel's sandbox, whose only route leads into
 // WireGuard, so the device cannot send plain text even while the tunnel is down.
 //
+// A sandbox is a network namespace that belongs to the daemon instead of a container.
 // The functions have no state. They block, and must be called in the host's namespace.
 #pragma once
 #include <cstdint>

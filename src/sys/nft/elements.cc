@@ -104,6 +104,7 @@ void Transaction::flush(Family family, std::string table, std::string set) {
   items_.push_back({Item::Kind::kFlush, family, std::move(table), std::move(set), {}, {}, {}});
 }
 
+// Writes a list with one element: its key and, for a map, either its value or a goto to a chain.
 void Transaction::put_element(nlmsghdr* h, const Item& item) {
   nlattr* list = mnl_attr_nest_start(h, NFTA_SET_ELEM_LIST_ELEMENTS);
   nlattr* element = mnl_attr_nest_start(h, NFTA_LIST_ELEM);
@@ -142,6 +143,7 @@ Result<> Transaction::commit() {
               });
   }
   if (auto done = batch.commit(); !done) {
+    // Each item is one message, so the index of the failed message identifies the set to name in the error.
     const size_t index = done.error().message_index;
     return fail(index < items_.size()
                     ? wrap(items_[index].table + "." + items_[index].set, done.error().error)

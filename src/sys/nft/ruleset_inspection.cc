@@ -92,6 +92,7 @@ RulesetChanges read_changes(int fd, const std::set<TableName>& own_tables) {
   alignas(8) std::array<char, 65536> buffer;
   for (;;) {
     const ssize_t n = ::recv(fd, buffer.data(), buffer.size(), MSG_DONTWAIT);
+    // The socket's buffer has overflowed and notifications were lost. Those that remain are still read.
     if (n < 0 && errno == ENOBUFS) {
       changes.overflowed = changes.other_chains_changed = true;
       continue;
@@ -170,6 +171,7 @@ RuleEffect effect_of(const nlattr* expressions) {
 }  // namespace
 
 Result<std::vector<ClosedChain>> closed_forward_chains() {
+  // The first dump collects the other programs' chains on the forward hook, and the second reads their rules.
   std::vector<ForwardChain> chains;
   TRYV(dump(NFNL_SUBSYS_NFTABLES, NFT_MSG_GETCHAIN, Family::kAny, [&](const nlmsghdr* h) {
     ForwardChain c{table_of(h), "", false, false};
@@ -197,12 +199,14 @@ Result<std::vector<ClosedChain>> closed_forward_chains() {
     });
     for (auto& c : chains)
       if (c.table == table && c.name == chain) {
+        // The rules arrive in order, so the value of the chain's last rule remains.
         c.last_rule_drops_all = effect.drops_all;
         c.accepted |= effect.accepted;
       }
   }));
   std::vector<ClosedChain> out;
   for (const auto& c : chains) {
+    // A chain is open if it does not drop by default, or if it accepts Panal's bridges in both directions.
     if ((!c.drops && !c.last_rule_drops_all) || c.accepted == (kInSide | kOutSide)) continue;
     const std::string family = family_text(c.table.first);
     const std::string table = family + " " + c.table.second;

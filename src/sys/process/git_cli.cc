@@ -79,6 +79,7 @@ static Task<Result<std::string>> run_git(AsioLoop& loop, std::vector<std::string
 
 Task<Result<>> GitCli::checkout(GitCheckoutOptions options) {
   const std::string ref = options.ref.empty() ? "HEAD" : options.ref;
+  // git would parse such a value as an option.
   if (ref.starts_with('-') || options.url.starts_with('-'))
     co_return fail(Code::kInvalid, "invalid git reference: " + options.ref.substr(0, 128));
   CO_TRY(const auto environment, git_environment(options));

@@ -74,6 +74,7 @@ Result<int> exec_command(CommandContext& ctx) {
   TRY(const ProjectContainer container, select_one_container(ctx, state, ctx.args.positional[0]));
   const Args& args = ctx.args;
   std::vector<std::string> argv = {"exec"};
+  // --interactive and --tty default to true here, so a detached command must not inherit them.
   if (args.get_bool("detach"))
     argv.emplace_back("--detach");
   else if (args.get_bool("interactive"))

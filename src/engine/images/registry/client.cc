@@ -198,6 +198,7 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
   Result<HttpResponse> response = fail(Code::kInternal, "no endpoint for " + term.index);
   for (const auto& endpoint : endpoints) {
     RegistrySession session{endpoint, "", {"registry:catalog:search"}, auth, cancel, ""};
+    // A username and password are sent with the first request, without waiting for a challenge.
     if (!auth.username.empty() && auth.identity_token.empty())
       session.authorization = basic_authorization(auth);
     HttpClientRequest request{
@@ -205,6 +206,7 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
         .headers = {{"X-Docker-Token", "true"}},
         .limit_bytes = kMaxSearchBytes};
     response = co_await call(session, std::move(request), 1);
+    // The next endpoint is tried only if this one was unreachable.
     if (response || response.error().code != Code::kUnavailable) break;
   }
   if (!response) co_return std::unexpected(response.error());
@@ -215,6 +217,8 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
 }
 
 Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared_ptr<CancelToken> cancel) {
+  // The address may be a URL, such as "https://index.docker.io/v1/". Only its host and port select the
+  // registry.
   std::string server = auth.server_address;
   if (const size_t scheme = server.find("://"); scheme != std::string::npos)
     server = server.substr(scheme + 3);
@@ -225,6 +229,7 @@ Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared
   for (const auto& endpoint : endpoints) {
     RegistrySession session{endpoint, "", {}, auth, cancel, ""};
     last = co_await login_at(session);
+    // The next endpoint is tried only if this one was unreachable.
     if (last || session.responded || last.error().code != Code::kUnavailable) break;
   }
   co_return last;

@@ -52,6 +52,8 @@ static void create_missing_volumes(Draft& draft, const Service& service, std::se
   for (const Mount& mount : service.spec.task.container.mounts) {
     if (!is_cluster_mount(draft.base, mount) || draft.base.volume_by_name(mount.source)) continue;
     auto volume = make_volume(mount.source, mount.volume_labels, mount.driver_options);
+    // A volume is skipped if its options are invalid, if a manager is too old for cluster volumes, or if this
+    // pass has already created it.
     if (!volume || !check_managers_support(draft.base, kClusterVolumesFeature, kRelease8) ||
         !created.insert(mount.source).second)
       continue;
@@ -77,6 +79,7 @@ static std::vector<SnapshotHooks> find_hooks(const Store& store, const ClusterVo
 // Records the nodes' diverged data, and forgets the nodes that no longer hold anything.
 static void update_members(const VolumeGroup& group, ClusterVolume& volume) {
   const auto is_gone = [&](const std::string& id) { return !group.draft.node(id); };
+  // Diverged data is forgotten if its node was removed or no longer reports it. Without a report, it stays.
   std::erase_if(volume.diverged, [&](const DivergedVolume& diverged) {
     const VolumeReport* report = group.observations.report(volume, diverged.node_id);
     return is_gone(diverged.node_id) || (report && std::ranges::count(report->diverged, diverged.name) == 0);
@@ -130,6 +133,8 @@ static void reconcile_group(VolumeGroup& group) {
   }
   complete_move(group);
 
+  // These volumes have a working primary, after a failover if necessary. A move needs that for the whole
+  // group.
   std::vector<ClusterVolume*> working;
   for (ClusterVolume& volume : group.volumes)
     if (volume.has_data && reconcile_failover(group, volume)) working.push_back(&volume);
@@ -148,6 +153,7 @@ void reconcile_volumes(Draft& draft, const VolumeObservations& observations) {
   for (const std::string& id : draft.subjects()) {
     if (const Service* service = draft.service(id)) create_missing_volumes(draft, *service, created);
     const ClusterVolume* volume = draft.base.volume(id);
+    // Each group is reconciled once. If the draft is full, the volume is deferred to the next pass.
     if (!volume || visited.contains(id) || !draft.can_change(id)) continue;
     const SharedVolumes shared = find_shared_volumes(draft.base, *volume);
     visited.insert(shared.volume_ids.begin(), shared.volume_ids.end());
