@@ -7,6 +7,7 @@ Task<std::optional<BuildFailure>> StageScheduler::run() {
     if (plan_.stages[i].needed)
       scope_.spawn(run_stage(i));
     else
+      // A stage that is not needed never runs, and counts as finished at once.
       reporter_.on_stage_finished(i);
   }
   // Cancellation wakes the stages that wait for their dependencies.
@@ -30,6 +31,7 @@ Task<Result<>> StageScheduler::wait_for(size_t index) {
   co_return Result<>{};
 }
 
+// Builds one stage after its dependencies. It stores a result even if the build has been cancelled.
 Task<void> StageScheduler::run_stage(size_t index) {
   // A wait fails only if the build is cancelled, which is checked next.
   for (const size_t dependency : plan_.stages[index].dependencies) (void)co_await wait_for(dependency);

@@ -38,6 +38,7 @@ Task<Result<std::string>> ExternalCaClient::sign(std::vector<std::string> urls, 
     }
     log::warn("failed to issue a node certificate",
               {{"node", subject.node_id}, {"error", last_error.message}});
+    // The index advances only after a failure, so the next call starts with the server that succeeded.
     ++next_url_;
   }
   co_return fail(last_error);

@@ -116,6 +116,7 @@ ContainerStats ContainerStats::decode(const Json& json) {
     out.sent_bytes += int_at(interface.value(), {"tx_bytes"});
   }
   for (const Json& device : array_at(json, {"blkio_stats", "io_service_bytes_recursive"})) {
+    // Only reads and writes are counted. With cgroup v1, the list also has operations such as "Total".
     const std::string operation = lower(string_at(device, {"op"}));
     if (operation.starts_with('r')) out.read_bytes += int_at(device, {"value"});
     if (operation.starts_with('w')) out.written_bytes += int_at(device, {"value"});

@@ -93,6 +93,7 @@ Result<ProcessOutput> capture_output(ProcessOptions options, std::string_view in
   if (options.stdin_fd == kInheritStream) options.stdin_fd = stdin_pipe.first.get();
   options.stdout_fd = stdout_pipe.second.get();
   TRY(const pid_t pid, start_process(options));
+  // The child's ends of the pipes are closed here, or the output would never reach its end.
   stdin_pipe.first.reset();
   stdout_pipe.second.reset();
 

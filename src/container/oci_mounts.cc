@@ -96,7 +96,8 @@ JsonArray mounts_json(const Container& c, const OciInputs& inputs) {
   std::set<std::string> destinations;
   for (const auto& m : c.mounts) destinations.insert(m.destination);
   for (const auto& m : inputs.edits.mounts) {
-    // A device's mount yields to a user's mount at the same target, but replaces a default one.
+    // These mounts belong to the container's devices. Each yields to a user's mount at the same target, but
+    // replaces a default one.
     if (!destinations.insert(m.target).second) continue;
     for (auto existing = out.begin(); existing != out.end();)
       existing = str(existing->at("destination")) == m.target ? out.erase(existing) : existing + 1;

@@ -40,6 +40,7 @@ Result<> BuildArguments::resolve_globals(const Dockerfile& file, const ImagePlat
     value = provided(name).value_or(value);
   }
 
+  // These are the ARGs before the first FROM. --build-arg takes precedence over their defaults.
   for (const auto& instruction : file.arguments) {
     for (size_t i = 0; i < instruction.pairs.size(); ++i) {
       const auto& [name, default_value] = instruction.pairs[i];
@@ -103,6 +104,7 @@ Result<> StageArguments::declare(const Instruction& instruction, char escape,
 std::vector<std::string> StageArguments::run_environment(const std::vector<std::string>& env) const {
   std::vector<std::string> entries;
   for (const auto& [name, value] : values_)
+    // An argument is omitted if it has no value, or if an ENV variable of that name takes precedence.
     if (value && (overriding_env_.contains(name) || !env_value(env, name)))
       entries.push_back(name + "=" + *value);
   return entries;

@@ -120,7 +120,8 @@ void copy_no_cow_flag(int source_fd, int clone_fd) {
 // Resizes the clone to `size`, and clones the ranges in which it does not share blocks with the source.
 Result<> clone_changed_ranges(int source_fd, int clone_fd, int64_t size) {
   if (::ftruncate(clone_fd, size) != 0) return fail(sys_error(errno, "truncate"));
-  // Unlike a listing of extents, a clone takes the inode's lock, and so it waits for writes in progress.
+  // The first block is cloned whether or not it has changed. Unlike a listing of extents, a clone takes the
+  // inode's lock, and so it waits for writes in progress.
   TRYV(clone_range(source_fd, clone_fd, 0, kMaxBlockBytes));
   return for_each_changed_range(clone_fd, source_fd, [&](int64_t offset, int64_t length) {
     return clone_range(source_fd, clone_fd, offset, length);
@@ -133,6 +134,8 @@ Result<> for_each_changed_range(int base_fd, int new_fd, const ChangedRange& fn)
   TRY(const int64_t size, file_size(new_fd));
   DataCursor base(base_fd);
   DataCursor current(new_fd);
+  // The loop advances from one extent boundary of either file to the next. Adjacent changed ranges are
+  // merged: the current one starts at `changed_from`, and is reported when equal data follows.
   int64_t changed_from = 0;
   for (int64_t offset = 0; offset < size;) {
     TRYV(base.seek(offset));

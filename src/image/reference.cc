@@ -30,6 +30,7 @@ static bool is_valid_path_component(std::string_view part) {
     size_t run = i;
     while (run < part.size() && part[run] == part[i]) ++run;
     const size_t length = run - i;
+    // A separator is one dot, one or two underscores, or any number of dashes.
     if (part[i] == '.' ? length != 1 : part[i] == '_' ? length > 2 : part[i] != '-') return false;
     if (run < part.size() && !is_lower_or_digit(part[run])) return false;
     i = run;
@@ -69,6 +70,7 @@ Result<ImageRef> parse_reference(std::string_view text) {
     if (!is_valid_digest(ref.digest)) return invalid();
     text = text.substr(0, at);
   }
+  // A colon before the last slash belongs to the registry's port, and does not start a tag.
   const size_t slash = text.rfind('/');
   if (const size_t colon = text.rfind(':');
       colon != std::string_view::npos && (slash == std::string_view::npos || colon > slash)) {

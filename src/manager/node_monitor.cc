@@ -131,6 +131,8 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
 
   for (const auto& [id, since] : disconnected_since_) {
     const Node* node = store_.node(id);
+    // A node that is down and has no running deadline cannot change by itself. The end of an outage can still
+    // mark it as expected if it has local volumes.
     const bool is_settled = node && node->state == NodeState::kDown &&
                             node->restart_grace_until == WallTime{} && !node->is_expected;
     if (!is_settled || (pending_.is_outage_ending && !node->local_volumes.empty())) ids.insert(id);
@@ -216,6 +218,7 @@ void NodeMonitor::add_changes(Command& command, MonoTime now, WallTime wall_now,
   const bool grace_is_over = now - term_start_ >= election_grace(now);
   for (const std::string& id : take_nodes_to_check(now)) {
     const Node* stored = store_.node(id);
+    // The node has been removed from the swarm.
     if (!stored) {
       disconnected_since_.erase(id);
       expected_until_.erase(id);

@@ -4,6 +4,9 @@
 //
 // The cost of an iteration does not depend on the size of the swarm: it checks only the nodes that may have
 // changed, and the managers, whose reachability must be updated within seconds.
+//
+// A hello is the first message of an agent's session, and describes its node. A node is dirty if it must be
+// checked again.
 #pragma once
 #include <functional>
 

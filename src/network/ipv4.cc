@@ -49,6 +49,7 @@ std::optional<std::string> normalize_mac(std::string_view text) {
   std::string out = lower(text);
   for (size_t i = 0; i < out.size(); ++i) {
     const bool is_hex_digit = (out[i] >= '0' && out[i] <= '9') || (out[i] >= 'a' && out[i] <= 'f');
+    // Every third character is a separator, and all separators must equal the first.
     if (i % 3 == 2 ? text[i] != text[2] : !is_hex_digit) return std::nullopt;
     if (i % 3 == 2) out[i] = ':';
   }
@@ -68,6 +69,8 @@ std::optional<Cidr> find_free_subnet(const std::vector<Cidr>& pools, int prefix,
   std::ranges::sort(sorted, {}, &Cidr::first);
   const uint64_t step = 1ull << (32 - prefix);
   for (const auto& pool : pools) {
+    // The candidate is the `step` addresses from `base`. It moves past each used subnet that overlaps it, and
+    // is free once the next used subnet starts after its end.
     uint64_t base = pool.first();
     for (const auto& subnet : sorted) {
       if (subnet.first() > base + step - 1) break;

@@ -9,6 +9,7 @@ namespace panal {
 
 bool NodeRoutes::set_tables(const RouteTables& tables) {
   const auto& table = tables.assignments.http;
+  // The swarm had no routing table before and has none now.
   if (!swarm_.table && !table) return false;
   swarm_ = {table, table ? collect_task_endpoints(tables, table->sources) : RouteEndpoints{}};
   if (table) local_store_.adopt_swarm_settings(table->settings);
@@ -93,6 +94,8 @@ void NodeRoutes::update_certificates() {
   for (const auto& [host, tls] : tls_requests(local_routes)) {
     if (std::ranges::binary_search(certificates_, host, {}, &ServedCertificate::host)) continue;
     CertificateRequest request{host, as_certificate_source(tls.source), tls.secret};
+    // A certificate from a secret is read from the first container that routes the host with it and has the
+    // file.
     for (const HttpRoute& route : local_routes)
       if (!request.secret_data && !tls.secret.empty() && route.tls_secret == tls.secret &&
           std::ranges::count(route.matches, host, &RouteMatch::host) > 0)

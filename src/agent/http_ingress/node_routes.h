@@ -1,6 +1,9 @@
 // The routes that this node should serve, with their endpoints and certificates. It merges the swarm's routes
 // with those of the standalone containers, and requests the certificates of the latter. Inputs only mark it
 // as stale, so its results change only in update().
+//
+// A source is a service or a standalone container with routing labels. The tables are the data that the
+// leader sends to this node. Local routes and certificates are those of the standalone containers.
 #pragma once
 #include "agent/http_ingress/container_routes.h"
 #include "agent/http_ingress/saved_routes.h"

@@ -19,6 +19,7 @@ void NodeProblems::add_message(const std::string& node_id, JsonObject& node) con
   std::vector<const PathProblem*> own;
   for (const PathProblem& problem : problems_)
     if (problem.receiver_id == node_id || problem.sender_id == node_id) own.push_back(&problem);
+  // emplace() keeps a message that the node already has.
   if (!own.empty()) node["Status"].get_object().emplace("Message", describe_problems(own));
 }
 
@@ -46,6 +47,7 @@ static Task<Result<std::vector<std::string>>> resolve_nodes(Api& api, std::vecto
   co_return ids;
 }
 
+// Handles GET /panal/paths. Each ?node= selects a node, and ?summary omits the list of individual paths.
 static Task<Result<>> handle_paths(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
   SwarmNode& swarm = *deps.swarm;
@@ -58,6 +60,7 @@ static Task<Result<>> handle_paths(Api& api, Call& call) {
   for (const auto& [key, value] : request.query)
     if (key == "node") names.push_back(value);
   CO_TRY(query.node_ids, co_await resolve_nodes(api, std::move(names)));
+  // A node that has just joined gets a short time to produce its first report.
   const MonoTime deadline = deps.loop.now() + kFirstReportTimeout;
   while (!swarm.executor().path_report() && deps.loop.now() < deadline)
     co_await deps.loop.sleep(kFirstReportPollInterval);

@@ -31,6 +31,7 @@ void fields(A& a, SecretRequest& request) {
   a("Labels", request.spec.labels);
   a("Data", request.spec.data);
   a("Templating", templating);
+  // Secret drivers are not supported.
   a.reject("Driver");
   request.spec.template_driver = templating.name;
 }
@@ -72,6 +73,7 @@ static Task<Result<>> handle_create_secret(Api& api, Call& call, Kind kind) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto request, from_json<SecretRequest>(json));
   CO_TRY(Command command, control::create_secret(control_context(api.deps(), *manager), kind, request.spec));
+  // The first change of the command creates the object.
   const std::string id = command.changes.front().id;
   CO_TRYV(co_await manager->propose(std::move(command)));
   co_await call.http.reply(201, dump(JsonObject{{"ID", id}}));
@@ -85,7 +87,7 @@ static Task<Result<>> handle_update_secret(Api& api, Call& call, Kind kind) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto request, from_json<SecretRequest>(json));
   CO_TRY(const bool is_rollback, parse_rollback_param(call.request()));
-  // An update without a spec is a rollback.
+  // update_secret() takes an update without a spec as a rollback to the previous version.
   if (!is_rollback) update.spec = request.spec;
   const auto build = [&](const control::Context& context) {
     return control::update_secret(context, kind, call.arg(), update);

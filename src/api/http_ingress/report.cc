@@ -9,6 +9,7 @@
 
 namespace panal {
 
+// Reports the routes of all services with the state of the nodes' proxies, or with a note if that is unknown.
 static Task<IngressReport> report_swarm_routes(ApiDeps& deps, ManagerPtr manager) {
   if (routed_services(manager->store()).empty()) co_return IngressReport{};
   const auto statuses = co_await manager->ingress_statuses().list(IngressStatuses::Select::kAll);
@@ -36,6 +37,7 @@ static void add_local_routes(ApiDeps& deps, NodeIngress& ingress, IngressReport&
     }
     const auto problem = std::ranges::find(status.problems, route.id, &RouteProblem::route_id);
     const bool has_problem = problem != status.problems.end();
+    // Only this node serves the route of a standalone container.
     RouteReport common{.tasks = ingress.server_count(route.id),
                        .serving_nodes = status.is_serving && !has_problem ? 1u : 0u,
                        .expected_nodes = 1,

@@ -1,5 +1,8 @@
 // Reports where an image came from: its Identity (API 1.53 and 1.54) and its attestations (API 1.55). Panal
 // does not verify signatures, so an identity never has any.
+//
+// A variant is the image for one platform of a multi-platform image. An attestation is a manifest about one
+// variant, whose layers are in-toto statements such as an SBOM.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"

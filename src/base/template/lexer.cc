@@ -91,6 +91,7 @@ class ActionLexer {
     return {kind, std::string(text_.substr(position_ - length, length)), {}, true};
   }
 
+  // Reads a field (".Name"), a variable ("$name") or a plain identifier.
   Token lex_identifier() {
     const char first = peek();
     const size_t begin = position_++;
@@ -125,6 +126,7 @@ class ActionLexer {
     return Token{Token::kLiteral, std::string(contents), Json(contents), true};
   }
 
+  // Reads the text between two `quote` characters, and decodes its escape sequences.
   Result<Token> lex_quoted(char quote) {
     std::string out;
     for (++position_; peek() != quote;) {
@@ -188,7 +190,8 @@ class ActionLexer {
   bool trims_right_ = false;
 };
 
-// Returns the offset after a {{/* ... */}} comment.
+// Returns the offset after a {{/* ... */}} comment that starts at `at`. It sets `trims_right` if the comment
+// ends with " -}}".
 Result<size_t> skip_comment(std::string_view text, size_t at, bool& trims_right) {
   const size_t end = text.find("*/", at);
   if (end == std::string_view::npos) return fail(Code::kInvalid, "unclosed comment");

@@ -19,7 +19,8 @@ Result<LintOptions> DockerfileInspector::lint_options() const {
 
 std::vector<LintWarning> DockerfileInspector::lint(const LintOptions& options) const {
   LintContext context{.globals = build_.arguments().globals(), .build_args = build_args(), .ignore = ignore_};
-  // A subrequest without --target checks every stage.
+  // With a plan, the linter checks only the stages that the build needs. A subrequest, which sets
+  // "requestid", checks every stage unless it has a --target.
   if (frontend_option(options_, "requestid").empty() || !frontend_option(options_, "target").empty())
     context.plan = &build_.plan();
   // The linter sees only local base images, because a warning does not justify a pull.

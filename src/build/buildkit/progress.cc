@@ -96,6 +96,7 @@ void BuildKitProgress::report_status(const std::string& vertex, const std::strin
 void BuildKitProgress::report_layer(const std::string& vertex, const std::string& prefix,
                                     const ProgressLine& line) {
   const bool is_final = line.kind == ProgressLine::Kind::kLayerDone;
+  // Only the lines about a layer's transferred bytes and its completion are shown.
   if (!line.id.empty() && (line.total > 0 || is_final))
     report_status(vertex, prefix + " " + line.id, line.current, line.total, is_final);
 }
@@ -108,6 +109,7 @@ void BuildKitProgress::finish_vertex(const std::string& id, const std::string& e
   counts.cached += it->second.cached();
   if (!error.empty()) it->second.set_error(to_utf8(error));
   queue_vertex_update(id);
+  // warn() sends the first vertex again together with the lint warnings.
   if (id == first_vertex_id()) finished_first_vertex_ = std::move(it->second);
   running_.erase(it);
 }

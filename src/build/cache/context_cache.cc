@@ -38,6 +38,8 @@ static std::string context_list_header(const std::string& boot_id) {
   return header.SerializeAsString();
 }
 
+// Reads the file list of a copy, and fails if it was written before the last boot. Up to 16 MiB of files are
+// marked for another transfer; see distrust_coarse_time().
 static Result<EncodedFileList> read_context_list(const std::string& file, const std::string& boot_id) {
   TRY(const std::string text, read_file(file, kMaxListBytes));
   const std::string header = context_list_header(boot_id);
@@ -59,6 +61,7 @@ Task<Result<ContextCache::Copy>> ContextCache::acquire(std::string key, bool reu
     const std::string file = out.path + ".list";
     auto entries = read_context_list(file, boot_id_);
     (void)::unlink(file.c_str());  // the copy is invalid until release()
+    // Without a valid list, the content of the directory is unknown, so the copy starts empty.
     if (entries)
       out.entries = std::move(*entries);
     else

@@ -120,6 +120,7 @@ std::vector<JsonObject> build_cache_rows(const client::DiskUsage& usage) {
   return out;
 }
 
+// Prints a table for each type of object. A --format template gets one document with all four lists instead.
 Result<int> show_verbose_usage(Session& session, const client::DiskUsage& usage) {
   const std::vector<JsonObject> images = image_rows(usage);
   const std::vector<JsonObject> containers = container_rows(usage);

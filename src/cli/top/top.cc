@@ -104,6 +104,7 @@ Result<int> run_cluster_top(Session& session) {
   if (!::isatty(0) || !::isatty(1)) return print_view_once(session);
   int wake_pipe[2];
   if (::pipe(wake_pipe) != 0) return fail(sys_error(errno, "pipe"));
+  // The poller writes to the pipe after each refresh, which wakes the loop below.
   ViewPoller poller(session.client, wake_pipe[1]);
   const SignalPipe signals(SignalPipe::Set::kInterrupts);
   RawTerminal raw(true);

@@ -84,6 +84,8 @@ class Interpolator {
     const auto value = lookup_.value(name);
     const bool is_set = value && (empty_is_set || !value->empty());
     const Interpolator inner(lookup_, depth_ + 1);
+    // "+" yields the operand if the variable is set. "-" yields it if the variable is unset, and "?" then
+    // fails with the operand as the message.
     if (op == '+' && !is_set) lookup_.on_default(name, "");
     if (op == '+') return is_set ? inner.expand(rest.substr(1)) : std::string();
     if (is_set) return *value;
@@ -102,6 +104,8 @@ class Interpolator {
   int depth_;
 };
 
+// Appends the references in `text` to `out`, and recurses into the operands of ${NAME:-x} and similar forms.
+// It skips invalid syntax instead of failing.
 void collect_references(std::string_view text, int depth, std::vector<VariableReference>& out) {
   size_t dollar = text.find('$');
   for (; dollar != std::string_view::npos && depth <= kMaxInterpolationDepth; dollar = text.find('$')) {

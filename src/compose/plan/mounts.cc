@@ -43,6 +43,7 @@ class MountBuilder {
     const std::string source = reference.text_of("source");
     const YamlNode* definition = find_sorted(project_.section(section), source);
     if (!definition) return {};
+    // `section` is "secrets" or "configs", and the error message needs the singular.
     const std::string kind(section.substr(0, section.size() - 1));
     if (definition->text_of("external") == "true")
       return fail(Code::kUnsupported,
@@ -168,6 +169,7 @@ Result<> add_mounts(JsonObject& host, const Project& project, const YamlNode& se
   host["Mounts"] = std::move(builder.mounts);
   const YamlNode* tmpfs = service.find("tmpfs");
   if (!tmpfs) return {};
+  // Each entry has the form "PATH" or "PATH:OPTIONS".
   JsonObject tmpfs_mounts;
   for (const YamlNode& item : tmpfs->items) {
     const size_t colon = item.text.find(':');

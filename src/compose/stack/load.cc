@@ -34,6 +34,7 @@ StackIds placeholder_ids(const Project& project) {
 
 // Returns the names of the variables that only one service sets, or that have different values.
 std::set<std::string> differing_variables(const YamlNode& a, const YamlNode& b) {
+  // The keys are "NAME=VALUE" entries, so an entry that both services share is counted twice.
   std::map<std::string, int> counts;
   for (const YamlNode* service : {&a, &b}) {
     for (const Json& variable : to_env_list(service->find("environment"))) ++counts[str(variable)];
@@ -116,6 +117,7 @@ Result<Project> load_stack(LoadOptions options, const ReadFile& read) {
   // Files that exceed the expansion limit are not loaded a second time.
   if (!stack && stack.error().code == Code::kTooLarge) return stack;
   auto compose = load_project(compose_options, read_once);
+  // If both readings fail, the error of the stack rules is reported.
   if (!stack && !compose) return stack;
   if (!stack) {
     compose->warnings.push_back(

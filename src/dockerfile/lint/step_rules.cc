@@ -240,6 +240,7 @@ void StepChecks::check_arguments(const Instruction& instruction) {
     if (is_secret_name(name))
       add("SecretsUsedInArgOrEnv", instruction,
           "Do not use ARG or ENV instructions for sensitive data (ARG \"" + name + "\")");
+    // --build-arg takes precedence over the default. An ARG with neither imports the global argument.
     auto value = context_.build_args ? context_.build_args(name) : std::nullopt;
     if (!value) value = instruction.has_value[i] ? std::optional(expand(instruction, text)) : globals_(name);
     if (value) scope_.variables[name] = *value;
@@ -274,6 +275,7 @@ void StepChecks::check_workdir(const Instruction& instruction) {
   scope_.has_workdir = true;
 }
 
+// Warns if a port in EXPOSE has an uppercase protocol, an IP address or a host port.
 void StepChecks::check_ports(const Instruction& instruction) {
   const Variables lookup = [this](const std::string& name) {
     const auto it = scope_.variables.find(name);
@@ -305,6 +307,7 @@ void StepChecks::check_copy(const Instruction& instruction) {
     if (std::ranges::find(instruction.heredocs, word, &Heredoc::token) != instruction.heredocs.end())
       continue;
     const std::string path = expand(instruction, word);
+    // The last argument is the destination, and the sources of --from are not in the build context.
     if (&word != &instruction.args.back() && instruction.flag("from").empty())
       check_source(instruction, path);
   }

@@ -5,6 +5,7 @@ namespace panal {
 Task<Result<std::unique_ptr<AttachStream>>> ContainerStreams::attach(LivePtr live, bool want_stdin,
                                                                      std::function<bool()> is_cancelled) {
   CO_TRYV(check_not_paused_for_attach(live->record));
+  // The request is queued for the next start, whose connect_pending() or fail_pending() sets `ready`.
   const auto pending = std::make_shared<PendingAttach>();
   pending->want_stdin = want_stdin;
   live->pending_attaches.push_back(pending);
@@ -33,6 +34,7 @@ Result<> ContainerStreams::resize(const LivePtr& live, int rows, int columns) {
 Task<void> ContainerStreams::connect_pending(LivePtr live) {
   const std::string bundle = deps_.paths.dir(live->record);
   for (const auto& pending : std::exchange(live->pending_attaches, {})) {
+    // After a failure, the stream stays null, and attach() returns that.
     if (auto stream = co_await deps_.runtime.attach(bundle, pending->want_stdin))
       pending->stream = std::move(*stream);
     pending->ready = true;

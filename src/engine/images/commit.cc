@@ -43,7 +43,8 @@ class ChunkPipe {
     if (!result_) co_return std::unexpected(result_.error());
     co_return std::string();
   }
-  // Waits for the first chunk. Returns false if the stream ended successfully without one.
+  // Waits for the first chunk. Returns false if the stream ended successfully without one. A failed stream
+  // yields true, so that read() reports its error.
   Task<bool> has_data() {
     while (!full_ && !closed_) (void)co_await changed_.wait(loop_);
     co_return full_ || !result_;
@@ -88,6 +89,7 @@ Task<Result<ImageCommitter::NewLayer>> ImageCommitter::create_layer(Source sourc
   co_return layer;
 }
 
+// Builds the record and the manifest of an image from its config JSON and its layer blobs. It stores nothing.
 Result<Image> ImageCommitter::make_image(const std::string& config,
                                          const std::vector<LayerBlob>& blobs) const {
   TRY(Image image, image_from_config(config, files_.sha256(config), files_));
@@ -104,6 +106,7 @@ Task<Result<std::string>> ImageCommitter::import(Source source, ImageImportOptio
 
   const std::string dir = files_.new_ingest_dir();
   std::vector<std::string> chain_ids;
+  // The layer's pin ends with this lambda, so that discard() can remove the layer after a failure.
   const auto create_image = [&]() -> Task<Result<std::string>> {
     CO_TRY(const NewLayer layer,
            co_await create_layer(std::move(source), dir, "", LayerTable::Origin::kClient));

@@ -46,6 +46,7 @@ static void copy_with_parents(const std::string& file, const std::string& target
   fs::copy_file(file, target, fs::copy_options::overwrite_existing, error);
 }
 
+// Writes the web server into `scratch_dir`, with those of kPrograms that the host has and their libraries.
 static Result<> populate_rootfs(const std::string& scratch_dir) {
   TRYV(make_dirs(scratch_dir + "/bin", 0755));
   TRYV(write_file(scratch_dir + "/bin/saludos", {panal_greeter, panal_greeter_end}, 0755));
@@ -65,6 +66,7 @@ static Result<Fd> archive_rootfs(const std::string& scratch_dir) {
   return file;
 }
 
+// Imports the archive as saludos:`version`. The versions differ only in the variable VERSION.
 static Result<> import_version(const client::Client& daemon, const Fd& archive, const std::string& version) {
   ::lseek(archive.get(), 0, SEEK_SET);
   const client::ImportOptions options{

@@ -7,6 +7,8 @@
 
 namespace panal {
 
+// Describes a node. "power" means that its daemon is running, "network" that `lab cut` has not disconnected
+// it, and "alone" that it was added without joining the swarm.
 static JsonObject node_row(const LabState& lab, const LabNode& node) {
   JsonObject row{{"name", node.name},         {"address", lab.address(node)},
                  {"site", node.site},         {"manager", node.is_manager},
@@ -23,6 +25,7 @@ static JsonObject site_row(const LabSite& site) {
   return row;
 }
 
+// Returns "stopping", "starting", "up", or "none" if the lab does not exist.
 static std::string_view lab_phase(const LabState& lab, const std::string& step, const LabActivity& activity) {
   // `step` is the progress of an `up` or `down` command in any process, where "end" is the removal of the
   // lab. `activity` covers a command from the web UI that has not published a step yet.

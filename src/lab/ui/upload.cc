@@ -18,6 +18,7 @@ static Result<int64_t> foreground_process_group(int leader) {
   TRY(const std::string stat, read_file("/proc/" + std::to_string(leader) + "/stat", 4096));
   // The fields after the command name are state, ppid, pgrp, session, tty_nr and tpgid.
   const auto fields = split(stat.substr(stat.rfind(')') + 1), ' ');
+  // The text starts with a space, so the first field is empty and tpgid has the index 6.
   const auto group = fields.size() > 6 ? parse_int(fields[6]) : std::nullopt;
   if (!group || *group <= 0) return fail(Code::kNotFound, "the terminal session has ended");
   return *group;

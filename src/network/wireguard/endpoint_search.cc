@@ -111,6 +111,8 @@ std::optional<Endpoint> EndpointSearch::poll(MonoTime now, const std::vector<IpS
   }
 
   std::erase_if(tried_, [&](const Endpoint& e) { return std::ranges::count(all, e) == 0; });
+  // The next attempt takes the first candidate that this round has not tried. If there is none, a new round
+  // with longer attempts begins.
   auto next =
       std::ranges::find_if(all, [&](const Endpoint& e) { return std::ranges::count(tried_, e) == 0; });
   if (next == all.end()) {

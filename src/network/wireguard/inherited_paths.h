@@ -1,5 +1,9 @@
 // Recovers the paths that an earlier daemon process has left in the WireGuard device. It is the inverse of
 // DeviceTable. This code does no I/O.
+//
+// A path is the route of the traffic to a member. The default relay is the manager that carries the traffic
+// for members without a route of their own. A next key is a public key that a member has announced for a key
+// rotation.
 #pragma once
 #include "io/tunnel.h"
 #include "network/wireguard/membership.h"

@@ -46,6 +46,7 @@ class FieldReader {
     return static_cast<T>(value);
   }
 
+  // Reads the one-byte length of a list. A length above `limit` is an error.
   size_t count(size_t limit) {
     const size_t value = number<uint8_t>();
     if (value > limit) has_failed_ = true;
@@ -60,6 +61,7 @@ class FieldReader {
 
   MessageId id() { return {.session = number<uint32_t>(), .sequence = number<uint32_t>()}; }
 
+  // Reads an address, which is preceded by its length in bytes.
   IpAddress address() {
     const auto size = number<uint8_t>();
     if (size != kIpv4Bytes && size != kIpv6Bytes) has_failed_ = true;

@@ -82,6 +82,7 @@ CensusImage ImageCollector::describe(const std::string& id) const {
 Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
   std::set<std::string> unreachable;  // registries
   for (auto next = candidates.begin(); next != candidates.end();) {
+    // A request has a size limit, so the candidates are queried in batches.
     CensusRequest request;
     request.find_copies = true;
     for (; next != candidates.end() && request.images.size() < ImageCensus::kMaxImages; ++next)
@@ -89,6 +90,7 @@ Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
     CO_TRY(const CensusResponse census, co_await census_.query(std::move(request)));
     for (const std::string& id : census.unused) {
       if (!disk_reaches(deps_.watermark_percent - kHysteresisPercent)) co_return Result<>{};
+      // The image may have been used or removed while this coroutine was suspended.
       if (!is_candidate(id)) continue;
       bool recoverable = std::ranges::find(census.kept_elsewhere, id) != census.kept_elsewhere.end();
       if (!recoverable) recoverable = co_await is_in_registry(id, census, unreachable);
@@ -103,6 +105,7 @@ Task<Result<>> ImageCollector::collect(std::vector<std::string> candidates) {
 Task<bool> ImageCollector::is_in_registry(std::string id, const CensusResponse& census,
                                           std::set<std::string>& unreachable) {
   std::vector<std::string> names = deps_.images.all().at(id).repo_digests;
+  // The digests of a multi-platform image that has this image as a variant count, too.
   for (const NamedImage& owner : deps_.images.catalog().containing(id))
     std::ranges::copy(owner.repo_digests(), std::back_inserter(names));
   for (const std::string& name : names) {

@@ -7,6 +7,9 @@
 // - It can be fetched again, from another node or from its registry.
 //
 // Owned by the composition root and runs on the loop's thread until the process exits.
+//
+// A census is the query in which a manager reports which images no service uses, and which of those another
+// node keeps. A candidate is an image that passes the checks on this node.
 #pragma once
 #include "node/image_gc/image_census.h"
 

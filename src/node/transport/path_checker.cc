@@ -31,7 +31,8 @@ Task<void> PathChecker::check(TunnelMember node, Round& round) {
   const bool has_sent_datagram = !is_in_tunnel && data_port_.send_to(node);
   const auto body = co_await transport_.call(address.text(), kPingMethod, "", kPingTimeout);
   const auto response = body ? decode_json<PingResponse>(*body) : fail(body.error());
-  // Nodes at different sites can have the same private address.
+  // The node ID is compared because nodes at different sites can have the same private address. Outside the
+  // tunnel, the node must also see this node's own address as the source, which rules out NAT.
   const bool is_reached = response && response->node_id == node.id &&
                           (is_in_tunnel || round.own_addresses.contains(response->source)) &&
                           (!has_sent_datagram || response->has_passed_data_port);

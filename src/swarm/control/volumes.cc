@@ -70,7 +70,8 @@ Result<> check_can_adopt(const Store& store, const std::string& name, const std:
   const ClusterVolume* current = store.volume_by_name(name);
   if (current && current->has_data)
     return fail(Code::kConflict, "volume " + name + " is already a cluster volume");
-  // Another adoption may have converted its local volume already, which must not be retired.
+  // A second adoption would make the first one fail, although that may have converted its local volume
+  // already.
   if (current && current->operation && current->operation->kind == VolumeOperationKind::kAdopt)
     return fail(Code::kConflict, "volume " + name + " is already being adopted");
   TRYV(find_ready_node(store, node_name));
@@ -82,6 +83,7 @@ Result<Command> adopt_volume(const Context& context, const VolumeRequest& reques
   TRYV(check_can_adopt(context.store, request.name, node_name));
   TRY(const Node* node, find_node(context.store, node_name));
   const ClusterVolume* current = context.store.volume_by_name(request.name);
+  // A cluster volume of this name may exist already. check_can_adopt() has ensured that it has no data.
   TRY(ClusterVolume volume, current ? Result<ClusterVolume>(*current) : new_volume(context, request));
   if (!request.options.empty()) TRYV(set_volume_options(volume, request.options));
   start_creation(volume, node->meta.id, VolumeOperationKind::kAdopt, context.now);
@@ -246,6 +248,7 @@ Result<Command> fail_over_volume(const Context& context, const std::string& name
     return refuse("its primary " + node_name(store, named->primary) +
                   " is not marked as down; if it has just failed, try again in a few seconds; to move the " +
                   "volume without data loss, run: panal volume move " + name);
+  // Without its report, a replica can be neither ranked nor promoted. Naming another node skips this check.
   if (const std::string silent = find_unreported_replica(store, named_status);
       !silent.empty() && (preferred.empty() || preferred == silent))
     return refuse("the leader has not reported the state of the replica on " + node_name(store, silent) +

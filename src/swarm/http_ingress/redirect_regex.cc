@@ -34,6 +34,8 @@ size_t character_class_length(std::string_view text) {
     const std::string_view three = text.substr(i, 3);
     const bool is_range = three.size() == 3 && three[1] == '-' && is_alphanumeric_or(three, "-") &&
                           three[0] != '-' && three[0] <= three[2];
+    // An empty class, a nested "[", and a "-" that is neither first, last nor part of a range between letters
+    // or digits are not supported.
     if (text[i] == ']') return i == first ? 0 : i + 1;
     if (text[i] == '[' || (text[i] == '-' && i != first && !three.starts_with("-]"))) return 0;
     if (is_range) i += 2;
@@ -89,6 +91,7 @@ class RegexChecker {
       case '^':
       case '$':
         return 1;
+      // Counted repetitions such as "a{2}" are not supported.
       case '{':
         return 0;
       default:
@@ -142,7 +145,8 @@ Result<UrlRewrite> translate_redirect_regex(const middleware::RedirectRegex& red
   if (!replacement)
     return fail(Code::kInvalid, "the replacement " + quote_label_text(redirect.replacement) +
                                     " is not supported: write a URL, with ${1} for the first group");
-  // Go replaces only the text that matches.
+  // Go replaces only the text that matches. Two more groups therefore capture the text before and after the
+  // match, and the replacement puts it back.
   return UrlRewrite{"^(.*?)(?:" + redirect.regex + ")(.*)$",
                     "\\1" + *replacement + "\\" + std::to_string(*groups + 2)};
 }

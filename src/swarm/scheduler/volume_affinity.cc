@@ -50,12 +50,14 @@ bool LocalVolumePlacement::is_returning(const Node& node) const {
 // Whether the node lacks only resources, ports or devices, and a task that holds some is about to stop.
 bool LocalVolumePlacement::is_about_to_have_room(const Node& node) const {
   const std::optional<SchedulingFilter> filter = failed_filter_(node);
-  // nullopt, which means that the node passes every filter, compares as less.
+  // Only the filters from kResources on depend on the node's other tasks, so stopping one cannot satisfy an
+  // earlier filter. nullopt, which means that the node passes every filter, also compares as less.
   if (filter < SchedulingFilter::kResources) return false;
   return std::ranges::any_of(draft_.base.indexes.tasks_by_node(node.meta.id), [&](const std::string& id) {
     const ClusterTask* other = draft_.task(id);
     if (!other || !is_placed(*other) || !reserves_resources(*other)) return false;
     if (filter == SchedulingFilter::kDevicesInUse && other->devices.empty()) return false;
+    // A task is expected to stop if it belongs to the same service, is told to stop, or has lost its service.
     return other->service_id == task_.service_id || !should_run(*other) || !draft_.service(other->service_id);
   });
 }
@@ -91,6 +93,7 @@ std::string LocalVolumePlacement::explain_wait(const VolumeLocation& location,
   else if (location.has_rejoined && affinity_ == VolumeAffinity::kRequired)
     reason = "joined the swarm again as a new node: if it kept its volumes, set the affinity to preferred";
   else if (is_eligible(location))
+    // An eligible location is awaited only if the task's first volume is on another node.
     reason = "does not have volume " + locations_.front().volume;
   std::string text =
       fmt::format("waiting for {}, which has volume {} but {}", location.hostname, location.volume, reason);

@@ -1,5 +1,8 @@
 // Decides how the `local` volumes of a task affect its placement: which node it prefers, whether it waits for
 // that node, and what the user is told if it starts without its data. It does no I/O.
+//
+// A location is the node that has the data of one volume. It is eligible if the scheduler's filters accept
+// that node for the task.
 #pragma once
 #include <functional>
 

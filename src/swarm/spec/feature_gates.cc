@@ -147,6 +147,7 @@ Result<> check_manager_release(const Store& store, const std::string& hostname, 
 }
 
 Result<> check_node_release(const Store& store, const std::string& hostname, const std::string& version) {
+  // The WireGuard transport came with release 0.7.0. This daemon's own version passes, as in is_older().
   if (!store.cluster.transport.has_tunnel() || version == kVersion || parse_release(version) >= kRelease7)
     return {};
   return unsupported_error(hostname, version, kWireGuardFeature);

@@ -77,6 +77,7 @@ class RawListener final : public ProbeListener {
       packet.remove_prefix(std::min(packet.size(), ip_header_bytes + kUdpHeaderBytes));
       if (!packet.starts_with(kProbePrefix)) continue;
       packet.remove_prefix(kProbePrefix.size());
+      // The tag ends where the padding of zeros begins.
       tags.emplace(packet.substr(0, packet.find('\0')));
     }
     return tags;

@@ -20,6 +20,7 @@ static int quotactl_project(const Fd& dir, int command, uint32_t id, void* data)
   return static_cast<int>(::syscall(SYS_quotactl_fd, dir.get(), encoded, id, data));
 }
 
+// Returns whether the file system enforces project quotas.
 static bool has_quotas(const Fd& dir) {
   fs_quota_statv state{};
   state.qs_version = FS_QSTATV_VERSION1;
@@ -62,6 +63,7 @@ Result<> set_directory_quota(const std::string& path, int64_t size_bytes) {
   limit.d_blk_softlimit = limit.d_blk_hardlimit;
   if (quotactl_project(dir, Q_XSETQLIM, limit.d_id, &limit) != 0)
     return fail(sys_error(errno, "set a quota for", path));
+  // New files and subdirectories inherit the project ID, and so count against the limit.
   attributes.fsx_xflags |= FS_XFLAG_PROJINHERIT;
   if (::ioctl(dir.get(), FS_IOC_FSSETXATTR, &attributes) != 0)
     return fail(sys_error(errno, "set the quota project ID of", path));

@@ -21,6 +21,7 @@ void WriteNotifier::watch_once(const std::string& path, std::function<void()> no
 void WriteNotifier::notify(int watch) {
   const auto it = callbacks_.find(watch);
   if (it == callbacks_.end()) return;
+  // The entry is removed before the call, because the callback may watch the file again.
   const auto notify = std::move(it->second);
   callbacks_.erase(it);
   notify();
@@ -34,6 +35,7 @@ Task<void> WriteNotifier::listen() {
       const auto* event = reinterpret_cast<const inotify_event*>(buffer.data() + at);
       at += static_cast<ssize_t>(sizeof(inotify_event) + event->len);
       if (event->mask & IN_Q_OVERFLOW) {
+        // The kernel has dropped events, so any of the files may have been written.
         while (!callbacks_.empty()) notify(callbacks_.begin()->first);
       } else {
         // IN_IGNORED follows IN_MODIFY and then finds no callback. On its own, it means that the file was

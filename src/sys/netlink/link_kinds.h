@@ -6,9 +6,10 @@
 
 namespace panal::netlink {
 
+// Creates a bridge without STP and multicast snooping. `group` is its interface group, or 0 for the default.
 Result<> add_bridge(Rtnl& rtnl, const std::string& name, uint32_t group, int mtu);
-// Creates a veth pair, with `name` in this namespace and `peer` in the namespace of the descriptor
-// `peer_ns`.
+// Creates a veth pair, with `name` in this namespace and `peer` in the namespace of the descriptor `peer_ns`.
+// `name` is brought up and attached to the bridge `master`. `master` and `peer_mac` may be empty.
 Result<> add_veth(Rtnl& rtnl, const std::string& name, const std::string& peer, int peer_ns,
                   const std::string& peer_mac, int mtu, const std::string& master);
 // Creates a VXLAN device. Its socket stays in this namespace even if the device is moved.

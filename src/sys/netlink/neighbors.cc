@@ -67,6 +67,7 @@ Result<std::set<FdbEntry>> list_fdb(Rtnl& rtnl, const std::string& name) {
   const int wanted = rtnl.index(name);
   TRYV(rtnl.dump(message.header, [&](const nlmsghdr* h) {
     const auto* body = static_cast<const ndmsg*>(mnl_nlmsg_get_payload(h));
+    // NTF_SELF marks the entries of the device itself, as opposed to those of its bridge.
     if (body->ndm_ifindex != wanted || !(body->ndm_flags & NTF_SELF)) return;
     FdbEntry entry;
     each_attribute(h, sizeof(ndmsg), [&](const nlattr* a) {

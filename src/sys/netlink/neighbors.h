@@ -1,5 +1,7 @@
 // Manages the static entries of an interface's neighbor table, which maps IP to MAC addresses, and of a VXLAN
 // device's forwarding database (FDB), which maps MAC addresses to nodes.
+//
+// `name` is always the name of an interface. The `destination` of an FDB entry is the IP address of a node.
 #pragma once
 #include "sys/netlink/rtnl.h"
 

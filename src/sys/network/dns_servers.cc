@@ -39,7 +39,7 @@ struct OpenedDnsSockets {
   uint32_t generation = 0;
 };
 
-// Returns a socket on 127.0.0.11 and its port.
+// Returns a socket on 127.0.0.11 and its port. If `port` is 0, the kernel chooses a free one.
 Result<std::pair<Fd, uint16_t>> bound_socket(int type, uint16_t port) {
   Fd fd(::socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) return fail(sys_error(errno, "socket"));
@@ -90,6 +90,7 @@ Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetw
       log::warn("failed to add the resolver's iptables rules in a container",
                 {{"error", sockets.error().message}});
   }
+  // The generation is the transaction counter of nftables. It later shows whether the ruleset has changed.
   out.generation = nft::generation().value_or(0);
   return out;
 }
@@ -174,6 +175,7 @@ Task<void> DnsServers::serve_connection(std::shared_ptr<Listener> listener, Fd f
   std::array<char, 4096> chunk;
   for (;;) {
     if (auto query = first_dns_message(data)) {
+      // Over TCP, a two-byte length precedes each message.
       data.erase(0, 2 + query->size());
       const std::string response =
           co_await listener->handler(std::move(*query), KernelNetwork::DnsTransport::kTcp);

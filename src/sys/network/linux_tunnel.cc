@@ -37,6 +37,7 @@ Task<Result<>> LinuxTunnel::open(TunnelOptions options) {
   if (!is_tunnel_address(options.address))
     co_return fail(Code::kInvalid, "invalid tunnel address " + options.address);
   auto lock = co_await mutex_.lock(loop_);
+  // A repeated call with the same options changes nothing.
   if (options_ == options && is_configured_) co_return Result<>{};
 
   const bool was_open = is_open();
@@ -65,6 +66,7 @@ Task<Result<>> LinuxTunnel::close() {
   is_configured_ = false;
   filter_.reset();
   firewall_.set_tunnel_port(0);
+  // Without the sandbox, there is no device to remove.
   if (!exists(sandbox_.path())) co_return Result<>{};
 
   // An earlier daemon process may have used either implementation.
@@ -105,6 +107,7 @@ Task<Result<>> LinuxTunnel::restore(ExistingPeers existing_peers) {
   }
 
   is_configured_ = true;
+  // Only wireguard-go has a process whose exit can be watched.
   if (Fd watch = device_->watch_exit()) {
     exit_watch_ = std::make_shared<AsyncFd>(loop_, std::move(watch));
     scope_.spawn(repair_after_exit(exit_watch_));
@@ -246,6 +249,7 @@ Task<Result<>> LinuxTunnel::restrict_network(OverlayEncryption encryption) {
 
 Task<Result<>> LinuxTunnel::forget_network(uint16_t port) {
   const auto lock = co_await mutex_.lock(loop_);
+  // The change takes effect with apply(), which needs the peers of a configured device.
   filter_.remove_network(port);
   if (!is_configured_) co_return Result<>{};
   co_return co_await filter_.apply(peers_);

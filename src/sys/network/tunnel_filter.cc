@@ -32,8 +32,8 @@ Result<TunnelFilter::Keys> TunnelFilter::edit_permitted(const std::string& sandb
   nft::Transaction transaction;
   Keys installed;
   for (const std::string& key : present) {
-    if (wanted.contains(key))
-      installed.insert(key);
+    if (wanted.contains(key)) installed.insert(key);
+    // A key starts with its port. The elements of other ports belong to an earlier daemon process, and stay.
     else if (port_keys.contains(key.substr(0, sizeof(uint16_t))))
       transaction.remove(Family::kInet, kTable, "permitted", key);
   }
@@ -99,6 +99,8 @@ TunnelFilter::Keys TunnelFilter::permitted_keys(const TunnelPeerTable& peers) co
 
 Task<Result<>> TunnelFilter::restrict_to(const TunnelPeerTable& peers) {
   Keys keys = permitted_keys(peers);
+  // Keys that are not installed would not be added anyway. Without them, program() can see that nothing
+  // changes.
   if (installed_) std::erase_if(keys, [this](const std::string& key) { return !installed_->contains(key); });
   return program(std::move(keys), Additions::kNo);
 }
@@ -113,6 +115,7 @@ Task<Result<>> TunnelFilter::program(Keys wanted, Additions additions) {
   if (networks_.empty() || installed_ == wanted) co_return Result<>{};
   Keys port_keys;
   for (const auto& [port, members] : networks_) port_keys.insert(port_key(port));
+  // The content of the set stays unknown if the edit fails.
   installed_.reset();
   auto work = [=, sandbox = sandbox_] { return edit_permitted(sandbox, port_keys, wanted, additions); };
   CO_TRY(installed_, co_await blocking(loop_, work));

@@ -37,6 +37,7 @@ static int start_program(pid_t& pid, const posix_spawn_file_actions_t& actions,
 Result<int> spawn(const SpawnOptions& options) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
+  // The standard streams that the options do not list are connected to /dev/null.
   std::array<bool, 3> given{};
   for (const auto& [ours, child_fd] : options.fds)
     if (child_fd < 3) given[static_cast<size_t>(child_fd)] = true;
@@ -118,6 +119,7 @@ Task<Result<int>> wait_status(AsioLoop& loop, int pid, std::optional<Duration> t
   co_return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+// Reads `fd` to its end, so that the program never blocks on it, but keeps only about 16 MiB.
 static Task<void> read_output(AsioLoop& loop, Fd fd, std::string& output) {
   FdStream stream(loop, std::move(fd));
   std::array<char, 16384> chunk;

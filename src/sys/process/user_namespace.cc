@@ -88,6 +88,7 @@ Result<> create_user_namespace(const IdMap& ids, const std::string& joined, cons
   }
   TRY(NamespaceChild child, NamespaceChild::start(joined_fd.get(), !net_path.empty()));
   TRYV(child.wait_for_step("create a user namespace"));
+  // Only a new user namespace needs its ID maps.
   if (!joined_fd) {
     TRYV(write_file(child.proc() + "/uid_map", format_id_map(ids.uids)));
     TRYV(write_file(child.proc() + "/gid_map", format_id_map(ids.gids)));

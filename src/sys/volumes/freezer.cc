@@ -23,6 +23,7 @@ bool Freezer::is_thawed() const {
 
 bool Freezer::is_frozen() const {
   const auto state = read_file(dir_ + (unified_ ? "/cgroup.events" : "/freezer.state"));
+  // A cgroup that does not exist counts as frozen, but only if the hierarchy itself is mounted.
   if (!state) return exists(hierarchy_) && !exists(dir_);
   return state->contains(unified_ ? "frozen 1" : "FROZEN");
 }
@@ -47,6 +48,7 @@ void Freezer::thaw() const {
     log::error("failed to thaw a container", {{"cgroup", dir_}, {"error", thawed.error().message}});
 }
 
+// Sends SIGKILL to the processes of the cgroup at `dir` and of all cgroups below it.
 static void kill_tree(const std::string& dir) {
   for (const auto& line : split(read_file(dir + "/cgroup.procs").value_or(""), '\n'))
     if (const int64_t pid = parse_int(line).value_or(0); pid > 0) ::kill(static_cast<pid_t>(pid), SIGKILL);

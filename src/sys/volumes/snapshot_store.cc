@@ -37,6 +37,7 @@ Result<Fd> SnapshotStore::create_manifest() const {
 
 Result<> SnapshotStore::publish(const Fd& manifest, const std::string& name) const {
   TRYV(sync_file_system(manifests_dir_));
+  // A file that was created with O_TMPFILE gets its name by linking its entry in /proc.
   const std::string source = "/proc/self/fd/" + std::to_string(manifest.get());
   if (::linkat(AT_FDCWD, source.c_str(), AT_FDCWD, tree(name).manifest_path.c_str(), AT_SYMLINK_FOLLOW) != 0)
     return fail(sys_error(errno, "create snapshot", name));
@@ -49,6 +50,7 @@ Result<> SnapshotStore::copy(const std::string& from, const std::string& to) con
   return sync_directory(manifests_dir_);
 }
 
+// Appends the hash of the path of each clone that the manifest refers to.
 static Result<> append_clone_hashes(const std::string& manifest_path, std::vector<size_t>& hashes) {
   const Fd file(::open(manifest_path.c_str(), O_RDONLY | O_NOATIME | O_CLOEXEC));
   if (!file) return fail(sys_error(errno, "open", manifest_path));

@@ -143,6 +143,8 @@ Result<> CopyPlan::add_node(const ResolvedSource& source, const CopyNode& node, 
 Result<> CopyPlan::add(const ResolvedSource& source) {
   using Kind = ResolvedSource::Kind;
   if (source.kind == Kind::kArchive) return add_archive(source);
+  // A single file is copied into the destination if that is a directory, and otherwise becomes the
+  // destination.
   if (source.kind == Kind::kFile || source.kind == Kind::kHeredoc)
     return add_node(source, source.nodes[0],
                     is_dir_ ? join_relative(destination_, source.nodes[0].destination) : destination_);
@@ -156,6 +158,8 @@ Result<> CopyPlan::add(const ResolvedSource& source) {
   return {};
 }
 
+// Plans the extraction of a local archive into the destination, as ADD does. The archive stays open in
+// `archives_`, because its content is read later.
 Result<> CopyPlan::add_archive(const ResolvedSource& source) {
   TRYV(add_destination());
   is_dir_ = true;
@@ -174,6 +178,7 @@ Result<> CopyPlan::add_archive(const ResolvedSource& source) {
 
 // Resolves the name of an archive entry. Symlinks are followed in all components except the last.
 Result<std::string> CopyPlan::entry_path(const std::string& name) const {
+  // `relative` is nullopt if the name leads outside the destination, which is reported below.
   const auto relative = confined_path(name);
   bool via_planned_link = false;
   const std::string full_path = relative ? join_relative(destination_, *relative) : "";

@@ -231,6 +231,7 @@ struct Blob : curl_blob {
       : curl_blob{const_cast<char*>(text.data()), text.size(), CURL_BLOB_COPY} {}
 };
 
+// Sets the TLS options for the server and the proxy. Certificates are passed in memory, as PEM text.
 void set_tls(const HttpExchange& exchange, const Certificates& certificates) {
   const auto set = [&](CURLoption option, auto value) {
     exchange.curl.easy_setopt(exchange.easy, option, value);
@@ -363,6 +364,7 @@ Result<> open_files(HttpExchange& exchange) {
   return {};
 }
 
+// Sets all libcurl options except those for TLS. `headers` receives a list that the caller must free.
 void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
   const auto set = [&](CURLoption option, auto value) {
     exchange.curl.easy_setopt(exchange.easy, option, value);
@@ -415,6 +417,8 @@ void set_request_options(HttpExchange& exchange, curl_slist*& headers) {
 
 }  // namespace
 
+// Reads a FetchJob from standard input and performs it. The last line on standard output is a FetchLine with
+// the response, or with the error of a failed transfer.
 Result<> fetch() {
   HttpExchange exchange;
   TRY(const std::string text, read_all(0, kMaxJobBytes));
@@ -445,6 +449,7 @@ Result<> fetch() {
   if (!exchange.easy) return fail(Code::kInternal, "failed to create a libcurl handle");
   set_request_options(exchange, headers);
   set_tls(exchange, certificates);
+  // The name was resolved before the sandbox was entered, and CURLOPT_RESOLVE passes the result to libcurl.
   curl_slist* addresses =
       resolved->empty() ? nullptr : exchange.curl.slist_append(nullptr, resolved->c_str());
   exchange.curl.easy_setopt(exchange.easy, CURLOPT_RESOLVE, addresses);

@@ -41,6 +41,7 @@ std::optional<ChunkDigest> FileChunk::digest() const {
 
 Result<FileRange> SparseFile::next_data(FileRange range) {
   if (!fd_ || range.length() <= 0) return FileRange{range.end, range.end};
+  // The kernel is asked only if its last result does not cover the start of the range.
   if (range.begin < searched_from_ || range.begin >= found_.end) {
     searched_from_ = range.begin;
     found_.begin = ::lseek(fd_.get(), range.begin, SEEK_DATA);
@@ -59,6 +60,8 @@ Result<> SparseFile::for_each_chunk(FileRange range, const std::function<Result<
   for (;;) {
     TRY(FileRange data, next_data(range));
     if (data.length() == 0) return {};
+    // A chunk spans from one multiple of kVolumeChunkBytes to the next, limited to `range`. The inner loop
+    // reads its runs of data, and its holes stay zeros.
     const int64_t aligned = data.begin / kVolumeChunkBytes * kVolumeChunkBytes;
     const int64_t end = aligned + std::min(kVolumeChunkBytes, range.end - aligned);
     chunk.offset = std::max(aligned, range.begin);

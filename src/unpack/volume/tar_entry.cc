@@ -56,6 +56,7 @@ Result<std::string> read_acl(archive_entry* member, int wanted_type) {
   return encode_acl(std::move(entries));
 }
 
+// Returns the member's extended attributes sorted by name, including its ACLs in the form of attributes.
 Result<Xattrs> read_xattrs(archive_entry* member) {
   std::map<std::string, std::string> values;
   const char* name = nullptr;

@@ -46,7 +46,8 @@ Result<std::string> make_temp_dir(BuildRequest& build) {
   return dir;
 }
 
-// Saves a Dockerfile from stdin to a temporary directory, which the builder then reads.
+// Saves a Dockerfile from stdin to a temporary directory, which the builder then reads. `prefix` holds the
+// bytes that the caller has already read.
 static Result<> save_stdin_dockerfile(const std::string& prefix, BuildRequest& build) {
   TRY(const std::string rest, read_all(0, kMaxDockerfileBytes));
   TRY(const std::string dir, make_temp_dir(build));

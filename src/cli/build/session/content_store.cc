@@ -42,6 +42,7 @@ class PendingBlob {
     size_ += static_cast<int64_t>(data.size());
     return write_all(file_.get(), data);
   }
+  // Verifies the digest unless `expected` is empty, and returns it. `dir` must end with a slash.
   Result<std::string> commit(const std::string& dir, const std::string& expected) {
     // An empty blob has no file until this call creates it.
     TRYV(append(""));
@@ -105,7 +106,7 @@ Task<Result<>> ContentStore::serve_read(RpcStream& stream) const {
   co_return Result<>{};
 }
 
-// The client acknowledges each message with the number of bytes that it has received.
+// Receives one blob from the builder, and acknowledges each message with the number of bytes received so far.
 Task<Result<>> ContentStore::serve_write(RpcStream& stream) const {
   const std::string blobs_dir = dir_ + "/blobs/sha256/";
   CO_TRYV(make_dirs(blobs_dir, 0755));

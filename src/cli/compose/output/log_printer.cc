@@ -22,6 +22,7 @@ std::mutex& output_mutex() {
 
 std::string status_line;  // guarded by output_mutex()
 
+// Prints the status line after the escape sequence `prefix`. The caller holds output_mutex().
 void draw_status_line(const char* prefix) {
   std::fflush(stderr);
   std::fprintf(stdout, "%s%s", prefix, status_line.c_str());
@@ -131,12 +132,14 @@ size_t LogDecoder::record_timestamp(std::string_view text) {
 void LogDecoder::feed_message(std::string_view text, bool is_stderr) {
   while (!text.empty()) {
     text.remove_prefix(record_timestamp(text));
+    // The length includes the newline, or covers the rest of the text if there is none.
     const size_t length = std::min(text.find('\n'), text.size() - 1) + 1;
     feed_text(text.substr(0, length), is_stderr);
     text.remove_prefix(std::min(length, text.size()));
   }
 }
 
+// Prints the complete lines in `text`, and buffers the incomplete last one for the next call.
 void LogDecoder::feed_text(std::string_view text, bool is_stderr) {
   std::string& line = lines_[is_stderr];
   line += text;
