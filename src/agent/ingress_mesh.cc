@@ -10,7 +10,8 @@ namespace panal {
 
 Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
   const std::optional<Placement> placement = find_placement(assignments);
-  // An empty subnet means that the ingress network has been removed.
+  // The mesh is torn down if the ingress network has been removed, which leaves the subnet empty, or if this
+  // node has another subnet or address in it.
   const bool ingress_was_replaced = assignments.mesh_subnet.empty() || (placement && placement != placement_);
   if (is_ready() && ingress_was_replaced) {
     co_await remove();
@@ -21,13 +22,15 @@ Task<Result<>> IngressMesh::apply(const Assignments& assignments) {
   if (!placement) co_return Result<>{};
 
   MeshTable table = make_table(assignments);
+  // The node has an address, but the leader has not allocated its mesh index yet.
   if (table.self.mesh_address.empty()) co_return Result<>{};
   add_published_ports(assignments, table);
   if (!is_ready()) {
     CO_TRY(preexisted_, co_await networks_.kernel().ensure_mesh(table));
     placement_ = placement;
   }
-  // The mesh that an earlier daemon left in the kernel may be newer than the saved tables.
+  // After a restart, the agent at first has only the tables that it saved on disk. The mesh that the earlier
+  // daemon left in the kernel may be newer, so it is not overwritten with them.
   if (tables_.keeps_kernel_routes() && preexisted_) co_return Result<>{};
   co_return co_await networks_.kernel().set_mesh(table);
 }

@@ -67,6 +67,7 @@ Task<void> ReachabilityMonitor::run() {
     const auto configured = co_await prober_.configure(rounds_.targets().plan);
     if (!configured && !failing_since_)
       log::debug("cannot probe other nodes", {{"error", configured.error().message}});
+    // This keeps the time of the first failure in a series.
     failing_since_ = configured ? std::nullopt : std::optional(failing_since_.value_or(loop_.now()));
     if (configured_version_ != version || loop_.now() >= next_poll_at_) {
       configured_version_ = version;
@@ -223,6 +224,7 @@ Task<void> ReachabilityMonitor::update_mtus() {
   if (awaits_first_verdicts_) co_return;
   const PathMtuMonitor& mtus = rounds_.mtus();
   const bool is_settled = tables_.may_lift_mtus || loop_.now() - first_tables_at_ >= kMtuSettleTime;
+  // The first results wait until all searches have finished, but at most for kMtuSettleTime.
   if (!tables_.has_path_mtus && !mtus.searching().empty() && !is_settled) co_return;
 
   const int device_mtu = prober_.device().mtu;

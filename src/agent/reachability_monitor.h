@@ -1,6 +1,10 @@
 // Probes this node's data paths and acts on the results: unreachable nodes get no new connections, long
 // before the leader reschedules their tasks, and packets stay within the MTU of each path. It is the only
 // writer of those fields in NodeTables. Once started, it runs until the daemon exits.
+//
+// The tables (NodeTables) are this node's copy of the leader's network assignments, and the targets are the
+// nodes in them that can be probed. A node is unconfirmed until its first response, and silent once it has
+// missed its probes. A serving endpoint is a task that may receive connections. The tunnel is WireGuard.
 #pragma once
 #include "agent/cluster_networks.h"
 #include "agent/path_reporter.h"

@@ -9,6 +9,7 @@ static constexpr Duration kApplyRetryInterval = 1s;
 static constexpr Duration kUnrouteTimeout = 5s;
 static constexpr Duration kProxyPollInterval = 20ms;
 
+// Returns the IDs of this node's tasks to which the tables send connections.
 static std::set<std::string> routed_tasks(const Assignments& assignments, const std::string& node_id) {
   std::set<std::string> tasks;
   for (const auto& row : assignments.mesh_rows)

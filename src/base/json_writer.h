@@ -23,8 +23,10 @@ class JsonWriter {
 
   template <class T>
   void operator()(std::string_view key, T& value);
+  // Like operator(), but omits the member if it is blank: empty, zero, false or unset.
   template <class T>
   void opt(std::string_view key, T& value);
+  // These four affect only decoding. They exist so that one fields() serves both directions.
   void reject(std::string_view, std::string_view = {}) {}
   void reject_if_set(std::string_view) {}
   void reject_if_nonempty(std::string_view, std::string_view = {}) {}

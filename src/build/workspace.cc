@@ -7,7 +7,8 @@
 namespace panal {
 
 Task<void> remove_build_dir(BuildDeps& deps, std::string dir) {
-  // Most entries are not mount points, so both calls are expected to fail.
+  // An entry may be a bind mount or a mounted image, so both kinds of unmount are tried. Most entries are
+  // neither, so failures are ignored.
   for (const auto& entry : list_dir(dir)) {
     (void)deps.layers.unmount(dir + "/" + entry);
     (void)co_await deps.layers.unmount_rootfs(dir + "/" + entry);
@@ -34,6 +35,7 @@ Result<std::string> BuildWorkspace::new_dir(const std::string& kind, int mode) {
 }
 
 Task<Result<std::string>> BuildWorkspace::mount_image(std::string id, LayerStore::IdMapping ids) {
+  // The layer store identifies the directory of each layer by a number.
   std::vector<int64_t> numbers;
   if (!id.empty()) {
     CO_TRY(const Image* image, deps_.images.find(id));

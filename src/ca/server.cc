@@ -34,6 +34,7 @@ Result<std::string> CaServer::authenticate_certificate(const ClusterSettings& se
 Task<Result<std::string>> CaServer::issue(ClusterSettings settings, std::string csr, std::string node_id,
                                           NodeRole role) {
   const std::string role_name(name_of(role));
+  // If an external CA is configured for the current root, it signs. Otherwise the root's own key does.
   const auto urls = external_ca_urls(settings.external_cas, settings.ca_certificate, settings);
   if (!urls.empty()) {
     const Crypto::Subject subject{.node_id = node_id, .role = role_name, .cluster = settings.meta.id};

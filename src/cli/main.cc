@@ -55,6 +55,7 @@ static int report_usage_error(const std::string& message, const std::string& usa
   return code;
 }
 
+// Replaces this process with panald. It returns an exit code only if that fails.
 static int exec_daemon(std::vector<std::string> daemon_args, const std::string& bin_dir) {
   std::vector<char*> argv = {const_cast<char*>("panald")};
   for (auto& arg : daemon_args) argv.push_back(arg.data());
@@ -85,6 +86,8 @@ static std::string suggest_command(const std::vector<std::string>& args, const s
   return "\nDid you mean '" + program + " " + (in_group ? args[0] + " " : "") + suggestion + "'?";
 }
 
+// Prints why the command is not supported if it is a known Docker command, and otherwise a usage error with a
+// suggestion. A group is a command with subcommands, such as `container`.
 static int report_unknown_command(const std::vector<std::string>& args, const std::string& program) {
   const bool in_group = !group_description(args[0]).empty() && args.size() > 1;
   const std::string command_path = program + " " + args[0] + (in_group ? " " + args[1] : "");
@@ -209,6 +212,7 @@ static int dispatch(const Invocation& invocation, const std::vector<std::string>
   if (name == "buildx") try_plugin();
   std::vector<std::string> command_args = args;
   if (const Command* command = find_command(command_args)) {
+    // find_command() has removed the command's name from `command_args`. Messages show it as it was typed.
     const std::string typed = join(std::span(args).first(args.size() - command_args.size()), " ");
     return run_command(invocation, *command, invocation.program + " " + typed, command_args);
   }

@@ -25,6 +25,8 @@ static std::optional<bool> match_character_class(std::basic_string_view<Char> pa
     if (p >= pattern.size()) return std::nullopt;
     return static_cast<Value>(pattern[p++]);
   };
+  // Each iteration reads one character or range. An empty class and an unescaped "-" in place of a character
+  // are malformed, as in Go.
   while (p < pattern.size() && (pattern[p] != ']' || !any)) {
     if (pattern[p] == '-' || pattern[p] == ']') return std::nullopt;
     const auto low = next();
@@ -82,6 +84,7 @@ static std::u32string decode_utf8(std::string_view text) {
   std::u32string out;
   for (size_t i = 0; i < text.size();) {
     const auto byte = [&](size_t k) { return static_cast<uint8_t>(text[i + k]); };
+    // The first byte gives the length of the sequence. A length of 0 means that it cannot start one.
     const size_t length = byte(0) < 0x80                      ? 1
                           : byte(0) >= 0xc2 && byte(0) < 0xe0 ? 2
                           : (byte(0) & 0xf0) == 0xe0          ? 3
@@ -214,6 +217,7 @@ bool PathPatterns::may_include_descendant(std::string_view path) const {
   const auto components = split(clean_path(path), '/');
   return std::ranges::any_of(patterns_, [&](const Pattern& pattern) {
     if (!pattern.exception) return false;
+    // The exception is ruled out only by a mismatch before its first **, which could match anything.
     for (size_t i = 0;
          i < std::min(components.size(), pattern.components.size()) && pattern.components[i] != "**"; ++i)
       if (!component_matches(pattern.components[i], components[i])) return false;

@@ -208,6 +208,7 @@ Problem overlap_problem(const HostFacts& facts, const NetworkSubnet& network, co
                               "so containers cannot reach hosts with those addresses.",
                               network.subnet, network.network, route.subnet, route.interface)};
   const std::string name = shell_quote(network.network);
+  // The default bridge cannot be removed, and gets its subnet from the setting `bip`.
   if (network.network == "bridge") {
     problem.fix = "Set bip to an address in an unused subnet, stop all containers, and restart the daemon.";
     problem.commands = {"editor " + shell_quote(facts.config_file), kRestart};
@@ -295,9 +296,9 @@ void check_membership(const HostFacts& facts, Problems& out) {
   // In a swarm of one node, no peer uses the advertised address.
   if (!swarm.has_address && !swarm.is_alone) out.push_back(changed_address(swarm));
 
-  // Nodes renew their certificate before four fifths of its lifetime have passed.
   const auto& certificate = swarm.certificate;
-  // With less than a tenth of it left, the renewal is therefore overdue.
+  // Nodes renew their certificate before four fifths of its lifetime have passed, so with less than a tenth
+  // of it left, the renewal is overdue.
   if (certificate && certificate->expires - facts.now < (certificate->expires - certificate->issued) / 10)
     out.push_back({"certificate",
                    fmt::format("This node has not renewed its swarm certificate, which is valid until {}.",

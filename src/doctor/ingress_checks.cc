@@ -24,6 +24,7 @@ static Problem route_problem(const RouteReport& route) {
       .fix = fmt::format("Check the label {} and the state of {}, and then the result.", route.label,
                          route.service),
       .commands = {"panal ingress ls"}};
+  // The route of a standalone container has no service whose tasks could be listed.
   if (!route.service_id.empty())
     problem.commands.insert(problem.commands.begin(), "docker service ps " + shell_quote(route.service));
   return problem;

@@ -17,6 +17,8 @@ static std::string format_lag(const ReplicaSummary& replica) {
   return format_go_duration(std::chrono::ceil<std::chrono::seconds>(replica.lag));
 }
 
+// Builds the problem for a volume whose primary node is down. It suggests a failover only if a replica could
+// take over.
 static Problem primary_is_down(const VolumeSummary& summary) {
   const std::string& name = summary.volume.name;
   Problem problem{.check = kCheck,
@@ -65,6 +67,7 @@ static void check_state(const VolumeSummary& summary, DoctorReport& report) {
         "Remove the cause, and check the result after the next attempt.");
 }
 
+// Reports each local volume in which a node keeps writes that the volume's new primary never received.
 static void check_diverged(const VolumeSummary& summary, DoctorReport& report) {
   for (const auto& copy : summary.diverged)
     report.problems.push_back(

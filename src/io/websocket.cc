@@ -53,7 +53,8 @@ std::string websocket_frame(int opcode, std::string_view payload) {
 Result<std::optional<WebSocketParser::Message>> WebSocketParser::next() {
   for (;;) {
     TRY(auto frame, next_frame());
-    // Control frames may come between the fragments of a message.
+    // Only text is reassembled. A continuation frame is parsed as kData, so it counts as text while a text
+    // message is incomplete. Control frames may come between the fragments, and are returned at once.
     if (!frame || (frame->kind != Kind::kText && !(frame->kind == Kind::kData && partial_text_)))
       return frame;
     frame->kind = Kind::kText;

@@ -121,6 +121,7 @@ Task<Result<std::string>> VolumeLeaseServer::on_renew(Peer peer, std::string byt
 
   const raft::Term term = deps_.raft.replica().term();
   uint64_t extension = 0;
+  // A primary whose own daemon is about to restart gets extended leases.
   if (request.is_restarting) {
     CO_TRY(extension, co_await commit_extension(renewed));
   }

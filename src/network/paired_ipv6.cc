@@ -12,8 +12,9 @@ static std::optional<IpSubnet> ipv6_subnet_of(const std::vector<IpamPool>& pools
 
 static constexpr int kMaxEmbeddingPrefix = 96;  // Leaves 32 bits for an IPv4 address.
 
-// Embeds the whole IPv4 address if it fits, so that users recognize it. Otherwise it uses the offset in the
-// subnet.
+// Maps the address `ipv4`, which lies in `subnet`, into the subnet `ipv6`. It embeds the whole IPv4 address
+// if that fits, so that users recognize it, and otherwise its offset in `subnet`. Returns nullopt if the
+// result lies outside `ipv6`.
 static std::optional<IpAddress> derive_ipv6(const IpSubnet& ipv6, const IpSubnet& subnet,
                                             const IpAddress& ipv4) {
   const bool embeds_address = ipv6.prefix <= kMaxEmbeddingPrefix;

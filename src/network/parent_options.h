@@ -19,7 +19,8 @@ struct ParentOptions {
 
 bool uses_parent_interface(const std::string& driver);
 
-// Rejects invalid values, and rejects options that the driver does not have by name.
+// Rejects invalid values, the options of the other of the two drivers, and unsupported options that start
+// with "com.docker.network.". Any other unknown option is ignored.
 Result<ParentOptions> parse_parent_options(const std::string& driver,
                                            const std::map<std::string, std::string>& options);
 

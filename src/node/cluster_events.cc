@@ -10,6 +10,7 @@ namespace {
 
 using Attributes = std::map<std::string, std::string>;
 
+// Adds the attributes NAME.old and NAME.new if the value has changed. An empty old value is left out.
 void add_change(Attributes& attributes, const std::string& name, std::string_view before,
                 std::string_view after) {
   if (before == after) return;
@@ -67,6 +68,8 @@ bool should_emit(const Service& before, const Service& after, const Attributes& 
          before.ports != after.ports || before.vips.size() != after.vips.size();
 }
 
+// Appends the create, update or remove event for one written object. `table` holds the objects of its kind
+// after the write.
 template <class T>
 void append_event(const std::map<std::string, T>& table, const Replaced& change,
                   std::vector<EngineEvent>& out) {

@@ -72,6 +72,7 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
       stored.entries.clear();
       stored.log_start = stored.snapshot->index + 1;
     }
+    // The state machine starts from the snapshot. Later entries are applied once they are known as committed.
     const auto builder = machine_.make_snapshot_builder();
     for (size_t i = 0; i < stored.snapshot->file->chunk_count(); ++i) {
       TRY(const std::string chunk, stored.snapshot->file->read(i));
@@ -94,10 +95,10 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
       TRY(last, core_->decode(e.data));
     }
   const auto voters = std::ranges::count_if(last, [](const Server& s) { return s.role == Role::kVoter; });
-  const bool is_only_member = voters == 1 && std::ranges::any_of(last, [&](const Server& s) {
-                                return s.id == id_ && s.role == Role::kVoter;
-                              });
-  if (is_only_member) {
+  const bool is_only_voter = voters == 1 && std::ranges::any_of(last, [&](const Server& s) {
+                               return s.id == id_ && s.role == Role::kVoter;
+                             });
+  if (is_only_voter) {
     ++stored.term;
     stored.vote = id_;
     TRYV(disk_.save_vote(stored.term, stored.vote));
@@ -254,6 +255,7 @@ void Replica::send_append(Message message, uint32_t count) {
   for (Index index = message.prev_index + 1; index <= message.prev_index + count; ++index) {
     const Entry* e = entry(index);
     if (!e) return;  // The log was compacted, so the core will send a snapshot.
+    // The message is full, so it is sent, and the next one continues after its last entry.
     if (bytes > 0 && bytes + e->data.size() > kMaxMessageBytes) {
       Message next = message;
       next.prev_index = index - 1;
@@ -282,6 +284,7 @@ void Replica::notify_commit(NotifyMode mode) {
     const Index commit = std::min(match.value_or(0), core_->commit_index());
     const Entry* e = entry(commit);
     const bool is_lagging = mode == NotifyMode::kAlsoLagging && match.value_or(0) < last_index();
+    // This replica itself and a follower without a match have the index 0, for which there is no entry.
     if (!e || (commit <= notified_commit_[server.id] && !is_lagging)) continue;
     notified_commit_[server.id] = commit;
     Message m;

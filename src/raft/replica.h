@@ -4,6 +4,9 @@
 //
 // Call start() once, then receive(), propose(), and tick() when it is due. Do not call the replica from one
 // of its callbacks. An acknowledged proposal is durable on a majority and has been applied here.
+//
+// The Core (core.h) is the consensus algorithm without I/O. For each event it returns Effects: what to write
+// to the disk and what to send.
 #pragma once
 #include <deque>
 #include <functional>

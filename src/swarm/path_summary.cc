@@ -26,6 +26,7 @@ std::string name_of_node(const Node& node) {
   return name;
 }
 
+// Returns the first kMaxNamedNodes names in sorted order, followed by the number of the others.
 std::string list_names(std::vector<std::string> names) {
   std::ranges::sort(names);
   const size_t count = names.size();
@@ -125,6 +126,8 @@ class Summary {
     return problem;
   }
 
+  // Describes the path for the user: its kind, latency and MTU if it is up, and otherwise why it is not.
+  // `report` is that of the node `from`.
   SwarmPath make_path(const Node& from, const Node& to, const PathReport& report,
                       const NodePath& path) const {
     SwarmPath out{.from_id = from.meta.id,

@@ -2,7 +2,8 @@
 // and warnings about a plain transport that crosses the internet. The leader passes the reports of all nodes,
 // and any other node can pass its own. This code does no I/O.
 //
-// A path is the way that overlay and routing mesh packets take from one node to another.
+// A path is the way that overlay and routing mesh packets take from one node to another. The plain transport
+// sends them without WireGuard.
 #pragma once
 #include "model/cluster.h"
 #include "model/path_report.h"

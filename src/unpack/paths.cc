@@ -43,6 +43,7 @@ std::optional<std::string> confined_path(const std::string& name) {
 
 Result<std::string> follow_links(
     const std::string& path, const std::function<std::optional<std::string>(const std::string&)>& read_link) {
+  // `pending` is a stack of the components that are left, with the next one at the back.
   std::vector<std::string> pending = split(path, '/'), resolved;
   std::ranges::reverse(pending);
   for (int links = 0; !pending.empty();) {
@@ -57,6 +58,7 @@ Result<std::string> follow_links(
     const auto target = read_link(join(resolved, "/"));
     if (!target) continue;
     if (++links > 255) return fail(Code::kInvalid, "too many links in " + path);
+    // The link's target replaces it. An absolute target starts again at the root.
     if (target->starts_with('/'))
       resolved.clear();
     else

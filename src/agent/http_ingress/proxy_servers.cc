@@ -66,7 +66,8 @@ Task<Result<>> ProxyServers::apply(ServerChange change) {
       CO_TRYV(co_await haproxy_.disable_server(server));
       break;
     case ServerChange::Kind::kDelete:
-      // The server still has idle connections. Recording it as just disabled delays the next attempt.
+      // The deletion fails if the server still has idle connections. Recording it as just disabled delays the
+      // next attempt.
       if (!co_await haproxy_.delete_server(server)) change.kind = ServerChange::Kind::kDisable;
       break;
   }

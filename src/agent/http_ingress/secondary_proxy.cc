@@ -33,11 +33,13 @@ Task<void> SecondaryProxy::prepare(ProxyConfig::Desired desired) {
       co_return co_await on_error(started.error());
     proxy_.reset();
   }
+  // The container has exited, or a user has restarted it or changed its network.
   if (!container.is_intact())
     co_return co_await on_error({Code::kInternal, "it has exited or was restarted"});
   if (co_await is_unused()) co_return co_await remove_or_warn();
 
   if (proxy_.config().set_desired(std::move(desired))) changed_at_ = loop_.now();
+  // Once the routes have stopped changing, the primary proxy does its postponed reload.
   if (primary_.config().needs_secondary() && loop_.now() >= changed_at_ + kRouteSettleTime)
     primary_.config().request_reload();
   if (const auto refreshed = co_await proxy_.refresh_servers(); !refreshed)
@@ -73,6 +75,7 @@ Task<void> SecondaryProxy::remove_or_warn() {
 Task<Result<>> SecondaryProxy::remove() {
   co_await read_stats();
   CO_TRYV(co_await proxy_.container().remove());
+  // The container's request counts are carried over, but only for the routes that still exist.
   std::map<std::string, RequestCounts> counts;
   for (const HttpRoute& route : primary_.config().routes()) {
     counts[route.id] = earlier_counts_[route.id];
@@ -83,9 +86,9 @@ Task<Result<>> SecondaryProxy::remove() {
   co_return Result<>{};
 }
 
-// Makes the primary proxy reload, so that it takes over all routes, and removes this one afterwards. A
-// container that still runs keeps serving until the primary proxy has taken over. It then goes even if it has
-// connections, because servers that it fails to drain would delay the node's acknowledgements.
+// Makes the primary proxy reload, so that it takes over all routes. A secondary container that still runs
+// keeps serving until then. It is then removed even if it has connections, because servers that it fails to
+// drain would keep the node from confirming to the leader that removed tasks get no more requests.
 Task<void> SecondaryProxy::on_error(Error error) {
   if (!std::exchange(has_failed_, true))
     log::warn("the secondary ingress proxy has failed", {{"error", error.message}});

@@ -18,6 +18,7 @@ std::string server_name(const ProxyServer& server) {
   return name;
 }
 
+// The format is TASK_ADDRESS_PORT, with the suffix "_h2c" for HTTP/2 without TLS.
 std::optional<ProxyServer> parse_server_name(const std::string& name) {
   const bool is_h2c = name.ends_with(kH2cSuffix);
   const std::vector<std::string> parts =
@@ -81,7 +82,8 @@ std::vector<ServerChange> ServerTracker::reconcile(const ServersByBackend& desir
       }
 
     for (const auto& [server, state] : current) {
-      // A backend that the next reload drops may belong to a renamed route, and must serve until then.
+      // A desired server stays. So does any server of a desired task in a backend that is no longer desired,
+      // because that backend may belong to a renamed route, and must serve until the next reload drops it.
       if (wanted == desired.end() ? desired_tasks.contains(server.task_id) : wanted->second.contains(server))
         continue;
       if (!state.disabled_at)
@@ -100,6 +102,7 @@ void ServerTracker::update_drains(const ServersByBackend& desired, uint64_t inde
     for (const ProxyServer& server : servers) removed.erase(server);
 
   std::erase_if(draining_, [&](const auto& entry) { return !removed.contains(entry.first); });
+  // `index_` is still that of the previous tables, which are the last that had a newly removed server.
   for (const ProxyServer& server : removed) draining_.try_emplace(server, index_);
   index_ = index;
 }

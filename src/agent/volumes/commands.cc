@@ -82,12 +82,14 @@ Task<Result<NamedSnapshot>> VolumeCommands::snapshot(CopyPtr copy, std::string n
   auto lock = co_await copy->mutex.lock(context_.loop);
   CO_TRYV(check_not_busy(*copy));
   if (name.empty()) name = unused_snapshot_name(*copy, "snapshot-" + minute_stamp(context_.loop.wall_now()));
+  // The last argument is the retention rule, which is empty for a snapshot that a user has taken.
   CO_TRY(const KeptSnapshot kept, co_await snapshots_.name_latest(copy, std::move(name), ""));
   lock.release();
   context_.host.emit_event(copy->volume.name, "snapshot", {{"snapshot", kept.name}});
 
   const auto links = copy->links;
-  for (const auto& [node_id, link] : links)  // The status shows the error of a replica.
+  // A replica that fails does not fail the command. The volume's status shows its error.
+  for (const auto& [node_id, link] : links)
     (void)co_await sender_.wait_for_attempt(copy, link, link->requested, kReplicaWait);
   co_return NamedSnapshot{kept.name, kept.time};
 }
@@ -129,10 +131,13 @@ Task<Result<>> VolumeCommands::export_local(std::string name, Sink output) {
       result = fail(written.error());
   }
   context_.host.unlock_local(source);
-  (void)co_await context_.pool.remove(kExportVolumeId);  // It is empty, and the next export removes it.
+  // A failure is ignored, because the volume is empty and the next export removes it.
+  (void)co_await context_.pool.remove(kExportVolumeId);
   co_return result;
 }
 
+// Replaces the volume's data with that of the command's source. Returns the name under which the previous
+// data is saved.
 Task<Result<std::string>> VolumeCommands::restore(CopyPtr copy, VolumeCommand command, Source input) {
   CO_TRYV(check_not_busy(*copy));
   if (copy->staging_mutex.locked())
@@ -192,7 +197,7 @@ Task<Result<std::string>> VolumeCommands::replace_data(CopyPtr copy, Term term) 
   if (saved_as) {
     if (const auto committed = co_await context_.pool.commit_staged(copy->id()); !committed)
       saved_as = fail(committed.error());
-    else if (snapshots_.check_supported())  // A failover must not undo the restore.
+    else if (snapshots_.check_supported())  // Replicas need a new snapshot, or a failover would undo this.
       snapshots_.set_outcome(*copy, "snapshot", co_await snapshots_.take_locked(copy));
   }
   copy->busy_reason.clear();

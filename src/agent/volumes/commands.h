@@ -1,5 +1,8 @@
 // Runs the commands of `panal volume` on the primary. A restore fills a staging directory first, and stops
 // the containers only once the new data is complete. It keeps the previous data.
+//
+// The primary is the node whose copy of the volume containers use. A tree is the directory tree of one
+// snapshot in the node's storage pool, and a term is the time for which a copy keeps one role; see copy.h.
 #pragma once
 #include "agent/volumes/divergence.h"
 #include "agent/volumes/schedules.h"

@@ -11,6 +11,8 @@
 
 namespace panal {
 
+// Encodes a frame of Docker's multiplexed stream. Its 8-byte header holds the stream (1 for stdout, 2 for
+// stderr), three zero bytes and the size in big-endian order.
 std::string stream_frame(int stream, std::string_view data) {
   std::string out(8, '\0');
   out[0] = static_cast<char>(stream);
@@ -85,9 +87,10 @@ Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request) {
 
 enum class AttachProtocol { kStream, kWebSocket };
 
+// Takes over the HTTP connection for an attach, and returns the stream to the client. A WebSocket's stream is
+// owned by `socket`, which the caller keeps alive. A plain stream leaves it null.
 static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transport, bool tty,
                                                std::unique_ptr<WebSocketStream>& socket) {
-  // A WebSocket's stream is owned by `socket`, which the caller keeps alive. A plain stream leaves it null.
   if (transport == AttachProtocol::kStream) {
     // dockerode repeats its options as a body, which is not input for the container. A chunked body is not
     // awaited: clients declare one that they never end, and send raw input after the upgrade.
@@ -99,7 +102,9 @@ static Task<Result<Stream*>> hijack_connection(Call& call, AttachProtocol transp
   co_return socket.get();
 }
 
-// Waits up to 30 seconds until the daemon has recorded the exit of the run `run`, if its process is gone.
+// Waits up to 30 seconds until the daemon has recorded the container's exit, if its process is gone. `run` is
+// the container's `exit_count` from before that exit.
+//
 // conmon closes the streams before that, but a client that inspects the container right after the end of its
 // output must see the exit code.
 static Task<void> wait_for_recorded_exit(ApiDeps& deps, LivePtr live, uint64_t run, const bool& client_gone) {
@@ -132,6 +137,8 @@ static Task<Result<>> replay_log(ApiDeps& deps, LivePtr live, LogQuery query, St
   co_return co_await follow_log(deps, live, query, [] { return false; }, write);
 }
 
+// Serves an attach request. It replays the stored log if `logs` is set. If `stream` is set, it then relays
+// the container's input and output until the output ends or the client detaches or disconnects.
 static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
   ApiDeps& deps = api.deps();
   CO_TRY(const LivePtr live, deps.containers.find(call.arg()));

@@ -5,6 +5,7 @@
 
 namespace panal {
 
+// Parses an OCI platform object, such as {"os":"linux","architecture":"arm64"}.
 static Result<ImagePlatform> decode_platform(const std::string& text) {
   const auto json = parse_json(text);
   if (!json) return fail(wrap("failed to parse platform", json.error()));

@@ -11,6 +11,7 @@ namespace panal {
 struct HttpRequest;
 
 // Both read OCI platform objects in JSON, and ignore the parameter in API versions before 1.`min_api_minor`.
+// `key` is the name of the query parameter.
 Result<std::vector<ImagePlatform>> read_platform_params(const HttpRequest& request, int min_api_minor,
                                                         const std::string& key);
 // Rejects several values.

@@ -20,6 +20,7 @@ std::string BuildHistory::record_path(const std::string& ref) const {
   return dir_ + "/" + hex(ref.substr(0, 64));
 }
 
+// The first call loads the stored records, and skips those that cannot be read.
 const std::map<std::string, buildkit::BuildRecord>& BuildHistory::records() {
   if (std::exchange(loaded_, true)) return records_;
   for (const auto& name : list_dir(dir_)) {
@@ -49,6 +50,8 @@ void BuildHistory::remove_files(const std::string& ref) {
   records_.erase(ref);
 }
 
+// Removes the finished, unpinned records that are older than kMaxAgeSeconds, or are not among the newest
+// kMaxHistoryRecords.
 void BuildHistory::remove_expired() {
   std::vector<std::pair<int64_t, std::string>> by_age;
   // The time is negated, so that the newest record sorts first.

@@ -36,6 +36,7 @@ static Result<std::string> normalized_ca_bundle(const std::string& text, WebCryp
   return bundle;
 }
 
+// Applies and validates a change of the ACME settings. The directory is the URL that identifies the CA.
 static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettingsUpdate& update,
                                          WebCrypto& crypto) {
   // An empty directory turns ACME off, whereas an unset one keeps the current CA.
@@ -56,6 +57,8 @@ static Result<AcmeSettings> updated_acme(AcmeSettings settings, const AcmeSettin
   if (!settings.email.empty() && !is_plain_email(settings.email))
     return fail(Code::kInvalid, "invalid email address: it must have the form me@example.org");
   settings.dns_job = update.dns_job.value_or(settings.dns_job);
+  // The DNS job is the user's service or container that sets the records for DNS-01 challenges. Panal runs a
+  // copy of it under this reserved name.
   if (settings.dns_job == acme::kDnsJobName)
     return fail(Code::kInvalid, settings.dns_job + " is the name of the DNS job's copy: name the original");
   if (update.ca_bundle) {
@@ -115,7 +118,8 @@ Result<CertificateChanges> renewal_changes(const CertificateStore& store, const 
     return fail(Code::kConflict, "cannot renew " + name + " before " +
                                      rfc3339(std::chrono::ceil<std::chrono::seconds>(delay->until)) + ": " +
                                      delay->reason);
-  // The start of the validity lies in the past on every manager's clock.
+  // The renewal becomes due at once, because the start of the validity lies in the past on every manager's
+  // clock.
   renewed.acme.renew_at = host.acme.certificate.not_before;
   renewed.acme.retry_at = {};
   renewed.acme.error.clear();

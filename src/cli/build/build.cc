@@ -65,6 +65,8 @@ Result<> tag_oci_layout(const BuildRequest& request, const BuildResult& build_re
   return {};
 }
 
+// Runs the build over `connection`, shows its progress, and then writes the outputs that are the client's
+// job: the tags of local exports, --iidfile and --metadata-file. Returns the exit code.
 Result<int> build_with_buildkit(Session& session, client::HijackedConnection connection) {
   if (session.args.get_bool("squash"))
     print_error(
@@ -89,6 +91,7 @@ Result<int> build_with_buildkit(Session& session, client::HijackedConnection con
   if (const auto cache = build_result.exported.find("cache.manifest"); cache != build_result.exported.end())
     for (const auto& [dir, tag] : request->cache_tags) TRYV(ContentStore(dir).tag(cache->second, tag));
   TRYV(tag_oci_layout(*request, build_result));
+  // A subrequest, such as --check, builds no image and only prints its result.
   if (request->is_subrequest())
     return print_subrequest_result(build_result.frontend_metadata, request->dockerfile);
   if (progress_mode != "quiet" && progress_mode != "rawjson")

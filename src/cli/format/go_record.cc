@@ -106,7 +106,8 @@ class RecordBuilder {
       known_keys_.insert(field.key);
       members_[field.name] = convert(item, field.type);
       if (field.key != field.name) keys_[field.name] = field.key;
-      // As in Docker's client, `.Id` makes inspect run the template on the plain JSON instead.
+      // A template may also use the JSON key, except for `.Id`: as in Docker's client, that one must fail
+      // here, so that inspect runs the template on the plain JSON instead.
       if (field.key != field.name && field.key != "Id") hidden_[field.key] = members_[field.name];
       if (is_omitted(field, item)) keys_[field.name] = nullptr;
     }

@@ -1,4 +1,7 @@
 // Converts an API object to the value that a template sees in the Docker CLI.
+//
+// Templates run on JSON values here, so Go's behavior is emulated with the marker keys of base/template, such
+// as kTemplateValue. go_schema.h lists the Go types and their fields.
 #pragma once
 #include "base/json.h"
 

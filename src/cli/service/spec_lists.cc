@@ -133,6 +133,7 @@ Result<> update_ports(const Args& args, JsonObject& spec) {
   for (const auto& text : args.get_list("publish-rm")) TRYV(remove_port(text, ports));
   for (const auto& text : to_add) {
     TRY(const JsonArray parsed, parse_service_port(text));
+    // A new port replaces only an entry with the same target, protocol, mode and published port.
     for (const auto& port : parsed)
       replace_by_key(
           ports,

@@ -78,6 +78,7 @@ std::string DetachFilter::filter(std::string_view input, bool& detached) {
       return out;
     }
     out.append(keys_, 0, matched_);  // The held-back prefix was ordinary input.
+    // The byte that has broken the match may begin a new one.
     matched_ = c == keys_[0] ? 1 : 0;
     if (matched_ == 0) out += c;
     if (keys_.size() == 1 && matched_ == 1) {

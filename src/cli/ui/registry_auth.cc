@@ -11,6 +11,7 @@ std::optional<CredentialRequest> find_credential_request(const HttpRequest& requ
   if (!requested.empty()) return CredentialRequest{requested, true};
   const std::string pulled = request.path == "/engine/images/create" ? request.param("fromImage") : "";
   if (!pulled.empty()) return CredentialRequest{pulled, false};
+  // A registry query has the path /engine/distribution/IMAGE/json.
   std::string_view path = request.path;
   if (!path.starts_with(kPrefix) || !path.ends_with(kSuffix)) return std::nullopt;
   path.remove_prefix(kPrefix.size());

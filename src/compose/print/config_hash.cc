@@ -97,6 +97,7 @@ class HashInputWriter {
            !is_zero_value(*member);
   }
 
+  // Returns the JSON of one field's value. `node` is null for an absent field that is always written.
   std::string write_value(const YamlNode* node, const Field& field) const {
     if (field.type == FieldType::kObject) return write_object(node ? *node : YamlNode::map(), field.fields);
     if (!node) return zero_value(field.type);

@@ -52,6 +52,7 @@ JsonObject volume_options(const YamlNode* type_options, const YamlNode& volume, 
   return out;
 }
 
+// Converts one entry of a service's `volumes`, in the long syntax, to a mount of the Engine API.
 Result<JsonObject> convert_mount(const Project& project, const std::string& stack, const YamlNode& mount) {
   const std::string type = mount.text_of("type");
   if (type == "npipe" || type == "cluster")
@@ -60,6 +61,7 @@ Result<JsonObject> convert_mount(const Project& project, const std::string& stac
       {"Type", type}, {"Target", mount.text_of("target")}, {"ReadOnly", is_enabled(mount, "read_only")}};
   if (mount.find("consistency")) out["Consistency"] = mount.text_of("consistency");
   if (type == "bind" || type == "image") out["Source"] = mount.text_of("source");
+  // The options for a type are in the field of the same name, such as `bind` or `tmpfs`.
   const YamlNode* type_options = mount.find(type);
   if (type == "bind" && type_options && type_options->find("propagation"))
     out["BindOptions"] = JsonObject{{"Propagation", type_options->text_of("propagation")}};

@@ -1,4 +1,5 @@
-// Converts the volumes of a Compose service to the mounts of a swarm service.
+// Converts the volumes of a Compose service to the mounts of a swarm service. The project's dialect says
+// whether it follows the rules of `docker stack deploy` or those of Docker Compose.
 #pragma once
 #include "base/json.h"
 #include "compose/project.h"

@@ -104,7 +104,7 @@ Location locate(const NamedImage& named, const std::string& reference, const Lay
   // A copy from another node keeps `tagged_at` at zero, so it ranks below every original in a lookup by tag.
   if (named.is_from_peer()) return location;
 
-  // The time is at least a second after the epoch, which marks a copy.
+  // The time is sent in whole seconds and 0 marks a copy, so an original reports at least 1.
   location.tagged_at = std::max({named.tagged_at(), image.created_at, WallTime(1s)});
   // Without a registry, the swarm has no source for the platforms that are not stored here.
   if (named.multi && !can_pull_other_platforms(named, reference))

@@ -52,6 +52,8 @@ static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict confl
                      loopback ? "on this node's loopback addresses" : "here until it is free");
 }
 
+// Returns what uses the port on this node: a container, a process that other hosts can reach, or a process
+// that listens only on loopback.
 MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listeners) const {
   if (deps_.is_reserved(binding(key, false))) return Conflict::kContainer;
   if (listeners.has(key, ListenScope::kNotLoopback)) return Conflict::kProcess;
@@ -98,6 +100,7 @@ bool MeshPorts::retry(MonoTime now) {
     } else if (!checks_listeners) {
       continue;
     } else if (state.conflict != Conflict::kNone) {
+      // A process that has just stopped listening may be restarting, so it keeps the port for one more check.
       const bool is_missing = !listeners.has(key, ListenScope::kAnyAddress);
       const bool was_missing = std::exchange(state.listener_was_missing, is_missing);
       if (is_missing && !was_missing) continue;
@@ -131,6 +134,7 @@ std::vector<std::string> MeshPorts::warnings_for(const std::set<Key>& keys) cons
   Listeners listeners;
   for (const auto& key : keys) {
     const auto known = ports_.find(key);
+    // A port that the mesh has not tried to bind yet is checked now.
     const Conflict found = known != ports_.end() ? known->second.conflict : find_conflict(key, listeners);
     if (found != Conflict::kNone) out.push_back(describe(key, found));
   }

@@ -74,6 +74,7 @@ Task<Result<std::string>> TransportSyncServer::on_sync(Peer peer, std::string by
 static Result<> check_keys_are_unique(const Store& store, const Node& node, const NodeTransport& report) {
   const TunnelMember current = tunnel_member(node);
   const TunnelMember reported = with_keys(current, report);
+  // Keys that the node already has in the store were checked when they were recorded.
   if (reported == current) return {};
   for (const auto& [id, other] : store.nodes)
     if (id != node.meta.id && have_common_key(reported, with_keys({}, other.transport)))
@@ -114,6 +115,7 @@ Result<> TransportSyncServer::admit_to_tunnel(const Store& store, const std::str
   // A node with a session outside the tunnel gets its keys to this manager through the leader's assignments.
   const bool has_plain_session =
       !directory.settings().uses_tunnel() && stored && stored->state == NodeState::kReady;
+  // There is also nothing to do without a WireGuard device, without a key, or for a node that is unknown.
   if (!directory.settings().has_tunnel() || has_plain_session || report.public_key.empty() ||
       (!known && !stored))
     return {};
@@ -126,6 +128,8 @@ Result<> TransportSyncServer::admit_to_tunnel(const Store& store, const std::str
   return {};
 }
 
+// Builds the response for the node `node_id`: the transport settings, the managers' keys, and that node's
+// index in the tunnel, which is 0 if this manager does not know it.
 SyncResponse TransportSyncServer::make_response(const Manager& manager, const std::string& node_id) const {
   const PeerDirectory& directory = deps_.directory;
   SyncResponse response{.manager_id = directory.own_id(),

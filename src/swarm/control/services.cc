@@ -42,6 +42,7 @@ void normalize_service_spec(const Context& context, ServiceSpec& spec) {
     const Network* local = context.local_network(attachment.target);
     if (local && is_predefined_network(local->name)) attachment.target = local->name;
   }
+  // A service with HTTP routes but no overlay network joins one on which the ingress proxies can reach it.
   task.joins_http_network = needs_http_network(context.store, spec);
 }
 
@@ -63,6 +64,7 @@ Result<Service> new_service(const Context& context, ServiceSpec spec) {
 Result<Command> create_service(const Context& context, const Service& service) {
   TRYV(check_service_spec(context, service.spec, ""));
   Command command = creation(context, Kind::kService, service);
+  // The same command creates the missing cluster volumes and the network of the HTTP ingress, if needed.
   TRYV(add_volume_changes(context, service.spec, nullptr, command));
   return with_http_network(context, std::move(command));
 }

@@ -10,6 +10,7 @@
 
 namespace panal {
 
+// Returns the volume with the draft's uncommitted changes, or null.
 static const ClusterVolume* find_volume(const Draft& draft, const std::string& name) {
   const ClusterVolume* stored = draft.base.volume_by_name(name);
   return stored ? draft.volume(stored->meta.id) : nullptr;
@@ -54,11 +55,13 @@ std::optional<VolumePlacement> find_volume_placement(const Draft& draft, const T
     if (!volume || volume->is_removed)
       return VolumePlacement{.wait_reason = "volume " + name + " does not exist"};
     if (placement.wait_reason.empty()) placement.wait_reason = explain_wait(draft.base, *volume);
+    // A task that must wait for a move will run on the move's target.
     if (is_moving(*volume) && !placement.wait_reason.empty()) placement.node_id = volume->operation->target;
     placement.volumes.push_back({name, volume->meta.id, volume->epoch});
     primaries.insert(volume->primary);
     has_all_data &= volume->has_data;
   }
+  // Otherwise the node is known only if all volumes have their data on the same one.
   if (placement.node_id.empty() && primaries.size() == 1 && has_all_data)
     placement.node_id = *primaries.begin();
   return placement;
@@ -69,7 +72,8 @@ VolumeDemand volume_demand(const Draft& draft, const ClusterTask& task) {
   VolumeDemand demand = VolumeDemand::kNone;
   for (const std::string& name : cluster_volume_names(draft.base, task.spec)) {
     const ClusterVolume* volume = find_volume(draft, name);
-    // A task that started before an adoption still has the local volume mounted.
+    // The task must stop unless it started with this volume in its current epoch. For example, one that
+    // started before a `local` volume was converted to a cluster volume still has the former mounted.
     if (!volume || std::ranges::count(task.volumes, TaskVolume{name, volume->meta.id, volume->epoch}) == 0)
       return VolumeDemand::kStop;
     // Tasks keep running only in the first phase of a move, in which the data is copied ahead.

@@ -105,9 +105,9 @@ void CrunRuntime::prepare_for_start() {
   loop_.offload(prepare_cgroup_migration, [this] { preparing_cgroups_ = false; });
 }
 
-// The init process waits on exec.fifo, and `crun start` only opens it, writes one byte and unlinks it. The
-// order matters: an init that has seen a writer close without a byte fails on the next writer, and one whose
-// FIFO is gone never starts.
+// Starts the container as `crun start` would, without running it. The init process waits on exec.fifo, and
+// that command only opens it, writes one byte and unlinks it. The order matters: an init that has seen a
+// writer close without a byte fails on the next writer, and one whose FIFO is gone never starts.
 Task<Result<>> CrunRuntime::start(std::string id) {
   // Only crun's FIFO protocol is known, so any other runtime gets the standard command.
   if (custom_runtimes_.find(id)) co_return co_await run_command(id, {"start"});
@@ -119,9 +119,9 @@ Task<Result<>> CrunRuntime::start(std::string id) {
   co_return Result<>{};
 }
 
-// conmon accepts connections in its main loop. If a short process exits before that loop has seen the
-// connection, conmon ends without sending any output. The same loop reads the control FIFO, so a byte that is
-// gone from the FIFO shows that the loop has run. conmon's parser skips the space.
+// Waits up to 5 seconds until conmon has accepted an attach connection. It does so in its main loop, and if a
+// short process exits before that, conmon ends without sending any output. The same loop reads the control
+// FIFO, so this writes a space there, which conmon's parser skips, and waits until it has been read.
 static Task<void> wait_until_accepted(Loop& loop, std::string bundle) {
   const Fd control(::open((bundle + "/ctl").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
   if (!control || !write_all(control.get(), " ")) co_return;
@@ -167,7 +167,8 @@ Task<Result<>> CrunRuntime::run_command(std::string id, std::vector<std::string>
 
 Task<Result<>> CrunRuntime::pause(const std::string& id) { return run_command(id, {"pause"}); }
 
-// A container whose volume has lost its lease must not run. The renewal of the lease thaws it.
+// A container whose cluster volume has lost its lease must not run, so it stays frozen although this reports
+// success. The renewal of the lease thaws it.
 Task<Result<>> CrunRuntime::resume(const std::string& id) {
   const auto is_own = [&id](const std::string& cgroup) { return cgroup.contains(id); };
   if (fenced_cgroups && std::ranges::any_of(fenced_cgroups(), is_own)) co_return Result<>{};

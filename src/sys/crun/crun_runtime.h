@@ -2,6 +2,9 @@
 // standard streams and writes the log and the exit code, so containers outlive the daemon. The protocol
 // follows conmon(8) and conmon's source. conmon.cc creates containers and execs, cgroup_usage.cc reads their
 // resource usage, and pending_creates.cc waits for those that an earlier daemon was creating.
+//
+// A bundle is a container's directory with its config.json and conmon's sockets. A custom runtime is any
+// configured OCI runtime that is used in place of crun.
 #pragma once
 #include <map>
 #include <set>

@@ -38,6 +38,7 @@ Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshotFile::open(std::shar
                                                                        raft::Snapshot& metadata) {
   std::shared_ptr<RaftSnapshotFile> state(new RaftSnapshotFile(std::move(files), ""));
   TRY(state->reader_, state->files_->open_to_read(path));
+  // The first pass reads only the headers, to find where each record is.
   std::vector<RecordLocation> locations;
   for (;;) {
     TRY(const std::string header, state->reader_->read(state->bytes_, kRecordHeaderBytes));
@@ -51,13 +52,15 @@ Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshotFile::open(std::shar
   size_t name_end = 0;
   TRY(state->seal_, find_seal(vault, first_record, name_end));
   if (state->seal_) {
+    // The first record is the seal's name. Record numbers are authenticated by the encryption, and do not
+    // count it.
     locations.erase(locations.begin());
-    // Record numbers are authenticated by the encryption, and do not count the seal's name.
     for (auto& location : locations) --location.number;
     if (locations.empty()) return corrupt_snapshot_error();
   }
   TRY(const std::string first, state->read_record(locations.front()));
   TRY(metadata, raft::decode_snapshot(first));
+  // The caller gets only the metadata, and reads the state through read() in either format.
   state->is_single_record_ = !std::exchange(metadata.is_chunked, false);
   metadata.data.clear();
   if (!state->is_single_record_) {
@@ -65,6 +68,7 @@ Result<std::shared_ptr<const RaftSnapshotFile>> RaftSnapshotFile::open(std::shar
     TRY(const std::string last, state->read_record(locations.back()));
     TRY(const auto extra_chunk, raft::decode_chunk(locations.size() - 1, last));
     if (extra_chunk) return corrupt_snapshot_error();
+    // The chunks are the records between the metadata and the end marker.
     locations.erase(locations.begin());
     locations.pop_back();
   }
@@ -114,6 +118,7 @@ class RaftSnapshotWriter final : public raft::SnapshotWriter {
   }
 
  private:
+  // Appends one record, notes its location in `chunks_`, and syncs the file after each kSyncBytes.
   Result<> write_record(const std::string& body) {
     const Seal* seal = state_->seal_.get();
     const std::string record = seal_record(seal, records_, body);

@@ -1,6 +1,9 @@
 // The file of a Raft snapshot: one record with the metadata (RaftSnapshot), one for each chunk of the state,
 // and an end marker. Releases up to 0.3.0 stored the state in the first record, which is read as a single
 // chunk. Reads decrypt transparently.
+//
+// A seal encrypts the records of one file. An encrypted file begins with an additional plain record that
+// holds the seal's name, by which the vault finds the key.
 #pragma once
 #include "io/durable_files.h"
 #include "io/vault.h"

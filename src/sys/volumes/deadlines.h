@@ -1,6 +1,9 @@
 // The files through which the daemon instructs the watchdog process. Each has a deadline and containers: the
 // watchdog freezes those of an expired lease, and thaws those of an overdue snapshot pause. A watchdog may be
 // of an older release than the daemon, so the names and the JSON keys are frozen. Any thread may use this.
+//
+// A lease is the time for which the leader lets this node write to a cluster volume. A pause is the short
+// freeze of a volume's containers during a snapshot. A cgroup is fenced while an expired lease lists it.
 #pragma once
 #include <optional>
 #include <set>

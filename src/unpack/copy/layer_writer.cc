@@ -1,5 +1,9 @@
 // Writes the layer of a copy. Entries from trees and here-documents come first in sorted order, followed by
 // the entries of each archive in their own order.
+//
+// A copy is a Dockerfile's COPY or ADD step. A tree is a source directory, such as the build context or
+// another stage, and the base is the root file system that the copy is applied to. The plan (plan.h) lists
+// every path of the layer with its origin.
 #include <fcntl.h>
 
 #include <algorithm>
@@ -67,6 +71,8 @@ struct stat CopyLayerWriter::synthetic_stat(mode_t mode, int64_t size) const {
   return info;
 }
 
+// Writes a directory that exists neither in the base nor in a source, such as a missing parent of the
+// destination.
 Result<> CopyLayerWriter::write_created_dir(const std::string& path, const CopyItem& item) {
   struct stat info = synthetic_stat(S_IFDIR | 0755);
   // BuildKit applies an octal mode to every directory that it creates, and a symbolic mode to none.

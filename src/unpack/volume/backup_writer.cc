@@ -45,6 +45,7 @@ class BackupWriter {
   }
 
  private:
+  // Writes a regular file without its holes, and keeps its hash for add_checksums().
   Result<> add_regular(const FileEntry& entry) {
     TRY(SparseFile file, version_.open_data(entry));
     PaxMember member{.entry = entry};
@@ -63,6 +64,7 @@ class BackupWriter {
       stored_bytes += run.length();
     }
     hashes_.push_back(hash.finish(entry.size));
+    // The header of the checksums member needs the total size before the lines are written.
     checksums_bytes_ += std::ssize(checksum_line(hashes_.back(), entry.path));
     ++result_.file_count;
     result_.size_bytes += entry.size;

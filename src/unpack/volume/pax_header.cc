@@ -47,6 +47,7 @@ void set_octal(std::array<char, kSize>& field, uint64_t value) {
   set_text(field, fmt::format("{:0{}o}", value >> (3 * kDigits) == 0 ? value : 0, kDigits));
 }
 
+// Returns one 512-byte header block. The mode, owner, time and device come from `member`.
 std::string ustar_block(char type, const std::string& name, const std::string& link_name, int64_t size,
                         const PaxMember& member) {
   UstarHeader header{.type = type};
@@ -153,6 +154,8 @@ std::string format_pax_header(const PaxMember& member) {
   int64_t stored_bytes = 0;
   for (const FileRange run : member.data) stored_bytes += run.length();
 
+  // The output is a pax header with `records`, the member's own header, and for a file with holes the `map`
+  // of its data.
   std::string records, map;
   if (type == REGTYPE && stored_bytes < entry.size) {
     records += pax_record("GNU.sparse.major", "1") + pax_record("GNU.sparse.minor", "0");

@@ -60,6 +60,7 @@ Task<Result<HttpResponse>> BlobUploader::upload_monolithic(std::string location,
                             .send_file = upload.file,
                             .progress = std::move(progress),
                             .response_timeout = kCommitTimeout};
+  // The 1 is the number of attempts. send() does the retries, each with a new upload session.
   co_return co_await client_.call(session_, std::move(request), 1);
 }
 

@@ -1,3 +1,6 @@
+// Chooses the nodes that keep replicas of a cluster volume. The primary is the node that may write to the
+// volume, and a replica is a copy of its snapshots on another node. To retire a replica is to tell its node
+// to delete it. A group holds the volumes and services that must be on one node; see group.h.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -67,7 +70,9 @@ static const Node* choose_replica_node(const VolumeGroup& group, const ClusterVo
   return best;
 }
 
-// Retires the replicas beyond the desired number. It keeps those that are reachable and up to date.
+// Retires the replicas beyond the desired number, and removes them from `useful`. It prefers to keep those
+// that have a snapshot, then those on a ready node, outside the primary's zone, with the group's other
+// replicas, and with the newest snapshot.
 static void retire_surplus(const VolumeGroup& group, ClusterVolume& volume, std::vector<std::string>& useful,
                            size_t desired) {
   const std::string primary_zone = zone_of(*group.draft.node(volume.primary));
@@ -105,6 +110,7 @@ void reconcile_replicas(const VolumeGroup& group, ClusterVolume& volume) {
       !group.observations.is_connected(volume.primary))
     return;
 
+  // Replication sends snapshots, so a primary that cannot take any has no replicas.
   const bool can_replicate = group.supports_snapshots(volume.primary);
   const size_t desired = can_replicate ? volume.options.replicas : 0;
   std::vector<std::string> useful;
@@ -120,6 +126,7 @@ void reconcile_replicas(const VolumeGroup& group, ClusterVolume& volume) {
   }
 
   volume.replica_warning.clear();
+  // No further node qualifies now, so the group is reconciled again when a node changes.
   if (useful.size() < desired) group.wait_for_nodes();
   if (volume.replicas.size() >= volume.options.replicas) return;
   const std::string reason =
