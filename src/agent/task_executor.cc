@@ -67,6 +67,7 @@ NodeDescription TaskExecutor::describe() {
   return description;
 }
 
+// Begins a swarm membership, including the probes of other nodes and the watch on volume plugins.
 void TaskExecutor::set_node(std::string node_id, std::string address, uint16_t port) {
   tables_.node_id = std::move(node_id);
   outer_data_address_ = std::move(address);
@@ -97,6 +98,7 @@ void TaskExecutor::interrupt() {
   for (const auto& [id, live] : deps_.containers.all()) live->changed.notify(deps_.loop);
 }
 
+// Summarizes the network paths to the other nodes from this node's own probes alone.
 SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
   // Right after a join, the tables do not have this node's address and state yet.
   Node self;
@@ -115,8 +117,8 @@ SwarmPaths TaskExecutor::summarize_own_paths(const PathQuery& query) const {
 Task<void> TaskExecutor::leave() {
   deps_.plugins.unwatch();
   co_await stops_.join();
-  // This comes first, because a starting container holds its own lock while it waits for that of the
-  // networks.
+  // The standalone containers are disconnected before the networks are removed, because a starting container
+  // holds its own lock while it waits for that of the networks.
   co_await attachments_.disconnect_all();
   co_await cluster_networks_.remove_all();
   co_await reachability_.leave();
@@ -128,7 +130,8 @@ Task<Result<>> TaskExecutor::apply_tables(const Assignments& assignments) {
 
   Assignments routed = assignments;
   use_tunnel_addresses(routed);
-  // A node that has been removed must not fall back to its outer address.
+  // A node that has been removed is not in the tables. It must not fall back to its outer address, so it gets
+  // a tunnel address that no node has.
   const Node* self = find_mesh_node(routed, tables_.node_id);
   co_return co_await apply_routed_tables(routed, self ? self->address : tunnel_address(kUnallocatedIndex));
 }
@@ -150,6 +153,7 @@ Task<Result<>> TaskExecutor::apply_routed_tables(const Assignments& assignments,
 
 Task<Result<std::string>> TaskExecutor::prepare(ClusterTask task) {
   const std::string& id = task.meta.id;
+  // The container may already exist, for example after a daemon restart.
   for (const auto& [container_id, live] : deps_.containers.all())
     if (task_id_of(live->record) == id) co_return container_id;
   if (interrupted_) co_return agent_is_stopping();
@@ -162,6 +166,7 @@ Task<Result<std::string>> TaskExecutor::prepare(ClusterTask task) {
 
   CO_TRYV(co_await cluster_networks_.prepare_task(task));
   auto container_id = co_await create_container(task);
+  // create_container() may have written the task's secrets before it failed.
   if (!container_id) secrets_.remove(id);
   co_return container_id;
 }
@@ -263,6 +268,7 @@ static Executor::Exit unhealthy_exit(int code) {
   return {code, "task: " + prefix + "dockerexec: " + kTaskUnhealthySuffix};
 }
 
+// This also stops the container if it becomes unhealthy, and then returns that as the cause of the exit.
 Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
                                                 std::function<void(bool, int)> on_health) {
   CO_TRY(const LivePtr live, deps_.containers.find(container_id));
@@ -291,7 +297,8 @@ Task<Result<Executor::Exit>> TaskExecutor::wait(std::string container_id,
     (void)co_await live->changed.wait(deps_.loop, poll_interval);
     if (poll_interval) poll_interval = std::min<Duration>(*poll_interval * 2, kMaxListenPoll);
   }
-  // Once the leader learns of the exit, it gives the task's addresses and host ports to other tasks.
+  // Wait for the teardown, because the leader gives the task's addresses and host ports to other tasks once
+  // it learns of the exit.
   while (live->state() == lifecycle::State::kExiting && !interrupted_)
     (void)co_await live->changed.wait(deps_.loop);
   co_return exit_of(container);

@@ -84,6 +84,7 @@ Task<Result<>> Api::dispatch(const Route& route, Call& call, Origin origin) {
   co_return co_await route.handler(call);
 }
 
+// `requested` is the version in the request's path, such as "1.43". A path without one is always accepted.
 static Result<> check_api_version(const std::string& requested) {
   if (requested.empty()) return {};
   const int version = parse_api_version(requested);
@@ -97,6 +98,7 @@ static Result<> check_api_version(const std::string& requested) {
   return {};
 }
 
+// Runs the matching route. An OPTIONS request without a route gets an empty response with status 200.
 Task<Result<>> Api::route_request(HttpExchange& http, Origin origin) {
   const HttpRequest& request = http.request();
   CO_TRYV(check_api_version(request.api_version));

@@ -49,6 +49,7 @@ static void quote(std::string& out, std::string_view value) {
   out += '"';
 }
 
+// Appends one field to a record. An empty `out` means that it is the first, which opens the JSON object.
 static void append_field(std::string& out, Format format, std::string_view key, std::string_view value) {
   if (format == Format::kJson) {
     out += out.empty() ? '{' : ',';

@@ -126,6 +126,7 @@ std::optional<Duration> parse_duration(std::string_view text, DurationSyntax syn
     double amount = 0;
     const auto [end, error] =
         std::from_chars(text.data(), text.data() + text.size(), amount, std::chars_format::fixed);
+    // from_chars() also accepts "nan" and a minus sign, including "-0".
     if (error != std::errc() || !(amount >= 0) || text[0] == '-') return std::nullopt;
     text.remove_prefix(static_cast<size_t>(end - text.data()));
     const auto unit = consume_duration_unit(text, syntax);
@@ -165,6 +166,7 @@ std::optional<WallTime> parse_timestamp(std::string_view text, WallTime now) {
   if (text.ends_with('s') || text.ends_with('m') || text.ends_with('h'))
     return parse_duration(text).transform([now](Duration ago) { return now - ago; });
   const size_t dot = text.find('.');
+  // The remaining form is a Unix time with an optional fraction.
   int64_t seconds = 0;
   const std::string_view integer_part = text.substr(0, dot);
   const auto [end, error] =

@@ -37,6 +37,7 @@ static Task<Result<>> check_out_with_client_credentials(BuildDeps& deps, BuildCl
   const std::string directory = options.private_dir;
   CO_TRYV(deps.layers.mount_shm(directory, 1 << 20, LayerStore::IdMapping::kAsStored));
   std::unique_ptr<LocalListener> agent;
+  // The lambda lets the cleanup below run after an early return, too.
   const auto work = [&]() -> Task<Result<>> {
     // The git:// protocol has no authentication, and every remaining URL is for SSH.
     if (options.url.starts_with("http")) {
@@ -93,7 +94,7 @@ static Source pad_to_tar_blocks(Source body, Hasher& hasher) {
   };
 }
 
-// All files of a context are owned by root.
+// Extracts the archive into the directory `root`, and makes the root user the owner of all files.
 Task<Result<>> ContextFetcher::extract(Source tar, std::string root) {
   RootfsView tree;
   tree.root = std::move(root);
@@ -139,6 +140,7 @@ Task<Result<BuildContext>> ContextFetcher::read_body(Source body) {
     body = with_prefix(std::move(head), std::move(body));
   }
 
+  // The archive's digest becomes the context's identity, which is equal for equal content.
   const auto hasher = deps_.layers.hasher();
   CO_TRYV(co_await extract(pad_to_tar_blocks(std::move(body), *hasher), context.root));
   context.identity = hasher->finish();

@@ -95,6 +95,7 @@ Result<HttpResult> read_response(OpenRequest connection, const HttpCall& request
     buffered.append(chunk.data(), static_cast<size_t>(n));
     TRYV(parse_buffered());
   }
+  // Without a response, a failure to send the request is the better explanation.
   if (!parser.header_done())
     return fail(connection.sent ? closed_connection_error() : connection.sent.error());
 

@@ -97,6 +97,7 @@ std::vector<std::string> process_env(const Container& c, const ResolvedUser& use
   return env;
 }
 
+// Returns the "process.user" object. Its supplementary groups have no duplicates.
 static Json user_json(const ResolvedUser& user, const std::vector<uint32_t>& extra_groups = {}) {
   std::vector<uint32_t> all = {user.gid};  // also a supplementary group (CVE-2022-36109)
   const auto add = [&](uint32_t g) {
@@ -225,6 +226,7 @@ std::string oci_config(const Container& c, const OciInputs& inputs) {
   JsonObject process;
   std::vector<std::string> args = {c.path};
   args.insert(args.end(), c.args.begin(), c.args.end());
+  // With --init, the init program becomes PID 1 and runs the command as its child.
   if (c.host.init.value_or(false)) args.insert(args.begin(), {"/sbin/docker-init", "--"});
   const auto caps = capability_set(c.host, inputs.daemon_capabilities);
   process["terminal"] = c.config.tty;
@@ -300,6 +302,7 @@ std::string oci_process(const Container& c, const ExecConfig& exec, const Resolv
   JsonObject process;
   std::vector<std::string> env = process_env(c, user, link_env, exec.tty);
   apply_env(env, exec.env);
+  // `exec --privileged` raises the capabilities of this process only, so it changes a copy.
   HostConfig host = c.host;
   if (exec.privileged) host.privileged = true;
   process["terminal"] = exec.tty;

@@ -46,8 +46,8 @@ struct OciInputs {
   DeviceNumbers block_devices;        // for the block I/O limits
   OciEdits edits;                     // from device requests; their nodes are in `devices`
   std::vector<std::string> link_env;  // the variables of linked containers
-                                      // Maps a mount destination to the path that is bound there instead of
-                                      // the mount's own source.
+
+  // Maps a mount destination to the path that is bound there instead of the mount's own source.
   std::map<std::string, std::string> source_overrides;
   // Maps a mount destination to the flags of its source's mount: "ro", "nosuid", "nodev" and "noexec". crun
   // 1.8 sets only the listed flags on a bind mount, and a read-only host mount must not become writable.

@@ -7,8 +7,9 @@
 
 namespace panal {
 
-// On a host with hybrid cgroups, hides the unified hierarchy once, so that every run of the node's daemon
-// sees the same mounts. `dir` is the node's directory.
+// On a host with hybrid cgroups, which mounts both v1 and v2, hides the v2 (unified) hierarchy, because crun
+// rejects that layout. The daemon would do the same in a mount namespace of its own; doing it once here lets
+// every run of the node's daemon see the same mounts. `dir` is the node's directory.
 Result<> mount_private_cgroup_view(const std::string& dir);
 
 // Replaces /run with a mirror of the host's in which docker.sock links to the node's socket.

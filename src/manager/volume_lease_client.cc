@@ -40,6 +40,8 @@ void VolumeLeaseClient::assign(const std::vector<ClusterVolume>& volumes) {
   if (is_started_ && !is_running_ && !is_stopping_ && !is_restarting_) scope_.spawn(run());
 }
 
+// Renews the leases periodically, and sooner after a failure or when `is_due_` is set. The final notification
+// wakes extend_for_restart(), which waits for this loop to end.
 Task<void> VolumeLeaseClient::run() {
   is_running_ = true;
   while (!leases_.empty() && !is_stopping_ && !is_restarting_) {
@@ -53,7 +55,8 @@ Task<void> VolumeLeaseClient::run() {
   wake_.notify(deps_.loop);
 }
 
-// Requests never overlap, so that an ordinary grant cannot arrive after an extended one.
+// This first waits for run() to end, so that an ordinary grant cannot arrive after an extended one. With
+// `is_restarting_` set, renew() then asks for extended leases.
 Task<void> VolumeLeaseClient::extend_for_restart() {
   is_restarting_ = true;
   wake_.notify(deps_.loop);
@@ -102,7 +105,8 @@ Task<bool> VolumeLeaseClient::renew() {
     if (is_stopping_ || claim == request.claims.end() || lease == leases_.end() ||
         lease->second.claim.epoch != claim->epoch)
       continue;
-    // The leader may fail over sooner once it knows that the extension has ended.
+    // If this grant replaces an extension, the next request confirms that and is sent at once, because the
+    // leader may fail over sooner once it knows that the extension has ended.
     const bool ends_extension = grant.ends_extension > claim->ended_extension;
     const auto applied = deps_.on_granted(grant.volume_id, claim->epoch, sent_at + grant.duration_ms * 1ms);
     if (!applied)

@@ -1,5 +1,7 @@
 // Accepts connections from other nodes on the ports that this node's role requires, and keeps the transport's
 // roster current, so that a removed or demoted node loses its access even on an open connection.
+//
+// The roster is the list of the swarm's nodes and their roles, by which the transport authorizes calls.
 #pragma once
 #include "node/manager_host.h"
 #include "node/roster.h"
@@ -16,7 +18,8 @@ class PeerListener {
   // failing. Returns true if the value has changed.
   bool set_address_missing(bool missing) { return std::exchange(address_missing_, missing) != missing; }
   void update_roster(const Assignments& assignments);
-  // Call this when the node's identity is cleared, which closes the ports.
+  // Forgets the open ports and the roster. Call it when the node's identity is cleared, which is what closes
+  // the ports.
   void reset();
   void stop();
 

@@ -74,8 +74,11 @@ void SnapshotSender::expire_offers(uint64_t now_ms) {
   std::erase_if(offers_, [&](const auto& entry) {
     const auto& [id, offered] = entry;
     const auto match = deps_.core.match_index(id);
+    // Withdraw the offer if the core no longer tracks the follower, if the follower has caught up with the
+    // snapshot, or if it has been silent for too long.
     if (!match || *match >= offered.index || now_ms > deps_.last_seen_ms.at(id) + kOfferTimeoutMs)
       return true;
+    // Otherwise, it stays while the log entries that it retains are within the limit.
     size_t bytes = 0;
     for (Index i = std::max(offered.index, deps_.log.start); i <= deps_.core.last_index(); ++i)
       bytes += deps_.log.at(i)->data.size();

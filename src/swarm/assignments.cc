@@ -117,8 +117,10 @@ Result<> AssignmentView::apply_row(const std::string& scope, const std::string& 
       return fail(Code::kInvalid, "invalid assignments: entries refer to unknown network " + owner);
     if (kind == "vip") return apply_value<std::string>(table->vips, id, json);
     if (kind == "stack-service") return apply_json(table->stack_services, id, json);
+    // Rows of unknown kinds come from a newer manager.
     if (kind != "task") return {};
     TRYV(apply_json(table->rows, id, json));
+    // All nodes on the network receive the same rows, so each node derives `local` itself.
     for (auto& row : table->rows) row.local = row.node_id == node_id_;
     return {};
   }

@@ -1,6 +1,9 @@
 // Assignments are everything that one node must run and know: its tasks with their secrets and configs, the
 // endpoint tables of their networks, and the routing mesh. The leader derives them from the store and sends
 // incremental updates. On the agent, an AssignmentView reassembles them.
+//
+// An update consists of rows, each with a scope, a key and a JSON value. A scope is a group of rows that is
+// dropped as a whole, such as "network/ID" or "node/ID".
 #pragma once
 #include "model/cluster.h"
 #include "store/store.h"

@@ -65,6 +65,8 @@ static std::vector<SpareKind> common_middleware_kinds(std::span<const HttpRoute>
 
 std::vector<HttpRoute> spare_routes(std::span<const HttpRoute> routes) {
   std::vector<SpareKind> kinds = common_middleware_kinds(routes);
+  // Routes without middlewares are of two kinds. The number of their spares grows with the number of all
+  // routes.
   for (const PlainHttp plain_http : {PlainHttp::kServe, PlainHttp::kRedirect})
     kinds.push_back({{.plain_http = plain_http}, routes.size()});
 
@@ -215,6 +217,7 @@ bool WorkerConfig::has_common_rules_of(const WorkerConfig& desired) const {
   return std::ranges::all_of(desired.sections_, [&](const auto& section) {
     const auto& [header, body] = section;
     const auto loaded = sections_.find(header);
+    // A route's backend is not a common rule, and neither is a userlist, which only such backends use.
     if (header.starts_with(kBackendHeader) && header != std::string(kBackendHeader) + kUnroutedBackend)
       return true;
     if (loaded == sections_.end()) return header.starts_with("userlist ");
@@ -236,11 +239,15 @@ bool WorkerConfig::has_backend_of(const WorkerConfig& desired, const std::string
 bool WorkerConfig::can_serve(const WorkerConfig& desired, const std::string& site) const {
   const std::string& frontend = sections_.at(kFrontendHeader);
   const std::string host = site.substr(site.find(':') + 1);
+  // The lookups for wildcard hosts and the ACME rule are optional parts of the frontend.
   if (host.starts_with('*') && frontend != desired.sections_.at(kFrontendHeader)) return false;
   if (desired.maps_.at(kThumbprintsMap).contains(host) && !frontend.contains(kThumbprintsMap)) return false;
+  // A value that starts with "@" means that the site is routed by path. Any other value is its only backend.
   if (const std::string& value = desired.maps_.at(kSitesMap).at(site); !value.starts_with('@'))
     return has_backend_of(desired, value);
 
+  // Routing by path needs the frontend's path lookup and unchanged zones, because their map cannot change
+  // without a reload. Each path needs its backend, and a new one must be safe to send through the socket.
   if (!frontend.contains(kPathsMap)) return false;
   const auto zones = site_entries(desired.maps_.at(kZonesMap), site);
   if (!zones.empty() && !std::ranges::equal(zones, site_entries(maps_.at(kZonesMap), site))) return false;

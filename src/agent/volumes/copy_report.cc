@@ -4,6 +4,8 @@
 
 namespace panal {
 
+// Adds what only the primary knows, such as the state of each replica. The progress of a move is that of the
+// transfer to its target.
 static void add_primary_fields(const VolumeCopy& copy, VolumeReport& report) {
   report.operation = copy.operation;
   report.last_pause = copy.last_pause;
@@ -25,15 +27,15 @@ static void add_primary_fields(const VolumeCopy& copy, VolumeReport& report) {
 static bool may_have_data(const VolumeCopy& copy) {
   switch (copy.role()) {
     case VolumeRole::kPrimary:
-      return !copy.volume.has_data;
+      return !copy.volume.has_data;  // The volume is still being created or adopted.
     case VolumeRole::kReplica:
       return true;
     case VolumeRole::kRetired:
-      return !copy.is_ready;
+      return !copy.is_ready;  // The deletion has not finished.
     case VolumeRole::kNone:
       break;
   }
-  // A pool that cannot be opened may still have the data.
+  // The copy has a record on disk but could not be opened, so the data may still exist.
   return !copy.error.empty() && !copy.saved_text.empty();
 }
 
@@ -51,6 +53,8 @@ VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host) {
   report.size_bytes = copy.version.size_bytes;
   report.is_out_of_space = copy.is_out_of_space;
   report.error = copy.error;
+  // These are the local volumes that keep the writes which a failover left behind. Only those that still
+  // exist are reported.
   for (const std::string& name : copy.record.diverged)
     if (!copy.volume.is_removed && host.has_other_volume(name)) report.diverged.push_back(name);
   for (const KeptSnapshot& kept : copy.record.named) report.named_snapshots.push_back({kept.name, kept.time});

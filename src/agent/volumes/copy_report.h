@@ -1,4 +1,5 @@
-// Describes this node's copies for the leader.
+// Describes this node's copies of cluster volumes for the leader. A copy is the primary, which tasks write
+// to, a replica of it, or retired, which means that the node must delete it.
 #pragma once
 #include "agent/volumes/copy.h"
 #include "agent/volumes/host.h"

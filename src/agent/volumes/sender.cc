@@ -66,6 +66,8 @@ Task<void> VolumeSender::run(CopyPtr copy, Term term) {
   };
   Scope links;
   for (;;) {
+    // Close the links of nodes that are no longer replicas, and open those of new ones. Once the term has
+    // ended, no node counts as a replica, so the last iteration closes all links.
     size_t changes = std::erase_if(copy->links, [&](const auto& entry) {
       if (!is_replica(entry.first)) close(*entry.second);
       return entry.second->is_closed;
@@ -90,6 +92,7 @@ Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
   Loop& loop = context_.loop;
   Duration retry_delay = kMinRetryDelay;
   while (!link->is_closed) {
+    // Requests are numbered. `attempted` and `completed` are the latest that was tried and that succeeded.
     const bool is_requested = link->completed < link->requested;
     if (!is_requested || loop.now() < link->retry_at) {
       (void)co_await copy->changed.wait(
@@ -111,6 +114,7 @@ Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
       retry_delay = kMinRetryDelay;
     } else {
       link->failure = progress.error();
+      // Only the first failure in a row is logged.
       if (std::exchange(link->progress.error, progress.error().message).empty())
         log::warn("failed to update a replica", {{"volume", copy->volume.name},
                                                  {"node", link->progress.node_id},
@@ -120,7 +124,8 @@ Task<void> VolumeSender::run_link(CopyPtr copy, LinkPtr link) {
       retry_delay = std::min(2 * retry_delay, kMaxRetryDelay);
     }
     context_.copies.notify(*copy);
-    // The removal of old snapshots would delay the start of the task.
+    // A sealed copy is in the last phase of a move, where removing old snapshots would delay the task's start
+    // on the target.
     if (!copy->is_sealed()) co_await snapshots_.prune(copy);
   }
 }
@@ -133,6 +138,7 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   const bool is_live = !snapshots_.check_supported();
   if (is_live && transfer_urgency(*copy, node_id) == Urgency::kReplication) co_return Progress::kCurrent;
 
+  // The number of concurrent transfers is limited, and the most urgent one gets the next slot.
   const auto priority = [&]() -> TransferLimits::Priority {
     const Urgency urgency = transfer_urgency(*copy, node_id);
     const bool only_verifies = urgency == Urgency::kReplication && link->needs_verification &&
@@ -153,15 +159,17 @@ Task<Result<VolumeSender::Progress>> VolumeSender::make_offer(CopyPtr copy, Link
   CO_TRY(const auto replica, decode_json<ReplicaContents>(response));
   confirm(*copy, *link, replica.version);
   CO_TRYV(check_delivery(link->delivered, replica));
-  // A replica can keep only the snapshot that it is at, so it must see a new name before it gets newer data.
+  // A user has named or removed a snapshot during the call, so the offer is repeated. A replica can keep only
+  // the snapshot that it is at, so it must see a new name before it gets newer data.
   if (offer.named != copy->record.named) co_return Progress::kMoreToSend;
+  // The target of a move must be able to keep all named snapshots.
   if (transfer_urgency(*copy, node_id) != Urgency::kReplication) CO_TRYV(check_move_target(*copy, replica));
 
   const std::optional<Transfer> transfer = choose_transfer(*copy, *link, replica);
   if (!transfer) co_return Progress::kCurrent;
   CO_TRYV(co_await send(copy, link, call, *transfer, replica.version.snapshot));
   if (is_live) co_return Progress::kCurrent;
-  // The replica names a snapshot when it gets the next offer.
+  // If the snapshot that was just sent has a name, the replica learns to keep it only from the next offer.
   const bool has_new_name = std::ranges::any_of(copy->record.named, [&](const KeptSnapshot& snapshot) {
     return snapshot.id == transfer->version.snapshot && std::ranges::count(replica.named, snapshot) == 0;
   });
@@ -196,6 +204,7 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
   Loop& loop = context_.loop;
   const std::string& id = copy->id();
   const std::string base_tree = find_tree(*copy, base);
+  // The pins keep both trees from being pruned during the transfer.
   const TreePin tree_pin(copy, transfer.tree), base_pin(copy, base_tree);
   link->sending = transfer.version.snapshot;
   transfer.version.sender_epoch = copy->record.primary_epoch;
@@ -210,6 +219,7 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
   options.on_progress = [&](int64_t done_bytes, int64_t total_bytes) {
     link->copied_bytes = static_cast<uint64_t>(done_bytes);
     link->total_bytes = static_cast<uint64_t>(total_bytes);
+    // Only a move reports its progress.
     if (!copy->move() || loop.now() < next_report) return;
     next_report = loop.now() + kProgressInterval;
     context_.copies.notify(*copy);
@@ -231,8 +241,8 @@ Task<Result<>> VolumeSender::send(CopyPtr copy, LinkPtr link, VolumeCall& call, 
   confirm(*copy, *link, transfer.version);
   link->delivered = transfer.version.snapshot;
   link->copied_bytes = link->total_bytes;
-  // Only an incremental transfer's duration counts for the interval. One that compares hashes reads all
-  // files.
+  // `last_duration` lengthens the interval between snapshots if transfers are slow. Only an incremental
+  // transfer counts, because one that compares hashes reads all files.
   if (transfer.mode == SendOptions::Mode::kVerify)
     finish_verification(*copy, *link, *sent);
   else if (!base_tree.empty() && !sent->compared_hashes)

@@ -34,6 +34,7 @@ Task<Result<std::vector<std::string>>> NameServers::query(std::string name, uint
   co_return values;
 }
 
+// Returns the name at the end of a chain of up to kMaxAliases CNAME records. A failed query ends the chain.
 Task<std::string> NameServers::follow_aliases(std::string name) {
   for (int i = 0; i < kMaxAliases; ++i) {
     const auto targets = co_await query(name, kDnsCname, deps_.resolvers());
@@ -47,6 +48,7 @@ Task<std::string> NameServers::follow_aliases(std::string name) {
 // list none, and then its resolvers stand in.
 Task<std::vector<NameServers::Addresses>> NameServers::find_servers(std::string name) {
   std::vector<std::string> hosts;
+  // Drop the first label until a name has NS records.
   for (; hosts.empty() && name.contains('.'); name.erase(0, name.find('.') + 1))
     hosts = (co_await query(name, kDnsNs, deps_.resolvers())).value_or(hosts);
   hosts.resize(std::min(hosts.size(), kMaxNameServers));

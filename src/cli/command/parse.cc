@@ -44,6 +44,7 @@ std::string check_float(const std::string& value) {
 
 std::string check_cpus(const std::string& value) {
   if (parse_cpus(value)) return "";
+  // A plain decimal number usually fails because it has more than nine decimals.
   const bool is_number = !value.empty() && value.find_first_not_of("0123456789.") == value.npos;
   return is_number ? "value is too precise" : "failed to parse " + value + " as a rational number";
 }

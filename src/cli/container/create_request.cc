@@ -97,7 +97,8 @@ Result<> add_process_config(const Session& session, JsonObject& body) {
   TRY(JsonObject labels, collect_key_values(args, "label", "label-file"));
   if (!labels.empty()) body["Labels"] = labels;
   JsonObject health;
-  // For a container, a zero value is the same as an absent flag.
+  // For a container, a zero value is the same as an absent flag. With a nonzero health flag, --no-healthcheck
+  // is left to apply_health_flags(), which reports the conflict.
   const bool disables_health_check = args.get_bool("no-healthcheck") && !has_nonzero_health_flag(args);
   if (disables_health_check)
     health["Test"] = JsonArray{"NONE"};
@@ -239,12 +240,13 @@ Result<> add_networks(const Args& args, JsonObject& body, JsonObject& host) {
   return {};
 }
 
+// Applies --security-opt. Each value has the form KEY=VALUE or the older KEY:VALUE.
 Result<> add_security_options(const Args& args, JsonObject& host) {
   JsonArray options;
   for (const auto& text : args.get_list("security-opt")) {
     std::string option = text;
     const size_t separator = text.find_first_of("=:");
-    // A seccomp profile is a local file, so the client sends its content.
+    // This is the option's value. For seccomp, it names a local file, whose content the client sends.
     const std::string file = separator == text.npos ? "" : text.substr(separator + 1);
     // Only these three options are valid without a value.
     if (file.empty() && !text.starts_with("no-new-privileges") && text != "writable-cgroups" &&

@@ -81,6 +81,7 @@ Result<int> remove_objects(Session& session) {
                            [&](const std::string& name) { return secrets_or_configs(session).remove(name); });
 }
 
+// Prints the output of `inspect --pretty`. Only a config shows its data, and only a secret its driver.
 void print_summary(const Json& object, bool is_secret) {
   // The Docker CLI aligns secrets and configs differently.
   const char* id = is_secret ? "ID:              " : "ID:\t\t\t";

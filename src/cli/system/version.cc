@@ -48,6 +48,7 @@ static void print_server(const Json& server) {
 
 Result<int> show_version(Session& session) {
   const std::string format = session.args.get("format");
+  // If the daemon is unreachable, the client's part is still printed, and the error is reported at the end.
   auto server = session.client.system().version();
   const auto api_version = session.client.negotiate_version();
   const std::string context = client::current_context(session.config, session.connection),

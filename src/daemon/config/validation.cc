@@ -58,6 +58,7 @@ Result<> normalize_hosts(DaemonOptions& options) {
   return {};
 }
 
+// Sets the default certificate paths, and refuses a TCP listener without TLS unless the user allows it.
 Result<> normalize_tls(DaemonOptions& options) {
   options.tls = options.tls || options.tlsverify;
   const char *path = std::getenv("DOCKER_CERT_PATH"), *home = std::getenv("HOME");
@@ -130,6 +131,7 @@ Result<> normalize_networks(DaemonOptions& options) {
     return fail(Code::kUnsupported, "bridge=" + options.bridge +
                                         " is not supported: Panal always creates its own default bridge; "
                                         "remove the setting, or set it to \"none\"");
+  // The only nonempty value that remains is "none", which leaves no bridge for `bip` to address.
   if (!options.bridge.empty() && !options.bip.empty())
     return fail(Code::kInvalid,
                 "You specified -b & --bip, mutually exclusive options. Please specify only one");
@@ -190,6 +192,7 @@ Result<> normalize_container_defaults(DaemonOptions& options) {
   return {};
 }
 
+// Validates what this node offers to swarm services: generic resources, devices and privileged mode.
 Result<> check_service_offers(const DaemonOptions& options) {
   TRYV(parse_generic_resources(options.node_generic_resources));
   // The engine rejects privileged containers in a remapped user namespace.
@@ -207,6 +210,7 @@ Result<> normalize_options(DaemonOptions& options) {
   TRYV(normalize_networks(options));
   warn_about_unmanaged_firewall(options);
   TRYV(normalize_container_defaults(options));
+  // A label may be repeated only with the same value.
   std::map<std::string, std::string> labels;
   for (const auto& label : options.labels) {
     const size_t equals = label.find('=');

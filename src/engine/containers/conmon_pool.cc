@@ -42,6 +42,7 @@ std::string ConmonPool::new_container_id(const ConmonKind& kind) {
 
 void ConmonPool::on_container_created(const std::string& id, const ConmonKind& kind) {
   if (stopping_) return;
+  // A container that has taken over the spare already has an idle conmon.
   auto it = idle_.find(id);
   if (it == idle_.end()) {
     if (idle_.size() >= kMaxIdle) return;
@@ -58,7 +59,7 @@ Result<std::unique_ptr<Conmon>> ConmonPool::acquire(const std::string& id, const
   auto conmon = std::move(it->second.conmon);
   release(id);
   if (conmon->is_waiting()) return conmon;
-  conmon.reset();  // it was killed
+  conmon.reset();  // The idle conmon was killed, so a new one replaces it.
   return launch(id, kind);
 }
 

@@ -65,6 +65,7 @@ Result<std::vector<DeviceNode>> gather_devices(HostFiles& files, const HostConfi
     if (host.privileged && target == source) continue;  // already added above
     TRY(auto nodes, devices_at(files, source));
     for (auto& node : nodes) {
+      // The nodes of a directory keep their relative paths below the target.
       node.path = target + node.path.substr(source.size());
       node.access = requested.cgroup_permissions.empty() ? "rwm" : requested.cgroup_permissions;
       out.push_back(std::move(node));
@@ -99,6 +100,7 @@ Result<DeviceNode> resolve_cdi_node(HostFiles& files, const CdiNode& requested, 
   if (node.type != host_type)
     return device_error("CDI device (\"" + requested.path + "\", \"" + path + "\"), host type mismatch (" +
                         requested.type + ", " + std::string(1, host_type) + ")");
+  // The host's node supplies missing device numbers. A FIFO ('p') has none.
   if (host_type != 'p' && requested.major == 0) {
     node.major = info->device_major;
     node.minor = info->device_minor;

@@ -62,7 +62,8 @@ Result<> prepare_propagation(HostFiles& files, const MountPoint& mount, const st
   // A container that sees the data root must not keep the mounts of removed containers. systemd makes every
   // mount shared; without it, the daemon shares the one mount that it needs.
   if (!shared && is_within(mount.source, data_root)) return files.make_mount_shared(host.path);
-  if (!shared && is_within(data_root, mount.source)) return {};  // rslave is the default here, not a request
+  // A source that contains the data root gets rslave by default, so a host mount without it is no error.
+  if (!shared && is_within(data_root, mount.source)) return {};
   return fail(Code::kInvalid, "path " + mount.source + " is mounted on " + host.path +
                                   " but it is not a shared" + (shared ? "" : " or slave") + " mount");
 }
@@ -106,6 +107,7 @@ std::vector<MountPoint> find_submounts(HostFiles& files, const Container& c,
     if (mount.type != "bind" || !mount.recursive) continue;
     const auto source = files.real_path(mount.source);
     if (!source) continue;
+    // The host's mount table is read only once, and only if there is a recursive bind mount.
     if (mounted.empty())
       for (const auto& host : read_host_mounts(files)) mounted.insert(host.path);
     const std::string below = *source == "/" ? *source : *source + "/";

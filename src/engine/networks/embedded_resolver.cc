@@ -110,6 +110,8 @@ std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::str
                       std::string_view(network->name));
   });
 
+  // Searches the networks in order for the names of `stack`, or for all names if it is empty. On an overlay
+  // network, the table of endpoints from the swarm's leader comes before this node's own containers.
   const auto search = [&](const std::string& stack) {
     std::optional<std::vector<std::string>> result;
     for (const auto& [network, self] : memberships) {
@@ -117,8 +119,9 @@ std::optional<std::vector<std::string>> EmbeddedResolver::resolve(const std::str
       auto found = hooks_.swarm && network->driver == "overlay"
                        ? hooks_.swarm->lookup_name(network->id, query)
                        : std::nullopt;
-      // On an overlay network, this finds containers that the leader's table does not list by this name yet.
-      // It must not come before the table of a 0.5.0 leader, whose rows have no stack.
+      // On an overlay network, this finds local containers that the table does not list by this name yet. It
+      // is skipped there in the search by stack: the rows of a 0.5.0 leader have no stack, so local
+      // containers would hide them.
       if (!found && (stack.empty() || network->driver != "overlay"))
         found = resolve_member(*network, registry_.members(network->id), query);
       if (found) result = std::move(found);
@@ -201,6 +204,8 @@ Task<std::string> EmbeddedResolver::resolve_query(std::string container_id, std:
             question->type == kDnsPtr ? address_of_reverse_name(question->name) : std::nullopt)
       if (const auto name = resolve_reverse(container_id, *address)) co_return dns_ptr_response(query, *name);
     if (auto found = resolve(container_id, question->name)) {
+      // Keep the addresses of the queried family. For any other record type, none remains, so a known name
+      // gets an empty response and is not forwarded.
       std::erase_if(*found, [&](const auto& address) {
         return question->type != (is_ipv6_address(address) ? kDnsAaaa : kDnsA);
       });

@@ -42,6 +42,7 @@ static Result<> check_privileges(const Privileges& privileges) {
   return {};
 }
 
+// Each kind of generic resource may be reserved either by one count or by distinct names.
 static Result<> check_generic_reservations(const std::vector<GenericResource>& requested) {
   for (const auto& resource : requested) {
     // Each resource overlaps itself, so a second match is a conflict. An empty name stands for a count.
@@ -62,6 +63,7 @@ static Result<> check_task_options(const TaskSpec& task) {
   if (task.container.oom_score_adj < -1000 || task.container.oom_score_adj > 1000)
     return invalid_argument("Invalid value " + std::to_string(task.container.oom_score_adj) +
                             ", range for oom score adj is [-1000, 1000].");
+  // A swap limit requires a memory limit, and -1 means unlimited.
   if (task.swap_bytes && (*task.swap_bytes < -1 || task.limits.memory_bytes == 0))
     return invalid_argument(task.limits.memory_bytes == 0
                                 ? "SwapBytes requires a memory limit"
@@ -148,6 +150,8 @@ static Result<> check_endpoint_spec(const ServiceSpec& spec) {
 
 // ---- Networks
 
+// Fails unless a service may attach to the network, which must be a swarm network or a predefined one such as
+// "host". The engine's local networks are consulted only to choose the error.
 static Result<> check_network_target(const Context& context, const std::string& name) {
   const ClusterNetwork* network = find_network(context.store, name);
   if (network && network->network.ingress)

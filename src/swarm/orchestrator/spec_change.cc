@@ -41,7 +41,9 @@ void apply_task_status(ClusterTask& task, TaskStatus status, WallTime now) {
   // `started_at` is set once, when the task first becomes healthy or ends before that.
   if (task.started_at != WallTime{} || !(is_running_healthy(task) || is_terminal(task.status.state))) return;
   task.started_at = now;
-  // A task that was stopped before it ran leaves the update step to its successor.
+  // The update delay counts from `first_started_at`, which a restarted task inherits. It is set only while
+  // the task's verdict is pending, and not if the task was stopped before it ran, so that its successor sets
+  // it.
   if (task.first_started_at == WallTime{} && task.verdict == Verdict::kPending &&
       (is_running_healthy(task) || has_self_terminated(task)))
     task.first_started_at = now;
@@ -54,6 +56,7 @@ static void init_autoscaling(Service& service, ServiceSpec& next) {
   const uint64_t current = desired_replicas(service);
   const bool is_unchanged = next.replicas == current || next.replicas == service.spec.replicas;
   uint64_t requested = next.replicas;
+  // An autoscaled service then keeps both the autoscaler's count and the count in its spec.
   if (policy && service.scaled_replicas != 0 && is_unchanged) {
     requested = current;
     next.replicas = service.spec.replicas;
@@ -117,6 +120,7 @@ void change_spec(Service& service, ServiceSpec next, SpecChange change, WallTime
   // A change that keeps the tasks, such as scaling, does not become the rollback target of an unfinished
   // update.
   if (is_rollback) {
+    // The registry credentials belong to a spec, so they are rolled back with it.
     std::swap(service.registry_auth, service.previous_auth);
     service.previous = std::move(before);
   } else if (replaces_tasks || !is_unfinished) {

@@ -33,6 +33,7 @@ std::optional<Record> find_record(const Store& store, const std::string& volume,
   return best;
 }
 
+// Returns the node that a record refers to. For a removed node, it looks for a node with the same hostname.
 VolumeLocation location_of(const Store& store, const Record& record) {
   const LocalVolumeUse& use = *record.use;
   if (record.node) return {use.volume, display_name(*record.node), use.service, record.node};
@@ -69,6 +70,8 @@ class RecordWriter {
  public:
   explicit RecordWriter(const Store& store) : store_(store) {}
 
+  // Updates the records of the service's local volumes from its last writer. A service without volume
+  // affinity keeps no records.
   void update(const Service& service) {
     if (service.spec.task.container.mounts.empty()) return;
     if (volume_affinity(store_, service.spec) == VolumeAffinity::kNone) return;
@@ -155,7 +158,8 @@ void keep_local_volume_records(const Store& store, const Node& removed, Command&
   if (removed.local_volumes.empty()) return;
   ClusterSettings settings = store.cluster;
   auto& lost = settings.lost_volumes;
-  // The node's own records must all fit, however many it has.
+  // The older records are trimmed before the node's own are added, so that those all stay, however many it
+  // has.
   if (lost.size() > kMaxUnusedRecords) lost.erase(lost.begin(), lost.end() - kMaxUnusedRecords);
   for (LocalVolumeUse use : removed.local_volumes) {
     use.hostname = display_name(removed);

@@ -1,3 +1,8 @@
+// The Scheduler class works on a Draft, which is the store with the changes of the current planning pass. A
+// filter is one test that a node must pass; SchedulingFilter lists them in the order of failed_filter(). A
+// slot is the number of a replica, which its successive tasks share. A spread branch is a group of nodes with
+// the same value for a placement preference. The primary of a cluster volume is the node that may write to
+// it.
 #include "swarm/scheduler/scheduler.h"
 
 #include <algorithm>
@@ -17,6 +22,7 @@
 
 namespace panal {
 
+// Constraints that could not be parsed match no node.
 static bool matches_all(const Result<std::vector<Constraint>>& constraints, const Node& node) {
   return constraints && std::ranges::all_of(*constraints, [&](const Constraint& constraint) {
            return matches(constraint, node);
@@ -50,6 +56,7 @@ DeviceClaim claim_devices_on(const Node& node, const ClusterTask& task, const He
   return claim_devices(node.description.device_offer, task.spec.devices, held);
 }
 
+// Removes one use of each of the task's devices from `held`, as if the task had stopped.
 void release_devices(const ClusterTask& task, HeldDevices& held) {
   for (const NamedDevice& device : task.devices)
     if (const auto it = held.find(device); it != held.end()) held.erase(it);
@@ -94,6 +101,7 @@ class Scheduler {
   // Chooses the node that the slot's next task would get if this task had already stopped.
   void choose_next_node(ClusterTask task) {
     ClusterTask next = make_next_task(*draft_.service(task.service_id), task.slot);
+    // A task with cluster volumes is bound to their primary, so choose_node() checks only that node.
     if (const auto placement = find_volume_placement(draft_, next.spec)) next.node_id = placement->node_id;
 
     // Mark the task as stopped for the search, which frees its resources. The last put() restores it.
@@ -178,6 +186,9 @@ class Scheduler {
   // update may in turn wait for the devices of `old`, so the later update gives way.
   bool waits_for_earlier_update(const ClusterTask& next, const ClusterTask& old) {
     const uint64_t version = draft_.service(next.service_id)->meta.user_version;
+    // Look for a node that rejects `next` for its devices in use, but would have enough of them without `old`
+    // and without the outdated tasks of earlier updates. `user_version` is the Raft index of a user's last
+    // change to a service, so it orders the updates.
     return std::ranges::any_of(draft_.base.nodes, [&](const auto& entry) {
       const auto& [node_id, node] = entry;
       if (!next.node_id.empty() && next.node_id != node_id) return false;
@@ -356,6 +367,7 @@ class Scheduler {
     return std::nullopt;
   }
 
+  // Returns the service's task and failure counts by node, which are computed on first use.
   ServiceTaskCounts& distribution_of(const std::string& service_id) {
     return distributions_.try_emplace(service_id, draft_, service_id).first->second;
   }
@@ -416,6 +428,7 @@ class Scheduler {
   SpreadTree& spread_tree_of(const std::string& service_id, const std::vector<std::string>& labels) {
     auto it = spread_trees_.find(service_id);
     if (it != spread_trees_.end() && it->second.labels() != labels) it = spread_trees_.erase(it);
+    // After the erase, `it` points to the next service's tree, if there is one.
     if (it == spread_trees_.end() || it->first != service_id)
       it = spread_trees_.try_emplace(service_id, draft_.base, labels, distribution_of(service_id)).first;
     return it->second;
@@ -489,6 +502,8 @@ class Scheduler {
       if (reason == SchedulingFilter::kPlatform && matches_all(requirements_->constraints, node))
         without_variant.push_back(&node.description);
     };
+    // A task that is bound to a node, such as a global one, is explained by that node alone and is not
+    // cached.
     if (task.node_id.empty())
       for (const auto& [id, node] : draft_.base.nodes) check_node(node);
     else if (const Node* node = draft_.node(task.node_id))
@@ -553,9 +568,12 @@ void schedule(Draft& draft) {
     task_ids = schedulable_tasks(draft);
   }
 
+  // A pass has a limited size. can_change() defers a service to the next pass once the draft is full.
   Scheduler scheduler(draft);
   for (const auto& id : task_ids)
     if (const auto& task = *draft.task(id); draft.can_change(task.service_id)) scheduler.schedule_task(task);
+  // These tasks are about to stop. Their successors' nodes are chosen now, so that they can prefetch the
+  // image.
   for (const auto& id : draft.next_node_requests())
     if (const auto& task = *draft.task(id); draft.can_change(task.service_id))
       scheduler.choose_next_node(task);

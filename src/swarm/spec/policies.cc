@@ -65,6 +65,7 @@ class LabelParser {
 
 }  // namespace
 
+// Parses a label whose only positional argument is yes or no.
 static Result<bool> parse_switch(const LabelParser& label) {
   const auto value = parse_yes_no(label.args().size() == 1 ? label.args()[0] : "");
   return value ? Result<bool>(*value) : label.error("the value must be yes or no");
@@ -86,6 +87,7 @@ static Result<std::optional<RebalancePolicy>> parse_rebalance(const ServiceSpec&
 
 static constexpr int64_t kMaxAutoscaleReplicas = 100'000;  // the size of the largest supported swarm
 
+// Takes an option such as "cpu=70%", and returns it as a fraction. Returns nullopt if the option is absent.
 static Result<std::optional<double>> take_percentage(LabelParser& label, const std::string& name) {
   const auto text = label.take(name);
   if (!text) return std::optional<double>();
@@ -172,6 +174,7 @@ static std::optional<int> minute_of_day(std::string_view text) {
   return static_cast<int>(*hour * 60 + *minute);
 }
 
+// Parses a value such as "yes" or "every=10m window=02:00-04:00". Returns nullopt for "no".
 static Result<std::optional<FollowTagPolicy>> parse_follow_tag(const ServiceSpec& spec,
                                                                const std::string& value) {
   TRY(LabelParser label, LabelParser::create(kFollowTagLabel, value));
@@ -195,6 +198,7 @@ static Result<std::optional<FollowTagPolicy>> parse_follow_tag(const ServiceSpec
     const auto to = dash == std::string::npos ? std::nullopt : minute_of_day(window->substr(dash + 1));
     if (!from || !to || *from == *to)
       return label.error("window=" + *window + " must be a time range such as 02:00-04:00");
+    // The start of the window is stored as a daily cron schedule, which handles the time zone.
     auto window_start =
         Cron::parse(std::to_string(*from % 60) + " " + std::to_string(*from / 60) + " * * *", zone);
     if (!window_start) return label.error(window_start.error().message);
@@ -264,6 +268,7 @@ static Result<> check_label_names(const ServiceSpec& spec) {
   return {};
 }
 
+// Runs the checks of check_policies() on one spec, without tolerating any error.
 static Result<> check_spec_policies(const Store& store, const ServiceSpec& spec) {
   TRYV(requested_devices(spec));
   TRYV(check_label_names(spec));

@@ -1,5 +1,6 @@
-// Keeps the runtime's commands and the pause of a snapshot apart. The runtime would refuse an exec during the
-// pause, and the end of the pause would undo a `docker pause`. It is used only on the loop's thread.
+// A volume snapshot briefly pauses the containers that use the volume. This lock keeps the OCI runtime's
+// commands from overlapping with such a pause: the runtime would refuse an exec during it, and its end would
+// undo a `docker pause`. It is used only on the loop's thread.
 #pragma once
 #include <algorithm>
 #include <optional>

@@ -10,11 +10,12 @@ class Bridges {
   Bridges(AsioLoop& loop, HostRules& rules, firewall::HostFirewall& firewall)
       : loop_(loop), rules_(rules), firewall_(firewall) {}
 
-  // It does not wait for the firewall, so that a daemon with many networks opens them all at once. Call
-  // HostFirewall::sync() before attaching a container.
+  // Creates or configures the bridge, and adds its rules. It does not wait for the firewall, so that a daemon
+  // with many networks opens them all at once. Call HostFirewall::sync() before attaching a container.
   Task<Result<>> ensure(BridgePlan plan);
   Task<Result<>> remove(std::string name);
-  // Undoes ensure() on an external bridge. The bridge and its addresses remain.
+  // Undoes ensure() on an external bridge. The bridge and its addresses remain. An external bridge is one
+  // that the user has created.
   Task<Result<>> release(std::string name);
 
  private:

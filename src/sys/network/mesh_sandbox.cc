@@ -115,6 +115,8 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
   }
 
   TRY(auto node, Rtnl::open());
+  // Create the veth pair, after removing a leftover end on the host. Here, `node` is the host's netlink
+  // socket.
   if (!has_gateway) {
     TRYV(node.remove(kMeshGatewayInterface));
     TRYV(netlink::add_veth(node, kMeshGatewayInterface, "gw0", sandbox_fd.get(), "", 1500, ""));
@@ -163,6 +165,7 @@ static void add_overlay_subnets(Transaction& transaction, const std::vector<std:
     ranges[first] = std::max(ranges[first], first + (uint64_t{1} << (32 - subnet->prefix)));
   }
   const auto key = [](uint64_t address) {
+    // The end is exclusive, so it can be 2^32, which does not fit in a key.
     return Bytes().u32(htonl(static_cast<uint32_t>(std::min<uint64_t>(address, UINT32_MAX)))).data();
   };
   for (auto it = ranges.begin(); it != ranges.end();) {
@@ -198,7 +201,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
     if (port.targets.empty()) continue;
     // The chain "n<slots>" picks a slot at random, and the targets repeat to fill all slots.
     const int slots = nft::slots_for(port.targets.size());
-    // The destination port of a packet is the published one; the map is keyed by it.
+    // The endpoint maps translate a published port and a slot to a task's address and port.
     for (int slot = 0; slot < slots; ++slot) {
       const auto& target = port.targets[static_cast<size_t>(slot) % port.targets.size()];
       const std::string key = Bytes().port(port.published).pad().u32(static_cast<uint32_t>(slot)).data();
@@ -208,6 +211,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
         transaction.add(Family::kInet, "mesh", "ep6" + port.protocol, key,
                         Bytes().ip(mesh6::ipv6_of(target.address)).port(target.port).pad().data());
     }
+    // The map "svc" sends the packets for this protocol and port to that chain.
     transaction.add_goto(Family::kInet, "mesh", "svc",
                          Bytes().protocol(port.protocol).pad().port(port.published).pad().data(),
                          "n" + std::to_string(slots));
@@ -220,6 +224,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
 static Result<> program_mesh_routes(Rtnl& rtnl, const MeshTable& table) {
   TRY(auto fdb, netlink::list_fdb(rtnl, "mesh0"));
   TRY(const mesh6::NeighborTable known, netlink::list_neighbors(rtnl, "mesh0"));
+  // Each wanted entry is erased from `fdb`, and each wanted route from `stale`, so only stale ones remain.
   std::map<uint32_t, const MeshNode*> nodes;
   for (const auto& node : table.nodes) {
     nodes[node.index] = &node;
@@ -260,6 +265,7 @@ static Result<bool> are_mesh_routes_current(Rtnl& rtnl, const MeshTable& table) 
       return false;
   }
   const std::set<std::string> routed(routes.begin(), routes.end());
+  // A local task, and a task on a node that the table lacks, gets no route through the VXLAN device.
   return std::ranges::all_of(table.tasks, [&](const MeshTask& task) {
     return task.local || routed.contains(task.address + "/32") ||
            std::ranges::none_of(table.nodes, [&](const MeshNode& n) { return n.index == task.node_index; });
@@ -339,7 +345,8 @@ Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTabl
 
 // ---- Tasks
 
-// Responses leave through the mesh even if the client's address is in another network of the task.
+// Routes all packets from the task's mesh `address` through `device`, so that responses leave through the
+// mesh even if the client's address is in another network of the task. Call it in the task's namespace.
 static Result<> route_responses_through_mesh(Rtnl& rtnl, const std::string& device,
                                              const std::string& address, const std::string& gateway) {
   TRYV(rtnl.add_route({.via = gateway, .device = device, .table = kResponseTable, .onlink = true}));

@@ -2,6 +2,10 @@
 // the sandboxes. Published ports are forwarded into the sandbox, and from there to a task on any node.
 //
 // The functions have no state. They block, and must be called in the host's namespace.
+//
+// A connection's ingress node is the node at which it entered the swarm, and through which its replies must
+// return. A target is a task that serves a published port. Elements are the entries of nftables sets and
+// maps.
 #pragma once
 #include "io/network_plans.h"
 #include "sys/network/vxlan_device.h"
@@ -45,7 +49,8 @@ Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const 
 // Programs only the nftables elements, after the rules were reloaded.
 Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& table);
 
-// Creates a point-to-point veth pair between the sandbox and a task.
+// Creates a point-to-point veth pair between the sandbox and a task. `task_ip` is the task's IPv4 address in
+// the mesh, without a prefix length, and `ns_path` is its network namespace.
 Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
                               const std::string& sandbox_interface, const std::string& task_interface,
                               const std::string& task_ip, int mtu);

@@ -29,7 +29,8 @@ constexpr const char *kMeshDevice = "mesh0", *kSpareDevice = "probe0";
 // others, and neither must the probes that arrive between two rounds.
 constexpr int kSocketBufferBytes = 4 << 20;
 constexpr size_t kMaxFramesPerRead = 65536;
-// While no interface has the data address. The lookup never finds an address on the loopback interface.
+// How often the device is looked up while no interface has the data address. The lookup never finds an
+// address on the loopback interface.
 constexpr Duration kDeviceLookupInterval = 10s;
 
 // ---- Sockets
@@ -142,7 +143,8 @@ Result<> ensure_spare_device(const std::string& sandbox, const ProbePlan& plan) 
   TRYV(ensure_vxlan(device));
   TRY(auto ns, NamespaceGuard::enter(sandbox));
   TRY(auto rtnl, Rtnl::open());
-  // The source of a probe is a tag, to which there is no route.
+  // A probe's ARP sender address holds a tag instead of a routable address, so the reverse path filter would
+  // drop it.
   for (const char* name : {"all", kSpareDevice})
     TRYV(sysctl(std::string("net/ipv4/conf/") + name + "/rp_filter", "0"));
   TRYV(ipv6_sysctl(kSpareDevice, "disable_ipv6", "1"));
@@ -163,6 +165,7 @@ Task<Result<>> LinuxPathProber::configure(ProbePlan plan) {
   receivers_.clear();
 
   const std::string ns_path = underlay_namespace(namespaces_dir_, plan.data_address);
+  // Switching to or from the tunnel changes the namespace, so the table is removed from the previous one.
   if (const std::string old_ns = underlay_namespace(namespaces_dir_, plan_.data_address); old_ns != ns_path)
     CO_TRYV(co_await set_rules(old_ns, ""));
   plan_ = plan;
@@ -219,12 +222,14 @@ Task<Result<>> LinuxPathProber::open_receivers(ProbePlan plan) {
   co_return Result<>{};
 }
 
-// Only the host's table is watched, because no other program has a reason to enter the tunnel's namespace.
+// An empty `ns_path` is the host's namespace. There, the table is also watched, so that it is reloaded if
+// another program changes it. No other program has a reason to enter the tunnel's namespace.
 Task<Result<>> LinuxPathProber::set_rules(std::string ns_path, std::string ruleset) {
   const auto lock = co_await host_rules_.mutex().lock(loop_);
   const bool is_host = ns_path.empty();
   if (is_host && ruleset.empty()) host_rules_.unwatch_table(kPathsTable);
 
+  // The table's comment is a hash of its rules, so an equal comment means that nothing has to be loaded.
   auto read_version = [ns_path]() -> std::string {
     const auto ns = NamespaceGuard::enter(ns_path);
     return ns ? nft::table_comment(kPathsTable).value_or("") : "";

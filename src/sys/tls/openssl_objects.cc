@@ -69,6 +69,7 @@ std::string sanitize_pem(const std::string& text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
+    // CRLF and a lone CR both become LF.
     if (c == '\r')
       out += i + 1 < text.size() && text[i + 1] == '\n' ? "" : "\n";
     else if (c == '\n' || c == '\t' || (c >= ' ' && c <= '~'))

@@ -24,6 +24,7 @@ static constexpr int kSocketBufferBytes = 4 << 20;
 
 // Opens a ping socket; see icmp(7). Call it in the sandbox.
 static Result<Fd> open_ping_socket() {
+  // Only the groups in this range may open ping sockets, even if the process is root.
   const std::string group = std::to_string(::getegid());
   TRYV(sysctl("net/ipv4/ping_group_range", group + " " + group));
   Fd socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, IPPROTO_ICMP));
@@ -70,10 +71,13 @@ Task<Result<EchoProber::RoundTrips>> EchoProber::echo(std::vector<EchoRequest> r
   }
 
   if (call.unanswered > 0) (void)co_await call.answered.wait(loop_, timeout);
+  // Remove the unanswered requests, which point to the local `call`. Their tokens are consecutive.
   pending_.erase(pending_.lower_bound(first_token), pending_.lower_bound(first_token + requests.size()));
   co_return std::move(call.round_trips);
 }
 
+// Matches replies to pending requests until the socket closes. It ignores a reply that is late or comes from
+// another address than the request was sent to.
 Task<void> EchoProber::receive_replies(std::shared_ptr<DatagramSocket> socket) {
   while (const auto reply = co_await socket->receive()) {
     EchoMessage message;

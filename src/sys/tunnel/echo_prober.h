@@ -1,4 +1,5 @@
-// Sends ICMP echo requests from a sandbox. All concurrent calls share one socket, which the first call opens.
+// Sends ICMP echo requests from a sandbox, which is the path of a network namespace. All concurrent calls
+// share one socket, which the first call opens.
 #pragma once
 #include <map>
 
@@ -13,7 +14,8 @@ class EchoProber {
   EchoProber(AsioLoop& loop, Scope& scope, std::string sandbox)
       : loop_(loop), scope_(scope), sandbox_(std::move(sandbox)) {}
 
-  // See Tunnel::echo().
+  // Sends all requests at once. Returns their round-trip times in the same order, with nullopt for each one
+  // that got no reply within `timeout`.
   Task<Result<RoundTrips>> echo(std::vector<EchoRequest> requests, Duration timeout);
   // Closes the socket, which would keep a removed sandbox alive. Running calls time out.
   void close();

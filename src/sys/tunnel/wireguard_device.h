@@ -36,7 +36,8 @@ class WireguardDevice {
 // Returns nullopt if `since_epoch` is 0, which is how both implementations report the lack of a handshake.
 std::optional<Duration> handshake_age(Duration since_epoch, WallTime now);
 
-// These block.
+// Moves the interface named `host_name` from the host's network namespace to the one at the path `sandbox`,
+// and renames it to kTunnelInterface. This function and the next one block.
 Result<> move_into_sandbox(const std::string& host_name, const std::string& sandbox);
 // Removes the device from the host's namespace or from the sandbox, wherever it is.
 Result<> remove_tunnel_interface(const std::string& host_name, const std::string& sandbox);

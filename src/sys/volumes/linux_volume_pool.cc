@@ -46,6 +46,7 @@ void LinuxVolumePool::remove_leftovers() const {
 Task<Result<>> LinuxVolumePool::open() {
   CO_TRYV(co_await file_system_.open());
   if (has_removed_leftovers_) co_return Result<>{};
+  // The first call removes the leftovers. Concurrent calls wait for it, and then find the flag set.
   const auto lock = co_await first_open_.lock(loop_);
   if (!has_removed_leftovers_ && exists(file_system_.root())) {
     const auto work = [this] {
@@ -152,6 +153,7 @@ Task<Result<std::string>> LinuxVolumePool::stage(std::string id) {
 Task<Result<>> LinuxVolumePool::commit_staged(std::string id) {
   co_return co_await change(id, [&]() -> Result<> {
     TRYV(sync_file_system(staged_path(id)));
+    // After the atomic exchange, the staged path holds the old data.
     TRYV(rename_path(staged_path(id), data_path(id), RENAME_EXCHANGE));
     (void)remove_tree(staged_path(id));  // The commit has succeeded, and the next stage() removes the rest.
     return {};

@@ -56,12 +56,15 @@ Result<> StagingArea::list_chunks(const std::function<Result<>(const Sha256Value
 }
 
 Result<> StagingArea::add(const Message& message) {
+  // These three messages describe the content of the current file. Staged refers to data that an earlier
+  // transfer has already left in its staged file.
   if (const auto* data = std::get_if<Data>(&message)) return add_data(*data);
   if (const auto* staged = std::get_if<Staged>(&message))
     return add_staged_range({staged->offset, staged->offset + staged->length});
   if (const auto* hole = std::get_if<Hole>(&message))
     return add_hole({hole->offset, hole->offset + hole->length});
 
+  // Any other message ends the current file and goes into the journal.
   file_.reset();
   staged_file_.reset();
   if (const auto* file = std::get_if<PutFile>(&message)) {
@@ -104,6 +107,7 @@ Result<> StagingArea::open_staged_file() {
   return {};
 }
 
+// Fails unless a regular file is being received and the range ends within its announced size.
 Result<> StagingArea::check_range(FileRange range) const {
   if (!file_ || range.end > file_->entry.size) return unexpected_message();
   return {};
@@ -145,7 +149,8 @@ Result<> StagingArea::add_data(const Data& data) {
 
 Result<> StagingArea::add_hole(FileRange range) {
   TRYV(check_range(range));
-  // The staged file may have data from an earlier transfer there.
+  // For a new file, the hole is punched now, because its staged file may have data from an earlier transfer
+  // there. For an existing file, it goes into the journal.
   if (file_->source.empty()) return punch_hole(staged_file_.get(), range);
   return write_journal(Hole{range.begin, range.length()});
 }

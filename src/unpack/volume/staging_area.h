@@ -3,6 +3,9 @@
 // their data is written only once.
 //
 // The staged files outlive an interrupted transfer. The next one offers their hashes, and skips what matches.
+//
+// A patch is a changed range of a file that the replica already has. The journal is applied to the replica's
+// files after the Commit message.
 #pragma once
 #include <optional>
 

@@ -23,6 +23,7 @@ std::string format_targets(const Json& result) {
   return format_table(rows, {.gap = 1});
 }
 
+// Formats the result of --call outline: the target, and the build arguments, secrets and SSH keys it uses.
 std::string format_outline(const Json& result) {
   const std::string name = string_at(result, {"name"}), description = string_at(result, {"description"});
   std::string out;
@@ -46,6 +47,7 @@ std::string format_outline(const Json& result) {
   return out;
 }
 
+// Formats the lint warnings of --check, each with an excerpt of the Dockerfile, whose text is in the result.
 std::string format_checks(const Json& result, const std::string& dockerfile) {
   const auto& warnings = array_at(result, {"warnings"});
   if (warnings.empty()) return "Check complete, no warnings found.\n";

@@ -38,6 +38,7 @@ class SymlinkResolver {
   // Resolves the `remaining` pattern components below `dir`. `link_count` counts the symlinks followed so
   // far.
   void resolve(const std::string& dir, std::vector<std::string> remaining, size_t link_count) {
+    // split() yields an empty first component for a leading slash and for the empty path.
     if (!remaining.empty() && remaining[0].empty()) remaining.erase(remaining.begin());
     if (remaining.empty()) {
       resolved_.insert(dir);
@@ -45,6 +46,7 @@ class SymlinkResolver {
     }
     const std::string component = remaining[0];
     remaining.erase(remaining.begin());
+    // A component without wildcards or escapes names one entry, so the directory need not be listed.
     if (component.find_first_of("*?[\\") == component.npos)
       return resolve_entry(dir, component, remaining, link_count);
     if (component == "**") {  // The walker matches "**" itself, so the pattern is kept.
@@ -96,6 +98,8 @@ class DirectoryWalker {
   DirectoryWalker(std::string root, PathPatterns unrequested, PathPatterns excluded)
       : root_(std::move(root)), unrequested_(std::move(unrequested)), excluded_(std::move(excluded)) {}
 
+  // Lists `dir`, which is relative to the root. It also enters an excluded directory if a "!" pattern may
+  // include something in it.
   Result<> walk(const std::string& dir) {
     for (const auto& name : list_dir(root_ + "/" + dir)) {
       const std::string path = dir.empty() ? name : dir + "/" + name, file = root_ + "/" + path;
@@ -138,6 +142,7 @@ class DirectoryWalker {
     return add_entry(path, file, info);
   }
 
+  // Appends one entry. `path` is relative to the root, and `file` is its path in the local file system.
   Result<> add_entry(const std::string& path, const std::string& file, const struct stat& info) {
     TRY(buildkit::Stat entry, make_stat_entry(file, info));
     entry.set_path(path);

@@ -108,6 +108,9 @@ bool matches_ps_filters(const ProjectContainer& container, const Args& args) {
          (container.state != "exited" && container.state != "created" && container.state != "dead");
 }
 
+// Returns the containers that `ps` shows, with the summaries that hold their image, ports and status. It
+// leaves out the one-off containers of `compose run`, and any container that was removed after `state` was
+// loaded.
 Result<std::vector<ListedContainer>> list_ps_containers(const CommandContext& ctx,
                                                         const ProjectState& state) {
   TRY(const auto summaries,
@@ -167,6 +170,7 @@ Result<int> ps_command(CommandContext& ctx) {
   return 0;
 }
 
+// Lists the Compose projects, which it derives from the labels of all containers.
 Result<int> ls_command(CommandContext& ctx) {
   for (const std::string& filter : ctx.args.get_list("filter")) {
     if (!filter.starts_with("name="))

@@ -48,6 +48,7 @@ Result<std::vector<std::string>> select_services(const Project& project,
     const YamlNode* service = project.find_service(name);
     if (!service) return fail(Code::kNotFound, "no such service: " + name);
     if (!selected.insert(name).second || dependencies == Dependencies::kExcluded) continue;
+    // A dependency that is disabled or undefined is skipped here.
     for (const Dependency& dependency : dependencies_of(*service))
       if (project.find_service(dependency.service)) pending.push_back(dependency.service);
   }
@@ -62,6 +63,7 @@ Result<std::vector<ProjectContainer>> select_containers(const CommandContext& ct
   for (const std::string& name : names) {
     const bool has_container =
         std::ranges::find(state.containers, name, &ProjectContainer::service) != state.containers.end();
+    // A service that the files do not define is still valid if it has containers.
     if (!has_container && !state.project.find_service(name))
       return fail(Code::kNotFound, "no such service: " + name);
   }

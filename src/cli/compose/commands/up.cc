@@ -1,4 +1,7 @@
 // Implements up, create, scale and watch.
+//
+// They all use a Converger, which creates or updates the project's images, networks, volumes and containers
+// until they match the Compose files.
 #include <thread>
 
 #include "base/text.h"

@@ -1,3 +1,6 @@
+// Fails a cluster volume over to a replica when its primary, the node that may write to it, is lost. Each new
+// primary starts an epoch with a higher number. With automatic failover, the primary runs the volume's tasks
+// only while it holds a lease from the leader. A group is the volumes and services that must be on one node.
 #include <algorithm>
 
 #include "swarm/orchestrator/volumes/steps.h"
@@ -45,7 +48,8 @@ static void promote(const VolumeGroup& group, ClusterVolume& volume, const Volum
                    .base = group.snapshot_on(volume, node_id),
                    .time = group.draft.now,
                    .data_time = replica_synced_at(status, node_id).value_or(WallTime{})};
-  // The nodes are ahead of the store after the swarm was restored from a backup.
+  // The new epoch must exceed every epoch that a node has seen. The nodes are ahead of the store after the
+  // swarm was restored from a backup.
   for (const auto& [id, report] : status.reports) start.epoch = std::max(start.epoch, report.epoch + 1);
   finish_operation(volume, "the volume has failed over", group.draft.now);
   start_epoch(volume, std::move(start));
@@ -80,16 +84,21 @@ static std::string try_failover(const VolumeGroup& group, ClusterVolume& volume,
   }
 
   // A replica is promoted only for a service that needs it, because the primary may return with newer data.
+  // The primary must also have been removed, or be known to obey its lease.
   const bool is_needed = !group.active_services.empty() && (is_removed || volume.is_lease_enforced);
   const Duration remaining = group.observations.lease_remaining(volume);
   const bool is_renewing = group.is_ready(volume.primary) && remaining > 0s;
+  // Without a user's request, a failover must be needed, and the primary must have stopped renewing its
+  // lease.
   if (!is_requested && (!is_needed || is_renewing)) {
     const std::string command = "panal volume failover " + volume.name;
     if (!find_member_ahead_of_store(status).empty()) return "promote the newest copy with: " + command;
     return "wait for it, or accept the loss of its latest writes with: " + command;
   }
+  // The old primary may run its tasks until the lease expires, so even a requested failover waits.
   if (is_auto && remaining > 0s) return "waiting for its lease to expire";
 
+  // `remaining` is negative once the lease has expired, so `-remaining` is the time since then.
   if (const std::string newer = find_newer_replica(group, volume, replica);
       is_auto && !is_requested && !newer.empty() && -remaining < kNewerReplicaTimeout) {
     group.wake_after(kNewerReplicaTimeout + remaining);
