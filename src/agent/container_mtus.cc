@@ -51,6 +51,7 @@ Task<void> ContainerMtus::apply_all() {
     // announce their MTUs.
     if (!plan || (plan->is_default && !tables_.may_lift_mtus)) continue;
     if (plan->is_default) default_networks.insert(id);
+    // The default values are written only once, to lift an earlier limit.
     if (plan->is_default && default_networks_.contains(id)) continue;
     for (const auto& [container_id, member] : networks_.members(id))
       interfaces.push_back(interface_of(member, *plan));
@@ -68,6 +69,7 @@ Task<void> ContainerMtus::apply(std::string container_id) {
     if (member == members.end()) continue;
     const auto plan = make_plan(table);
     if (!plan || plan->is_default) continue;
+    // This container gets a limit, so apply_all() must write the default values again if they return.
     default_networks_.erase(table.network.meta.id);
     interfaces.push_back(interface_of(member->second, *plan));
   }

@@ -1,6 +1,9 @@
 // What this node knows about the swarm's networks: its own addresses, the latest assignments, and the state
 // of its paths to other nodes. The components that configure the kernel all read it. ClusterNetworks writes
 // the assignments, and ReachabilityMonitor the state of the paths.
+//
+// A serving node is one that has an endpoint which receives traffic. The data address is the local address
+// from which this node sends VXLAN packets.
 #pragma once
 #include "io/event.h"
 #include "model/swarm_ports.h"

@@ -165,6 +165,7 @@ std::optional<std::string> base64_decode(std::string_view text) {
       if (value == kInvalidCharacter) return std::nullopt;
       continue;
     }
+    // Each character adds six bits to `block`, and a byte is written whenever eight are pending.
     block = block << 6 | static_cast<uint32_t>(value);
     bits += 6;
     if (bits < 8) continue;

@@ -24,6 +24,7 @@ Result<Link> parse_link(const std::string& text) {
 
 std::vector<std::string> link_variables(const std::string& name, const std::string& alias,
                                         const std::string& address, const ContainerConfig& target) {
+  // The variables start with the alias in upper case and with underscores for dashes, as in "MY_DB_PORT".
   std::string env_prefix;
   for (const char c : alias)
     env_prefix += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
@@ -49,6 +50,7 @@ std::vector<std::string> link_variables(const std::string& name, const std::stri
     for (const char c : p.protocol) upper += static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
     return env_prefix + "_PORT_" + std::to_string(p.number) + "_" + upper;
   };
+  // ALIAS_PORT has the lowest port, preferably a TCP one.
   if (!ports.empty()) out.push_back(env_prefix + "_PORT=" + url(*ports.begin()));
   for (const auto& p : ports) {
     out.push_back(prefix(p) + "=" + url(p));

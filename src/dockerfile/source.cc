@@ -93,6 +93,8 @@ static std::optional<Heredoc> parse_heredoc_token(const std::string& word, bool&
   strip_tabs = i < word.size() && word[i] == '-';
   if (strip_tabs) ++i;
   while (i < word.size() && is_blank(word[i])) ++i;
+  // The rest is the delimiter. As in a shell, any quote or backslash in it turns off expansion in the
+  // content.
   for (char quote = 0; i < word.size(); ++i) {
     const char c = word[i];
     if (quote ? c == quote : c == '"' || c == '\'') {
@@ -126,6 +128,7 @@ static std::vector<std::string> split_heredoc_words(std::string_view text, char 
   return out;
 }
 
+// Returns true if the instruction is RUN, COPY or ADD, even after ONBUILD.
 static bool accepts_heredocs(const std::vector<std::string>& words) {
   size_t i = 0;
   if (!words.empty() && lower(words[0]) == "onbuild") ++i;
@@ -176,7 +179,8 @@ static Result<size_t> read_directives(const std::vector<std::string_view>& raw_l
   return raw_lines.size();
 }
 
-// Reads line `i` and its continuation lines.
+// Reads line `i` and its continuation lines. It skips comments and empty lines between them, and leaves `i`
+// at the next line.
 static SourceLine read_line(const std::vector<std::string_view>& raw_lines, size_t& i, char escape) {
   SourceLine line;
   line.line = static_cast<int>(i + 1);
@@ -212,7 +216,8 @@ static Result<> read_heredocs(const std::vector<std::string_view>& raw_lines, si
                            "an instruction can have at most 64 heredocs"));
     size_t end = i;
     if (!read_heredoc(raw_lines, end, strip_tabs, *heredoc)) {
-      if (word.contains(' ')) continue;  // shell arithmetic, such as 1 << 2
+      // With a space after "<<" and no delimiter line, this is taken as shell arithmetic, such as 1 << 2.
+      if (word.contains(' ')) continue;
       return fail(error_at(source_file, static_cast<size_t>(line.line), "unterminated heredoc"));
     }
     i = end;

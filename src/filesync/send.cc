@@ -28,6 +28,7 @@ Result<buildkit::Stat> make_stat_entry(const std::string& file, const struct sta
   return out;
 }
 
+// Sends a file's content as DATA packets, and adds its size to `bytes`. `id` is the file's index in the list.
 static Task<Result<>> send_file(Loop& loop, RpcStream& stream, const std::string& path, uint32_t id,
                                 int64_t& bytes) {
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
@@ -81,6 +82,7 @@ Task<Result<>> send_files(Loop& loop, RpcStream& stream, const FileList& list, S
     CO_TRYV(co_await send_file(loop, stream, list.local_paths[packet.id()], packet.id(), bytes));
     if (on_progress) on_progress(bytes);
   }
+  // The receiver's END packet is confirmed with another one.
   buildkit::Packet end;
   end.set_type(buildkit::Packet::END);
   co_return co_await stream.write(end.SerializeAsString());

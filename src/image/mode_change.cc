@@ -40,6 +40,8 @@ Result<ModeChange> ModeChange::parse(std::string_view text) {
                 "invalid chmod parameter: '" + std::string(text.substr(0, 64)) + "': " + std::string(reason));
   };
   if (text.size() > 1024) return invalid("the mode is too long");
+  // Each part names classes of users and has one or more operations, as in "go+r-w". Each operation becomes a
+  // Clause.
   for (const auto& part : split(text, ',')) {
     std::string_view rest = part;
     // `who` collects the bits that the classes own. For u and g, they include the set-ID bit.

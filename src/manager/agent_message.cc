@@ -38,6 +38,7 @@ void usage_field(A& a, AgentMessage& m) {
 }
 template <class A>
 void fields(A& a, AgentMessage& m) {
+  // This function both encodes and decodes, so the statuses are copied into rows here, and back at the end.
   std::vector<StatusRow> rows;
   rows.reserve(m.statuses.size());
   for (auto& [id, s] : m.statuses) rows.push_back({id, s});

@@ -47,6 +47,8 @@ static Result<std::string> check_attach_request(const Store& store, const std::s
   return network->meta.id;
 }
 
+// Returns the command that stores the attachment as a task without a service. The task's `service_name` holds
+// the name from the request, and its sysctls and labels hold the request's two flags.
 static Command create_attachment_task(const AttachRequest& request, const std::string& node_id,
                                       const std::string& network_id, WallTime now) {
   ClusterTask task;
@@ -76,6 +78,8 @@ void AttachmentServer::start() {
 
 Task<void> AttachmentServer::join() { return transport_.stop_serving(kAttachMethod); }
 
+// Serves one attach request, and responds with the network and the allocated address. If the wait times out
+// or this manager loses its leadership, it responds with a redirect to the leader.
 Task<Result<std::string>> AttachmentServer::on_attach(Peer peer, std::string bytes) {
   if (!raft_.is_leader()) co_return redirect_to_leader(raft_.leader_address());
   if (bytes.size() > kMaxAttachRequestBytes)

@@ -87,6 +87,7 @@ Result<> RaftMembership::check_can_demote(const Node& node) const {
     ++managers;
     if (other.raft_id == 0) continue;
     ++members;
+    // Count the other members that are ready and can write their Raft log.
     reachable +=
         other.state == NodeState::kReady && id != node.meta.id && raft_.log_error(other.raft_id).empty();
   }

@@ -34,6 +34,8 @@ void ManagerAnnouncer::stop() {
   wake_.notify(deps_.loop);
 }
 
+// Runs rounds at an interval that doubles up to kMaxRoundInterval. A round is skipped while the node's
+// manager is not running.
 Task<void> ManagerAnnouncer::run() {
   Duration interval = kFirstRoundDelay;
   while (has_work()) {
@@ -82,6 +84,7 @@ std::vector<std::string> ManagerAnnouncer::next_targets() {
   if (targets.size() <= kMaxTargetsPerRound) return targets;
   // A manager without a leader always calls the same first half, so that the managers meet at those nodes.
   const size_t fixed = manager.is_leader() ? 0 : kMaxTargetsPerRound / 2;
+  // The rest of the list rotates, so that successive rounds reach all nodes.
   const auto first = targets.begin() + static_cast<ptrdiff_t>(fixed);
   std::rotate(first, first + static_cast<ptrdiff_t>(next_target_ % (targets.size() - fixed)), targets.end());
   next_target_ += kMaxTargetsPerRound - fixed;

@@ -2,6 +2,9 @@
 // and a manager without a leader calls any nodes that it knows, because they pass its address on to the other
 // managers. This works across routers, where multicast does not. A manager that has never moved sends
 // nothing.
+//
+// A manager has moved if its address has changed. A round is one batch of calls, and its targets are the
+// nodes that it calls.
 #pragma once
 #include "node/manager_locator.h"
 

@@ -62,6 +62,7 @@ std::string SwarmRoster::role_of(const Peer& peer, const std::string& method) co
     if (has_manager_certificate && is_manager) return "manager";
     return node ? "worker" : "";
   }
+  // Without a store, the last assignments decide. Before the first ones, the certificate does.
   if (nodes_.empty()) return peer.role;
   if (has_manager_certificate && managers_.contains(peer.node_id)) return "manager";
   return nodes_.contains(peer.node_id) || managers_.contains(peer.node_id) ? "worker" : "";

@@ -40,6 +40,7 @@ Result<> check_ports(const Store& store, const std::string& service_id,
   return {};
 }
 
+// Fails with the message `text` if an object other than `id` has the name.
 static Result<> check_name_is_free(const Index& by_name, const std::string& name, const std::string& id,
                                    const std::string& text) {
   for (const auto& other : by_name(name))
@@ -48,6 +49,7 @@ static Result<> check_name_is_free(const Index& by_name, const std::string& name
 }
 
 Result<> check_change(const Store& store, const Change& change) {
+  // A change without an object is a deletion.
   if (!change.object) return {};
   const std::string exists = "rpc error: code = AlreadyExists desc = ";
   switch (change.kind) {

@@ -37,6 +37,8 @@ NodeIngress::NodeIngress(Deps deps)
   secondary_.instance().container().adopt();
 }
 
+// A new drain hold must reach the leader at once. A worker whose routes have changed needs another pass for
+// its servers.
 ProxyInstance::Callbacks NodeIngress::proxy_callbacks() {
   return {.on_drain_hold =
               [this] {
@@ -54,6 +56,7 @@ std::vector<const ProxyInstance*> NodeIngress::running_proxies() const {
 
 Result<> NodeIngress::start() {
   TRYV(deps_.certificates.load());
+  // The constructor has adopted the proxies that an earlier daemon left running.
   if (proxy_.container().is_running()) reset_proxy_state();
   if (secondary_.instance().container().is_running()) secondary_.instance().reset();
   // A proxy that outlived the last daemon serves the swarm's routes, which no manager has sent again yet.
@@ -103,6 +106,8 @@ void NodeIngress::on_container_changed(const Container& container) {
 
 // ---- Reconciling
 
+// Runs passes until stop(). The delay after a failed pass grows with each failure. If something has requested
+// another pass in the meantime, that one follows without a delay.
 Task<void> NodeIngress::run() {
   Duration retry_delay{};
   while (!stopping_) {
@@ -133,8 +138,11 @@ Task<Result<>> NodeIngress::reconcile() {
     next_secret_check_at_ = deps_.loop.now() + kProxyFileCheckInterval;
     routes_.expire_secret_files();
   }
+  // New tables may arrive while this pass is suspended, so it keeps the index that its routes are derived
+  // from.
   const uint64_t index = tables_index_;
   routes_.update();
+  // A node without routes runs no proxy.
   if (routes_.routes().empty()) {
     targets_ = {};
     networks_.reconcile({}, {});
@@ -156,6 +164,7 @@ Task<Result<>> NodeIngress::reconcile() {
   notify_agent();
   // Until the servers are known, the filter may be missing, and the proxy must not listen.
   if (!proxy_.servers().is_known()) co_return updated;
+  // If the servers could not be changed through the socket, a reload replaces them.
   if (!updated) proxy_.request_repair();
   CO_TRYV(co_await configure_proxy());
   co_return updated;
@@ -164,6 +173,8 @@ Task<Result<>> NodeIngress::reconcile() {
 // Gives the proxies and the packet filter the servers of the current routes. `index` is that of the tables
 // from which the routes are derived.
 Task<Result<>> NodeIngress::update_servers(uint64_t index) {
+  // Read the proxy's current servers first. The targets are updated even if that fails, because the
+  // configuration and the status use them.
   auto refreshed = co_await filter_.install();
   if (refreshed) refreshed = co_await proxy_.refresh_servers();
   targets_ =
@@ -230,7 +241,8 @@ void NodeIngress::reset_proxy_state() {
 Task<Result<>> NodeIngress::configure_proxy() {
   co_await secondary_.configure(targets_.servers);
   if (!secondary_.is_ready()) co_return Result<>{};
-  // The first reload opens the ports. See kFirstConnectTimeout.
+  // The first reload opens the ports. It waits up to kFirstConnectTimeout until the proxy has joined its
+  // networks and no further pass is due, so that the first requests find servers.
   const bool awaits_servers = !proxy_.config().is_listening() && (!networks_.is_settled() || needs_pass_) &&
                               deps_.loop.now() < started_at_ + kFirstConnectTimeout;
   co_return co_await proxy_.configure(targets_.servers, /*may_reload=*/!awaits_servers);

@@ -7,6 +7,10 @@
 // This directory uses HAProxy's terms. A worker is the HAProxy process that serves requests, and a reload
 // replaces it. A backend serves one route, and its servers are the route's tasks or containers. A pass is one
 // run of reconcile().
+//
+// The tables are the leader's lists of routes and tasks, and their index is their version. The primary proxy
+// accepts the clients' connections, and a secondary one serves the routes that the primary lacks until its
+// next reload. The filter is the packet filter that limits where the proxy may connect.
 #pragma once
 #include "agent/http_ingress/node_routes.h"
 #include "agent/http_ingress/proxy_filter.h"

@@ -44,6 +44,7 @@ class TargetFinder {
   // Chooses the route's servers: the serving endpoints on its own network if the proxy is on it, and those on
   // the networks that the route used before.
   void add_route(const HttpRoute& route) {
+    // This creates the route's entry even if it stays empty. add_server() adds to the same set.
     const std::set<ProxyServer>& servers = targets_.servers[route.id];
     const auto source = endpoints_.by_source.find(route.source_id);
     if (!route.error.empty() || route.network_id.empty() || source == endpoints_.by_source.end()) return;
@@ -61,7 +62,8 @@ class TargetFinder {
       if (endpoint->is_serving && tasks.insert(endpoint->task_id).second) add_server(route, *endpoint);
     if (!servers.empty() || usable_.contains(route.network_id)) return;
 
-    // The replacement of a draining task may already serve on the network that the proxy has yet to join.
+    // The route has no server, and its own network is not usable yet. The replacement of a draining task may
+    // already serve there, so the servers in use on the previous networks stay, although they are draining.
     for (const RouteEndpoint* endpoint : previous)
       if (is_in_use(*endpoint)) add_server(route, *endpoint);
     targets_.keeps_removed_task |= !servers.empty();

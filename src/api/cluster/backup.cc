@@ -66,6 +66,8 @@ static Result<BackupHeader> read_header(const std::string& text, size_t header_e
   return *header;
 }
 
+// Restores a swarm from the backup in the request body. The query has this node's addresses, as for `swarm
+// init`.
 static Task<Result<>> handle_restore(Api& api, Call& call) {
   const HttpRequest& request = call.request();
   InitOptions options;

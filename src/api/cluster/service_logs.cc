@@ -114,6 +114,7 @@ class LineAssembler {
   // Drops the partial lines after a broken stream, and returns the time to resume from. 0 means the
   // beginning.
   int64_t rewind() {
+    // Resume at the start of the oldest partial line, or else just after the last chunk.
     int64_t from = last_chunk_time_ ? last_chunk_time_ + 1 : 0;
     for (auto& [stream, line] : partial_lines_)
       if (line) from = std::min(from, line->time);
@@ -152,6 +153,7 @@ class TaskLogReader {
     failure_.reset();
     auto opened = co_await transport.open(HostPort{source_.address, kPeerPort}.text(), "/panal.Node/Logs");
     if (!opened) failure_ = Error{Code::kUnavailable, "node " + source_.task.node_id + " is not available"};
+    // The client may have disconnected while the stream was being opened.
     if (!opened || cancelled_) co_return;
     stream_ = std::move(*opened);
     if (auto sent = co_await stream_->write(encode_json(request)); !sent) co_return fail_with(sent.error());
@@ -227,6 +229,7 @@ class LogStream {
   LogStream(ApiDeps& deps, Call& call, LogQuery query, bool tty)
       : deps_(deps), call_(call), query_(query), tty_(tty) {}
 
+  // Sends the whole response. `find` returns the tasks to read, and is called repeatedly when following.
   Task<Result<>> run(const FindSources& find) {
     call_.http.on_close([this] {
       for (auto& log : logs_) log.cancel();
@@ -354,6 +357,7 @@ static void add_source(const Manager& manager, const ClusterTask& task, Sources&
     out.missing.insert("node " + task.node_id + " is not available");
 }
 
+// Handles GET /services/{id}/logs. More tasks may appear for as long as the service exists.
 static Task<Result<>> service_logs(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   CO_TRY(const Service* service, control::find_service(manager->store(), call.arg()));
@@ -367,6 +371,7 @@ static Task<Result<>> service_logs(Api& api, Call& call) {
   co_return co_await stream_logs(api, call, sources, tty);
 }
 
+// Handles GET /tasks/{id}/logs. A follower waits for the task's log until the task has ended or was removed.
 static Task<Result<>> task_logs(Api& api, Call& call) {
   CO_TRY(const ManagerPtr manager, co_await synced_manager(api));
   CO_TRY(const ClusterTask* task, control::find_task(manager->store(), call.arg()));

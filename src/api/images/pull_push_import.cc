@@ -35,6 +35,7 @@ class ProgressStream {
   ProgressStream(Loop& loop, Call& call, std::shared_ptr<CancelToken> cancel)
       : loop_(loop), call_(call), cancel_(std::move(cancel)) {}
 
+  // After a failed write, the loop cancels `work` and discards its lines until it has returned.
   Task<Result<>> run(std::function<Task<Result<>>(ProgressCallback)> work) {
     // The body is not used, but on_close() requires that it has been read.
     CO_TRYV(co_await call_.http.body(kMaxJsonBody));
@@ -109,6 +110,7 @@ Task<Result<>> pull_image(Api& api, Call& call) {
   co_return co_await progress.run(work);
 }
 
+// `from` is the URL of the archive, or "-" for the request body. It appears in the default message.
 Result<ImageImportOptions> parse_import_options(const HttpRequest& request, const std::string& from) {
   ImageImportOptions options;
   options.reference = request.param("repo");
@@ -132,6 +134,8 @@ std::unexpected<Error> download_error(const std::string& url, int status) {
               "failed to GET " + url + " with status " + std::to_string(status));
 }
 
+// Downloads an archive to a temporary directory, imports it as an image, and streams the progress. The last
+// line is the image's ID.
 Task<Result<>> import_from_url(Api& api, Call& call, std::string url) {
   ApiDeps& deps = api.deps();
   if (!url.starts_with("http://") && !url.starts_with("https://")) url = "http://" + url;
@@ -238,6 +242,7 @@ Task<Result<>> push_image(Api& api, Call& call) {
   CO_TRY(const ImageRef ref, parse_reference(call.arg() + (tag.empty() ? "" : ":" + tag)));
   // API 1.46 added the parameter.
   CO_TRY(const auto platform, read_platform_param(request, 46));
+  // A missing platform is reported before the progress stream begins.
   if (platform) {
     CO_TRY(const NamedImage image, deps.images.resolve(ref.familiar()));
     if (!deps.images.catalog().select_platform(image, *platform))
@@ -299,6 +304,7 @@ Task<Result<DistributionInfo>> describe_image(ApiDeps& deps, ImageRef ref, Regis
 Task<Result<>> inspect_distribution(Api& api, Call& call) {
   CO_TRY(const ImageRef ref, parse_tagged_reference(call.arg()));
   CO_TRY(const RegistryAuth auth, parse_registry_auth(call.request().header("x-registry-auth")));
+  // The body is not used, but on_close() requires that it has been read.
   CO_TRYV(co_await call.http.body(kMaxJsonBody));
   const auto cancel = std::make_shared<CancelToken>();
   call.http.on_close([cancel] { cancel->cancel(); });
@@ -311,6 +317,7 @@ Task<Result<>> inspect_distribution(Api& api, Call& call) {
 
 }  // namespace
 
+// A malformed reference or credentials header leaves `image` unchanged, without a warning.
 Task<std::string> pin_image(ApiDeps& deps, std::string& image, std::string auth_header) {
   auto ref = parse_tagged_reference(image);
   const auto auth = parse_registry_auth(auth_header);

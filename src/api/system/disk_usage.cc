@@ -30,6 +30,7 @@ static std::set<std::string> chain_ids_of(ApiDeps& deps, const NamedImage& image
   return chain_ids;
 }
 
+// Counts the images that use each layer, and measures each layer once.
 static LayerUsages layer_usages(ApiDeps& deps) {
   LayerUsages layers;
   for (const NamedImage& image : deps.images.catalog().list())
@@ -41,6 +42,7 @@ static LayerUsages layer_usages(ApiDeps& deps) {
   return layers;
 }
 
+// Returns an image's entry. Its shared size is that of the layers which another image also uses.
 static Json image_usage(ApiDeps& deps, const NamedImage& named, const LayerUsages& layers) {
   const Image& image = *named.image;
   int64_t size = 0;
@@ -157,7 +159,8 @@ static Task<Result<>> disk_usage(Api& api, Call& call) {
   if (is_requested("container")) out["Containers"] = co_await container_usages(deps, minor);
   if (is_requested("volume")) out["Volumes"] = co_await volume_usages(deps);
   if (is_requested("build-cache")) out["BuildCache"] = co_await build_cache_usages(deps);
-  // API 1.52 has both forms, and 1.53 removed the earlier one.
+  // API 1.52 added a summary for each type, which lists the items only with `verbose`. Without it, 1.52 keeps
+  // the earlier lists at the top level, and later versions omit them.
   const DiskUsageItems placement = call.request().flag("verbose") ? DiskUsageItems::kInSections
                                    : minor == 52                  ? DiskUsageItems::kAtTopLevel
                                                                   : DiskUsageItems::kOmitted;

@@ -75,6 +75,7 @@ static JsonObject report_json(const ClusterVolume& volume, const VolumeReport& r
 std::optional<JsonObject> local_status_json(const ApiDeps& deps, const std::string& name) {
   const auto status = deps.volume_operations->local_status(name);
   if (!status || status->reports.empty()) return std::nullopt;
+  // A local status has only this node's report.
   VolumeReport report = status->reports.begin()->second;
   if (!status->snapshot_error.empty())
     report.warnings.push_back("this node cannot take snapshots: " + status->snapshot_error);

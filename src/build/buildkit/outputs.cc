@@ -42,7 +42,7 @@ bool apply_annotation_option(BuildOutput& out, std::string_view name, const std:
 
 // Returns whether an option can be ignored silently. It either concerns the client, attestations or an image
 // store that this engine does not have, or its value describes what the engine does anyway.
-bool is_hint(const std::string& name, const std::string& value) {
+bool can_ignore_silently(const std::string& name, const std::string& value) {
   static const std::set<std::string> kAnyValue = {"attestation-inline",
                                                   "attestation-prefix",
                                                   "buildinfo",
@@ -75,6 +75,8 @@ Result<bool> parse_bool_option(const std::string& name, const std::string& value
   return *parsed;
 }
 
+// Applies one attribute of an exporter. An option that is unknown or does not apply to this kind of output is
+// added to `ignored`, unless it can be ignored silently.
 Result<> apply_output_option(BuildOutput& out, const std::string& name, const std::string& value) {
   using Kind = BuildOutput::Kind;
   const bool exports_files = out.kind == Kind::kDirectory || out.kind == Kind::kTar;
@@ -94,7 +96,7 @@ Result<> apply_output_option(BuildOutput& out, const std::string& name, const st
     if (parse_bool(value) == false) out.kind = Kind::kLayout;
   } else if (name == "source-date-epoch") {
     out.source_date_epoch = value;
-  } else if (!is_hint(name, value)) {
+  } else if (!can_ignore_silently(name, value)) {
     out.ignored.push_back((name + "=" + value).substr(0, 128));
   }
   return {};

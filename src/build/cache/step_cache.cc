@@ -47,6 +47,7 @@ Task<Result<StepCache::PruneResult>> StepCache::prune(PruneOptions options) {
   int64_t cache_bytes = 0;
   for (const auto& [id, image] : images_.all()) {
     if (!image.is_hidden()) continue;
+    // The size of the cache matters only with a limit. It includes the steps that cannot be removed.
     if (options.keep_bytes > 0) cache_bytes += unique_size(image);
     if (!kept.contains(id) && !images_.is_pinned(id) && options.can_remove(image))
       candidates.emplace_back(image.used_at, id);

@@ -1,5 +1,8 @@
 // The cache of build steps. Each step is a hidden image in the image store, identified by its parent and its
 // `build_key`. This class finds such images, tracks their use and prunes the least recently used ones.
+//
+// A hidden image is an intermediate image without a tag, which the image list omits. All other images are
+// listed.
 #pragma once
 #include "engine/images/images.h"
 

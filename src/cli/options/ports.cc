@@ -47,7 +47,8 @@ Result<> add_published_port(const std::string& spec, JsonObject& bindings, JsonO
   if (!container_range) return fail(Code::kInvalid, "Invalid containerPort: " + container_ports);
   const auto host_range = host_ports.empty() ? std::optional(PortRange{}) : PortRange::parse(host_ports);
   if (!host_range) return fail(Code::kInvalid, "Invalid hostPort: " + host_ports);
-  // The daemon picks one port of the host range.
+  // With one container port and a range of host ports, the daemon picks one port of that range. Other ranges
+  // are mapped one to one, so they must have the same size.
   const bool is_dynamic_range = container_range->size() == 1 && host_range->size() > 1;
   if (!host_ports.empty() && !is_dynamic_range && host_range->size() != container_range->size())
     return fail(Code::kInvalid, "invalid ranges specified for container and host Ports: " + container_ports +

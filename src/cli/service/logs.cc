@@ -53,6 +53,7 @@ class PrefixCache {
     if (!prefix.empty()) return prefix;
     const bool resolve = !session_.args.get_bool("no-resolve");
     const auto task = session_.client.tasks().inspect(origin.task);
+    // If the task cannot be inspected, the prefix has the service's ID instead of the task's name.
     std::string name = origin.service, padding(slot_width_, ' ');
     if (task) {
       name = names_.task_name(*task, resolve);

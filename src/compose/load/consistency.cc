@@ -160,6 +160,8 @@ class ConsistencyChecker {
     return {};
   }
 
+  // Fails for a bind mount without a source, or a named volume that is undefined. A volume without a source
+  // is anonymous.
   Result<> check_volumes(const YamlEntry& entry) const {
     const YamlNode* mounts = entry.value.find("volumes");
     if (!mounts) return {};

@@ -90,6 +90,7 @@ Result<> normalize_integer(YamlNode& node, const FieldContext& ctx) {
 Result<> normalize_number(YamlNode& node, const FieldContext& ctx) {
   const auto number = node.is_null() ? std::nullopt : parse_finite_number(node.text);
   if (!number) return ctx.invalid(node, "must be a number, not \"" + node.text + "\"");
+  // Replacing the node must keep a custom tag such as "!override".
   std::string tag = std::move(node.tag);
   // Docker Compose stores these numbers in single precision, and the config hash contains their text.
   node = YamlNode::number(format_go_number(static_cast<float>(*number)), node.mark);

@@ -65,6 +65,7 @@ constexpr std::string_view kIgnoredSpecPaths[] = {"Name",
                                                   "TaskTemplate.ContainerSpec.Isolation",
                                                   "TaskTemplate.Placement.Platforms"};
 
+// Returns true for null, false, 0 and an empty string, list or object, which all count as an omitted field.
 bool is_zero_json(const Json& value) {
   if (value.is_null()) return true;
   if (value.is_string()) return value.get_string().empty();
@@ -105,7 +106,8 @@ std::string comparable_text(const Json& value) {
 
 using ValuesByPath = std::map<std::string, std::string>;
 
-// Flattens a spec into values by dotted path. A list counts as one value, because its order matters.
+// Flattens a spec into values by dotted path. A list counts as one value, because its order matters. Zero
+// values, ignored paths and the swarm's defaults are left out.
 void collect_values(const Json& value, const std::string& path, ValuesByPath& out) {
   if (is_zero_json(value) || std::ranges::find(kIgnoredSpecPaths, path) != std::end(kIgnoredSpecPaths))
     return;
@@ -148,6 +150,7 @@ std::vector<FieldChange> diff_service_specs(const Json& before, const Json& afte
     FieldChange change{compose_field_of(path), value_at(old_values, path), value_at(new_values, path)};
     if (change.before == change.after) continue;
     if (change.field != "image" && change.field != "deploy.replicas") change.before = change.after = "";
+    // Several paths can belong to one Compose field, which is reported once.
     const bool is_new = std::ranges::find(out, change.field, &FieldChange::field) == out.end();
     if (is_new) out.push_back(std::move(change));
   }

@@ -44,7 +44,7 @@ Result<Strings> requested_ids(const DeviceRequest& request) {
 }
 
 // Prefers NVIDIA's CDI specs, and falls back to the prestart hook, which reads the variables that are set
-// here. `matched` is the list of capabilities that the driver supports.
+// here. `matched` is the request's first list of capabilities that the driver supports completely.
 Result<OciEdits> nvidia_edits(const DeviceRequest& request, const Strings& matched,
                               const DeviceDrivers& drivers, const CdiDevices& cdi) {
   TRY(const Strings ids, requested_ids(request));

@@ -24,7 +24,9 @@ std::string stop_signal_of(const Container& c) {
   return c.config.stop_signal.empty() ? "SIGTERM" : c.config.stop_signal;
 }
 
-// Builds the transition for one input.
+// Builds the transition for one input. Each on() handles one input: edit() changes the stored record,
+// memory() holds the state that is not stored, and then() appends an action. The phase is the record's
+// status, and the state refines it with the memory. `exit_count` identifies the current run.
 class Step {
  public:
   Step(const Container& c, const Memory& memory, const Context& context)
@@ -140,6 +142,7 @@ Result<> Step::on(const StartRequested& input) {
   memory().activity = Activity::kStarting;
   memory().start_cause = input.cause;
   memory().desired_before_start = desired;
+  // A start that the restart policy did not cause resets the backoff and the restart count.
   if (!by_policy) {
     memory().backoff = Duration{0};
     if (stored_.restart_count != 0) edit(Write::kDelayed).restart_count = 0;
@@ -236,8 +239,9 @@ Result<> Step::on(const StopRequested& input) {
   if (desired) set_desired_state(*desired);
   memory().stopping = true;
   memory().interrupted |= input.cause == StopCause::kInterruption;
-  // A frozen process cannot handle the signal, and neither can one that has only just started.
+  // A frozen process cannot handle the signal.
   if (phase() == Phase::kPaused) then(Unfreeze{});
+  // A process that has only just started may not have installed its signal handlers yet.
   if (const Duration grace = startup_grace_left(stored_, context_.now); grace > Duration{0})
     then(Sleep{grace});
   send_signal({signal});
@@ -280,9 +284,10 @@ Result<> Step::on(const KillRequested& input) {
   return {};
 }
 
-// The container is stopped so that its restart policy moves it to the new namespaces. Without a policy, it
-// keeps running in the old ones, as in Docker.
+// The container whose namespaces this one shares has restarted. This one is stopped so that its restart
+// policy moves it to the new namespaces. Without a policy, it keeps running in the old ones, as in Docker.
 Result<> Step::on(const NamespacesReplaced& input) {
+  // The input is outdated if it refers to an earlier run.
   if (input.run != memory().exit_count || !is_active(state()) || context_.exiting) return {};
   Container interrupted = stored_;
   interrupted.state.interrupted = true;
@@ -318,6 +323,7 @@ Result<> Step::on(const UnpauseRequested&) {
 
 Result<> Step::on(const Unfrozen& input) {
   if (phase() == Phase::kPaused) edit().state.phase = Phase::kRunning;  // unless it has exited meanwhile
+  // A stop or a kill also unfreezes the container, but emits no "unpause" event.
   if (!input.requested) return {};
   edit().paused_for_commit = false;
   then(Emit{"unpause"});
@@ -326,6 +332,9 @@ Result<> Step::on(const Unfrozen& input) {
 
 // Exiting.
 
+// Records the exit and applies the restart policy, which may change the phase to "restarting". The restart
+// itself is scheduled after the teardown. An exit counts as interrupted if a reboot, a shutdown or an
+// interrupting stop has caused it.
 Result<> Step::on(const Exited& input) {
   if (!is_active(state())) return {};
   // The record of an --rm container is about to be deleted, so its writes are delayed.

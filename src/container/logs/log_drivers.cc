@@ -82,6 +82,7 @@ Result<int64_t> parse_size(const std::string& text) {
     scale *= 1000;
     if (unit == std::string(1, u)) break;
   }
+  // An unknown unit clears `digits`, which causes the error below.
   if (unit.empty())
     scale = 1;
   else if (std::string("kmgtp").find(unit) == std::string::npos || unit.size() != 1)
@@ -180,6 +181,7 @@ Result<LogPlan> make_log_plan(const LogConfig& config) {
   }
   std::set<std::string> known(kCommonOptions.begin(), kCommonOptions.end());
   known.insert({"mode", "max-buffer-size"});
+  // Docker words the error for an unknown option differently for the driver "local".
   std::string error_suffix = "for " + driver + " log driver";
   if (driver == "json-file" || driver == "local") {
     known.insert({"max-size", "max-file", "compress"});
@@ -210,6 +212,7 @@ Result<LogPlan> make_log_plan(const LogConfig& config) {
       return fail(Code::kUnsupported,
                   "log opt cache-disabled is not supported: Panal forwards log entries from the local cache");
   TRY(plan.limits, parse_limits(driver, config.config, plan.forward_driver.empty() ? "" : "cache-"));
+  // conmon writes raw files, which the daemon converts to JSON. The user's limits apply to the JSON files.
   if (driver == "json-file") {
     plan.json = plan.limits;
     plan.limits = raw_log_limits(*plan.json);

@@ -54,6 +54,8 @@ static std::vector<std::string> own_addresses(const Container& c, const Networks
   return out;
 }
 
+// Returns the generated /etc/hosts: the built-in lines, those of --add-host, the linked containers, and the
+// container's own names.
 std::string EtcFiles::hosts_text(const Container& c) const {
   std::string out = builtin_hosts(deps_.files, c);
   for (const auto& extra : c.host.extra_hosts) {
@@ -70,6 +72,8 @@ std::string EtcFiles::hosts_text(const Container& c) const {
       if (!name.empty() && name != link.alias) names += " " + name;
     out += link.address + "\t" + names + "\n";
   }
+  // The own names are the fully qualified name and the short one, whether the domain comes from --domainname
+  // or from a hostname with dots.
   std::string own_names =
       c.hostname + (c.config.domainname.empty() ? "" : "." + c.config.domainname + " " + c.hostname);
   if (const size_t dot = c.hostname.find('.'); dot != std::string::npos && c.config.domainname.empty())
@@ -96,6 +100,8 @@ Result<> EtcFiles::write(const Container& c) {
   return update_resolv_conf(c, stored);
 }
 
+// Writes the three files from scratch. It also keeps copies of the generated hosts file and resolv.conf, from
+// which later updates tell the container's own edits.
 Result<> EtcFiles::create(const Container& c) {
   const std::string dir = deps_.paths.dir(c);
   for (const auto& [path, text] :

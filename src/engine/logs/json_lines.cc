@@ -29,6 +29,8 @@ Timestamp TimestampConverter::to_utc(std::string_view local) {
   size_t zone = kSecondsLength;
   if (local[zone] == '.') zone = std::min(local.find_first_not_of("0123456789", zone + 1), local.size());
   const std::string_view seconds = local.substr(0, kSecondsLength);
+  // Consecutive lines usually share their second, so only a new second or zone is converted. `local_` holds
+  // the last timestamp without its fraction.
   const std::string_view cached = local_;
   if (cached.substr(0, kSecondsLength) != seconds ||
       cached.substr(std::min(kSecondsLength, cached.size())) != local.substr(zone)) {
@@ -66,6 +68,8 @@ void append_unicode_escape(std::string& out, unsigned unit) {
   for (int shift = 12; shift >= 0; shift -= 4) out += kHex[unit >> shift & 15];
 }
 
+// Appends `text` as the content of a JSON string. Valid UTF-8 is kept, and an invalid byte 0xNN becomes
+// \udcNN.
 void append_escaped(std::string& out, std::string_view text) {
   for (size_t at = 0; at < text.size();) {
     size_t end = at;

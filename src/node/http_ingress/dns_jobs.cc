@@ -47,6 +47,7 @@ Result<> ServiceDnsJob::check_exists(const std::string& name) const {
 Task<Result<>> ServiceDnsJob::run(std::string name, acme::DnsStep step, acme::DnsRecord record) {
   const ManagerPtr manager = swarm_.manager();
   if (!manager) co_return fail(with_reason(acme::kInterrupted, swarm_.not_manager_error()));
+  // The copy of a failed step stays for its logs until now.
   CO_TRYV(co_await remove_copy(manager));
 
   CO_TRY(const Service* original, find_dns_job(manager->store(), name));
@@ -65,6 +66,7 @@ Task<Result<>> ServiceDnsJob::run(std::string name, acme::DnsStep step, acme::Dn
   co_return co_await remove_copy(manager);
 }
 
+// A service that has the copy's name but not its label belongs to the user, and stays.
 Task<Result<>> ServiceDnsJob::remove_copy(ManagerPtr manager) {
   const auto copy = find_dns_job(manager->store(), kDnsJobName);
   if (!copy || !(*copy)->spec.labels.contains(kDnsJobLabel)) co_return Result<>{};
@@ -73,6 +75,8 @@ Task<Result<>> ServiceDnsJob::remove_copy(ManagerPtr manager) {
   co_return co_await manager->propose(std::move(removal));
 }
 
+// Waits until the copy's task has completed. An error has the reason kInterrupted if this node is no longer
+// the leader.
 Task<Result<>> ServiceDnsJob::wait_for_completion(ManagerPtr manager, std::string service_id) {
   const MonoTime deadline = loop_.now() + acme::kDnsJobTimeout;
   const Store& store = manager->store();
@@ -106,6 +110,7 @@ Result<> ContainerDnsJob::check_exists(const std::string& name) const {
 }
 
 Task<Result<>> ContainerDnsJob::run(std::string name, acme::DnsStep step, acme::DnsRecord record) {
+  // The copy of a failed step stays for its logs until now.
   CO_TRYV(co_await remove_copy());
   CO_TRY(const LivePtr original, find_dns_job(containers_, name));
   // The copy runs once, and takes neither the original's ports nor its names and addresses.
@@ -129,6 +134,7 @@ Task<Result<>> ContainerDnsJob::run(std::string name, acme::DnsStep step, acme::
   co_return co_await remove_copy();
 }
 
+// A container that has the copy's name but not its label belongs to the user, and stays.
 Task<Result<>> ContainerDnsJob::remove_copy() {
   const auto copy = find_dns_job(containers_, kDnsJobName);
   if (!copy || !(*copy)->record.config.labels.contains(kDnsJobLabel)) co_return Result<>{};
@@ -140,6 +146,7 @@ Task<Result<>> ContainerDnsJob::run_to_completion(LivePtr copy) {
   CO_TRYV(co_await lifecycle.start(copy));
   const MonoTime deadline = loop_.now() + acme::kDnsJobTimeout;
   const auto is_late = [this, deadline] { return loop_.now() >= deadline; };
+  // The wait returns the exit code, or fails once `is_late` returns true.
   const auto exit_code = co_await lifecycle.wait(copy, WaitUntil::kNotRunning, is_late);
   if (exit_code == 0) co_return Result<>{};
   if (exit_code) co_return fail(Code::kInternal, "exit code " + std::to_string(*exit_code));

@@ -1,5 +1,6 @@
-// The two kinds of DNS jobs: a service for the swarm's hosts, and a container for those of standalone
-// containers. Each step runs in a copy, so the user's own service or container is never changed or started.
+// A DNS job is the user's service or container that sets or removes the TXT record of an ACME DNS-01
+// challenge. A service does so for the swarm's hosts, and a container for those of standalone containers.
+// Each step runs in a copy, so the user's own service or container is never changed or started.
 #pragma once
 #include "ca/acme/dns_challenge.h"
 #include "engine/containers/containers.h"

@@ -168,6 +168,8 @@ Result<> add_volume_changes(const Context& context, const ServiceSpec& spec, con
 
 std::string replica_warning(const Store& store, const ServiceSpec& spec) {
   for (const std::string& name : cluster_volume_names(store, spec.task)) {
+    // The mount's options apply, or else those of the existing volume. Release 0.8 introduced cluster
+    // volumes.
     const DriverOptions& options = find_describing_mount(store, spec, name)->driver_options;
     const ClusterVolume* stored = store.volume_by_name(name);
     const auto parsed = parse_volume_options(options.empty() && stored ? stored->driver_options : options);

@@ -97,6 +97,8 @@ static std::string render_trusted_forwarding_headers(const std::vector<std::stri
   out +=
       fmt::format("  {} unless trusted\n  http-request set-var(txn.client) src\n", kDeleteForwardingHeaders);
   std::string conditions = "trusted";
+  // Walk X-Forwarded-For from its end. An address is accepted only if the peer and all later addresses are
+  // trusted.
   for (int hop = 1; hop <= kMaxTrustedProxies; ++hop) {
     const std::string address = fmt::format("req.hdr_ip(x-forwarded-for,-{})", hop);
     out += fmt::format("  http-request set-var(txn.client) {} if {}\n", address, conditions);

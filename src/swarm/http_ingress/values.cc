@@ -69,6 +69,7 @@ Result<std::string> parse_route_path(std::string_view text) {
   if (text.size() > kMaxRoutePathBytes) return invalid("it is too long");
   if (text.contains('*')) return invalid("a path matches everything below it, so omit the *");
   if (!is_alphanumeric_or(text, "/-._~@:+=!$&")) return invalid("use letters, digits and /-._~@:+=!$&");
+  // The added slash lets the search find a dot segment at the end, too.
   const std::string closed = std::string(text) + "/";
   if (text.contains("//") || closed.contains("/./") || closed.contains("/../"))
     return invalid("it has an empty segment or a dot segment");

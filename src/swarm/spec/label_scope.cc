@@ -48,11 +48,13 @@ std::string explain_ineffective_label(const std::string& label, LabelScope scope
   }
   const auto& allowed = labels_by_scope().at(scope).labels;
   if (std::ranges::find(allowed, label) != allowed.end()) return {};
-  const bool is_allowed = std::ranges::find(allowed, lowercase) != allowed.end();
+  // The label is miscapitalized, belongs to another scope, or is misspelled. One that resembles no known
+  // label is accepted.
+  const bool differs_only_in_case = std::ranges::find(allowed, lowercase) != allowed.end();
   for (const auto& [other, entry] : labels_by_scope())
-    if (!is_allowed && std::ranges::find(entry.labels, lowercase) != entry.labels.end())
+    if (!differs_only_in_case && std::ranges::find(entry.labels, lowercase) != entry.labels.end())
       return "label " + label + " has no effect here: it applies only to " + entry.title;
-  const std::string suggestion = is_allowed ? lowercase : closest_match(lowercase, allowed);
+  const std::string suggestion = differs_only_in_case ? lowercase : closest_match(lowercase, allowed);
   return suggestion.empty() ? "" : "unknown label " + label + ": did you mean " + suggestion + "?";
 }
 

@@ -48,7 +48,7 @@ void ExitWatcher::read_events(std::string_view events) {
     if (event->mask & IN_Q_OVERFLOW) {  // events were lost, so check every container
       for (const auto& [id, run] : runs_) exited.insert(id);
       for (const auto& [watch, id] : bundle_watches_) rotated.insert(id);
-    } else if (event->mask & IN_IGNORED) {
+    } else if (event->mask & IN_IGNORED) {  // the watch was removed
       bundle_watches_.erase(event->wd);
       memory_watches_.erase(event->wd);
     } else if (event->wd == exits_watch_) {

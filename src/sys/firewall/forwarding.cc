@@ -21,6 +21,7 @@ static Result<> keep_router_advertisements() {
     const std::string path = directory + name + "/accept_ra";
     const auto value = read_file(path);
     if (name == "all" || !value || trim(*value) != "1") continue;
+    // A failure is ignored if the interface has disappeared meanwhile.
     if (auto written = write_file(path, "2"); !written && exists(path)) return written;
   }
   return {};

@@ -142,6 +142,7 @@ class Exchange final : public HttpExchange {
         input.remove_prefix(consumed);
       }
       buffer_ += input;
+      // The parser is not consuming the input, so the buffer must not grow further.
       if (buffer_.size() > 1 << 20) co_return fail(Code::kInvalid, "malformed chunk");
     }
     if (parser_.done()) received_.reset();
@@ -358,6 +359,8 @@ static std::string_view request_head_of(std::string_view buffer) {
 // Every HTTP/2 connection starts with this (RFC 9113, 3.4). It is not a valid HTTP/1.1 request.
 static constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
+// Each iteration reads a request header, calls the handler, and discards the rest of the body. Returning ends
+// the connection.
 Task<void> serve_http(Stream& stream, std::string remote,
                       const std::function<Task<void>(HttpExchange&)>& handler, Loop* loop,
                       const std::function<void(bool)>& set_idle, const ServeStream& http2) {
@@ -390,6 +393,7 @@ Task<void> serve_http(Stream& stream, std::string remote,
       auto n = co_await stream.read(chunk);
       if (!n || *n == 0) co_return;
       buffer.append(chunk.data(), *n);
+      // The request header is too large.
       if (buffer.size() > 128 * 1024) co_return;
     }
     set_idle(false);
@@ -410,6 +414,7 @@ Task<void> serve_http(Stream& stream, std::string remote,
     if (!exchange.started_)
       co_await exchange.reply(500, error_body("internal error: the request handler sent no response"),
                               "application/json");
+    // The connection is no longer HTTP, a write has failed, or the client has disconnected.
     if (exchange.hijacked_ || exchange.broken_ || exchange.closed_) co_return;
     // The client must see that the response was truncated.
     if (exchange.chunked_ && !exchange.ended_) co_return;

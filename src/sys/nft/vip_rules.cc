@@ -101,6 +101,7 @@ struct Hook {
   uint32_t number = NF_INET_LOCAL_OUT;
 };
 
+// With a hook, this adds a base chain. Without one, packets enter the chain only from another chain.
 void add_chain(Batch& batch, const char* name, std::optional<Hook> hook = std::nullopt) {
   batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE, Family::kIp, 256, [&](nlmsghdr* h) {
     mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kVipTable);
@@ -138,8 +139,8 @@ Result<bool> create_vip_table() {
     const std::string name = "n" + std::to_string(slots);
     add_chain(batch, name.c_str());
     add_skip_refusing_rules(batch, name, slots);
-    // A transaction is not atomic for a packet that makes two lookups. The chosen slot may have been removed,
-    // but slot 0 always exists.
+    // A transaction is not atomic for a packet that makes two lookups, so the chosen slot may have been
+    // removed. A second rule then falls back to slot 0, which always exists.
     for (const int wanted : slots > 1 ? std::vector{slots, 1} : std::vector{1})
       add_rule(batch, name.c_str(),
                [&](VipRule& rule) { rule.dnat_to_endpoint(static_cast<uint32_t>(wanted)); });

@@ -1,6 +1,9 @@
 // The table that load-balances the virtual IPs of services, in the namespace of each container on an overlay
 // network. It must exist before the container's process starts, so it is loaded through netlink without
 // running nft. Blocking, in the calling thread's namespace.
+//
+// Endpoints are chosen through numbered slots: the chain "nN" picks one of N slots at random, and a map
+// assigns an endpoint to each slot. See slots_for().
 #pragma once
 #include "base/result.h"
 

@@ -197,7 +197,8 @@ void GrpcTransport::stop_listening() {
 }
 void GrpcTransport::stop() { clear_identity(); }
 
-// Another node may be given the previous address, and may have had the new one.
+// Closes the connections and dials to both the previous and the new address, because each now leads to
+// another node: the previous one may be reassigned, and the new one may have belonged to another node.
 void GrpcTransport::set_local_address(const std::string& address) {
   if (address == local_address_) return;
   for (const std::string& changed : {std::exchange(local_address_, address), address}) {
@@ -256,8 +257,8 @@ Task<void> GrpcTransport::accept_loop(std::shared_ptr<AsyncFd> listener) {
     std::string address;
     auto fd = co_await accept_fd(*listener, &address);
     if (!fd) {
-      if (fd.error().code == Code::kCancelled) co_return;
-      co_await loop_.sleep(100ms);
+      if (fd.error().code == Code::kCancelled) co_return;  // The listener was closed.
+      co_await loop_.sleep(100ms);                         // The process is probably out of file descriptors.
       continue;
     }
     // Without a certificate, the node closes the connection.

@@ -30,6 +30,7 @@ Task<Result<CacheImage>> ClientOciLayout::read_image(std::string digest) const {
   CO_TRY(Image image, image_from_config(config, manifest_info.config_digest, layers_));
   image.layer_digests = manifest_info.layer_digests;
   image.manifest = manifest;
+  // The function runs later, so it holds its own copy of this object.
   const auto fetch_layers = [*this, image] { return fetch_image(image); };
   co_return CacheImage{image, fetch_layers};
 }
@@ -76,6 +77,7 @@ Task<Result<std::string>> ClientOciLayout::write_text(std::string text) {
 
 Task<Result<IndexEntry>> ClientOciLayout::write_image(std::string id) {
   CO_TRY(const Image* found, images_.find(id));
+  // The record is copied, because it may be removed while this coroutine is suspended.
   const Image image = *found;
   for (const auto& digest : image.layer_digests) {
     const std::string file = layers_.blob_path(digest);

@@ -40,6 +40,7 @@ static Task<void> forward_agent_connection(BuildKitSession& session, Stream& loc
   if (!opened) co_return;
   const auto remote = std::move(*opened);
   Scope scope;
+  // The two directions are copied concurrently. The end of either one also ends the other.
   const auto copy_to_container = [&]() -> Task<void> {
     co_await copy_from_rpc_stream(*remote, local);
     local.close();

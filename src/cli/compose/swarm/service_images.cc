@@ -42,7 +42,8 @@ Result<> ServiceImages::prepare(const std::string& service) {
     build_if_unavailable(service, image);
     return {};
   }
-  // The pull is quiet, and a failure falls back to a build or to the local image.
+  // The pull is quiet, and a failure falls back to a build or to the local image. Only a service that names
+  // an image can be pulled. A pull is tried with --pull always, or if building is not allowed.
   const bool is_pulled =
       node.find("image") && (must_pull || !options.allow_build) && pull_image(ctx_, project_, service, true);
   if (is_pulled || (is_local && !options.allow_build)) return {};
@@ -77,6 +78,7 @@ bool ServiceImages::is_local_only(const std::string& image) const {
 Result<> ServiceImages::resolve(JsonObject& spec, const client::ServiceInfo* current) const {
   if (ctx_.dry_run) return {};
   const std::string image = spec_image(spec);
+  // Unless the image must always be resolved, a service whose image name is unchanged keeps its digest.
   if (current && options_.resolve_image != ResolveImage::kAlways && keep_current_image(*current, image, spec))
     return {};
   // A digest or an image ID already identifies one image.

@@ -1,3 +1,6 @@
+// Moves a group of cluster volumes to another node without losing data. A group is the volumes and services
+// that must be on one node. The primary is the node that writes to the volumes now, and the target is the
+// node that becomes their primary in a new epoch. advance_move() describes the phases.
 #include <algorithm>
 
 #include "model/cluster_state.h"
@@ -28,6 +31,7 @@ static bool has_arrived(const VolumeGroup& group, const ClusterVolume& volume) {
 }
 
 void complete_move(VolumeGroup& group) {
+  // The group's volumes switch together, so none does until all have arrived.
   const auto is_pending = [&](const ClusterVolume& volume) {
     return is_moving(volume) && (!group.is_ready(volume.operation->target) || !has_arrived(group, volume));
   };
@@ -39,6 +43,7 @@ void complete_move(VolumeGroup& group) {
     finish_operation(volume, "", group.draft.now);
     start_epoch(volume,
                 {.node_id = target, .cause = EpochCause::kMove, .base = base, .time = group.draft.now});
+    // The target has proved to work, so its earlier failures are forgotten.
     std::erase_if(volume.failures,
                   [&](const VolumeNodeFailure& failure) { return failure.node_id == target; });
   }
@@ -171,6 +176,7 @@ static void advance_move(VolumeGroup& group) {
 }
 
 void reconcile_move(VolumeGroup& group) {
+  // The operation of the first moving volume stands for the whole group.
   std::optional<VolumeOperation> move;
   if (const auto moving = std::ranges::find_if(group.volumes, is_moving); moving != group.volumes.end())
     move = moving->operation;
@@ -186,6 +192,7 @@ void reconcile_move(VolumeGroup& group) {
     move = VolumeOperation{.target = target->meta.id};
   }
   for (ClusterVolume& volume : group.volumes) {
+    // Every other volume joins the move, unless it is busy or already on the target.
     if (volume.operation || volume.primary == move->target) continue;
     start_move(volume, move->target, group.draft.now);
     volume.operation->is_requested = move->is_requested;
