@@ -62,6 +62,7 @@ void SimFiles::change_directory(std::function<void(Directory&)> operation) {
 }
 
 Result<std::vector<std::string>> SimFiles::list(const std::string& dir) {
+  if (dir == unlistable_directory) return fail(Code::kInternal, "read " + dir + ": too many open files");
   std::vector<std::string> out;
   for (const auto& [path, inode] : entries_)
     if (path.starts_with(dir + "/")) out.push_back(path.substr(dir.size() + 1));

@@ -36,6 +36,7 @@ class SimFiles final : public DurableFiles {
   bool short_writes = false;
   std::optional<size_t> free_bytes;  // Unlimited if unset.
   int failing_syncs = 0;             // This many of the next syncs fail.
+  std::string unlistable_directory;  // list() fails for it.
   int errors = 0;                    // The number of errors returned so far.
 
   // Removes all injected faults.

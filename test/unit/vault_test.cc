@@ -92,6 +92,15 @@ TEST_CASE("older unlock keys from a replayed log are ignored") {
   CHECK(node.vault->is_newer_unlock_key("", 10));
 }
 
+TEST_CASE("a key is kept while the Raft directory cannot be listed") {
+  VaultFixture node;
+  const std::string log = node.write_sealed_file("raft/log-1");
+  REQUIRE(node.vault->set_unlock_key("key", 1));
+  node.files->unlistable_directory = "/swarm/raft";
+  node.vault->remove_unused_keys();
+  CHECK(node.vault->find_seal(log));
+}
+
 TEST_CASE("a key is retired when no file uses it") {
   VaultFixture node;
   const std::string first = node.write_sealed_file("certificate.pem"),

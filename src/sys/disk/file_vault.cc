@@ -187,7 +187,8 @@ class FileVault final : public Vault {
   // could not be read.
   bool read_file_prefixes(const std::string& directory, std::string& prefixes) const {
     const auto names = files_->list(directory);
-    if (!names) return directory != dir_;            // A worker has no raft directory.
+    // A worker has no raft directory.
+    if (!names) return directory != dir_ && names.error().code == Code::kNotFound;
     if (!files_->sync_dir(directory)) return false;  // Otherwise a crash could bring back a replaced file.
     for (const auto& name : *names) {
       if (name == "raft" || name == kName) continue;
