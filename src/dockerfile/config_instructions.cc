@@ -196,11 +196,14 @@ Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, ch
     }
     case Keyword::kVolume:
       for (const auto& word : instruction.args) {
-        Result<std::vector<std::string>> paths = std::vector<std::string>{word};
-        // A path of the JSON form is taken literally. Other paths are expanded and split into words.
-        if (!instruction.exec_form) paths = expand_words(word, escape, variables);
-        if (!paths) return fail(paths.error());
-        for (const auto& path : *paths) {
+        // Both forms expand variables, but a path of the JSON form is never split into words.
+        std::vector<std::string> paths;
+        if (instruction.exec_form) {
+          TRY(paths.emplace_back(), expand(word));
+        } else {
+          TRY(paths, expand_words(word, escape, variables));
+        }
+        for (const auto& path : paths) {
           if (trim(path).empty()) return fail(invalid("VOLUME specified can not be an empty string"));
           draft.config.volumes[path] = {};
         }

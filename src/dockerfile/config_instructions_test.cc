@@ -12,6 +12,16 @@ static std::string change_error(const char* change) {
   return done ? "no error" : done.error().message;
 }
 
+TEST_CASE("the JSON form of VOLUME expands variables without splitting them") {
+  ImageDraft draft;
+  draft.config.env = {"DIR=/data", "TWO=/a /b"};
+  REQUIRE(apply_changes(draft, {R"(VOLUME ["$DIR", "${DIR}/x y", "$TWO"])"}));
+  Strings paths;
+  for (const auto& [path, nothing] : draft.config.volumes) paths.push_back(path);
+  CHECK(paths == Strings{"/a /b", "/data", "/data/x y"});
+  CHECK(change_error(R"(VOLUME ["$NONE"])").contains("can not be an empty string"));
+}
+
 TEST_CASE("changes of commit and import are Dockerfile instructions") {
   ImageDraft draft;
   draft.config.env = {"PATH=/bin"};

@@ -185,8 +185,9 @@ class Expander {
     append_value(variables_(variable).value_or(""), quoted);
     return {};
   }
-  // Reads and expands an operand, such as the word of ${name:-word}, up to one of `stops`.
-  Result<std::string> read_operand(std::string_view stops) {
+  // Reads and expands an operand, such as the word of ${name:-word}, up to one of `stops`. As in BuildKit,
+  // the operands of #, % and / keep the escapes of wildcards and backslashes, and the others do not.
+  Result<std::string> read_operand(std::string_view stops, bool keeps_escapes = true) {
     if (++depth_ > kMaxNestingDepth) return fail(invalid("variables are nested too deeply"));
     std::string out;
     while (pos_ < text_.size() && !stops.contains(text_[pos_])) {
@@ -205,8 +206,7 @@ class Expander {
         out += nested.expanded_;
         pos_ += nested.pos_;
       } else if (text_[pos_] == escape_ && pos_ + 1 < text_.size()) {
-        if (text_[pos_ + 1] == '*' || text_[pos_ + 1] == '?' || text_[pos_ + 1] == '\\')
-          out += '\\';  // the pattern matcher needs the escape
+        if (keeps_escapes && std::string_view("*?\\").contains(text_[pos_ + 1])) out += '\\';
         out += text_[pos_ + 1];
         pos_ += 2;
       } else {
@@ -244,7 +244,7 @@ class Expander {
     const auto is_doubled = [&] { return pos_ + 1 < text_.size() && text_[pos_ + 1] == modifier; };
     if (modifier == '-' || modifier == '+' || modifier == '?') {
       ++pos_;
-      TRY(const std::string word, read_operand("}"));
+      TRY(const std::string word, read_operand("}", /*keeps_escapes=*/false));
       TRYV(read_closing_brace());
       if (modifier == '?' && missing)
         return fail(
