@@ -8,8 +8,11 @@
 
 namespace panal {
 
-// Matches 127.0.0.0/8 and ::1 in little-endian byte order.
+// Matches 127.0.0.0/8 and ::1 in little-endian byte order. A dual-stack socket, as Java creates, lists an
+// IPv4 address in its mapped form, ::ffff:127.0.0.1.
 static bool is_loopback(std::string_view address) {
+  constexpr std::string_view kMappedPrefix = "0000000000000000FFFF0000";
+  if (address.starts_with(kMappedPrefix)) address.remove_prefix(kMappedPrefix.size());
   return address.size() == 8 ? address.ends_with("7F") : address == "00000000000000000000000001000000";
 }
 

@@ -18,8 +18,9 @@ TEST_CASE("listening ports are parsed from the socket tables in /proc") {
       "   0: 0B00007F:0035 00000000:0000 0A\n"
       "   1: 0100007F:0BB8 00000000:0000 0A\n"
       "   2: 00000000000000000000000001000000:0BB9 00000000000000000000000000000000:0000 0A\n"
-      "   3: 0701000A:0050 00000000:0000 0A\n";
-  CHECK(listening_ports(with_loopback) == std::set<uint16_t>{53, 3000, 3001, 80});
+      "   3: 0701000A:0050 00000000:0000 0A\n"
+      "   4: 0000000000000000FFFF00000100007F:0BBA 00000000000000000000000000000000:0000 0A\n";
+  CHECK(listening_ports(with_loopback) == std::set<uint16_t>{53, 3000, 3001, 3002, 80});
   CHECK(listening_ports(with_loopback, ListenScope::kNotLoopback) == std::set<uint16_t>{80});
   CHECK(listening_ports("0:\n1: x 0A\n2: :zz 0:0 0A\n3: 0:FFFFF 0:0 0A\n: : : :\n").empty());
 }
