@@ -76,8 +76,9 @@ Result<int> lab_up(const LabCommandContext& ctx) {
   const auto managers = parse_int(args.get("managers"));
   const auto workers = parse_int(args.get("workers"));
   if (!managers || !workers) return report_lab_usage("--managers and --workers must be integers");
-  LabOptions options{.managers = static_cast<int>(*managers),
-                     .workers = static_cast<int>(*workers),
+  // Lab::up() rejects counts that are out of range, so a huge one must not wrap around to a valid one.
+  LabOptions options{.managers = static_cast<int>(std::clamp<int64_t>(*managers, -1, INT16_MAX)),
+                     .workers = static_cast<int>(std::clamp<int64_t>(*workers, -1, INT16_MAX)),
                      .transport = args.get("transport")};
   TRY(options.placements, parse_placements(args.get_list("site")));
   TRYV(ctx.lab.up(options));

@@ -117,6 +117,7 @@ configs: {{c: {{content: hi}}}}
         self.assertFails(self.panal("--dry-run", "exec", "a", "true"), "--dry-run")
 
     def test_scale_takes_several_services(self):
+        self.assertFails(self.panal("scale", "a=4294967296"), "invalid --scale option")
         self.panal("scale", "a=2", "b=3").check()
         self.assertEqual([len(self.panal("ps", "-aq", service).lines) for service in ("a", "b")], [2, 3])
         self.assertFails(self.panal("scale"), "requires at least 1 argument")
