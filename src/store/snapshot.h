@@ -1,5 +1,5 @@
-// Splits the store into chunks for Raft snapshots and reassembles it. Each chunk is a serialized store with a
-// subset of the objects, so a complete serialized store is also a valid chunk.
+// Encodes the store as JSON for Raft snapshots, splits it into chunks and reassembles it. Each chunk is an
+// encoded store with a subset of the objects, so a complete encoded store is also a valid chunk.
 #pragma once
 #include "raft/state_machine.h"
 #include "store/store.h"

@@ -192,26 +192,6 @@ Result<> Store::apply(uint64_t new_index, const Command& command) {
   return {};
 }
 
-struct StoreFields {
-  Store& s;
-};
-template <class A>
-void fields(A& a, StoreFields& t) {
-  a("index", t.s.index);
-  a("nodes", t.s.nodes);
-  a("services", t.s.services);
-  a("tasks", t.s.tasks);
-  a("networks", t.s.networks);
-  a("secrets", t.s.secrets);
-  a("configs", t.s.configs);
-  a.opt("certificates", t.s.certificates);
-  a.opt("issuers", t.s.issuers);
-  a.opt("volumes", t.s.volumes);
-  a("cluster", t.s.cluster);
-}
-
-std::string Store::snapshot() const { return encode_json(StoreFields{const_cast<Store&>(*this)}); }
-
 // Appends an entry to `out` for each object of one table that was removed, created or written in between. The
 // time of a removal is unknown.
 template <class T>
@@ -237,36 +217,6 @@ std::vector<Replaced> differences(const Store& before, const Store& after) {
   compare(Kind::kVolume, before.volumes, after.volumes, out);
   compare(Kind::kService, before.services, after.services, out);
   return out;
-}
-
-static void index_all(Store& s) {
-  const auto index_table = [&s](Kind kind, const auto& table) {
-    for (const auto& [id, object] : table) s.indexes.add(kind, id, object);
-  };
-  index_table(Kind::kNode, s.nodes);
-  index_table(Kind::kService, s.services);
-  index_table(Kind::kTask, s.tasks);
-  index_table(Kind::kNetwork, s.networks);
-  index_table(Kind::kSecret, s.secrets);
-  index_table(Kind::kConfig, s.configs);
-  index_table(Kind::kVolume, s.volumes);
-}
-
-Result<> Store::restore(const std::string& data) {
-  TRY(const Json json, parse_json(data));
-  if (!json.is_object()) return fail(Code::kInternal, "the Raft snapshot is damaged");
-  Store restored;
-  std::optional<Error> error;
-  JsonReader target(json.get_object(), {}, error);
-  StoreFields tables{restored};
-  fields(target, tables);
-  if (error) return fail(wrap("snapshot", *error));
-  index_all(restored);
-  // Loading the first state reports no changes.
-  if (index != 0) restored.replaced = differences(*this, restored);
-  *this = std::move(restored);
-  touch_all();
-  return {};
 }
 
 void Store::touch_all() {
