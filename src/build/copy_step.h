@@ -11,7 +11,7 @@ class CopyStep {
   CopyStep(StageState& stage, const Instruction& instruction)
       : stage_(stage), deps_(stage.deps()), instruction_(instruction) {}
 
-  // Call it once.
+  // Executes the instruction. Call it only once.
   Task<Result<>> execute();
 
  private:

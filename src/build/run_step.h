@@ -15,7 +15,7 @@ class RunStep {
   RunStep(StageState& stage, const Instruction& instruction)
       : stage_(stage), deps_(stage.deps()), instruction_(instruction), mounts_(stage) {}
 
-  // Call it once.
+  // Executes the instruction. Call it only once.
   Task<Result<>> execute();
   // Set if execute() failed because the command exited with a nonzero code.
   const std::optional<FailedCommand>& failed_command() const { return failed_command_; }

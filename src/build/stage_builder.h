@@ -10,7 +10,7 @@ class StageBuilder {
  public:
   StageBuilder(const StageDeps& deps, size_t index) : deps_(deps), index_(index), state_(deps, index) {}
 
-  // Call it once.
+  // Builds the stage. Call it only once.
   Task<StageResult> run();
 
  private:

@@ -20,7 +20,7 @@ class ServiceApi {
   Result<std::vector<ServiceInfo>> list_with_status(const Filters& filters = {}) const;
   // The spec has only the fields that were set, so it is suitable for update().
   Result<ServiceInfo> inspect(const std::string& name) const;
-  // The spec also has the default values.
+  // Returns the service as JSON, with the default values inserted into its spec.
   Result<Json> inspect_raw(const std::string& name) const;
   Result<WriteResult> create(const JsonObject& spec, const Headers& auth = {}) const;
   Result<WriteResult> update(const SwarmObject& service, const JsonObject& spec,

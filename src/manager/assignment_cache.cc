@@ -76,7 +76,7 @@ void AssignmentCache::mark_affected(const std::string& scope, const std::string&
   if (scope == kHttpIngressScope) affected_.all_nodes = true;
   if (scope == kGlobalScope) {
     // A change of the node list is not urgent, so the dispatcher may delay its broadcast for longer.
-    (key.starts_with("mesh-node/") ? affected_.all_nodes_deferred : affected_.all_nodes) = true;
+    (key.starts_with("mesh-node/") ? affected_.only_node_list_changed : affected_.all_nodes) = true;
     global_rows_.clear();
     global_changes_.reset();
   }

@@ -73,8 +73,9 @@ Result<> check_references(const Store& store, const Command& command) {
     if (references.removed.contains(id) || (!is_stored(store, id) && !is_in_command))
       return out_of_sequence();
   }
-  // A user may remove an object that only a rollback needs. The automatic cleanup of old versions, which is
-  // part of a larger command, may not.
+  // A user may remove a single object that only a rollback needs, but the automatic cleanup of old versions
+  // may not. Every command with several changes counts as a cleanup. That includes a user's removal of a
+  // secret or config with previous versions, which therefore fails until no rollback needs any of them.
   const bool is_cleanup = command.changes.size() > 1;
   for (const auto& id : references.removed)
     if (is_in_use(store, id) || (is_cleanup && is_needed_for_rollback(store, id))) return out_of_sequence();

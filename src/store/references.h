@@ -24,8 +24,8 @@ bool is_needed_for_rollback(const Store& store, const std::string& id);
 // Returns true if an object that only the previous spec references has been removed.
 bool is_rollback_broken(const Store& store, const Service& service);
 
-// Fails with out_of_sequence() if the command would leave a dangling reference. A retry then fails with the
-// specific reason.
+// Fails with out_of_sequence() if the command would leave a dangling reference. If a concurrent write is
+// the cause, a retry fails with the specific reason.
 Result<> check_references(const Store& store, const Command& command);
 
 }  // namespace panal

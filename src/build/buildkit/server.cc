@@ -168,11 +168,11 @@ Task<RpcStatus> BuildKitServer::handle_solve(IncomingCall& call) {
   auto request = co_await read_message<buildkit::SolveRequest>(call);
   if (!request) co_return to_rpc_error(request.error());
   // A request that names its frontend or has a definition is complete: no LLBBridge calls follow.
-  const bool has_no_gateway = !request->frontend().empty() || request->has_definition();
+  const bool is_complete_request = !request->frontend().empty() || request->has_definition();
   const auto solve = register_solve(std::move(*request));
   if (!solve) co_return to_rpc_error(solve.error());
   call.cancel->on_cancel(this, [solve] { (*solve)->cancel(); });
-  if (has_no_gateway) co_await open_solve(*solve);
+  if (is_complete_request) co_await open_solve(*solve);
   buildkit::SolveResponse response;
   const RpcStatus status = co_await complete_solve(*solve, response);
   call.cancel->remove_callback(this);

@@ -39,7 +39,7 @@ class BuildKitServer {
   // Attaches the request to the solve of its reference, and starts its history record. Fails if that
   // reference already has a request.
   Result<SolvePtr> register_solve(buildkit::SolveRequest request);
-  // Parses the Dockerfile. A failure is reported later, by complete_solve().
+  // Performs LLBBridge.Solve and Return in the client's place. complete_solve() reports any failure.
   Task<void> open_solve(SolvePtr solve);
   // Builds, cleans up and writes the history record. It must follow every successful register_solve().
   Task<RpcStatus> complete_solve(SolvePtr solve, buildkit::SolveResponse& response);

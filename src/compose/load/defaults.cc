@@ -86,7 +86,7 @@ void add_dependencies(YamlNode& service) {
 
 // Fails if a legacy field and its counterpart in `deploy` have different values. It also copies `scale` to
 // `deploy.replicas` if the service has a `deploy` section.
-Result<> check_legacy_fields(const std::string& name, YamlNode& service, SourceFiles& sources) {
+Result<> reconcile_legacy_fields(const std::string& name, YamlNode& service, SourceFiles& sources) {
   static const std::pair<std::string_view, std::vector<std::string>> kLegacyFields[] = {
       {"scale", {"deploy", "replicas"}},
       {"mem_limit", {"deploy", "resources", "limits", "memory"}},
@@ -163,7 +163,7 @@ Result<> fill_defaults(YamlNode& model, const std::string& project, const PathCo
     for (YamlEntry& entry : services->entries) {
       YamlNode& service = entry.value;
       if (!is_stack) add_dependencies(service);
-      TRYV(check_legacy_fields(entry.key, service, sources));
+      TRYV(reconcile_legacy_fields(entry.key, service, sources));
       if (YamlNode* build = service.find("build")) {
         if (build->text_of("dockerfile").empty() && build->text_of("dockerfile_inline").empty())
           build->at("dockerfile") = YamlNode::string("Dockerfile", build->mark);

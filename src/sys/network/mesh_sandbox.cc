@@ -139,7 +139,7 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
       .rules = node_rules && sandbox_rules, .links = has_gateway && has_mesh, .sandbox_rules = sandbox_rules};
 }
 
-Result<> delete_mesh(const std::string& sandbox) {
+Result<> delete_mesh_sandbox(const std::string& sandbox) {
   TRY(auto rtnl, Rtnl::open());
   TRYV(rtnl.remove(kMeshGatewayInterface));
   if (auto ns = NamespaceGuard::enter(sandbox)) {

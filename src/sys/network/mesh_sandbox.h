@@ -35,7 +35,8 @@ struct MeshStatus {
 Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTable& table);
 // Like ensure_mesh_sandbox(), but it also restores the routes and neighbors.
 Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table);
-Result<> delete_mesh(const std::string& sandbox);
+// Deletes the sandbox and its interfaces. The caller deletes the host's nftables table.
+Result<> delete_mesh_sandbox(const std::string& sandbox);
 
 // The conntrack entries that a change of the table makes stale.
 struct StaleMeshFlows {

@@ -132,7 +132,7 @@ Task<Result<>> RoutingMesh::remove() {
   stop();
   watch_.reset();
 
-  auto work = [sandbox = sandbox_] { return delete_mesh(sandbox); };
+  auto work = [sandbox = sandbox_] { return delete_mesh_sandbox(sandbox); };
   CO_TRYV(co_await blocking(loop_, work));
   // Declaring the table first lets the deletion succeed if it does not exist.
   co_return co_await host_rules_.load("table inet mesh { }\ndelete table inet mesh\n");

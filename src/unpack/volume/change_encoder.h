@@ -33,7 +33,7 @@ class ChangeEncoder {
   ChangeEncoder(TreeVersion& base, TreeVersion& target, Options options);
   ChangeEncoder(const ChangeEncoder&) = delete;
 
-  // Call it once.
+  // Encodes all changes. Call it only once.
   Result<> run();
   int64_t data_bytes() const { return content_.data_bytes(); }
 
