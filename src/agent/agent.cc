@@ -328,7 +328,7 @@ Duration Agent::time_to_next_heartbeat(uint32_t scale) const {
   return period - (deps_.loop.now().time_since_epoch() + offset) % period;
 }
 
-// Cancels the stream. If only the daemon is stopping, it first tells the leader that the containers keep
+// Cancels the stream. If only the daemon is stopping, it first reports to the leader that the containers keep
 // running.
 Task<void> Agent::close_session(Session& session) {
   if (announce_restart_ && !session.ended) {

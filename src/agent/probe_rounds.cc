@@ -94,7 +94,7 @@ void ProbeRounds::receive(MonoTime now) {
     const MonoTime arrived_at = now - age;
 
     // The frame is the other node's own probe, which also carries its view of the MTU, or a response to one
-    // of this node's probes. The tag of a response tells a padded probe from a small one; see kRoundTags.
+    // of this node's probes. A response's tag shows whether the probe was padded; see kRoundTags.
     if (frame->kind == ProbeFrame::Kind::kProbe) {
       neighbors_.on_probe_from(id, arrived_at);
       mtus_.on_announcement(id, frame->announced_mtu);

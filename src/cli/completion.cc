@@ -16,7 +16,7 @@ namespace panal::cli {
 
 namespace {
 
-// Tells where to find the names that complete a placeholder such as "CONTAINER". `path` is the API endpoint
+// The source of the names that complete a placeholder such as "CONTAINER". `path` is the API endpoint
 // that lists the objects, and `field` is the JSON path of the name in each object.
 struct NameSource {
   std::string_view placeholder, path;

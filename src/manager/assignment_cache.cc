@@ -97,7 +97,7 @@ static std::string encode_row(const std::string& scope, const std::string& key, 
 }
 
 // Writes one row of the scope `name` as of the store's `index`. An empty `json` deletes the row by making it
-// a tombstone, which tells nodes to remove it. Writing an unchanged value does nothing.
+// a tombstone, so that the nodes remove it. Writing an unchanged value does nothing.
 void AssignmentCache::set_row(uint64_t index, const std::string& name, const std::string& key,
                               const std::string& json) {
   const auto [at, is_new_scope] = scopes_.try_emplace(name);

@@ -37,7 +37,7 @@ ImagePrefetcher::Prefetch* ImagePrefetcher::find_running(const std::string& task
 }
 
 // Calls the next node until it has the image, fails or times out, and then marks the prefetch as finished.
-// `started` tells this prefetch from a later one for the same task.
+// `started` distinguishes this prefetch from a later one for the same task.
 Task<void> ImagePrefetcher::run(std::string task_id, MonoTime started, std::string address,
                                 std::string request) {
   while (!stopping_) {

@@ -143,7 +143,7 @@ void AddressTracker::update_host(std::vector<InterfaceAddress> host) {
     for (const std::string& ip : std::exchange(removed_, {})) deps_.transport.disconnect(ip);
 }
 
-// Makes `next` the membership, and tells the local manager and the owner about an address that has changed.
+// Makes `next` the membership, and reports a changed address to the local manager and the owner.
 // finish_changes() later moves the listeners and saves it. `next` differs from the membership only in its
 // addresses and their sources.
 void AddressTracker::apply(Membership next) {

@@ -375,7 +375,7 @@ Task<Result<>> SwarmNode::update_addresses(AddressOptions options) {
 }
 
 // Passes the node's current addresses on to the executor and the agent. It also starts or stops the
-// announcer, which tells other nodes the new address of a manager that has moved.
+// announcer, which sends the new address of a manager that has moved to the other nodes.
 void SwarmNode::on_addresses_changed() {
   const Membership& membership = identity_.membership();
   deps_.executor.set_data_address(membership.data_address.empty() ? membership.address

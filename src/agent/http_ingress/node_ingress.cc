@@ -202,7 +202,7 @@ bool NodeIngress::is_draining() const {
       running_proxies(), [](const ProxyInstance* proxy) { return proxy->servers().tracker().is_draining(); });
 }
 
-// Tells ProxyNetworks which networks the proxy must join, and which it must not leave yet. Leaving a network
+// Passes to ProxyNetworks the networks that the proxy must join or must not leave yet. Leaving a network
 // cuts the connections on it, including those of a route that has just been removed.
 void NodeIngress::update_networks() {
   std::set<std::string> kept = occupied_networks(routes_.endpoints());

@@ -25,7 +25,7 @@ static constexpr const char* kInitialProxyConfig = R"(global
 
 void ProxyContainer::adopt() {
   for (const auto& [id, live] : deps_.containers.all())
-    // Only the secondary proxy joins the network namespace of another container, which tells the two apart.
+    // Only the secondary proxy joins the network namespace of another container, which identifies it.
     if (live->record.is_ingress_proxy && joins_network(live->record) == is_secondary()) live_ = live;
   if (live_) pid_ = live_->record.state.pid;
 }

@@ -3,9 +3,9 @@
 // spare backends, which new routes take, and its maps change through the socket. This code does no I/O.
 //
 // A worker is the HAProxy process that serves requests, and a map is a lookup table that it has loaded from a
-// file. A site is "SCHEME:HOST", and its zones tell its protected paths apart; see RouteMaps. The thumbprints
-// answer ACME HTTP-01 challenges. The secondary proxy is a second HAProxy that serves the routes which this
-// worker lacks until its next reload.
+// file. A site is "SCHEME:HOST", and its zones distinguish its protected paths; see RouteMaps. The
+// thumbprints answer ACME HTTP-01 challenges. The secondary proxy is a second HAProxy that serves the routes
+// which this worker lacks until its next reload.
 #pragma once
 #include "agent/http_ingress/server_tracker.h"
 #include "base/result.h"

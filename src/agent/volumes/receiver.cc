@@ -112,7 +112,7 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
   co_return result;
 }
 
-// Waits for a transfer slot, tells the primary what this replica has, and receives a version if the primary
+// Waits for a transfer slot, reports this replica's contents, and receives a version if the primary
 // sends one. `reception` is cancelled by a newer offer and by the end of the term.
 Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& offer, RpcStream& stream,
                                            Term reception) {

@@ -279,7 +279,7 @@ class LogStream {
       co_await oldest->next();
     }
   }
-  // Tells the client which logs could not be read: those in `reasons`, and those whose streams have failed.
+  // Reports the logs that could not be read: those in `reasons`, and those whose streams have failed.
   // The message is Docker's. The docker CLI prints it and exits with an error.
   Task<Result<>> report_missing(std::set<std::string> reasons) {
     // Stream 3 of the multiplexed format carries the daemon's own errors.

@@ -28,7 +28,7 @@ std::optional<FailureReason> failure_in(const Store& store, const ClusterTask& a
   if (before && (is_terminal(before->status.state) || before->desired_state > TaskState::kRunning))
     return std::nullopt;
   if (failed) return reason_of(after.status);
-  // The task has not failed, and this write tells it to stop. That counts only if its node is down.
+  // The task has not failed, and this write requests its shutdown. That counts only if its node is down.
   const Node* node = store.node(after.node_id);
   if (node && node->state == NodeState::kDown && after.status.state >= TaskState::kAssigned)
     return FailureReason::kNodeDown;

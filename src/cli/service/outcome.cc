@@ -52,8 +52,8 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
       !service.is_job() && service.restart_condition == client::ServiceInfo::RestartCondition::kAny;
   int64_t completed = 0;
   const client::TaskInfo* failed = nullptr;
-  // Each slot must have completed for good, have failed for good or, except in a job, be running. Any other
-  // slot can still change.
+  // Each slot must have completed or failed with no restart to follow or, except in a job, be running. Any
+  // other slot can still change.
   for (const auto& [key, slot] : slots) {
     const client::TaskInfo& task = *slot.newest;
     const bool is_final = is_final_attempt(service, slot);

@@ -200,7 +200,7 @@ class ServiceWaiter {
     return final_polls_ >= kFinalPolls ? outcome : std::nullopt;
   }
 
-  // Consumes a pending signal. For SIGINT or SIGTERM, it tells the user that the operation continues and
+  // Consumes a pending signal. For SIGINT or SIGTERM, it prints a notice that the operation continues and
   // returns true. The other possible signal is SIGWINCH.
   bool was_interrupted() {
     const int signal_number = signals_.next();

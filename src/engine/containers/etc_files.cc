@@ -101,7 +101,7 @@ Result<> EtcFiles::write(const Container& c) {
 }
 
 // Writes the three files from scratch. It also keeps copies of the generated hosts file and resolv.conf, from
-// which later updates tell the container's own edits.
+// which later updates detect the container's own edits.
 Result<> EtcFiles::create(const Container& c) {
   const std::string dir = deps_.paths.dir(c);
   for (const auto& [path, text] :

@@ -79,7 +79,7 @@ static Task<bool> verify_blobs(LayerStore& files, std::vector<std::string> diges
 
 // Removes the variants and attestations whose own blobs are corrupted. A variant's blobs were written
 // together with the record of its image, so they are verified only if that image is in `suspect`. No record
-// tells whether an attestation was synced before a crash, so all attestations are verified.
+// shows whether an attestation was synced before a crash, so all attestations are verified.
 static Task<void> recover_multi_platform(Images& images, LayerStore& files, MultiPlatformImage record,
                                          const std::vector<Image>& suspect) {
   const std::vector<std::string> blobs = record.blobs();

@@ -149,7 +149,7 @@ Task<Result<>> TransportReconciler::enter_tunnel(std::string remote) {
                   host, kTunnelPort));
 }
 
-// Tells the tunnel to look for the manager at the host of `address`, which may be a name. A manager that
+// Makes the tunnel look for the manager at the host of `address`, which may be a name. A manager that
 // responds over TCP at an address probably does so over UDP too, even if it advertises another.
 Task<void> TransportReconciler::add_hint(std::string manager_id, std::string address) {
   const std::string host = parse_host_port(address, 0).value_or(HostPort{}).host;

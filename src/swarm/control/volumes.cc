@@ -130,7 +130,7 @@ static std::string explain_unsuitable(const Store& store, const SharedVolumes& s
 }
 
 // Chooses the target of a move among the nodes that can run the volume's services. It prefers a replica,
-// which has the least to copy, and then the node with the fewest tasks.
+// which has the least to copy, and then the node with the lowest task count.
 static Result<const Node*> choose_target(const Store& store, const ClusterVolume& volume,
                                          const SharedVolumes& shared) {
   const auto rank = [&](const Node& node) {

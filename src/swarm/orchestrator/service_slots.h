@@ -6,8 +6,8 @@
 // the endpoint tables (`serving`) before its desired state changes. The desired state `remove` frees the slot
 // along with the task, whereas `shutdown` makes room for the slot's next task.
 //
-// A pass is one run of the planner, and the draft collects its changes to the store. The endpoint tables tell
-// the nodes which tasks receive traffic. A singleton is a service with one replica and the stop-first order.
+// A pass is one run of the planner, and the draft collects its changes to the store. The endpoint tables list
+// the tasks that receive traffic. A singleton is a service with one replica and the stop-first order.
 #pragma once
 #include "swarm/plan/draft.h"
 

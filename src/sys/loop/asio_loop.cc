@@ -106,7 +106,7 @@ TimerId AsioLoop::call_at(MonoTime when, std::function<void()> fn) {
 
 void AsioLoop::cancel(TimerId timer) { state_->timers.erase(timer); }
 
-// The work guard tells the io_context that a completion is outstanding while the job is in the pool.
+// The work guard keeps the io_context from running out of work while the job is in the pool.
 void AsioLoop::offload(std::function<void()> work, std::function<void()> done, Lane lane) {
   state_->pool_for(lane).add([this, work = std::move(work), done = std::move(done),
                               guard = asio::make_work_guard(state_->context.io)]() mutable {

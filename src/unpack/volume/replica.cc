@@ -149,7 +149,7 @@ void Replica::clean_up_after(const Error& error) {
   if (error.is(kReplicaDamaged)) (void)remove_state_file(kVersionFile);
 }
 
-// Tells the sender what this replica has, stages the changes that it sends, and commits them by renaming the
+// Reports this replica's contents, stages the changes that the sender sends, and commits them by renaming the
 // journal. The replica's files stay untouched.
 Result<> Replica::stage_and_commit(Channel& channel) {
   TRY(const Commit version, read_version());

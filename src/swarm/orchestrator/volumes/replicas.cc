@@ -1,6 +1,6 @@
 // Chooses the nodes that keep replicas of a cluster volume. The primary is the node that may write to the
-// volume, and a replica is a copy of its snapshots on another node. To retire a replica is to tell its node
-// to delete it. A group holds the volumes and services that must be on one node; see group.h.
+// volume, and a replica is a copy of its snapshots on another node. When a replica is retired, its node
+// deletes it. A group holds the volumes and services that must be on one node; see group.h.
 #include <fmt/format.h>
 
 #include <algorithm>
