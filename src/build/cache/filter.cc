@@ -107,8 +107,8 @@ Result<CacheFilter> parse_cache_filter(const std::vector<std::string>& expressio
   if (alternatives.empty()) return CacheFilter();
   return [alternatives = std::move(alternatives)](const CacheUsage& usage) {
     return std::ranges::any_of(alternatives, [&](const auto& conditions) {
-      return std::ranges::all_of(conditions,
-                                 [&](const Condition& clause) { return matches_condition(clause, usage); });
+      return std::ranges::all_of(
+          conditions, [&](const Condition& condition) { return matches_condition(condition, usage); });
     });
   };
 }

@@ -220,7 +220,7 @@ class Scheduler {
   void assign(ClusterTask task, const Node& node) {
     task.volume_warning = local_volumes_of(task).warning_on(node);
     claim_node(task, node);
-    distribution_of(task.service_id).add(task.node_id, task.slot);
+    task_counts_of(task.service_id).add(task.node_id, task.slot);
     if (const auto tree = spread_trees_.find(task.service_id); tree != spread_trees_.end())
       tree->second.add(task.node_id);
     // The reservation changes what is free, so the cached explanation is outdated.
@@ -230,7 +230,7 @@ class Scheduler {
 
   // Drops the cached task counts of the service, after one of its tasks has changed outside assign().
   void invalidate(const std::string& service_id) {
-    distributions_.erase(service_id);
+    task_counts_.erase(service_id);
     spread_trees_.erase(service_id);
   }
 
@@ -248,7 +248,7 @@ class Scheduler {
     std::vector<size_t> load;
     if (const auto* branches = branches_of(service, node_id))
       for (const size_t* tasks : *branches) load.push_back(*tasks);
-    load.push_back(distribution_of(service.meta.id).tasks_on(node_id));
+    load.push_back(task_counts_of(service.meta.id).tasks_on(node_id));
     load.push_back(draft_.inventory.service_task_count_on(node_id));
     return load;
   }
@@ -359,7 +359,7 @@ class Scheduler {
       return SchedulingFilter::kResources;
     if (!claim_generic_resources(node, task)) return SchedulingFilter::kResources;
     if (task.spec.placement.max_replicas > 0 &&
-        distribution_of(task.service_id).other_slots_on(node.meta.id, task.slot) >=
+        task_counts_of(task.service_id).other_slots_on(node.meta.id, task.slot) >=
             task.spec.placement.max_replicas)
       return SchedulingFilter::kMaxReplicas;
     if (!claim_devices_on(node, task, reserved.devices)) return SchedulingFilter::kDevicesInUse;
@@ -368,8 +368,8 @@ class Scheduler {
   }
 
   // Returns the service's task and failure counts by node, which are computed on first use.
-  ServiceTaskCounts& distribution_of(const std::string& service_id) {
-    return distributions_.try_emplace(service_id, draft_, service_id).first->second;
+  ServiceTaskCounts& task_counts_of(const std::string& service_id) {
+    return task_counts_.try_emplace(service_id, draft_, service_id).first->second;
   }
 
   // Returns the best node that passes all filters, or null. Nodes are ranked by recent failures, then by
@@ -394,9 +394,9 @@ class Scheduler {
   // service, or null. Such a node outranks all others, and the inventory has the nodes in order of their
   // load.
   const Node* choose_unused_node(const ClusterTask& task) {
-    const ServiceTaskCounts& distribution = distribution_of(task.service_id);
+    const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
     for (const auto& [tasks, id] : draft_.inventory.nodes_by_load()) {
-      if (requirements_->ineligible.contains(id) || distribution.has_history_on(id)) continue;
+      if (requirements_->ineligible.contains(id) || task_counts.has_history_on(id)) continue;
       const Node* node = draft_.node(id);
       const auto filter = node ? failed_filter(task, *node) : SchedulingFilter::kAvailability;
       if (!filter) return node;
@@ -408,13 +408,13 @@ class Scheduler {
 
   // Returns the best node among those that have tasks or repeated failures of the service, or null.
   const Node* choose_used_node(const ClusterTask& task) {
-    const ServiceTaskCounts& distribution = distribution_of(task.service_id);
+    const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
     const Node* best = nullptr;
     std::tuple<size_t, size_t, size_t, std::string> best_rank;
-    distribution.for_each_node_with_history([&](const std::string& id) {
+    task_counts.for_each_node_with_history([&](const std::string& id) {
       const Node* node = draft_.node(id);
       if (!node) return;
-      std::tuple rank(distribution.failures_on(id), distribution.tasks_on(id),
+      std::tuple rank(task_counts.failures_on(id), task_counts.tasks_on(id),
                       draft_.inventory.task_count_on(id), id);
       if ((best && rank >= best_rank) || failed_filter(task, *node)) return;
       best = node;
@@ -430,22 +430,22 @@ class Scheduler {
     if (it != spread_trees_.end() && it->second.labels() != labels) it = spread_trees_.erase(it);
     // After the erase, `it` points to the next service's tree, if there is one.
     if (it == spread_trees_.end() || it->first != service_id)
-      it = spread_trees_.try_emplace(service_id, draft_.base, labels, distribution_of(service_id)).first;
+      it = spread_trees_.try_emplace(service_id, draft_.base, labels, task_counts_of(service_id)).first;
     return it->second;
   }
 
   // Ranks nodes like choose_node(), but compares the spread branches directly after the failures.
   const Node* choose_by_preferences(const ClusterTask& task) {
-    const ServiceTaskCounts& distribution = distribution_of(task.service_id);
+    const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
     const SpreadTree& tree = spread_tree_of(task.service_id, task.spec.placement.spread);
     const SpreadTree::Leaf* best = nullptr;
     const auto is_better = [&](const std::string& id, const SpreadTree::Leaf& leaf) {
       const std::string& other = best->node->meta.id;
-      if (const auto order = distribution.failures_on(id) <=> distribution.failures_on(other); order != 0)
+      if (const auto order = task_counts.failures_on(id) <=> task_counts.failures_on(other); order != 0)
         return order < 0;
       for (size_t i = 0; i < leaf.branches.size(); ++i)
         if (const auto order = *leaf.branches[i] <=> *best->branches[i]; order != 0) return order < 0;
-      const auto by_tasks = distribution.tasks_on(id) <=> distribution.tasks_on(other);
+      const auto by_tasks = task_counts.tasks_on(id) <=> task_counts.tasks_on(other);
       if (by_tasks != 0) return by_tasks < 0;
       return draft_.inventory.task_count_on(id) < draft_.inventory.task_count_on(other);
     };
@@ -523,8 +523,8 @@ class Scheduler {
   };
 
   Draft& draft_;
-  std::map<std::string, ServiceTaskCounts> distributions_;  // by service
-  std::map<std::string, SpreadTree> spread_trees_;          // by service
+  std::map<std::string, ServiceTaskCounts> task_counts_;  // by service
+  std::map<std::string, SpreadTree> spread_trees_;        // by service
   std::optional<Requirements> requirements_;
 };
 

@@ -57,7 +57,7 @@ size_t ServiceTaskCounts::other_slots_on(const std::string& node_id, uint64_t sl
 }
 
 SpreadTree::SpreadTree(const Store& store, const std::vector<std::string>& labels,
-                       const ServiceTaskCounts& distribution)
+                       const ServiceTaskCounts& task_counts)
     : labels_(labels) {
   for (const auto& [id, node] : store.nodes) {
     Leaf leaf{&node, {}};
@@ -67,7 +67,7 @@ SpreadTree::SpreadTree(const Store& store, const std::vector<std::string>& label
     for (const auto& key : labels) {
       path += node_attribute(key, node) + "\n";
       size_t& tasks = tasks_[path];
-      tasks += distribution.tasks_on(id);
+      tasks += task_counts.tasks_on(id);
       leaf.branches.push_back(&tasks);
     }
     leaves_.emplace(id, std::move(leaf));

@@ -40,7 +40,7 @@ class SpreadTree {
   };
 
   SpreadTree(const Store& store, const std::vector<std::string>& labels,
-             const ServiceTaskCounts& distribution);
+             const ServiceTaskCounts& task_counts);
   SpreadTree(const SpreadTree&) = delete;  // The leaves point into this object.
   SpreadTree& operator=(const SpreadTree&) = delete;
 

@@ -185,12 +185,12 @@ Result<> add_outputs(const Args& args, BuildRequest& build) {
   // The output type "image" stores the result in the daemon. It is the default, and --load adds it.
   if (outputs.empty() || (args.get_bool("load") && args.has("output")))
     outputs.push_back({{"type", "image"}});
-  const bool lacks_local_and_tar = std::ranges::all_of(outputs, [](const Attributes& output) {
-    return output.at("type") != "local" && output.at("type") != "tar";
+  const bool exports_files = std::ranges::any_of(outputs, [](const Attributes& output) {
+    return output.at("type") == "local" || output.at("type") == "tar";
   });
-  if (args.has("iidfile") && !lacks_local_and_tar)
+  if (args.has("iidfile") && exports_files)
     return fail(Code::kInvalid, "local and tar exporters are incompatible with image ID file");
-  if (args.has("annotation") && !lacks_local_and_tar)
+  if (args.has("annotation") && exports_files)
     return fail(Code::kInvalid,
                 "--annotation requires an image output; the local and tar exporters do not create an image");
   const std::string tags = join(args.get_list("tag"), ",");
