@@ -116,8 +116,8 @@ def docker():
     return Engine(["alpine", "hostname"], engine=os.path.join(PEER, "usr", "sbin", "dockerd"), name="docker")
 
 
-def panal():
-    return Engine(["alpine", "hostname"], engine=os.path.join(lab.BIN, "panald"), name="panal")
+def panal(directory=lab.BIN, name="panal"):
+    return Engine(["alpine", "hostname"], engine=os.path.join(directory, "panald"), name=name)
 
 
 def only_one():

@@ -4,7 +4,7 @@ import os
 import statistics
 from collections.abc import Sequence
 
-from engines import Engine, lab
+from engines import Engine, panal
 from table import Cell, Row
 
 # A row differs if a rank-sum test rejects chance at this level. With about 50 rows, a level of 5% would flag two or three in each run.
@@ -13,8 +13,7 @@ SIGNIFICANCE = 0.005
 
 def daemons(baseline: str, repetition: int) -> list[Engine]:
     """Returns the daemons of the directory `baseline` and of this build. They swap places in each repetition, so that neither always starts first."""
-    pair = [Engine(["alpine", "hostname"], engine=os.path.join(os.path.realpath(directory), "panald"), name=name)
-            for directory, name in ((baseline, "baseline"), (lab.BIN, "panal"))]
+    pair = [panal(os.path.realpath(baseline), "baseline"), panal()]
     return pair[::-1] if repetition % 2 else pair
 
 
