@@ -9,7 +9,7 @@
 #include "model/cluster_state.h"
 #include "model/swarm_ports.h"
 #include "swarm/orchestrator/replica_count.h"
-#include "swarm/scheduler/pending_reason.h"
+#include "swarm/scheduler/pending_diagnosis.h"
 
 namespace panal {
 namespace {
@@ -193,7 +193,8 @@ Problems check_node(const Store& store, const SwarmFacts& facts, const Node& nod
 
 // Returns a problem if the service runs too few tasks, with the error of its newest task that is pending or
 // has failed. A service that is only starting has no such error, and is not a problem.
-std::optional<Problem> check_replicas(const Store& store, const Service& service, PendingReasons& reasons) {
+std::optional<Problem> check_replicas(const Store& store, const Service& service,
+                                      PendingDiagnoser& diagnoser) {
   const auto replicas = count_replicas(store, service);
   if (replicas.running >= replicas.desired) return std::nullopt;
   const ClusterTask* newest = nullptr;
@@ -215,7 +216,7 @@ std::optional<Problem> check_replicas(const Store& store, const Service& service
                               replicas.desired, newest->status.error),
                   "Find the cause in its tasks and their output, and update the service.",
                   {"panal service ps --no-trunc " + name, "panal service logs --tail 20 " + name}};
-  if (const auto pending = reasons.explain(*newest); pending && !pending->commands.empty()) {
+  if (const auto pending = diagnoser.explain(*newest); pending && !pending->commands.empty()) {
     const std::string& command = pending->commands.front();  // it starts with "docker"
     problem.fix = "Change the service's requirements, or make a node meet them.";
     problem.commands = {"panal" + command.substr(command.find(' '))};
@@ -226,10 +227,10 @@ std::optional<Problem> check_replicas(const Store& store, const Service& service
 // Reports services that run too few tasks, and paused updates and rollbacks. Jobs are skipped, because their
 // tasks are meant to end.
 void check_services(const Store& store, WallTime now, Problems& out) {
-  PendingReasons reasons(store, now);
+  PendingDiagnoser diagnoser(store, now);
   for (const auto& [id, service] : store.services) {
     if (is_job(service.spec.mode)) continue;
-    if (auto problem = check_replicas(store, service, reasons)) out.push_back(std::move(*problem));
+    if (auto problem = check_replicas(store, service, diagnoser)) out.push_back(std::move(*problem));
     if (!is_rollout_paused(service)) continue;
     const bool is_rollback = is_rolling_back(service);
     out.push_back({"update",

@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "model/task_devices_json.h"
 #include "swarm/scheduler/devices.h"
-#include "swarm/scheduler/filter_report.h"
+#include "swarm/scheduler/pending_message.h"
 
 namespace panal {
 

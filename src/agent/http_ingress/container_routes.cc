@@ -120,7 +120,7 @@ ContainerRoutes collect_container_routes(Containers& containers, const Networks&
       if (!endpoint.ip_address.empty()) {
         routes.endpoints.by_source[source_id][endpoint.network_id].push_back(
             {id.substr(0, 12), endpoint.ip_address, only_exposed_port(container.config)});
-        routes.endpoints.current_networks.push_back(endpoint.network_id);
+        routes.endpoints.up_to_date_networks.push_back(endpoint.network_id);
       }
   }
 

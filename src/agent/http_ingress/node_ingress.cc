@@ -207,8 +207,8 @@ bool NodeIngress::is_draining() const {
 void NodeIngress::update_networks() {
   std::set<std::string> kept = occupied_networks(routes_.endpoints());
   if (is_draining()) {
-    const std::vector<std::string>& current = routes_.endpoints().current_networks;
-    kept.insert(current.begin(), current.end());
+    const std::vector<std::string>& up_to_date = routes_.endpoints().up_to_date_networks;
+    kept.insert(up_to_date.begin(), up_to_date.end());
   }
   networks_.reconcile(routes_.networks(), std::move(kept));
 }

@@ -60,7 +60,7 @@ void NodeRoutes::update() {
 
   endpoints_ = swarm_.endpoints;
   endpoints_.by_source.merge(local.endpoints.by_source);
-  std::ranges::move(local.endpoints.current_networks, std::back_inserter(endpoints_.current_networks));
+  std::ranges::move(local.endpoints.up_to_date_networks, std::back_inserter(endpoints_.up_to_date_networks));
   update_networks();
   update_certificates();
 }

@@ -16,7 +16,7 @@ RouteEndpoints collect_task_endpoints(const RouteTables& tables, std::span<const
   RouteEndpoints endpoints;
   for (const NetworkTable& table : tables.assignments.networks) {
     const std::string& network_id = table.network.meta.id;
-    if (!tables.outdated_networks.contains(network_id)) endpoints.current_networks.push_back(network_id);
+    if (!tables.outdated_networks.contains(network_id)) endpoints.up_to_date_networks.push_back(network_id);
     std::set<std::string_view> reachable_services;
     for (const EndpointRow& row : table.rows)
       if (row.serving && is_reachable(row)) reachable_services.insert(row.service_id);
@@ -36,7 +36,7 @@ class TargetFinder {
   TargetFinder(const RouteEndpoints& endpoints, const std::set<std::string>& networks,
                const std::set<ProxyServer>& in_use)
       : endpoints_(endpoints), connected_(networks) {
-    for (const std::string& id : endpoints.current_networks)
+    for (const std::string& id : endpoints.up_to_date_networks)
       if (networks.contains(id)) usable_.insert(id);
     for (const ProxyServer& server : in_use) in_use_.emplace(server.task_id, server.target.address);
   }
@@ -113,12 +113,12 @@ RouteTargets find_route_targets(std::span<const HttpRoute> routes, const RouteEn
 }
 
 std::set<std::string> occupied_networks(const RouteEndpoints& endpoints) {
-  const std::set<std::string_view> current(endpoints.current_networks.begin(),
-                                           endpoints.current_networks.end());
+  const std::set<std::string_view> up_to_date(endpoints.up_to_date_networks.begin(),
+                                              endpoints.up_to_date_networks.end());
   std::set<std::string> occupied;
   for (const auto& [source_id, by_network] : endpoints.by_source)
     for (const auto& [network_id, unused] : by_network)
-      if (current.contains(network_id)) occupied.insert(network_id);
+      if (up_to_date.contains(network_id)) occupied.insert(network_id);
   return occupied;
 }
 

@@ -35,7 +35,7 @@ struct RouteEndpoints {
   std::map<std::string, ByNetwork> by_source;
   // The IDs of the networks whose endpoints are up to date. This excludes a network whose table has not
   // arrived yet, and one that has been removed.
-  std::vector<std::string> current_networks;
+  std::vector<std::string> up_to_date_networks;
   bool operator==(const RouteEndpoints&) const = default;
 };
 

@@ -19,7 +19,7 @@ void fields(A& a, RouteEndpoint& endpoint) {
 template <class A>
 void fields(A& a, RouteEndpoints& endpoints) {
   a("Sources", endpoints.by_source);
-  a("CurrentNetworks", endpoints.current_networks);
+  a("CurrentNetworks", endpoints.up_to_date_networks);
 }
 
 static std::string encode_saved_table(const HttpIngressTable& table) {

@@ -110,7 +110,7 @@ namespace {
 class TableWriter {
  public:
   TableWriter(const Store& store, uint64_t leader, WallTime now)
-      : store_(store), leader_(leader), reasons_(store, now) {}
+      : store_(store), leader_(leader), diagnoser_(store, now) {}
 
   void add_all() {
     for_each_table([&](std::string_view name, Kind, const auto& table) {
@@ -155,7 +155,7 @@ class TableWriter {
   }
   Json row(const Node& object) const { return node_row(object, leader_); }
   Json row(const Service& object) const { return service_row(store_, object); }
-  Json row(const ClusterTask& task) { return task_row(task, reasons_.explain(task)); }
+  Json row(const ClusterTask& task) { return task_row(task, diagnoser_.explain(task)); }
   static Json row(const ClusterNetwork& object) { return network_row(object); }
   static Json row(const SecretObject& object) { return secret_row(object); }
   static bool is_shown(const ClusterTask& task) { return !is_attachment(task); }
@@ -163,7 +163,7 @@ class TableWriter {
 
   const Store& store_;
   const uint64_t leader_;
-  PendingReasons reasons_;
+  PendingDiagnoser diagnoser_;
   JsonObject out_;
 };
 

@@ -158,7 +158,7 @@ Json service_row(const Store& store, const Service& service) {
 
 // ---- Tasks
 
-static Json rejected_node_json(const PendingReason::RejectedNode& rejected) {
+static Json rejected_node_json(const PendingDiagnosis::RejectedNode& rejected) {
   return Row()
       .with("node", rejected.node_id)
       .with("reason", name_of(rejected.obstacle.code))
@@ -168,7 +168,7 @@ static Json rejected_node_json(const PendingReason::RejectedNode& rejected) {
       .build();
 }
 
-static Json pending_reason_json(const std::optional<PendingReason>& pending) {
+static Json pending_diagnosis_json(const std::optional<PendingDiagnosis>& pending) {
   if (!pending) return nullptr;
   JsonArray nodes, commands;
   for (const auto& rejected : pending->nodes) nodes.push_back(rejected_node_json(rejected));
@@ -184,7 +184,7 @@ static Json pending_reason_json(const std::optional<PendingReason>& pending) {
       .build();
 }
 
-Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pending) {
+Json task_row(const ClusterTask& task, const std::optional<PendingDiagnosis>& pending) {
   const bool is_unhealthy = task.status.state == TaskState::kRunning && !task.status.healthy;
   return Row()
       .with("id", task.meta.id)
@@ -202,7 +202,7 @@ Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pendi
       .with("error", task.status.error)
       .with("warning", task.volume_warning)
       .with("exit", task.status.exit_code.value_or(0))
-      .with("why", pending_reason_json(pending))
+      .with("why", pending_diagnosis_json(pending))
       .build();
 }
 

@@ -3,7 +3,7 @@
 #pragma once
 #include "base/json.h"
 #include "store/store.h"
-#include "swarm/scheduler/pending_reason.h"
+#include "swarm/scheduler/pending_diagnosis.h"
 
 namespace panal {
 
@@ -36,7 +36,7 @@ class Row {
 // `leader` is the leader's Raft ID.
 Json node_row(const Node& node, uint64_t leader);
 Json service_row(const Store& store, const Service& service);
-Json task_row(const ClusterTask& task, const std::optional<PendingReason>& pending);
+Json task_row(const ClusterTask& task, const std::optional<PendingDiagnosis>& pending);
 Json network_row(const ClusterNetwork& network);
 // Renders a secret or a config, without its data.
 Json secret_row(const SecretObject& secret);

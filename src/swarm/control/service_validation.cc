@@ -13,7 +13,7 @@
 #include "swarm/control/service_volumes.h"
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
-#include "swarm/scheduler/filter_report.h"
+#include "swarm/scheduler/pending_message.h"
 #include "swarm/spec/feature_gates.h"
 #include "swarm/spec/policies.h"
 #include "swarm/spec/task_template.h"
@@ -340,7 +340,7 @@ std::vector<std::string> ignored_options(const ServiceSpec& spec) {
 }
 
 std::string device_warning(const Store& store, const ServiceSpec& spec) {
-  FilterReport report;
+  PendingMessageBuilder report;
   for (const auto& [id, node] : store.nodes) {
     // No devices count as held, because only what the node offers matters here.
     const auto devices = claim_devices(node.description.device_offer, spec.task.devices, {});

@@ -10,8 +10,8 @@
 
 #include "swarm/scheduler/constraint.h"
 #include "swarm/scheduler/devices.h"
-#include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
+#include "swarm/scheduler/pending_message.h"
 #include "swarm/scheduler/task_counts.h"
 #include "swarm/scheduler/volume_affinity.h"
 #include "swarm/scheduler/volume_plugins.h"
@@ -462,7 +462,7 @@ class Scheduler {
            task.spec.placement.max_replicas == 0;
   }
 
-  // Says why `filter` rejects the node, as a detail for FilterReport::add().
+  // Says why `filter` rejects the node, as a detail for PendingMessageBuilder::add().
   std::string describe_failure(SchedulingFilter filter, const ClusterTask& task, const Node& node) const {
     switch (filter) {
       case SchedulingFilter::kRelease:
@@ -494,7 +494,7 @@ class Scheduler {
   // Returns the "no suitable node" error of the task, and caches it for identical tasks.
   std::string explain_no_node(const ClusterTask& task) {
     if (is_known_unschedulable(task)) return requirements_->no_node_message;
-    FilterReport failures;
+    PendingMessageBuilder failures;
     std::vector<const NodeDescription*> without_variant;  // the nodes that a build would make eligible
     const auto check_node = [&](const Node& node) {
       const auto reason = failed_filter(task, node);

@@ -7,8 +7,8 @@
 #include <functional>
 
 #include "swarm/plan/draft.h"
-#include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/local_volume_records.h"
+#include "swarm/scheduler/pending_message.h"
 #include "swarm/spec/local_volumes.h"
 
 namespace panal {

@@ -28,7 +28,7 @@ enum class SchedulingFilter {
 };
 constexpr size_t kFilterCount = static_cast<size_t>(SchedulingFilter::kHostPorts) + 1;
 
-class FilterReport {
+class PendingMessageBuilder {
  public:
   // Records one rejected node. `detail` is a predicate in the plural, such as "lack label zone=a" or "are
   // drained".

@@ -1,4 +1,4 @@
-#include "swarm/scheduler/filter_report.h"
+#include "swarm/scheduler/pending_message.h"
 
 #include <doctest/doctest.h>
 
@@ -13,9 +13,9 @@ static std::string explain(const char* constraint) {
 }
 
 TEST_CASE("filter report: the most frequent reason comes first, and Docker's wording follows") {
-  FilterReport empty_report;
+  PendingMessageBuilder empty_report;
   CHECK(empty_report.message() == "no suitable node");
-  FilterReport report;
+  PendingMessageBuilder report;
   report.add(SchedulingFilter::kAvailability, "are drained");
   report.add(SchedulingFilter::kConstraints, "lack label zone=a");
   report.add(SchedulingFilter::kConstraints, "lack label zone=a");

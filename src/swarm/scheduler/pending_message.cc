@@ -1,4 +1,4 @@
-#include "swarm/scheduler/filter_report.h"
+#include "swarm/scheduler/pending_message.h"
 
 #include <algorithm>
 #include <numeric>
@@ -31,12 +31,12 @@ std::string singular(const std::string& detail) {
   return (verb == "do" ? "does" : verb + "s") + rest;
 }
 
-void FilterReport::add(SchedulingFilter filter, const std::string& detail) {
+void PendingMessageBuilder::add(SchedulingFilter filter, const std::string& detail) {
   ++counts_.at(static_cast<size_t>(filter));
   ++details_[detail];
 }
 
-std::string FilterReport::message(const std::string& advice) const {
+std::string PendingMessageBuilder::message(const std::string& advice) const {
   if (details_.empty()) return "no suitable node";
   std::vector<std::pair<std::string, int>> details(details_.begin(), details_.end());
   std::ranges::stable_sort(details, std::greater(), &std::pair<std::string, int>::second);

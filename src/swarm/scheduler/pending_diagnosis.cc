@@ -1,4 +1,4 @@
-#include "swarm/scheduler/pending_reason.h"
+#include "swarm/scheduler/pending_diagnosis.h"
 
 #include <fmt/core.h>
 
@@ -8,8 +8,8 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "swarm/scheduler/devices.h"
-#include "swarm/scheduler/filter_report.h"
 #include "swarm/scheduler/generic_resources.h"
+#include "swarm/scheduler/pending_message.h"
 #include "swarm/scheduler/scheduler.h"
 #include "swarm/scheduler/volume_plugins.h"
 #include "swarm/spec/feature_gates.h"
@@ -30,28 +30,28 @@ std::string_view name_of(PendingCode code) {
   return kNames[static_cast<size_t>(code)];
 }
 
-std::optional<PendingReason> PendingReasons::explain(const ClusterTask& task) {
+std::optional<PendingDiagnosis> PendingDiagnoser::explain(const ClusterTask& task) {
   if (task.status.state > TaskState::kPending || task.desired_state > TaskState::kRunning)
     return std::nullopt;
   if (task.not_before > now_)
-    return PendingReason{.code = PendingCode::kRestartDelay, .until = task.not_before};
+    return PendingDiagnosis{.code = PendingCode::kRestartDelay, .until = task.not_before};
   // The scheduler stores an error in each task that it has failed to place.
   if (task.status.error.empty()) return std::nullopt;
   // Only the leader knows what a cluster volume is waiting for.
   if (!cluster_volume_names(store_, task.spec).empty())
-    return PendingReason{.code = PendingCode::kOther, .text = task.status.error};
+    return PendingDiagnosis{.code = PendingCode::kOther, .text = task.status.error};
   if (const ClusterTask* other = find_blocking_task(task))
-    return PendingReason{.code = PendingCode::kPreviousTask, .node_id = other->node_id};
+    return PendingDiagnosis{.code = PendingCode::kPreviousTask, .node_id = other->node_id};
   // A global task is bound to one node, so the node is part of the key.
   const std::pair key(task.service_id + task.node_id, task.spec_version);
   const auto cached = cache_.find(key);
-  PendingReason out = cached != cache_.end() ? cached->second : cache_[key] = explain_no_node(task);
+  PendingDiagnosis out = cached != cache_.end() ? cached->second : cache_[key] = explain_no_node(task);
   if (out.code == PendingCode::kOther) out.text = task.status.error;
   return out;
 }
 
 // Returns another task of a singleton service that may still be running, if there is one.
-const ClusterTask* PendingReasons::find_blocking_task(const ClusterTask& task) const {
+const ClusterTask* PendingDiagnoser::find_blocking_task(const ClusterTask& task) const {
   const Service* service = store_.service(task.service_id);
   if (!service || !is_singleton(*service)) return nullptr;
   for (const auto& id : store_.indexes.tasks_by_service(task.service_id)) {
@@ -78,7 +78,7 @@ static std::string format_constraint(const Constraint& constraint) {
 
 // Returns every reason why the node cannot run the task. The scheduler applies the same filters, but stops at
 // the first one that fails.
-std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements, const Node& node) {
+std::vector<Obstacle> PendingDiagnoser::obstacles(const Requirements& requirements, const Node& node) {
   const ClusterTask& task = requirements.task;
   std::vector<Obstacle> out;
   if (auto unavailable = availability_obstacle(node)) out.push_back(std::move(*unavailable));
@@ -105,7 +105,7 @@ std::vector<Obstacle> PendingReasons::obstacles(const Requirements& requirements
 }
 
 // Returns what the node's tasks have reserved. It is computed on the first call for each node.
-const Reservations& PendingReasons::reservations_on(const std::string& node_id) {
+const Reservations& PendingDiagnoser::reservations_on(const std::string& node_id) {
   const auto [it, inserted] = inventories_.try_emplace(node_id);
   if (inserted)
     for (const auto& id : store_.indexes.tasks_by_node(node_id)) it->second.hold(*store_.task(id));
@@ -114,8 +114,8 @@ const Reservations& PendingReasons::reservations_on(const std::string& node_id) 
 
 // Adds an obstacle for each of the task's reservations that the node cannot satisfy: CPUs, memory, generic
 // resources, devices and host ports.
-void PendingReasons::add_resource_obstacles(std::vector<Obstacle>& out, const ClusterTask& task,
-                                            const Node& node) {
+void PendingDiagnoser::add_resource_obstacles(std::vector<Obstacle>& out, const ClusterTask& task,
+                                              const Node& node) {
   const Reservations& reserved = reservations_on(node.meta.id);
   const ResourceLimits& requested = task.spec.reservations;
   const auto to_cpus = [](int64_t nano) { return static_cast<double>(nano) / 1e9; };
@@ -152,8 +152,8 @@ static std::string label_command(const Constraint& constraint, const std::string
 }
 
 // Returns a docker command that removes the obstacle, or an empty string if none is known.
-std::string PendingReasons::suggest_command(const Obstacle& obstacle, const ClusterTask& task,
-                                            const Node& node) const {
+std::string PendingDiagnoser::suggest_command(const Obstacle& obstacle, const ClusterTask& task,
+                                              const Node& node) const {
   const std::string node_name =
       shell_quote(node.description.hostname.empty() ? node.meta.id : node.description.hostname);
   if (obstacle.code == ObstacleCode::kNodeDrained || obstacle.code == ObstacleCode::kNodePaused)
@@ -177,7 +177,7 @@ std::string PendingReasons::suggest_command(const Obstacle& obstacle, const Clus
 // Lists the nodes that reject the task, each with its first obstacle, and suggests commands. Nodes with a
 // single obstacle are the most useful, because one command fixes them. Once enough of them are found, the
 // rest are only counted, which keeps many pending services cheap in a large cluster.
-PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
+PendingDiagnosis PendingDiagnoser::explain_no_node(const ClusterTask& task) {
   struct Candidate {
     const Node* node;
     std::vector<Obstacle> obstacles;
@@ -199,7 +199,7 @@ PendingReason PendingReasons::explain_no_node(const ClusterTask& task) {
   }
   std::ranges::stable_sort(candidates, {},
                            [](const Candidate& candidate) { return candidate.obstacles.size(); });
-  PendingReason out{.code = PendingCode::kNoNode};
+  PendingDiagnosis out{.code = PendingCode::kNoNode};
   for (const Candidate& candidate : candidates) {
     if (out.nodes.size() < kMaxNodes)
       out.nodes.push_back({candidate.node->meta.id, candidate.obstacles.front()});

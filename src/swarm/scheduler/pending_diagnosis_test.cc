@@ -1,4 +1,4 @@
-#include "swarm/scheduler/pending_reason.h"
+#include "swarm/scheduler/pending_diagnosis.h"
 
 #include <doctest/doctest.h>
 
@@ -8,14 +8,14 @@ namespace panal::test {
 namespace {
 
 // Returns the reason of the service's first pending task.
-std::optional<PendingReason> first_reason(Cluster& c, const std::string& service) {
-  PendingReasons reasons(c.store, c.now);
+std::optional<PendingDiagnosis> first_reason(Cluster& c, const std::string& service) {
+  PendingDiagnoser diagnoser(c.store, c.now);
   for (const auto& id : c.store.indexes.tasks_by_service(service))
-    if (auto found = reasons.explain(*c.store.task(id))) return found;
+    if (auto found = diagnoser.explain(*c.store.task(id))) return found;
   return std::nullopt;
 }
 
-std::string summarize(const std::optional<PendingReason>& reason) {
+std::string summarize(const std::optional<PendingDiagnosis>& reason) {
   if (!reason) return "";
   std::string out(name_of(reason->code));
   for (const auto& node : reason->nodes)
@@ -84,8 +84,8 @@ TEST_CASE("pending reason: in a large cluster, some nodes are listed and the res
   c.settle();
   const auto waiting = first_reason(c, id);
   REQUIRE(waiting);
-  CHECK(waiting->nodes.size() == PendingReasons::kMaxNodes);
-  CHECK(waiting->omitted_nodes == 40 - PendingReasons::kMaxNodes);
+  CHECK(waiting->nodes.size() == PendingDiagnoser::kMaxNodes);
+  CHECK(waiting->omitted_nodes == 40 - PendingDiagnoser::kMaxNodes);
 }
 
 TEST_CASE("pending reason: the restart delay") {

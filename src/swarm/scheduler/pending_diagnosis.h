@@ -1,6 +1,6 @@
 // Explains why a task is pending, as codes with parameters that a client can render in any language, and
 // suggests commands that would unblock it. The message that the scheduler stores in the task comes from
-// filter_report.h.
+// pending_message.h.
 #pragma once
 #include <map>
 #include <optional>
@@ -49,7 +49,7 @@ enum class PendingCode {
 };
 std::string_view name_of(PendingCode code);
 
-struct PendingReason {
+struct PendingDiagnosis {
   PendingCode code = PendingCode::kOther;
   std::string text, node_id;
   WallTime until;
@@ -64,13 +64,13 @@ struct PendingReason {
 
 // Explains many tasks of one store, which must not change meanwhile. Tasks with the same requirements share
 // one result.
-class PendingReasons {
+class PendingDiagnoser {
  public:
   static constexpr size_t kMaxNodes = 8, kMaxCommands = 3;  // per task
 
-  PendingReasons(const Store& store, WallTime now) : store_(store), now_(now) {}
+  PendingDiagnoser(const Store& store, WallTime now) : store_(store), now_(now) {}
   // Returns nullopt if the task is not pending, or if the scheduler has not tried to place it yet.
-  std::optional<PendingReason> explain(const ClusterTask& task);
+  std::optional<PendingDiagnosis> explain(const ClusterTask& task);
 
  private:
   const ClusterTask* find_blocking_task(const ClusterTask& task) const;
@@ -80,7 +80,7 @@ class PendingReasons {
     std::vector<Constraint> constraints;
     TaskSpec platforms;  // a spec with only the platforms set
   };
-  PendingReason explain_no_node(const ClusterTask& task);
+  PendingDiagnosis explain_no_node(const ClusterTask& task);
   std::vector<Obstacle> obstacles(const Requirements& requirements, const Node& node);
   void add_resource_obstacles(std::vector<Obstacle>& out, const ClusterTask& task, const Node& node);
   const Reservations& reservations_on(const std::string& node_id);
@@ -88,8 +88,8 @@ class PendingReasons {
 
   const Store& store_;
   const WallTime now_;
-  std::map<std::string, Inventory> inventories_;                     // by node
-  std::map<std::pair<std::string, uint64_t>, PendingReason> cache_;  // by service and spec version
+  std::map<std::string, Inventory> inventories_;                        // by node
+  std::map<std::pair<std::string, uint64_t>, PendingDiagnosis> cache_;  // by service and spec version
 };
 
 }  // namespace panal
