@@ -25,6 +25,7 @@ void fields(A& a, AddressSource& source) {
   std::string kind(kSourceKindNames[std::to_underlying(source.kind)]);
   a.opt("Kind", kind);
   a.opt("Name", source.name);
+  if (!A::kReading) return;
   const auto found = std::ranges::find(kSourceKindNames, kind);
   source.kind = found == kSourceKindNames.end()
                     ? AddressSource::Kind::kUnknown

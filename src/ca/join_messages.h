@@ -30,8 +30,8 @@ void manager_list(A& a, std::string_view key, std::vector<std::pair<std::string,
   std::vector<ManagerRow> rows;
   rows.reserve(list.size());
   for (auto& [id, address] : list) rows.push_back({id, address});
-  // A reader fills `rows` here, and a writer leaves it unchanged, so copying it back suits both.
   a(key, rows);
+  if (!A::kReading) return;
   list.clear();
   for (auto& r : rows) list.emplace_back(r.id, r.address);
 }

@@ -26,13 +26,14 @@ void fields(A& a, UsageRow& r) {
   a.opt("Connections", r.usage.connections);
   a.opt("Requests", r.usage.requests);
 }
-// Like fields(), this both encodes and decodes: it copies the pairs into rows, and the rows back into pairs.
+// Encodes or decodes the pairs of task ID and usage as a list of objects.
 template <class A>
 void usage_field(A& a, AgentMessage& m) {
   std::vector<UsageRow> rows;
   rows.reserve(m.usage.size());
   for (const auto& [id, usage] : m.usage) rows.push_back({id, usage});
   a.opt("Usage", rows);
+  if (!A::kReading) return;
   m.usage.clear();
   for (const auto& r : rows) m.usage.emplace_back(r.id, r.usage);
 }
@@ -61,6 +62,7 @@ void fields(A& a, AgentMessage& m) {
   a.opt("Volumes", m.volumes);
   a.opt("Ingress", m.ingress);
   a.opt("DrainHold", m.drain_hold_ms);
+  if (!A::kReading) return;
   m.statuses.clear();
   for (auto& r : rows) m.statuses.emplace_back(r.id, r.status);
 }

@@ -64,7 +64,7 @@ void references_field(A& a, std::string_view key, std::vector<NamedReference>& l
   typed.reserve(list.size());
   for (auto& r : list) typed.push_back(R{r});
   a.opt(key, typed);
-  list.assign(typed.begin(), typed.end());
+  if (A::kReading) list.assign(typed.begin(), typed.end());
 }
 
 struct DnsSection {
@@ -189,6 +189,7 @@ void fields(A& a, Placement& p) {
   a.opt("MaxReplicas", p.max_replicas);
   a.opt("Platforms", p.platforms);
   a.opt("ImagePlatforms", p.image_platforms);
+  if (!A::kReading) return;
   p.spread.clear();
   for (auto& s : preferences) p.spread.push_back(s.spread.descriptor);
 }
@@ -520,7 +521,7 @@ template <class A>
 void base64_field(A& a, std::string_view key, std::string& bytes) {
   std::string text = base64_encode(bytes);
   a(key, text);
-  bytes = base64_decode(text).value_or("");
+  if (A::kReading) bytes = base64_decode(text).value_or("");
 }
 template <class A>
 void fields(A& a, SecretObject& s) {

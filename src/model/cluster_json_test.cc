@@ -24,6 +24,13 @@ TEST_CASE("a task spec survives a JSON round trip") {
   }
 }
 
+TEST_CASE("encoding a secret does not invalidate a view of its data") {
+  const SecretObject secret{.data = std::string(100, 'x')};
+  const void* const buffer = secret.data.data();
+  CHECK(decode_json<SecretObject>(encode_json(secret))->data == secret.data);
+  CHECK(static_cast<const void*>(secret.data.data()) == buffer);
+}
+
 TEST_CASE("empty limits are preserved but do not change the task spec") {
   const auto spec = decode_json<TaskSpec>(R"({"Resources":{"Limits":{},"Reservations":{}}})").value();
   CHECK(spec == TaskSpec{});

@@ -274,7 +274,7 @@ template <class A>
 void time_field(A& a, std::string_view key, WallTime& time) {
   int64_t ns = time.time_since_epoch().count();
   a(key, ns);
-  time = WallTime(Duration(ns));
+  if (A::kReading) time = WallTime(Duration(ns));
 }
 template <class A>
 void optional_time_field(A& a, std::string_view key, WallTime& time) {

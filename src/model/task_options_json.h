@@ -33,6 +33,7 @@ void fields(A& a, GenericResource& r) {
   if (!A::kReading && r.name.empty()) discrete = DiscreteResource{r.kind, r.count};
   a.opt("NamedResourceSpec", named);
   a.opt("DiscreteResourceSpec", discrete);
+  if (!A::kReading) return;
   if (named) r = {named->kind, named->value, 0};
   if (discrete) r = {discrete->kind, "", discrete->value};
 }

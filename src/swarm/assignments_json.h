@@ -120,7 +120,7 @@ void pairs_field(A& a, std::string_view key, std::vector<std::pair<std::string, 
   rows.reserve(list.size());
   for (auto& [x, y] : list) rows.push_back({x, y});
   a(key, rows);
-  // When encoding, this only restores the same pairs.
+  if (!A::kReading) return;
   list.clear();
   for (auto& r : rows) list.emplace_back(r.service, r.address);
 }
