@@ -73,10 +73,12 @@ Result<> check_references(const Store& store, const Command& command) {
     if (references.removed.contains(id) || (!is_stored(store, id) && !is_in_command))
       return out_of_sequence();
   }
-  // A user may remove a single object that only a rollback needs, but the automatic cleanup of old versions
-  // may not. Every command with several changes counts as a cleanup. That includes a user's removal of a
-  // secret or config with previous versions, which therefore fails until no rollback needs any of them.
-  const bool is_cleanup = command.changes.size() > 1;
+  // A user may remove an object that only a rollback needs, but the automatic cleanup of old versions may
+  // not. The cleanup is part of the command that creates a new version, whereas a user's removal creates
+  // nothing.
+  const bool is_cleanup = std::ranges::any_of(command.changes, [&store](const Change& change) {
+    return change.object && is_referenceable(change.kind) && !is_stored(store, change.id);
+  });
   for (const auto& id : references.removed)
     if (is_in_use(store, id) || (is_cleanup && is_needed_for_rollback(store, id))) return out_of_sequence();
   return {};

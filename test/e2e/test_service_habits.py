@@ -234,6 +234,17 @@ class Tasks(_Habits, SwarmCase):
             self.assertEqual(names(), [])
         self.assertFails(self.docker("secret", "rm", "pw.v3"), "not found")
 
+    def test_a_versioned_object_can_be_removed_after_its_service_has_dropped_it(self):
+        for kind in ("secret", "config"):
+            with self.subTest(kind):
+                self.docker(kind, "create", "--label", "panal.versions=5", "pw", "-", input="one").check()
+                first = self.api("GET", f"/{kind}s/pw").json
+                self.api("POST", f"/{kind}s/pw/update?version={first['Version']['Index']}", {**first["Spec"], "Data": "dHdv"}).expect()
+                self.create(kind, f"--{kind}", "pw", "--replicas", "0")
+                self.docker("service", "update", "-d", f"--{kind}-rm", "pw", kind).check()
+                self.docker(kind, "rm", "pw").check()
+                self.assertEqual(self.api("GET", f"/{kind}s").json, [])
+
 
 class RebuiltImages(_Habits, OwnClusterCase):
     """Docker starts whatever a local tag names when a task starts."""

@@ -237,7 +237,8 @@ void Workload::send_random_request(SimNode& manager_node) {
   else if (roll == 0)
     command = change_node(manager_node);
   else if (roll == 1)
-    command = random_.chance(0.3) ? random_removal(manager_node, random_) : create_network(manager_node);
+    command =
+        random_.chance(0.3) ? random_removal(world_, manager_node, random_) : create_network(manager_node);
   else if (store.services.size() < kMaxServices && (roll < 5 || store.services.empty()))
     command = create_service(manager_node);
   else

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "sim/control.h"
+#include "store/references.h"
 #include "store/rules.h"
 #include "swarm/control/lookup.h"
 #include "swarm/control/networks.h"
@@ -40,7 +41,7 @@ std::optional<Command> random_secret_write(SimNode& node, Random& random) {
   return if_valid(control::update_secret(context, kind, current.meta.id, {current.meta.version, spec}));
 }
 
-std::optional<Command> random_removal(SimNode& node, Random& random) {
+std::optional<Command> random_removal(SimWorld& world, SimNode& node, Random& random) {
   const control::Context context = control_context(node);
   std::vector<Command> removals;
   for (const Kind kind : {Kind::kSecret, Kind::kConfig})
@@ -50,6 +51,10 @@ std::optional<Command> random_removal(SimNode& node, Random& random) {
   for (const auto& [id, network] : context.store.networks)
     if (auto command = control::remove_network(context, id); command && !network.network.ingress)
       removals.push_back(std::move(*command));
+  // Without a concurrent write, the leader must accept what the API has accepted, or no retry can succeed.
+  for (const Command& removal : removals)
+    if (!check_references(context.store, removal))
+      world.violate("the leader rejects the valid removal of " + removal.changes.front().id);
   return removals.empty() ? std::nullopt : std::optional(random.pick(removals));
 }
 

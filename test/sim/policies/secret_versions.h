@@ -9,7 +9,7 @@ namespace panal::sim {
 // Creates, updates or rolls back a secret or a config.
 std::optional<Command> random_secret_write(SimNode& node, Random& random);
 // Removes a secret, config or network that is unused according to this manager.
-std::optional<Command> random_removal(SimNode& node, Random& random);
+std::optional<Command> random_removal(SimWorld& world, SimNode& node, Random& random);
 // Adds references to some of the existing secrets and configs.
 void add_random_secrets(ServiceSpec& spec, Random& random, const Store& store);
 
