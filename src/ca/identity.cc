@@ -65,7 +65,9 @@ void NodeIdentity::describe_trust(NodeDescription& description) const {
 
 Result<> NodeIdentity::load_membership() {
   const auto text = deps_.files.read(deps_.dir + "/identity.json", kMaxIdentityFileBytes);
-  if (!text) return {};
+  // Only a missing file means that the node is in no swarm. Otherwise a later init or join would overwrite
+  // the state of a member.
+  if (!text) return text.error().code == Code::kNotFound ? Result<>{} : fail(text.error());
   TRY(membership_, decode_json<Membership>(*text));
   return deps_.vault.open();
 }

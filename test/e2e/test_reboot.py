@@ -5,7 +5,7 @@ import os
 import re
 
 from case import OwnHostCase, SwarmCase
-from lab import until
+from lab import LabError, until
 
 POLICIES = ("no", "on-failure", "unless-stopped", "always")
 
@@ -38,6 +38,20 @@ class RebootCase(OwnHostCase):
 
     def address(self, name, network="mine"):
         return self.host.inspect(name)["NetworkSettings"]["Networks"][network]["IPAddress"]
+
+
+class UnreadableIdentityTest(RebootCase):
+    def test_the_daemon_does_not_start_outside_its_swarm(self):
+        node_id = self.api("POST", "/swarm/init", {"ListenAddr": "127.0.0.1", "AdvertiseAddr": "127.0.0.1"}).json
+        self.host.stop()
+        path = os.path.join(self.host.data_root, "swarm", "identity.json")
+        os.rename(path, path + ".saved")
+        os.symlink(path, path)  # Even root cannot open a link to itself.
+        with self.assertRaisesRegex(LabError, "identity.json"):
+            self.host.start()
+        os.replace(path + ".saved", path)
+        self.host.start()
+        self.assertEqual(self.api("GET", "/info").json["Swarm"]["NodeID"], node_id)
 
 
 class KilledEngineTest(RebootCase):
