@@ -50,13 +50,16 @@ static Result<std::pair<std::string, int64_t>> save_entry(archive* reader, const
   int64_t size = 0;
   // A read past the last byte would make libarchive require the padding, which a stream may lack.
   while (size < entry_size) {
-    const void* data;
+    const void* data = nullptr;
     size_t length;
     la_int64_t offset;
     const int code = archive_read_data_block(reader, &data, &length, &offset);
-    if (code == ARCHIVE_EOF) break;
-    if (code != ARCHIVE_OK)
+    if (code == ARCHIVE_EOF) {  // The file ends in a hole, which is handled as an empty block at its end.
+      offset = entry_size;
+      length = 0;
+    } else if (code != ARCHIVE_OK) {
       return fail(Code::kInvalid, std::string("archive: ") + archive_error_text(reader));
+    }
     // Limits are checked before writing, because a hole takes no space in the archive.
     if (offset > kMaxLayerBytes - static_cast<int64_t>(length))
       return fail(Code::kInvalid, "archive: a file is larger than the limit");
