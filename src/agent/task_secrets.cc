@@ -54,7 +54,8 @@ static Result<> set_owner_and_mode(const std::string& file, const NamedReference
                                    const IdMap& ids) {
   TRY(const uint32_t uid, host_id(ids.uids, reference.uid, "uid"));
   TRY(const uint32_t gid, host_id(ids.gids, reference.gid, "gid"));
-  if (::chmod(file.c_str(), reference.mode & 07777) != 0) return fail(sys_error(errno, "chmod", file));
+  // As in Docker, the setuid, setgid and sticky bits are ignored.
+  if (::chmod(file.c_str(), reference.mode & 0777) != 0) return fail(sys_error(errno, "chmod", file));
   if (::chown(file.c_str(), uid, gid) != 0) return fail(sys_error(errno, "chown", file));
   return {};
 }

@@ -222,6 +222,14 @@ class Tasks(_Habits, SwarmCase):
                 self.docker("rm", "-f", container).check()
                 self.assertNotEqual(manager.run_in("test", "-e", os.path.dirname(os.path.dirname(path))).code, 0)
 
+    def test_a_secret_gets_only_the_permission_bits_of_its_mode(self):
+        self.docker("secret", "create", "pw", "-", input="hunter2").check()
+        self.create("mode", "--secret", "src=pw,mode=07644", "--constraint", "node.role==manager")
+        self.cluster.wait_tasks("mode", 1)
+        (_, container), = self.cluster.containers("mode")
+        manager = self.cluster.host(1)
+        self.assertEqual(manager.run_in("stat", "-c", "%a", manager.inspect(container)["Mounts"][0]["Source"]).line, "644")
+
     def test_earlier_versions_are_removed_with_their_secret(self):
         names = lambda: sorted(item["Spec"]["Name"] for item in self.api("GET", "/secrets").json)
         for removed in (["pw"], ["pw", "pw.v1", "pw.v2"]):
