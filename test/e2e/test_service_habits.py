@@ -113,6 +113,7 @@ class Specs(_Habits, SwarmCase):
         for sent, message in (
             (spec("a", Mode={"Replicated": {}, "Global": {}}), "must specify only one service mode"),
             (spec("a", task={"RestartPolicy": {"Delay": -1}}), "restart-delay cannot be negative"),
+            ({**spec("a"), "UpdateConfig": {"Monitor": -1}}, "update-monitor cannot be negative"),
             (spec("a", {"Secrets": [reference]}), "malformed secret reference, no target provided"),
             (spec("a", {"Secrets": [{**reference, "File": {"Name": "f"}}] * 2}), "have a conflicting target: 'f'"),
         ):

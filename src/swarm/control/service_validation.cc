@@ -123,8 +123,8 @@ static Result<> check_update_config(const UpdateConfig& config) {
     return invalid_argument("unrecognized update failure action " + config.failure_action.name());
   if (config.max_failure_ratio < 0 || config.max_failure_ratio > 1)
     return invalid_argument("TaskSpec: update-maxfailureratio cannot be less than 0 or bigger than 1");
-  if (config.delay < 0 || config.monitor < 0)
-    return invalid_argument("TaskSpec: update-delay cannot be negative");
+  if (config.delay < 0) return invalid_argument("TaskSpec: update-delay cannot be negative");
+  if (config.monitor < 0) return invalid_argument("TaskSpec: update-monitor cannot be negative");
   return {};
 }
 
