@@ -35,6 +35,19 @@ class DifferencesTest(EngineCase):
         actions = [action for action, _ in self.events(since, "network")]
         self.assertEqual(actions.count("connect"), actions.count("disconnect"))
 
+    def test_publish_all_skips_invalid_ports(self):
+        exposed = {port: {} for port in ("80/tcp", "70000/tcp", "abc/tcp", "0/tcp", "81/nosuch")}
+        body = {"Image": IDLE[0], "Cmd": IDLE[1:], "ExposedPorts": exposed, "HostConfig": {"PublishAllPorts": True}}
+        self.host.api("POST", "/containers/create?name=app", body).expect(201)
+        self.docker("start", "app").check()
+        self.assertEqual({line.split()[0] for line in self.docker("port", "app").check().lines}, {"80/tcp"})
+
+    def test_tmpfs_mount_accepts_any_mount_option(self):
+        mount = {"Type": "tmpfs", "Target": "/scratch", "TmpfsOptions": {"Options": [["noatime"]]}}
+        body = {"Image": "alpine", "Cmd": ["grep", "/scratch", "/proc/mounts"], "HostConfig": {"Mounts": [mount]}}
+        self.host.api("POST", "/containers/create?name=app", body).expect(201)
+        self.assertIn("noatime", self.docker("start", "-a", "app").check().out)
+
     def test_expose_filter_matches_only_running_containers(self):
         self.docker("create", "--name", "stopped", "--expose", "81", *IDLE).check()
         self.docker("run", "-d", "--name", "running", "--expose", "81", *IDLE).check()

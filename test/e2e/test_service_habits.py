@@ -31,6 +31,10 @@ class _Habits:
 class Specs(_Habits, SwarmCase):
     managers, workers = 1, 1
 
+    def test_the_name_of_a_secret_may_end_in_punctuation(self):
+        self.docker("secret", "create", "pw-", "-", input="hunter2").check()
+        self.assertEqual(self.inspect("pw-", kind="secret")["Spec"]["Name"], "pw-")
+
     def test_a_response_has_only_the_sections_that_were_sent(self):
         self.api("POST", "/services/create", spec("bare", replicas=1)).expect(201)
         container = {"Image": "hostname", "Isolation": "default"}

@@ -13,8 +13,7 @@ static bool has_own_network_namespace(const Container& c) {
   return network_mode(c) != "host" && !joins_network(c);
 }
 
-// Parses "80" or "80/udp" without validating it. validate_container() checks the keys of the port bindings,
-// but not the exposed ports.
+// Parses a port that check_container_port() has accepted.
 static PortRequest port_request(const std::string& port) {
   const size_t slash = port.find('/');
   PortRequest request;
@@ -36,9 +35,11 @@ static std::vector<PortRequest> requested_ports(const Container& c) {
       requests.push_back(request);
     }
   }
+  // As in Docker, a container may expose any text, such as "70000/tcp", which names no port to publish.
   if (c.host.publish_all_ports)
     for (const auto& [port, unused] : c.config.exposed_ports)
-      if (!c.host.port_bindings.contains(port)) requests.push_back(port_request(port));
+      if (!c.host.port_bindings.contains(port) && check_container_port(port))
+        requests.push_back(port_request(port));
   return requests;
 }
 

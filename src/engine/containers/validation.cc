@@ -95,15 +95,20 @@ static Result<> check_links(const HostConfig& host) {
   return {};
 }
 
+Result<> check_container_port(const std::string& port) {
+  const size_t slash = port.find('/');
+  const auto number = parse_int(port.substr(0, slash));
+  const std::string protocol = slash == std::string::npos ? "tcp" : lower(port.substr(slash + 1));
+  if (!number || *number < 1 || *number > 65535)
+    return fail(Code::kInvalid, "invalid port specification: \"" + port + "\"");
+  if (protocol != "tcp" && protocol != "udp" && protocol != "sctp")
+    return fail(Code::kInvalid, "invalid proto: " + protocol);
+  return {};
+}
+
 static Result<> check_ports(const HostConfig& host) {
   for (const auto& [port, bindings] : host.port_bindings) {
-    const size_t slash = port.find('/');
-    const auto number = parse_int(port.substr(0, slash));
-    const std::string protocol = slash == std::string::npos ? "tcp" : lower(port.substr(slash + 1));
-    if (!number || *number < 1 || *number > 65535)
-      return fail(Code::kInvalid, "invalid port specification: \"" + port + "\"");
-    if (protocol != "tcp" && protocol != "udp" && protocol != "sctp")
-      return fail(Code::kInvalid, "invalid proto: " + protocol);
+    TRYV(check_container_port(port));
     if (bindings)
       for (const auto& b : *bindings) {
         if (!b.host_port.empty() && !parse_port_range(b.host_port))

@@ -11,6 +11,8 @@
 namespace panal {
 
 Result<> check_container_name(const std::string& name);
+// Accepts a single port with an optional protocol, such as "80" or "53/udp".
+Result<> check_container_port(const std::string& port);
 Result<> check_restart_policy(const RestartPolicy& policy);
 // Validates the options for one network and normalizes the MAC address.
 Result<> normalize_endpoint(Endpoint& endpoint);
