@@ -224,6 +224,12 @@ Result<Fd> open_segment(const LogSegment& segment) {
   Result<> done;
   for (int n; done && (n = ::gzread(zip, buffer.data(), static_cast<unsigned>(buffer.size()))) > 0;)
     done = write_all(copy.get(), {buffer.data(), static_cast<size_t>(n)});
+  // The readable part of a damaged file is still served, so that it does not block the newer files.
+  int status = Z_OK;
+  const char* const reason = ::gzerror(zip, &status);
+  if (status != Z_OK)
+    log::warn("skipping the damaged part of a compressed log file",
+              {{"path", segment.path}, {"error", reason}});
   ::gzclose_r(zip);
   if (!done) return std::unexpected(done.error());
   return copy;

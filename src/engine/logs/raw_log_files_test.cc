@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include <doctest/doctest.h>
+#include "base/log.h"
 #include "engine/logs/log_reader.h"
 #include "io/loop_test.h"
 
@@ -88,6 +89,25 @@ struct FakeConmon {
 const LogLimits kThreeFiles{1000, 3, false};
 
 }  // namespace
+
+TEST_CASE("a truncated compressed log file is read as far as possible, with a warning") {
+  FakeConmon conmon;
+  conmon.start();
+  conmon.write(1000);
+  REQUIRE(compress_log({.path = conmon.path}).has_value());
+  const LogSegment segment{.path = conmon.path + ".gz", .compressed = true};
+  std::string warnings;
+  log::set_sink([&warnings](log::Level, std::string_view record) { warnings += record; });
+  CHECK(open_segment(segment).has_value());
+  CHECK(warnings.empty());
+
+  fs::resize_file(segment.path, fs::file_size(segment.path) / 2);
+  const auto text = open_segment(segment);
+  log::set_sink(nullptr);
+  CHECK(warnings.contains(segment.path));
+  REQUIRE(text.has_value());
+  CHECK(::lseek(text->get(), 0, SEEK_END) > 0);
+}
 
 TEST_CASE("log files: a rotation keeps the previous file and deletes the oldest") {
   FakeConmon conmon;
