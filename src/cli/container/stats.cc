@@ -78,16 +78,16 @@ Result<std::vector<std::string>> select_containers(Session& session) {
 class StatsCollector {
  public:
   StatsCollector(const client::Client& client, bool one_shot) : client_(client), one_shot_(one_shot) {}
-  ~StatsCollector() {
-    for (auto& thread : threads_) thread.join();
-  }
 
   // Replaces the list of containers to show, and starts a stream for each new one.
   void set_containers(std::vector<std::string> names) {
     const std::lock_guard lock(mutex_);
     containers_ = std::move(names);
+    // A thread keeps its stack until it is joined. One whose stream has ended no longer needs the mutex.
+    std::erase_if(threads_, [this](const auto& entry) { return !streaming_.contains(entry.first); });
     for (const std::string& name : containers_)
-      if (streaming_.insert(name).second) threads_.emplace_back([this, name] { stream_stats(name); });
+      if (streaming_.insert(name).second) threads_.emplace(name, [this, name] { stream_stats(name); });
+    std::erase_if(latest_, [this](const auto& entry) { return !streaming_.contains(entry.first); });
   }
 
   // Reports whether all streams have ended.
@@ -129,7 +129,8 @@ class StatsCollector {
   std::set<std::string> streaming_;
   std::map<std::string, client::ContainerStats> latest_;
   std::vector<std::string> errors_;
-  std::vector<std::thread> threads_;
+  // This is the last member, so the threads are joined before the others are destroyed.
+  std::map<std::string, std::jthread> threads_;
 };
 
 // Returns the value, or prints the error and exits at once. Returning the error would wait for the
