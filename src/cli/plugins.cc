@@ -93,7 +93,7 @@ Result<int> run_until_exit(const std::string& program, std::vector<std::string> 
     pollfd readable{signals.fd(), POLLIN, 0};
     ::poll(&readable, 1, 200);
     const int signal_number = signals.next();
-    if (signal_number != SIGINT && signal_number != SIGTERM) continue;
+    if (signal_number == 0) continue;
     if (::isatty(1) && signal_number == SIGINT) continue;
     socket.cancel();
     if (++interrupts < kMaxInterrupts) continue;

@@ -228,8 +228,7 @@ class Solver {
   // immediately.
   Task<void> handle_signals(AsyncFd& signals) {
     while (co_await signals.readable() == AsyncFd::Ready::kYes) {
-      while (const int signal_number = signals_.next()) {
-        if (signal_number == SIGWINCH) continue;  // The next redraw uses the terminal's new size.
+      while (signals_.next() != 0) {
         if (cancelled_) ::_exit(130);
         cancelled_ = true;
         if (solve_stream_) control_->cancel(*solve_stream_);

@@ -200,11 +200,9 @@ class ServiceWaiter {
     return final_polls_ >= kFinalPolls ? outcome : std::nullopt;
   }
 
-  // Consumes a pending signal. For SIGINT or SIGTERM, it prints a notice that the operation continues and
-  // returns true. The other possible signal is SIGWINCH.
+  // Consumes a pending SIGINT or SIGTERM, and then prints a notice that the operation continues.
   bool was_interrupted() {
-    const int signal_number = signals_.next();
-    if (signal_number != SIGINT && signal_number != SIGTERM) return false;
+    if (signals_.next() == 0) return false;
     print_error("Operation continuing in background.\nUse `panal service ps " + id_ + "` to check progress.");
     return true;
   }

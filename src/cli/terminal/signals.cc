@@ -19,19 +19,21 @@ static void write_signal(int signal_number) {
   errno = saved_errno;
 }
 
-SignalPipe::SignalPipe(Set set) {
-  // A signal handler has no context, so all instances share one pipe, which is never closed.
-  if (pipe_fds[0] < 0 && ::pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) != 0) return;
+static bool is_in_set(int signal_number, SignalPipe::Set set) {
+  if (set == SignalPipe::Set::kInterrupts) return signal_number == SIGINT || signal_number == SIGTERM;
+  if (set == SignalPipe::Set::kResize) return signal_number == SIGWINCH;
   // Signals for faults, child processes and job control concern only the client itself.
   constexpr std::array kNeverForwarded = {SIGKILL, SIGSTOP, SIGCHLD, SIGPIPE, SIGURG,  SIGSEGV, SIGBUS,
                                           SIGFPE,  SIGILL,  SIGTTIN, SIGTTOU, SIGTSTP, SIGCONT};
+  return std::ranges::find(kNeverForwarded, signal_number) == kNeverForwarded.end();
+}
+
+SignalPipe::SignalPipe(Set set) {
+  // A signal handler has no context, so all instances share one pipe, which is never closed.
+  if (pipe_fds[0] < 0 && ::pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) != 0) return;
   // The standard signals are 1 to 31. Real-time signals are not caught.
   for (int signal_number = 1; signal_number < 32; ++signal_number) {
-    const bool is_interrupt = signal_number == SIGINT || signal_number == SIGTERM;
-    const bool is_forwardable = std::ranges::find(kNeverForwarded, signal_number) == kNeverForwarded.end();
-    const bool is_caught = signal_number == SIGWINCH ||
-                           (set == Set::kInterrupts ? is_interrupt : set == Set::kAll && is_forwardable);
-    if (!is_caught) continue;
+    if (!is_in_set(signal_number, set)) continue;
     struct sigaction action{};
     action.sa_handler = write_signal;
     action.sa_flags = SA_RESTART;

@@ -5,11 +5,15 @@
 
 namespace panal::cli {
 
-// Catches a set of signals for its lifetime, and makes fd() readable when one arrives.
+// Catches a set of signals for its lifetime, and makes fd() readable when one arrives. All instances share
+// one pipe, so each also delivers the signals of the others.
 class SignalPipe {
  public:
-  // kInterrupts is SIGINT and SIGTERM. Every set also includes SIGWINCH.
-  enum class Set { kAll, kInterrupts, kResize };
+  enum class Set {
+    kAll,         // every signal that can be forwarded to a container
+    kInterrupts,  // SIGINT and SIGTERM
+    kResize,      // SIGWINCH
+  };
   explicit SignalPipe(Set set);
   ~SignalPipe();
   SignalPipe(const SignalPipe&) = delete;

@@ -107,6 +107,7 @@ Result<int> run_cluster_top(Session& session) {
   // The poller writes to the pipe after each refresh, which wakes the loop below.
   ViewPoller poller(session.client, wake_pipe[1]);
   const SignalPipe signals(SignalPipe::Set::kInterrupts);
+  const SignalPipe resizes(SignalPipe::Set::kResize);
   RawTerminal raw(true);
   std::fputs(kEnterAlternateScreen, stdout);
   SortOrder order = SortOrder::kName;

@@ -122,9 +122,7 @@ constexpr Duration kShutdownTimeout = 5s;  // for the lab's open streams and ter
 
 Task<void> shut_down_on_signal(AsioLoop& loop, UiSession& ui, SignalPipe& signals) {
   AsyncFd signal_fd(loop, Fd(::dup(signals.fd())));
-  // Wait for any signal other than a terminal resize. next() returns 0 if no signal is pending.
-  for (int number = SIGWINCH; number == SIGWINCH || number == 0; number = signals.next())
-    (void)co_await signal_fd.readable();
+  (void)co_await signal_fd.readable();
   // The timer stops the loop even if the shutdown hangs.
   loop.call_after(kShutdownTimeout, [&loop] { loop.stop(); });
   co_await ui.shut_down();
