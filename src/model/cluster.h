@@ -419,6 +419,10 @@ struct ClusterNetwork {
 // addresses itself.
 inline bool spans_nodes(const ClusterNetwork& network) { return network.network.driver == "overlay"; }
 
+// The content of a secret or config with this label can be updated. The value is the number of versions to
+// keep.
+constexpr const char* kVersionsLabel = "panal.versions";
+
 struct SecretObject {  // a secret or a config
   Meta meta;
   std::string name, data;  // `data` holds raw bytes

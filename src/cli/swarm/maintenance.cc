@@ -16,6 +16,7 @@
 #include "cli/swarm/secrets_and_configs.h"
 #include "cli/terminal/stdio.h"
 #include "cli/terminal/terminal.h"
+#include "model/cluster.h"
 #include "sys/disk/aes_seal.h"
 
 namespace panal::cli {
@@ -145,7 +146,7 @@ Result<int> update_content(Session& session) {
   TRY(const client::SecretInfo object, api.inspect(session.args.positional[0]));
   JsonObject spec = object.spec;
   // The label enables updates and sets the number of versions to keep. An existing value stays.
-  ensure_object(spec, "Labels").emplace("panal.versions", "5");
+  ensure_object(spec, "Labels").emplace(kVersionsLabel, "5");
   spec["Data"] = base64_encode(data);
   TRYV(api.update(object, spec));
   return 0;

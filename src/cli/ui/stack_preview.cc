@@ -5,6 +5,7 @@
 #include "client/networks.h"
 #include "compose/stack/canonical.h"
 #include "compose/stack/diff.h"
+#include "model/cluster.h"
 
 namespace panal::cli {
 
@@ -60,7 +61,8 @@ class ChangeRecorder {
       // The API never returns the data of a secret, so only the real deployment can detect a change.
       const bool is_same =
           kind == "secret" || string_at(current, {"Spec", "Data"}) == string_at(request, {"Data"});
-      add_change(is_same ? "keep" : "stuck", kind, name);
+      const char* const change = find_at(request, {"Labels", kVersionsLabel}) ? "update" : "stuck";
+      add_change(is_same ? "keep" : change, kind, name);
       return "{}";
     }
     // The swarm stores network IDs where the request has names, so the IDs are replaced before the

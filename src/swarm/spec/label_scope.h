@@ -9,7 +9,6 @@ namespace panal {
 // The labels of services are in policies.h.
 constexpr const char* kManagersLabel = "panal.managers";         // on the swarm
 constexpr const char* kManagerCandidateLabel = "panal.manager";  // on a node
-constexpr const char* kVersionsLabel = "panal.versions";         // on a secret or config
 constexpr const char* kVersionOfLabel = "panal.version-of";      // on a previous version of one
 
 enum class LabelScope { kService, kNode, kSecret, kSwarm };
