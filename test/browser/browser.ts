@@ -3,10 +3,13 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { after, describe, test } from 'node:test';
-import { type Browser, type BrowserContextOptions, type Page, chromium } from 'playwright-core';
+import { type Browser, type BrowserContext, type BrowserContextOptions, type Page, chromium } from 'playwright-core';
 
 const screenshotDir = 'build/log/browser';
 const timeoutMs = 30_000;
+/** Playwright has no timeout for some calls, such as evaluate() and close(), so each test and hook has its own. */
+const testLimits = { timeout: 480_000 };
+const hookLimits = { timeout: 120_000 };
 let browser: Promise<Browser> | undefined;
 
 export function launch(): Promise<Browser> {
@@ -15,9 +18,18 @@ export function launch(): Promise<Browser> {
   return chromium.launch({ executablePath, args });
 }
 
-after(async () => {
-  await (await browser)?.close();
-});
+/** Returns the shared browser. After a crash or a failed launch, the next test gets a new one. */
+function sharedBrowser(): Promise<Browser> {
+  if (browser) return browser;
+  const forget = () => {
+    browser = undefined;
+  };
+  browser = launch();
+  browser.then((launched) => launched.on('disconnected', forget), forget);
+  return browser;
+}
+
+after(async () => (await browser)?.close(), hookLimits);
 
 export interface Served {
   url: string;
@@ -36,12 +48,8 @@ interface Opened {
   close: () => Promise<void>;
 }
 
-async function open({ serve, allowedErrors, ...options }: PageOptions): Promise<Opened> {
-  const served = await serve();
-  browser ??= launch();
-  const context = await (await browser).newContext({ viewport: { width: 1440, height: 900 }, locale: 'en', reducedMotion: 'reduce', ...options });
-  const page = await context.newPage();
-  page.setDefaultTimeout(timeoutMs);
+/** Returns a list that receives the page's errors as they occur. */
+function collectErrors(page: Page, allowedErrors?: RegExp): string[] {
   const errors: string[] = [];
   page.on('pageerror', (error) => errors.push(String(error)));
   page.on('dialog', (dialog) => {
@@ -52,17 +60,30 @@ async function open({ serve, allowedErrors, ...options }: PageOptions): Promise<
     const text = `${message.text()} at ${message.location().url}`;
     if (message.type() === 'error' && !allowedErrors?.test(text)) errors.push(text);
   });
+  return errors;
+}
+
+async function open({ serve, allowedErrors, ...options }: PageOptions): Promise<Opened> {
+  const served = await serve();
+  let context: BrowserContext | undefined;
   const close = async () => {
-    await context.close();
-    served.close?.();
+    try {
+      await context?.close();
+    } finally {
+      served.close?.();
+    }
   };
   try {
+    context = await (await sharedBrowser()).newContext({ viewport: { width: 1440, height: 900 }, locale: 'en', reducedMotion: 'reduce', ...options });
+    const page = await context.newPage();
+    page.setDefaultTimeout(timeoutMs);
+    const errors = collectErrors(page, allowedErrors);
     await page.goto(served.url);
+    return { page, errors, close };
   } catch (error) {
     await close();
     throw error;
   }
-  return { page, errors, close };
 }
 
 type Run = (page: Page) => Promise<void>;
@@ -91,7 +112,7 @@ export function start(): void {
 
 /** Registers a test that gets its own page. */
 export function pageTest(title: string, options: PageOptions, run: Run): void {
-  suites.push(() => void test(title, async () => {
+  suites.push(() => void test(title, testLimits, async () => {
     const opened = await open(options);
     try {
       await runAndCheck(title, opened, run);
@@ -117,8 +138,8 @@ export function pageSuite(name: string, options: PageOptions): (title: string, r
     failedStep = '';
   };
   suites.push(() => void describe(name, { concurrency: 1 }, () => {
-    for (const [title, run] of steps) void test(title, () => runStep(title, run));
-    after(async () => (await opened)?.close());
+    for (const [title, run] of steps) void test(title, testLimits, () => runStep(title, run));
+    after(async () => (await opened)?.close(), hookLimits);
   }));
   return (title, run) => void steps.push([title, run]);
 }

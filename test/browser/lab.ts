@@ -12,7 +12,9 @@ export const engineLab = 'browser-engine';
 /** The lab that the web UI itself starts and removes. */
 export const uiLabName = 'browser-page';
 
-export const lab = (name: string, ...args: string[]): string => execFileSync(panal, ['lab', '--name', name, ...args], { encoding: 'utf8' });
+/** Runs `panal`. The call blocks the timers of all tests, so it needs its own timeout. */
+export const runPanal = (...args: string[]): string => execFileSync(panal, args, { encoding: 'utf8', timeout: 180_000, killSignal: 'SIGKILL' });
+export const lab = (name: string, ...args: string[]): string => runPanal('lab', '--name', name, ...args);
 
 export interface Opened extends Served {
   code: string;
@@ -57,10 +59,12 @@ export async function startUi(managers = 1, workers = 0, [engine, uiLab] = [engi
   const host = `unix:///var/lib/panal-lab/${engine}/node1/docker.sock`;
   const ui = spawn(panal, ['--host', host, 'ui', '--no-browser', '--lab', uiLab, '--show', `127.0.0.1:${await freePort()}`], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, DOCKER_HOST: host } });
   const close = () => {
+    process.off('exit', close);
     ui.removeAllListeners('exit');
     ui.kill('SIGINT');
     for (const name of [engine, uiLab]) lab(name, 'down');
   };
+  process.on('exit', close); // A test that times out does not reach its own cleanup.
   try {
     const { url, code, viewers } = await codeOf(ui);
     const front = process.env['PANAL_UI'] === 'now' ? await serveProxy(url, 'ui/built', 0) : { url, close: () => undefined };

@@ -1,8 +1,7 @@
 // Tests creating, correcting, updating and removing a stack on a real node.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { pageSuite, waitUntil } from './browser';
-import { type Opened, enterCode, lab, startUi } from './lab';
+import { type Opened, enterCode, lab, runPanal, startUi } from './lab';
 
 const timeoutMs = 120_000;
 const engineLab = 'browser-stacks';
@@ -20,8 +19,7 @@ const file = `services:
     ports: ["3000:3000"]
     environment: [PASSWORD, "SALUDO=\${SALUDO}"]
 `;
-const docker = (...args: string[]): string =>
-  execFileSync(`${process.cwd()}/build/bin/panal`, ['--host', `unix:///var/lib/panal-lab/${engineLab}/node1/docker.sock`, ...args], { encoding: 'utf8' });
+const docker = (...args: string[]): string => runPanal('--host', `unix:///var/lib/panal-lab/${engineLab}/node1/docker.sock`, ...args);
 const curl = () => lab(engineLab, 'exec', 'switch', 'curl', '-s', 'http://10.88.0.1:3000/');
 
 step('a typo is located and a correction is suggested', async (page) => {
