@@ -61,7 +61,8 @@ class LayerStore {
                                              BlobVerification verification, int64_t number,
                                              std::function<void(int64_t)> progress) = 0;
   // Stores a stream as the blob `file` and unpacks it into the directory of layer `number` at the same time.
-  virtual Task<Result<StoredLayer>> save_layer(Source source, std::string file, int64_t number) = 0;
+  virtual Task<Result<StoredLayer>> save_and_unpack_layer(Source source, std::string file,
+                                                          int64_t number) = 0;
   // Streams an image archive in the format of `docker save`.
   virtual Task<Result<>> write_archive(std::vector<ArchiveFile> files, Sink sink) = 0;
   // Moves a file into the content store. If the blob already exists, the file is deleted instead.

@@ -35,7 +35,7 @@ const VolumeOperation* VolumeCopy::move() const {
 }
 
 bool VolumeCopy::is_sealed() const {
-  return record.sealed_by != 0 || (move() && move()->phase == VolumeOperationPhase::kExecuting);
+  return record.sealed_by_move != 0 || (move() && move()->phase == VolumeOperationPhase::kExecuting);
 }
 
 }  // namespace panal

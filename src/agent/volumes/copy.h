@@ -47,7 +47,7 @@ struct CopyRecord {
   // Nonzero if the data directory has been the primary's since it last equalled `version`.
   uint64_t primary_epoch = 0;
   // The move for which the primary has taken its final snapshot. Nothing writes to the data while it is set.
-  uint64_t sealed_by = 0;
+  uint64_t sealed_by_move = 0;
   bool was_standalone = false;  // Its snapshot IDs mean nothing to a swarm.
   bool is_adopting = false;     // The volume from which the data was copied still exists.
   // The primary's latest snapshot. On a replica, the label of a transfer takes precedence.

@@ -36,7 +36,7 @@ void fields(A& a, CopyRecord& r) {
   a("Ownership", r.ownership);
   a.opt("NodeID", r.node_id);
   a.opt("PrimaryEpoch", r.primary_epoch);
-  a.opt("SealedBy", r.sealed_by);
+  a.opt("SealedBy", r.sealed_by_move);
   a.opt("WasStandalone", r.was_standalone);
   a.opt("Adopting", r.is_adopting);
   a("Version", r.version);

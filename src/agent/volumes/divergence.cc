@@ -16,7 +16,7 @@ static void end_primary_role(CopyRecord& record) {
   // The snapshot IDs of a standalone copy mean nothing to a swarm, so its named snapshots are dropped.
   if (record.was_standalone) record.named.clear();
   record.primary_epoch = 0;
-  record.sealed_by = 0;
+  record.sealed_by_move = 0;
   record.was_standalone = false;
 }
 
@@ -52,7 +52,7 @@ Task<Result<bool>> VolumeDivergence::has_unsent_writes(CopyPtr copy) {
       !descends_from(copy->volume, record.version.snapshot))
     co_return true;
   // A copy is sealed once it has taken the final snapshot of a move, and nothing has written to it since.
-  if (record.sealed_by != 0) co_return false;
+  if (record.sealed_by_move != 0) co_return false;
 
   // The live data is compared with the latest snapshot by taking another one. If the latest snapshot's tree
   // is gone, no comparison is possible.

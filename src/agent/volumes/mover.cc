@@ -28,7 +28,7 @@ Task<void> VolumeMover::run(CopyPtr copy, Term term) {
     }
 
     // The seal belongs to a move that the leader has cancelled.
-    if (copy->record.sealed_by != 0 && copy->record.sealed_by != id) {
+    if (copy->record.sealed_by_move != 0 && copy->record.sealed_by_move != id) {
       const auto unsealed = co_await unseal(copy);
       if (unsealed) continue;
       log::warn("failed to reopen a volume after a cancelled move",
@@ -119,7 +119,7 @@ Task<Result<>> VolumeMover::check_room_for_seal(CopyPtr copy) {
 Task<Result<>> VolumeMover::copy_rest(CopyPtr copy, const VolumeOperation& move,
                                       std::function<bool()> has_ended) {
   // A retry finds the volume sealed already, and only repeats the transfer.
-  if (copy->record.sealed_by != move.id) {
+  if (copy->record.sealed_by_move != move.id) {
     // The leader has stopped only the tasks, so other containers may still use the volume.
     CO_TRYV(co_await context_.host.stop_users(copy->id()));
     const auto lock = co_await copy->mutex.lock(context_.loop);
@@ -164,7 +164,7 @@ Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
   if (!copy->is_primary() || !copy->is_sealed()) co_return fail(Code::kCancelled, "the move was cancelled");
   CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
     record.version = version;
-    record.sealed_by = operation_id;
+    record.sealed_by_move = operation_id;
   }));
   copy->version = version;
   co_return Result<>{};
@@ -174,7 +174,7 @@ Task<Result<>> VolumeMover::seal(CopyPtr copy, uint64_t operation_id) {
 Task<Result<>> VolumeMover::unseal(CopyPtr copy) {
   const bool has_snapshot = snapshots_.check_supported().has_value();
   CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
-    record.sealed_by = 0;
+    record.sealed_by_move = 0;
     // Without snapshots, the version stood for the data directory, which may now change again.
     record.version.is_promotable = has_snapshot;
   }));

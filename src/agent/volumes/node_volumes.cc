@@ -78,7 +78,7 @@ void NodeVolumes::set_rate(int64_t rate) {
 void NodeVolumes::enter_swarm(VolumeSwarm swarm, const std::optional<Assignments>& saved) {
   swarm_ = std::move(swarm);
   reported_space_.reset();
-  if (saved) set_peers(*saved);
+  if (saved) update_peers_and_volume_names(*saved);
   // A copy that was assigned under another node ID is left over from an earlier swarm membership.
   orphan_copies([this](const VolumeCopy& copy) { return copy.node_id == swarm_.node_id; });
   start();
@@ -97,7 +97,7 @@ void NodeVolumes::leave_swarm() {
 }
 
 // Records the names of all cluster volumes, and the addresses of the nodes that share a volume with this one.
-void NodeVolumes::set_peers(const Assignments& assignments) {
+void NodeVolumes::update_peers_and_volume_names(const Assignments& assignments) {
   swarm_.volume_names.clear();
   for (const auto& [id, name] : assignments.volume_names) swarm_.volume_names.insert(name);
   swarm_.peers.clear();
@@ -115,7 +115,7 @@ void NodeVolumes::assign(const Assignments& assignments) {
     assign_volume(volume);
   }
   orphan_copies([&assigned](const VolumeCopy& copy) { return assigned.contains(copy.id()); });
-  set_peers(assignments);
+  update_peers_and_volume_names(assignments);
   leases_.reconcile();
   // The new assignments may have changed the priorities of the transfers that wait for their turn.
   sends_.reconsider();

@@ -60,7 +60,7 @@ class NodeVolumes {
   VolumeOperations& operations() { return router_; }
 
  private:
-  void set_peers(const Assignments& assignments);
+  void update_peers_and_volume_names(const Assignments& assignments);
   void assign_volume(const ClusterVolume& volume);
   void orphan_copies(const std::function<bool(const VolumeCopy&)>& is_still_assigned);
   Task<void> save_assignment(CopyPtr copy);

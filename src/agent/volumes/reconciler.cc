@@ -13,7 +13,7 @@ static std::unexpected<Error> term_has_ended() { return fail(Code::kCancelled, "
 // Clears the fields of the record that describe data in the pool, once that data is gone.
 static void forget_data(CopyRecord& record) {
   record.primary_epoch = 0;
-  record.sealed_by = 0;
+  record.sealed_by_move = 0;
   record.was_standalone = false;
   record.is_adopting = false;
   record.version = {};
@@ -143,7 +143,7 @@ Task<Result<>> CopyReconciler::become_primary(CopyPtr copy) {
     if (was_replica) CO_TRYV(check_promotable(*copy));
     CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) {
       record.primary_epoch = epoch;
-      record.sealed_by = 0;
+      record.sealed_by_move = 0;
       record.was_standalone = is_standalone;
       record.version = copy->version;
     }));

@@ -186,7 +186,7 @@ std::optional<VolumeSender::Transfer> VolumeSender::choose_transfer(const Volume
   // Without snapshots, a move sends the data directory: first while it changes and without a version, and
   // again as the final version once it is sealed.
   if (!snapshots_.check_supported()) {
-    if (copy.record.sealed_by == 0) return Transfer{{}, "", SendOptions::Mode::kPreCopy};
+    if (copy.record.sealed_by_move == 0) return Transfer{{}, "", SendOptions::Mode::kPreCopy};
     if (replica.version.snapshot == latest.snapshot) return std::nullopt;
     return Transfer{latest, ""};
   }

@@ -45,7 +45,7 @@ Task<Result<>> VolumeSnapshots::take(CopyPtr copy) {
 Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
   if (!copy->is_primary()) co_return not_primary_error(*copy);
   // A move has taken the final snapshot and stopped all writes, so that snapshot stays the latest.
-  if (copy->record.sealed_by != 0) co_return Result<>{};
+  if (copy->record.sealed_by_move != 0) co_return Result<>{};
   const SnapshotId id = next_snapshot_id(*copy);
   SnapshotOptions options;
   options.name = tree_name(id);
@@ -88,7 +88,7 @@ void VolumeSnapshots::request_transfers(VolumeCopy& copy) {
 Task<Result<KeptSnapshot>> VolumeSnapshots::name_latest(CopyPtr copy, std::string name, std::string rule) {
   if (!copy->is_primary()) co_return not_primary_error(*copy);
   // A move has taken its final snapshot, so a name that is added now would not reach the new primary.
-  if (copy->record.sealed_by != 0)
+  if (copy->record.sealed_by_move != 0)
     co_return fail(Code::kConflict, "volume " + copy->volume.name + " is being moved to another node");
   if (std::ranges::count(copy->record.named, name, &KeptSnapshot::name) > 0)
     co_return fail(Code::kConflict, "volume " + copy->volume.name + " already has a snapshot named " + name);

@@ -175,10 +175,11 @@ Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, Error error
 std::optional<std::string> Issuer::next_renewal_check() {
   const WallTime now = deps_.loop.wall_now();
   const AcmeAccount& account = deps_.store.issuer()->account;
-  std::erase_if(renewal_checks_, [now](const auto& check) { return !is_ahead(check.second, now); });
+  std::erase_if(renewal_checks_,
+                [now](const auto& check) { return !is_plausible_future_time(check.second, now); });
   WallTime earliest = now;
   for (const WallTime time : {no_renewal_checks_before_, account.retry_at})
-    if (is_ahead(time, now)) earliest = std::max(earliest, time);
+    if (is_plausible_future_time(time, now)) earliest = std::max(earliest, time);
 
   for (const auto& [name, host] : deps_.store.hosts()) {
     // A check is needed only for a certificate from the current CA that a route still wants, and whose

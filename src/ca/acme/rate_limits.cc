@@ -71,14 +71,15 @@ std::string key_of(const AcmeAccount& account, const Bucket& bucket) {
 WallTime full_at(const AcmeAccount& account, const Bucket& bucket, WallTime now) {
   const auto stored = account.budgets.find(key_of(account, bucket));
   const WallTime time = stored == account.budgets.end() ? now : WallTime(Duration(stored->second));
-  return is_ahead(time, now) ? time : now;
+  return is_plausible_future_time(time, now) ? time : now;
 }
 
 // Takes one token from each bucket. A bucket is stored as the time at which it is full again, so this also
 // drops the entries of full ones.
 void charge(AcmeAccount& account, const std::vector<Bucket>& buckets, WallTime now) {
-  std::erase_if(account.budgets,
-                [now](const auto& entry) { return !is_ahead(WallTime(Duration(entry.second)), now); });
+  std::erase_if(account.budgets, [now](const auto& entry) {
+    return !is_plausible_future_time(WallTime(Duration(entry.second)), now);
+  });
   for (const Bucket& bucket : buckets) {
     const WallTime full = full_at(account, bucket, now) + bucket.limit.refill;
     account.budgets[key_of(account, bucket)] = full.time_since_epoch().count();
@@ -94,7 +95,7 @@ bool is_charged(const AcmeAccount& account, const HostCertificate& host, WallTim
 // still applies.
 std::optional<Delay> requested_delay(const AcmeAccount& account, const HostCertificate& host, WallTime now) {
   WallTime until = full_at(account, {kHostRetryAfter, host.meta.id}, now);
-  if (is_ahead(account.retry_at, now)) until = std::max(until, account.retry_at);
+  if (is_plausible_future_time(account.retry_at, now)) until = std::max(until, account.retry_at);
   if (until <= now) return std::nullopt;
   return Delay{until, "waiting because the CA has asked to retry later"};
 }
@@ -117,7 +118,7 @@ bool is_renewal(const AcmeAccount& account, const HostCertificate& host) {
   return !host.acme.certificate.empty() && host.acme.directory == account.settings.directory;
 }
 
-bool is_ahead(WallTime retry_at, WallTime now) {
+bool is_plausible_future_time(WallTime retry_at, WallTime now) {
   return retry_at > now && retry_at <= now + kMaxRetryAfter + 24h;
 }
 

@@ -32,6 +32,6 @@ void defer_host(AcmeAccount& account, const HostCertificate& host, WallTime unti
 bool is_renewal(const AcmeAccount& account, const HostCertificate& host);
 // Returns true if a stored retry time still lies ahead. One that is further ahead than any delay was written
 // while the clock was wrong, and does not count.
-bool is_ahead(WallTime retry_at, WallTime now);
+bool is_plausible_future_time(WallTime retry_at, WallTime now);
 
 }  // namespace panal::acme

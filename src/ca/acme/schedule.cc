@@ -36,7 +36,7 @@ static WallTime due_time(const AcmeAccount& account, const HostCertificate& host
   // Only a host with a certificate from this CA and no open order can wait until its renewal time.
   const WallTime needed_at = !state.order && is_renewal(account, host) ? state.renew_at : now;
   // The backoff after a failure postpones it, unless the retry time has passed or is implausibly far ahead.
-  return is_ahead(state.retry_at, now) ? std::max(needed_at, state.retry_at) : needed_at;
+  return is_plausible_future_time(state.retry_at, now) ? std::max(needed_at, state.retry_at) : needed_at;
 }
 
 // Returns a sort key that is lowest for the most urgent host. Orders in progress come first. Hosts that keep

@@ -92,7 +92,7 @@ Task<Result<LayerTable::Staged>> LayerTable::stage(Source source, std::string bl
   const int64_t number = next_number_++;
   StoredLayer stored;
   if (origin == Origin::kEngine) {
-    CO_TRY(stored, co_await files_.save_layer(std::move(source), blob_file, number));
+    CO_TRY(stored, co_await files_.save_and_unpack_layer(std::move(source), blob_file, number));
   } else {
     // A client's stream is untrusted, so a process without other privileges stores it before it is unpacked.
     CO_TRY(stored.blob, co_await files_.save_blob(std::move(source), blob_file));

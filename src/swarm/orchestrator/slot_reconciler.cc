@@ -68,8 +68,8 @@ LiveTasks classify_tasks(ServiceSlots& slots, Slot& slot) {
   return live;
 }
 
-void stop_all_tasks(ServiceSlots& slots, Slot& slot, const TaskList& tasks,
-                    const ClusterTask* except = nullptr) {
+void stop_listed_tasks(ServiceSlots& slots, Slot& slot, const TaskList& tasks,
+                       const ClusterTask* except = nullptr) {
   for (const auto* task : tasks)
     if (task != except) slots.stop_task(slot, *task);
 }
@@ -184,12 +184,12 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live)
     if (survivor) slots.keep_serving(slot, survivor);
     // Misplaced tasks keep serving while the new task starts. If it finds no node, they must leave anyway.
     if (!is_unschedulable) {
-      stop_all_tasks(slots, slot, live.outdated, survivor);
+      stop_listed_tasks(slots, slot, live.outdated, survivor);
       return;
     }
   }
-  stop_all_tasks(slots, slot, live.outdated, survivor);
-  stop_all_tasks(slots, slot, live.misplaced);
+  stop_listed_tasks(slots, slot, live.outdated, survivor);
+  stop_listed_tasks(slots, slot, live.misplaced);
 }
 
 // The slot has only outdated tasks. Keeps the best one serving, and starts an update step if the rollout
@@ -198,8 +198,8 @@ void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const Li
   TaskList serving;
   std::ranges::copy_if(live.outdated, std::back_inserter(serving), &ClusterTask::serving);
   const ClusterTask* survivor = pick_survivor(serving);
-  stop_all_tasks(slots, slot, live.outdated, survivor);
-  stop_all_tasks(slots, slot, live.misplaced);
+  stop_listed_tasks(slots, slot, live.outdated, survivor);
+  stop_listed_tasks(slots, slot, live.misplaced);
   if (!survivor || is_rollout_paused(slots.service)) return;
   // The task keeps serving while its volumes are copied to the node of its successor.
   if (volume_demand(slots.draft, *survivor) == VolumeDemand::kStay) return;
@@ -224,10 +224,11 @@ void relocate_slot(ServiceSlots& slots, Slot& slot, const TaskList& misplaced) {
                           [&](const ClusterTask* task) { return slots.waits_for_prefetch(*task); }))
     return;
   const bool overlap = !slots.is_singleton_service() && std::ranges::any_of(misplaced, has_started);
-  if (!overlap) stop_all_tasks(slots, slot, misplaced);
+  if (!overlap) stop_listed_tasks(slots, slot, misplaced);
   // A singleton's next task is created in a later pass, after the old one has ended. If the restart policy
   // allows no new task, the misplaced ones stop without a replacement.
-  if (!slots.is_singleton_service() && !create_next_task(slots, slot)) stop_all_tasks(slots, slot, misplaced);
+  if (!slots.is_singleton_service() && !create_next_task(slots, slot))
+    stop_listed_tasks(slots, slot, misplaced);
 }
 
 }  // namespace

@@ -137,7 +137,8 @@ Task<Result<UnpackedLayer>> DiskLayerStore::unpack(std::string blob_file, std::s
   co_return std::move(done.unpacked);
 }
 
-Task<Result<StoredLayer>> DiskLayerStore::save_layer(Source source, std::string file, int64_t number) {
+Task<Result<StoredLayer>> DiskLayerStore::save_and_unpack_layer(Source source, std::string file,
+                                                                int64_t number) {
   CO_TRY(auto done, co_await unpack_into_layer({"store", file}, number, std::move(source), {}));
   done.blob.file = std::move(file);
   co_return std::move(done);

@@ -26,7 +26,7 @@ class DiskLayerStore final : public LayerStore {
   Task<Result<ArchiveFile>> save_blob(Source source, std::string file) override;
   Task<Result<UnpackedLayer>> unpack(std::string blob_file, std::string digest, BlobVerification verification,
                                      int64_t number, std::function<void(int64_t)> progress) override;
-  Task<Result<StoredLayer>> save_layer(Source source, std::string file, int64_t number) override;
+  Task<Result<StoredLayer>> save_and_unpack_layer(Source source, std::string file, int64_t number) override;
   Task<Result<>> write_archive(std::vector<ArchiveFile> files, Sink sink) override;
   Task<Result<>> sync() override;
   Task<bool> verify_blob(std::string digest) override;

@@ -172,7 +172,8 @@ Task<Result<>> LinuxPathProber::configure(ProbePlan plan) {
   CO_TRYV(co_await open_underlay(plan));
   // The table records which nodes receive traffic. On a VPN, it also drops VXLAN packets from other devices.
   const std::string vpn_device = device_.is_vpn ? device_.name : "";
-  CO_TRYV(co_await set_rules(ns_path, plan.has_peers() ? nft::paths_table(plan.port, vpn_device) : ""));
+  CO_TRYV(
+      co_await set_rules(ns_path, plan.has_peers() ? nft::peer_traffic_table(plan.port, vpn_device) : ""));
   CO_TRYV(co_await open_receivers(plan));
   is_current_ = true;
   co_return Result<>{};

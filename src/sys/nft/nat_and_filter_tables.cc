@@ -150,7 +150,7 @@ static std::string interface_pattern(const std::string& name) {
 // Probes and their responses do not count as traffic. They are ARP frames, and the inner EtherType follows
 // 28 bytes of UDP, VXLAN and MAC addresses. In the tunnel, requests such as image transfers count too, so
 // that they get a direct path.
-std::string paths_table(uint16_t data_port, const std::string& vpn_device) {
+std::string peer_traffic_table(uint16_t data_port, const std::string& vpn_device) {
   std::string body = fmt::format(
       R"(  set sent4 {{ type ipv4_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
   set sent6 {{ type ipv6_addr; flags dynamic,timeout; timeout 1m; size 65535; }}

@@ -28,7 +28,7 @@ std::string isolation_table();
 std::string version_comment_of(const std::string& text);
 // The table in the namespace of the VXLAN sockets. Its two sets hold the nodes that recently received traffic
 // from this node. With a `vpn_device`, it drops VXLAN packets that arrive elsewhere.
-std::string paths_table(uint16_t data_port, const std::string& vpn_device);
+std::string peer_traffic_table(uint16_t data_port, const std::string& vpn_device);
 constexpr const char *kSent4 = "sent4", *kSent6 = "sent6";
 // An IPv6 address in the mesh is this prefix followed by the IPv4 address.
 constexpr std::string_view kMeshPrefix = "fd70:616e:616c::";

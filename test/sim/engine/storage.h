@@ -67,7 +67,7 @@ class SimLayers final : public LayerStore {
                                      std::function<void(int64_t)>) override {
     return not_simulated<UnpackedLayer>();
   }
-  Task<Result<StoredLayer>> save_layer(Source, std::string, int64_t) override {
+  Task<Result<StoredLayer>> save_and_unpack_layer(Source, std::string, int64_t) override {
     return not_simulated<StoredLayer>();
   }
   Task<Result<>> write_archive(std::vector<ArchiveFile>, Sink) override { return not_simulated(); }
