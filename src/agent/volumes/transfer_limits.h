@@ -57,7 +57,7 @@ class TransferLimits {
   Waiters waiters_;
   Event changed_;
   int64_t bytes_per_second_ = 0;
-  MonoTime busy_until_;  // when the bytes so far have passed at the rate
+  MonoTime busy_until_;  // when all bytes counted so far will have been sent at the configured rate
 };
 
 }  // namespace panal

@@ -139,8 +139,9 @@ std::string Volumes::default_driver(const std::string& volume_name) const {
 // Implements ensure() for a name that already has a record. Fails if the request names another driver.
 Task<Result<const Volume*>> Volumes::reuse(Volume existing, std::string requested_driver) {
   if (!requested_driver.empty() && existing.driver != requested_driver) co_return name_conflict(existing);
-  // Another node may have removed the volume from a plugin's shared storage, so it is created again if
-  // needed.
+  // Another node may have removed the volume from a plugin's shared storage, so a request that names the
+  // plugin creates it again. A request without a driver, such as `-v NAME:/data`, only refers to the existing
+  // volume.
   if (!requested_driver.empty() && is_plugin(existing.driver))
     if (auto made = co_await create_with_driver(existing); !made)
       co_return fail(wrap("create " + existing.name, made.error()));

@@ -148,22 +148,27 @@ static std::string interface_pattern(const std::string& name) {
 }
 
 // Probes and their responses do not count as traffic. They are ARP frames, and the inner EtherType follows
-// 28 bytes of UDP, VXLAN and MAC addresses. In the tunnel, requests such as image transfers count too, so
-// that they get a direct path.
+// 28 bytes of UDP, VXLAN and MAC addresses. In the WireGuard tunnel, RPCs such as image transfers count too,
+// so that the two nodes connect directly instead of through a relay. The PSH flag selects segments with data,
+// and excludes bare ACKs and TCP keepalives.
 std::string peer_traffic_table(uint16_t data_port, const std::string& vpn_device) {
+  // Each encrypted network has its own VXLAN port.
+  const std::string encrypted_ports =
+      fmt::format("{}-{}", kFirstEncryptedPort, kFirstEncryptedPort + kEncryptedPorts - 1);
   std::string body = fmt::format(
       R"(  set sent4 {{ type ipv4_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
   set sent6 {{ type ipv6_addr; flags dynamic,timeout; timeout 1m; size 65535; }}
   chain sent {{
     type filter hook output priority 0; policy accept;
-    udp dport {0} @th,224,16 != 0x806 meta nfproto ipv4 update @sent4 {{ ip daddr }}
-    udp dport {0} @th,224,16 != 0x806 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
-    udp dport {1}-{2} @th,224,16 != 0x806 meta nfproto ipv4 update @sent4 {{ ip daddr }}
-    udp dport {1}-{2} @th,224,16 != 0x806 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
-    tcp dport {3} ip daddr {4} tcp flags & psh != 0 update @sent4 {{ ip daddr }}
+    udp dport {vxlan_port} @th,224,16 != 0x806 meta nfproto ipv4 update @sent4 {{ ip daddr }}
+    udp dport {vxlan_port} @th,224,16 != 0x806 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
+    udp dport {encrypted_ports} @th,224,16 != 0x806 meta nfproto ipv4 update @sent4 {{ ip daddr }}
+    udp dport {encrypted_ports} @th,224,16 != 0x806 meta nfproto ipv6 update @sent6 {{ ip6 daddr }}
+    tcp dport {rpc_port} ip daddr {tunnel_subnet} tcp flags & psh != 0 update @sent4 {{ ip daddr }}
   }}
 )",
-      data_port, kFirstEncryptedPort, kFirstEncryptedPort + kEncryptedPorts - 1, kPeerPort, kTunnelSubnet);
+      fmt::arg("vxlan_port", data_port), fmt::arg("encrypted_ports", encrypted_ports),
+      fmt::arg("rpc_port", kPeerPort), fmt::arg("tunnel_subnet", kTunnelSubnet));
   if (!vpn_device.empty())
     body += fmt::format(R"(  chain input {{
     type filter hook input priority -10; policy accept;

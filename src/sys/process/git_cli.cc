@@ -46,27 +46,27 @@ static Result<std::vector<std::string>> git_environment(const GitCheckoutOptions
   return out;
 }
 
-// Runs git in `dir` without hooks and without the "file" and "ext" transports, and returns its trimmed
-// output.
+static constexpr Duration kGitTimeout = 10min;
+static constexpr const char* kGitSettings[] = {
+    // A repository and its submodules must not read the host's files or run commands.
+    "protocol.file.allow=never",
+    "protocol.ext.allow=never",
+    "core.hooksPath=/dev/null",
+    // The daemon has just created the repository, so git need not check who owns the directory.
+    "safe.directory=*",
+    // This advice would clutter the error messages, which quote git's stderr.
+    "advice.detachedHead=false",
+};
+
+// Runs git in `dir` and returns its trimmed output.
 static Task<Result<std::string>> run_git(AsioLoop& loop, std::vector<std::string> environment,
                                          std::string dir, std::vector<std::string> args) {
-  std::vector<std::string> argv = {"git",
-                                   "-C",
-                                   dir,
-                                   "-c",
-                                   "protocol.file.allow=never",
-                                   "-c",
-                                   "protocol.ext.allow=never",
-                                   "-c",
-                                   "core.hooksPath=/dev/null",
-                                   "-c",
-                                   "safe.directory=*",
-                                   "-c",
-                                   "advice.detachedHead=false"};
-  argv.insert(argv.begin(), environment.begin(), environment.end());
-  argv.insert(argv.begin(), "env");
+  std::vector<std::string> argv = {"env"};
+  argv.insert(argv.end(), environment.begin(), environment.end());
+  argv.insert(argv.end(), {"git", "-C", dir});
+  for (const char* setting : kGitSettings) argv.insert(argv.end(), {"-c", setting});
   argv.insert(argv.end(), args.begin(), args.end());
-  CO_TRY(const ProgramOutput output, co_await run_program(loop, std::move(argv), {}, 600s));
+  CO_TRY(const ProgramOutput output, co_await run_program(loop, std::move(argv), {}, kGitTimeout));
   // env exits with 127 if it cannot find git.
   if (output.status == 127)
     co_return fail(
