@@ -9,6 +9,7 @@
 
 #include "base/fd.h"
 #include "base/json_indent.h"
+#include "base/text.h"
 
 namespace panal::client {
 
@@ -23,7 +24,9 @@ Config Config::load(const std::string& config_dir_flag) {
   if (out.dir_.empty()) out.dir_ = get_env("HOME") + "/.docker";
   const std::string file = out.dir_ + "/config.json";
   const auto file_text = read_file(file);
-  if (!file_text) return out;
+  if (!file_text && file_text.error().code != Code::kNotFound)
+    std::fprintf(stderr, "WARNING: Error loading config file: %s\n", file_text.error().message.c_str());
+  if (!file_text || trim(*file_text).empty()) return out;
   const auto json = parse_json(*file_text);
   if (json && json->is_object())
     out.values_ = *json;

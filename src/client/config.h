@@ -12,7 +12,7 @@ namespace panal::client {
 
 class Config {
  public:
-  // An invalid file causes a warning on stderr and is treated as empty.
+  // As in the Docker CLI, an invalid or unreadable file causes a warning on stderr and is treated as empty.
   static Config load(const std::string& config_dir_flag);
 
   const std::string& dir() const { return dir_; }

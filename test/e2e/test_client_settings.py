@@ -29,6 +29,18 @@ class ClientSettingsTest(OwnHostCase):
                 terminal.send("\x10\x11")
                 self.assertIn("10 11", terminal.finish().out, (program, command))
 
+    def test_an_unreadable_config_file_causes_a_warning_and_an_empty_one_does_not(self):
+        path = os.path.join(self.host.scratch, "config.json")
+        for program in CLIENTS:
+            command = (program, "--config", self.host.scratch, "context", "show")
+            os.symlink(path, path)
+            self.assertIn("WARNING: Error loading config file", self.host.run_in(*command).check().err, program)
+            os.remove(path)
+            with open(path, "w") as file:
+                file.write("\n")
+            self.assertEqual(self.host.run_in(*command).check().err, "", program)
+            os.remove(path)
+
     def test_an_update_replaces_the_external_cas(self):
         certificate = os.path.join(make_ca(os.path.join(self.host.folder, "ca")), "ca.pem")
         self.docker("swarm", "init").check()
