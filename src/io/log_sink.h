@@ -21,7 +21,8 @@ class LogSink {
 struct LogAddress {
   std::string scheme, target;    // unix, unixgram, udp, tcp or tcp+tls; a path or "host:port".
   std::string delimiter = "\n";  // Follows each entry, except in datagrams.
-  Duration timeout = 10s;        // For each of connect, send and acknowledgment.
+  Duration write_timeout = 10s;  // For connecting, and for sending an entry.
+  Duration ack_timeout = 10s;
   // For tcp+tls:
   std::string ca_file, certificate_file, key_file;  // Optional PEM files on this host.
   bool skip_verify = false;

@@ -131,7 +131,9 @@ static Result<Duration> duration_option(const Options& options, const char* key,
   const std::string text = string_option(options, key);
   if (text.empty()) return fallback;
   const auto out = parse_duration(text);
-  if (!out || *out < Duration{0} || *out > 24h)
+  if (out && (*out < Duration{0} || *out > 24h))
+    return fail(Code::kInvalid, "invalid value for " + std::string(key) + ": must be between 0s and 24h");
+  if (!out)
     return fail(Code::kInvalid,
                 "invalid value for " + std::string(key) + ": time: invalid duration \"" + text + "\"");
   return *out;
@@ -149,10 +151,11 @@ static Result<LogTarget> fluentd_target(const Options& options) {
     if (is_async) out.required_at_start = false;
   }
   TRY(out.retry_delay, duration_option(options, "fluentd-retry-wait", 1s));
-  for (const char* key : {"fluentd-write-timeout", "fluentd-read-timeout"}) {
-    TRY(const Duration timeout, duration_option(options, key, Duration{0}));
-    if (timeout > Duration{0}) out.address.timeout = timeout;
-  }
+  // A timeout of 0 selects the default.
+  TRY(const Duration write_timeout, duration_option(options, "fluentd-write-timeout", Duration{0}));
+  if (write_timeout > Duration{0}) out.address.write_timeout = write_timeout;
+  TRY(const Duration read_timeout, duration_option(options, "fluentd-read-timeout", Duration{0}));
+  if (read_timeout > Duration{0}) out.address.ack_timeout = read_timeout;
   TRY(out.reconnect_interval, duration_option(options, "fluentd-async-reconnect-interval", Duration{0}));
   if (out.reconnect_interval > Duration{0} &&
       (out.reconnect_interval < 100ms || out.reconnect_interval > 10s))

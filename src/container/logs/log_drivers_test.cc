@@ -113,6 +113,15 @@ TEST_CASE("log options: gelf and fluentd options are validated") {
         "unknown log opt 'fluentd-nothing' for fluentd log driver");
 }
 
+TEST_CASE("log options: the read and write timeouts of fluentd are independent") {
+  const auto target =
+      parse_log_target("fluentd", {{"fluentd-write-timeout", "1s"}, {"fluentd-read-timeout", "1m"}}).value();
+  CHECK(target.address.write_timeout == 1s);
+  CHECK(target.address.ack_timeout == 1min);
+  CHECK(error_of("fluentd", {{"fluentd-read-timeout", "25h"}}) ==
+        "invalid value for fluentd-read-timeout: must be between 0s and 24h");
+}
+
 TEST_CASE("syslog over TLS") {
   const std::string position = "tcp+tls://logs.example:6514";
   CHECK(error_of("syslog", {{"syslog-address", position}}) == "");

@@ -16,8 +16,11 @@ constexpr size_t kMaxAckBytes = 4096;
 class SocketSink final : public LogSink {
  public:
   // `terminator` follows each entry on a stream socket. It is unset for datagrams.
-  SocketSink(AsioLoop& loop, Fd fd, std::optional<std::string> terminator, Duration timeout)
-      : fd_(loop, std::move(fd)), terminator_(std::move(terminator)), timeout_(timeout) {}
+  SocketSink(AsioLoop& loop, Fd fd, std::optional<std::string> terminator, const LogAddress& address)
+      : fd_(loop, std::move(fd)),
+        terminator_(std::move(terminator)),
+        write_timeout_(address.write_timeout),
+        ack_timeout_(address.ack_timeout) {}
 
   Task<Result<>> send(std::string_view entry, std::string_view expected_ack) override {
     std::string data(entry);
@@ -36,7 +39,7 @@ class SocketSink final : public LogSink {
       if (errno == EINTR) continue;
       if (errno == EMSGSIZE) co_return Result<>{};  // too long for a datagram; it stays in the local log
       if (errno != EAGAIN && errno != ENOBUFS) co_return fail(sys_error(errno, "send"));
-      if (co_await fd_.writable(timeout_) != AsyncFd::Ready::kYes)
+      if (co_await fd_.writable(write_timeout_) != AsyncFd::Ready::kYes)
         co_return fail(Code::kTimeout, "send: the log server is not accepting data");
     }
     if (expected_ack.empty()) co_return Result<>{};
@@ -55,7 +58,7 @@ class SocketSink final : public LogSink {
           co_return fail(Code::kUnavailable, "the log server sent an unexpected response");
       } else if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
         co_return fail(Code::kUnavailable, "the log server closed the connection without responding");
-      } else if (co_await fd_.readable(timeout_) != AsyncFd::Ready::kYes) {
+      } else if (co_await fd_.readable(ack_timeout_) != AsyncFd::Ready::kYes) {
         co_return fail(Code::kTimeout, "the log server is not responding");
       }
     }
@@ -64,7 +67,8 @@ class SocketSink final : public LogSink {
 
   AsyncFd fd_;
   const std::optional<std::string> terminator_;
-  const Duration timeout_;
+  const Duration write_timeout_;
+  const Duration ack_timeout_;
 };
 
 class TlsSink final : public LogSink {
@@ -82,7 +86,7 @@ class TlsSink final : public LogSink {
     if (address_.octet_counting) data.insert(0, std::to_string(data.size()) + " ");
     CO_TRYV(co_await stream_->write(data));
     // The timer closes the stream, which ends a read that is still waiting for the acknowledgment.
-    const TimerId deadline = loop_.call_after(address_.timeout, [this] { stream_->close(); });
+    const TimerId deadline = loop_.call_after(address_.ack_timeout, [this] { stream_->close(); });
     Result<> result;
     for (std::string received;
          result && !expected_ack.empty() && received.find(expected_ack) == std::string::npos;) {
@@ -142,8 +146,8 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
       stream = true;
     }
     if (!fd) co_return std::unexpected(fd.error());
-    co_return std::make_unique<SocketSink>(
-        loop, std::move(*fd), stream ? std::optional(address.delimiter) : std::nullopt, address.timeout);
+    co_return std::make_unique<SocketSink>(loop, std::move(*fd),
+                                           stream ? std::optional(address.delimiter) : std::nullopt, address);
   }
   // For the remaining schemes, the target is "HOST:PORT", with an IPv6 address in brackets.
   const size_t colon = target.rfind(':');
@@ -152,7 +156,7 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
   if (scheme == "udp") {
     const auto work = [&host, &port] { return connect_udp(host, port); };
     CO_TRY(Fd fd, co_await blocking(loop, work, Lane::kRemote));
-    co_return std::make_unique<SocketSink>(loop, std::move(fd), std::nullopt, address.timeout);
+    co_return std::make_unique<SocketSink>(loop, std::move(fd), std::nullopt, address);
   }
   TlsContext context;
   if (scheme == "tcp+tls") {
@@ -161,12 +165,11 @@ Task<Result<std::unique_ptr<LogSink>>> open_log_sink(AsioLoop& loop, LogAddress 
   }
   // 514 is the default port of syslog.
   const auto number = static_cast<uint16_t>(parse_int(port).value_or(514));
-  CO_TRY(Fd fd, co_await connect_by_name(loop, host, number, address.timeout));
-  if (!context)
-    co_return std::make_unique<SocketSink>(loop, std::move(fd), address.delimiter, address.timeout);
+  CO_TRY(Fd fd, co_await connect_by_name(loop, host, number, address.write_timeout));
+  if (!context) co_return std::make_unique<SocketSink>(loop, std::move(fd), address.delimiter, address);
   auto stream = std::make_unique<TlsStream>(loop, std::move(fd), context, TlsStream::Side::kClient);
   stream->expect_host(host);
-  CO_TRYV(co_await stream->handshake(address.timeout));
+  CO_TRYV(co_await stream->handshake(address.write_timeout));
   co_return std::make_unique<TlsSink>(loop, std::move(stream), std::move(address));
 }
 
