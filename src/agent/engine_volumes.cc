@@ -51,6 +51,7 @@ void EngineVolumes::connect(VolumeAccess& access) {
 void EngineVolumes::on_container_changed(const Container& container) {
   for (const std::string& id : watched_) {
     if (!mounts_path(container, deps_.pool.data_path(id))) continue;
+    // `starting` is needed only until the container runs. After that, containers_of() checks its state.
     if (const auto it = mounted_.find(id); it != mounted_.end() && is_up(container.state.phase))
       it->second.starting.erase(container.id);
     on_users_changed(id);

@@ -90,6 +90,7 @@ OverlayEncryption OverlayNetworks::make_encryption(const NetworkTable& table) co
   OverlayEncryption encryption{.port = keys.port, .keys = keys.keys, .key_number = keys.key_number};
   std::set<std::string> member_nodes;
   for (const EndpointRow& row : table.rows) member_nodes.insert(row.node_id);
+  // A node's mesh index is part of its IPsec SPIs. It is 0 until the leader has allocated it.
   for (const auto& node : tables_.assignments.mesh_nodes) {
     if (node.meta.id == tables_.node_id)
       encryption.self = {tables_.data_address, node.mesh_index};

@@ -7,6 +7,7 @@ static constexpr Duration kRttReportInterval = 30s;  // It grows with the heartb
 std::optional<PathReport> PathReportSender::take(const PathReport* report, uint32_t heartbeat_factor,
                                                  MonoTime now) {
   if (!report) return std::nullopt;
+  // Round-trip times differ with every probe, so they do not count as a change.
   PathReport stable = *report;
   for (NodePath& path : stable.paths) path.rtt_us = 0;
   const bool has_old_times = !stable.paths.empty() && now - sent_at_ >= kRttReportInterval * heartbeat_factor;

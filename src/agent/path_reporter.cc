@@ -16,6 +16,7 @@ static constexpr Duration kDirectionKnownAfter = kIdleProbeInterval + 1s;
 std::vector<std::string> PathReporter::find_moved_paths(const TunnelPaths& tunnel) {
   std::vector<std::string> moved;
   std::map<std::string, std::string> hops;
+  // These are all probed nodes: those that are probed even when idle, and those that have traffic.
   for (const auto* nodes : {&rounds_.targets().idle_targets, &rounds_.traffic()})
     for (const auto& id : *nodes)
       if (const auto path = tunnel.path_to(id))
@@ -39,8 +40,8 @@ std::vector<std::string> PathReporter::choose_nodes() const {
   return chosen;
 }
 
-// Describes the path to one node from the results of the probes. With a tunnel, it adds the endpoint or the
-// relay that is in use.
+// Describes the path to one node from the results of the probes. With a WireGuard tunnel, it adds the node's
+// UDP endpoint (a direct path), or the relay, which is another node that forwards the packets.
 NodePath PathReporter::make_path(const std::string& node_id, const TunnelPaths* tunnel, MonoTime now) const {
   const NeighborMonitor::Status& status = rounds_.neighbors().status(node_id);
   NodePath path{.node_id = node_id, .address = rounds_.targets().nodes.at(node_id).data_address};

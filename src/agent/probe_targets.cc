@@ -30,8 +30,9 @@ static bool has_spare_device(const Node& node) {
   return !node.description.engine_version.empty() && !is_older(node, kRelease7);
 }
 
-// Chooses the nodes that are probed without traffic, and updates their policies. These are all nodes if they
-// are few, otherwise the serving ones if those are few, and otherwise none.
+// Chooses the nodes that are probed even without traffic, and updates their policies. In a small swarm, these
+// are all nodes. In a larger one, they are the nodes with serving tasks, or none if those also exceed
+// kMaxIdleTargets.
 static void choose_idle_targets(ProbeTargets& targets, Trust idle_trust) {
   const bool is_small = targets.nodes.size() <= kMaxIdleTargets;
   for (const auto& [id, target] : targets.nodes) {
@@ -43,6 +44,7 @@ static void choose_idle_targets(ProbeTargets& targets, Trust idle_trust) {
     policy.idle_interval =
         is_small && targets.nodes[id].is_serving ? kServingProbeInterval : kIdleProbeInterval;
     policy.remembers_failure = true;
+    // kAlways marks a node that may not support probes, so missed probes must not count against it.
     if (policy.trust != Trust::kAlways) policy.trust = idle_trust;
   }
 }

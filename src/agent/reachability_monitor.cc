@@ -148,8 +148,9 @@ void ReachabilityMonitor::update_targets(Trust idle_trust) {
 
 // Runs before new tables are routed, so that they send nothing to a node that has not responded yet. The
 // tables of a large swarm are scanned only once a second, and its new nodes are trusted until they miss
-// probes. The first tables wait for the verdicts, because they replace the routes of an earlier daemon.
+// probes. The first tables wait for the probe results, because they replace the routes of an earlier daemon.
 Task<void> ReachabilityMonitor::before_routing() {
+  // `mesh_nodes` includes this node, which is not a probe target.
   const bool is_small = tables_.assignments.mesh_nodes.size() <= kMaxIdleTargets + 1;
   if (!is_small && !awaits_first_verdicts_) co_return;
   update_targets(Trust::kAfterResponse);
@@ -217,9 +218,9 @@ void ReachabilityMonitor::log_changes() {
   logged_silent_ = silent;
 }
 
-// Copies the measured MTUs to NodeTables, and applies them if they have changed. The first results are
-// applied together, because an unmeasured path would lift an earlier daemon's limit. So would a path whose
-// limit only the other node measures, until that node has announced it.
+// Copies the measured MTUs to NodeTables, and applies them if they have changed. An MTU that an earlier
+// daemon has lowered must not be raised merely because its path is not measured yet. The first results are
+// therefore applied together, and `may_lift_mtus` stays false while other nodes may still announce theirs.
 Task<void> ReachabilityMonitor::update_mtus() {
   if (awaits_first_verdicts_) co_return;
   const PathMtuMonitor& mtus = rounds_.mtus();

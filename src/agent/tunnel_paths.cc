@@ -87,8 +87,8 @@ void TunnelPaths::request_step() {
   wakeup_.notify(loop_);
 }
 
-// Runs a step of the selector whenever one is due or requested. Only this coroutine reads and updates the
-// device, so a read never overlaps with an update.
+// Runs a step of the PathSelector, which decides how each peer is reached, whenever one is due or requested.
+// Only this coroutine reads and updates the WireGuard device, so a read never overlaps with an update.
 Task<void> TunnelPaths::run() {
   while (is_running_) {
     if (is_device_in_doubt_ || loop_.now() >= selector_->next_device_read()) co_await read_device();
@@ -234,7 +234,7 @@ Task<Result<>> TunnelPaths::wait_for_peer(std::string node_id, Duration timeout)
     if (responds(path)) co_return Result<>{};
     if (loop_.now() >= deadline)
       co_return fail(Code::kTimeout, path.reason.empty() ? "no response" : path.reason);
-    // The wait counts as traffic, because in a large swarm only peers with traffic get a direct path.
+    // The wait counts as traffic, because a large swarm bypasses the relay only for peers with traffic.
     if (member) {
       selector_->note_traffic(member->index, loop_.now());
       request_step();

@@ -36,6 +36,7 @@ std::vector<std::pair<std::string, TaskStatus>> Worker::statuses() const {
 std::vector<std::pair<std::string, TaskUsage>> Worker::usage() {
   std::vector<std::pair<std::string, TaskUsage>> reports;
   for (const auto& [id, local] : tasks_) {
+    // The leader sets `reports_usage` only on the tasks of autoscaled services.
     if (!local->task.reports_usage || local->status.state != TaskState::kRunning) continue;
     auto used = executor_.usage(local->container_id);
     if (!used) continue;

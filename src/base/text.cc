@@ -113,6 +113,7 @@ std::string to_utf8(std::string_view in) {
   in.remove_prefix(out.size());
   while (!in.empty()) {
     const size_t length = utf8_length(in);
+    // The literal is U+FFFD, the replacement character.
     out += length > 0 ? in.substr(0, length) : "\xef\xbf\xbd";
     in.remove_prefix(std::max<size_t>(length, 1));
   }

@@ -100,7 +100,7 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
   CO_TRY(const bool hit, co_await stage_.image().try_cache(step));
   if (hit) co_return Result<>{};
 
-  // A here-document with a #! line runs as a program of its own.
+  // A here-document with a #! line runs as a program of its own, from the same path as in BuildKit.
   const bool is_script = is_bare_heredoc(instruction_) && argv.back().starts_with("#!");
   if (is_script) {
     const std::string script_path = "/dev/pipes/" + instruction_.heredocs[0].name;

@@ -55,7 +55,7 @@ Task<std::optional<BuildFailure>> StageBuilder::run_steps() {
     co_return make_failure(executed.error(),
                            executed.error().code == Code::kCancelled ? 0 : instruction.line);
   }
-  // The stage's image must include the config steps that are still deferred.
+  // A long series of config steps, such as ENV or LABEL, shares one image, which may not be committed yet.
   if (const auto committed = co_await state_.image().commit_deferred_steps(); !committed)
     co_return make_failure(committed.error(), 0);
   co_return std::nullopt;

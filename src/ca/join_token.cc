@@ -41,6 +41,7 @@ Result<JoinToken> parse_join_token(const std::string& text) {
   const auto is_base36 = [](const std::string& s) {
     return std::ranges::all_of(s, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'); });
   };
+  // The fields are the prefix, the format version, the root CA's digest and the secret.
   if (fields.size() != 4 || fields[0] != "SWMTKN" || fields[1] != "1" || fields[2].size() != 50 ||
       fields[3].size() != 25 || !is_base36(fields[2]) || !is_base36(fields[3]))
     return fail(Code::kInvalid, "invalid join token");

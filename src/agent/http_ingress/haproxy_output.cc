@@ -80,6 +80,7 @@ Result<std::vector<ProxyStat>> parse_proxy_stats(const std::string& text) {
     const auto number = [&](size_t column) {
       return static_cast<uint64_t>(std::max<int64_t>(parse_int(columns[column]).value_or(0), 0));
     };
+    // The row "BACKEND" has a backend's totals. A disabled server has the status "MAINT".
     const std::string& server = columns[stat_column::kServer];
     stats.push_back(
         {.backend = columns[stat_column::kBackend],

@@ -33,6 +33,7 @@ NodeIngress::NodeIngress(Deps deps)
   deps_.certificates.is_proxy_current = [this] {
     return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current() && secondary_.is_ready();
   };
+  // Take over the proxy containers that an earlier daemon has left running.
   proxy_.container().adopt();
   secondary_.instance().container().adopt();
 }

@@ -66,6 +66,7 @@ void ProxyConfig::apply_exclusions() {
       if (previous == loaded_certificates_.end() || previous->second == certificate.pem) continue;
       certificate.pem = previous->second;
     }
+    // Only the primary proxy terminates TLS, so the secondary one gets no private keys.
     if (!proxy_.is_secondary()) pem_files_[name] = certificate.pem;
     certificates_.push_back(std::move(certificate));
   }

@@ -17,6 +17,7 @@ Task<Result<>> ProxyFilter::update(const ServersByBackend& desired, std::set<Pro
   std::set<ProxyTarget> targets;
   for (const auto& [backend, servers] : desired)
     for (const ProxyServer& server : servers) targets.insert(server.target);
+  // `in_use` may only keep a target allowed, because a compromised proxy could report any server in it.
   for (const ProxyServer& server : in_use)
     if (allowed_ && allowed_->contains(server.target)) targets.insert(server.target);
   if (targets == allowed_) co_return Result<>{};

@@ -48,7 +48,8 @@ struct SpareKind {
 
 }  // namespace
 
-// Returns the kinds with middlewares that the most routes have.
+// Returns the most common combinations of middlewares. Each gets spare backends, which a new route with the
+// same rules can take without a reload.
 static std::vector<SpareKind> common_middleware_kinds(std::span<const HttpRoute> routes) {
   std::map<std::string, SpareKind> by_name;
   for (const HttpRoute& route : routes) {

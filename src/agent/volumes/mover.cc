@@ -27,7 +27,7 @@ Task<void> VolumeMover::run(CopyPtr copy, Term term) {
       context_.copies.notify(*copy);
     }
 
-    // The seal belongs to a move that the leader has cancelled.
+    // A move has sealed the copy against writes, and the leader has since cancelled that move.
     if (copy->record.sealed_by_move != 0 && copy->record.sealed_by_move != id) {
       const auto unsealed = co_await unseal(copy);
       if (unsealed) continue;

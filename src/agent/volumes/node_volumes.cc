@@ -189,8 +189,8 @@ std::optional<NodeVolumeReport> NodeVolumes::report() {
 
 void NodeVolumes::run_copy(CopyPtr copy) { scope_.spawn(follow_roles(std::move(copy))); }
 
-// Runs for as long as the copy exists. In each term, it reconciles the data with the role, with retries, and
-// then does the work of that role until the term ends.
+// Runs for as long as the copy exists. A term is a period in which the copy's role and epoch stay the same.
+// In each term, this reconciles the data with the role, with retries, and then does the work of that role.
 Task<void> NodeVolumes::follow_roles(CopyPtr copy) {
   Loop& loop = deps_.loop;
   co_await loop.yield();  // The caller is still applying the assignments.

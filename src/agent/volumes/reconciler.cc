@@ -220,6 +220,7 @@ Task<Result<>> CopyReconciler::create_data(CopyPtr copy, VolumeOperationKind kin
 Result<std::string> CopyReconciler::lock_adoption_source(const VolumeCopy& copy) {
   const CopyPtr source = context_.copies.find_namesake(copy);
   if (!source) return context_.host.lock_local(adoption_lock(copy));
+  // A former primary (nonzero `primary_epoch`) has all the data. A replica has it only if it is promotable.
   if (!source->has_directory || (source->record.primary_epoch == 0 && !source->version.is_promotable))
     return fail(Code::kConflict, "this node has no complete copy of volume " + copy.volume.name);
   if (!context_.host.users(source->id()).empty())

@@ -265,6 +265,7 @@ void VolumeSender::finish_verification(const VolumeCopy& copy, ReplicaLink& link
       {{"node", node}, {"files", std::to_string(result.damaged_count)}, {"paths", paths}});
 }
 
+// Transfer requests are numbered, and an attempt also covers all earlier ones.
 Task<Result<>> VolumeSender::wait_for_attempt(CopyPtr copy, LinkPtr link, uint64_t request, Duration timeout,
                                               std::function<bool()> gives_up) {
   const MonoTime deadline = context_.loop.now() + timeout;

@@ -96,6 +96,7 @@ Task<Result<KeptSnapshot>> VolumeSnapshots::name_latest(CopyPtr copy, std::strin
     co_return fail(Code::kConflict, "volume " + copy->volume.name + " has " +
                                         std::to_string(kMaxNamedSnapshots) + " snapshots: remove some first");
 
+  // If nothing was written after the latest snapshot, it also represents the data at that later time.
   const KeptSnapshot snapshot{std::move(name), copy->version.snapshot,
                               std::max(copy->version.time, copy->unchanged_until), std::move(rule)};
   const std::string tree = tree_name(snapshot);

@@ -127,8 +127,8 @@ Task<TaskSpec> with_current_image(ApiDeps& deps, Service service, ServiceSpec ne
     change_image(task, std::move(image), std::move(platforms));
     co_return task;
   }
-  // An unchanged digest never loses a platform. Nor does an update that replaces no task, because that would
-  // stop some.
+  // The new list may drop a platform only if the update replaces the tasks and the digest may have changed.
+  // If the tasks are meant to stay, dropping a platform would stop those that run on it.
   const bool may_lose_platforms = !keeps_tasks && !(is_same_reference && is_pinned);
   if (may_lose_platforms || std::ranges::includes(platforms, known))
     task.placement.image_platforms = std::move(platforms);

@@ -44,6 +44,7 @@ static Result<std::string> require_listen_address(const std::string& input) {
 static Task<Result<>> handle_init(Api& api, Call& call) {
   CO_TRY(const Json json, co_await read_json_body(call));
   CO_TRY(const auto body, from_json<SwarmInitRequest>(json));
+  // 0 selects the default port. The range is that of IANA's registered ports.
   if (body.data_path_port != 0 && (body.data_path_port < 1024 || body.data_path_port > 49151))
     co_return fail(Code::kInvalid, "VXLAN UDP port number is not in valid range (1024-49151): " +
                                        std::to_string(body.data_path_port));
@@ -64,6 +65,7 @@ static Task<Result<>> handle_init(Api& api, Call& call) {
   CO_TRY(options.transport, initial_transport(api.deps(), body.spec, body.force));
   bool autolock = false;
   CO_TRYV(read_swarm_spec(body.spec, options.spec, options.ca_config, autolock));
+  // The API accepts AutoLockManagers both at the top level and in Spec.EncryptionConfig.
   if (autolock || body.autolock) options.spec.unlock_key = make_unlock_key(api.deps().entropy);
   CO_TRY(const std::string id, co_await api.deps().swarm->init(std::move(options)));
   co_await api.deps().networks.kernel().sync_firewall();  // other nodes may connect after this response

@@ -62,7 +62,8 @@ class LogStreamer {
         path_(json_ ? json_->path() : deps_.containers.logs().path(live_->record)),
         reader_(json_ ? LogReader(path_, [log = json_] { return log->segments(); }) : LogReader(path_)),
         details_(query_.details ? format_log_details(log_attributes(live_->record)) + " " : "") {
-    // The daemon converts a log more often while it has followers.
+    // `json_` is set for the json-file driver, whose files the daemon converts from conmon's raw log. It does
+    // so more often while the log has followers.
     if (json_ && query_.follow) ++json_->followers;
   }
   LogStreamer(const LogStreamer&) = delete;
@@ -77,7 +78,7 @@ class LogStreamer {
     co_await catch_up();
     watch();
     if (query_.tail)
-      // The pending lines are the newest, so the file supplies only the rest of the tail.
+      // `pending_` has the newest lines, which are not in the file yet. The file supplies the rest.
       CO_TRYV(co_await reader_.seek_tail(deps_.loop, *query_.tail - count_pending(),
                                          [this](const LogLine& entry) { return matches(entry); }));
     if (query_.since && !query_.tail) co_await reader_.seek_time(deps_.loop, *query_.since);

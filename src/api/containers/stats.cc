@@ -94,6 +94,7 @@ static Sample take_sample(ApiDeps& deps, const Container& c) {
 }
 
 static Json stats_json(ApiDeps& deps, const Container& c, const Sample& current, const Sample& previous) {
+  // This is Go's zero time. It marks an empty sample, such as the one before the first.
   const char* zero_time = "0001-01-01T00:00:00Z";
   const auto time = [&](const Sample& s) { return s.at ? rfc3339_nano(*s.at) : std::string(zero_time); };
   JsonObject pids;

@@ -111,7 +111,7 @@ class Survey {
   // result of the node that owns it.
   Task<void> probe(Member& member) {
     if (member.result.status != Status::kChecked) co_return;
-    // The tunnel needs none of the probed ports, and nodes monitor their paths in it all the time.
+    // The WireGuard transport needs none of the probed ports, and the nodes already monitor its paths.
     const std::vector<Member*> peers = uses_tunnel_ ? std::vector<Member*>() : peers_of(member);
     DiagnoseRequest step{.step = "probe"};
     std::map<std::string, Member*> owners;  // of the TCP targets

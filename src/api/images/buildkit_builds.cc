@@ -56,6 +56,7 @@ void add_options(const BuildRequest& request, buildkit::SolveRequest& out) {
   const bool has_body = request.remote.empty() || request.remote == "upload-request";
   if (request.remote != "client-session")
     options["context"] = has_body ? "http://buildkit-session/body" : request.remote;
+  // dockerd also treats "." as the default Dockerfile.
   options["filename"] = request.dockerfile == "." ? "Dockerfile" : request.dockerfile;
   if (!request.target.empty()) options["target"] = request.target;
   if (!request.cache_from.empty()) options["cache-from"] = join(request.cache_from, ",");

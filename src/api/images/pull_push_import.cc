@@ -57,6 +57,7 @@ class ProgressStream {
     }
     co_await scope.join();
     CO_TRYV(written);
+    // Before the first line, an error can still become the HTTP status. After it, it must go into the stream.
     if (!call_.http.has_started()) co_return result_;
     if (!result_) CO_TRYV(co_await call_.http.write(progress_error_json(result_.error().message)));
     co_return co_await call_.http.end_chunked();
@@ -68,7 +69,8 @@ class ProgressStream {
     done_ = true;
     line_added_.notify(loop_);
   }
-  // A byte count replaces the layer's last queued line if that is a byte count with the same status.
+  // Queues a line. Consecutive byte counts for the same layer and status are merged into the latest one, so
+  // that a slow client does not make the queue grow.
   void enqueue(ProgressLine line) {
     if (line.current > 0)
       for (auto it = pending_.rbegin(); it != pending_.rend(); ++it) {

@@ -70,7 +70,8 @@ WallTime last_success_in_history(const Store& store, const Service& job) {
 void ClusterCounters::prepare(const Store& before, const Command* command) {
   pending_failures_.clear();
   pending_removals_.clear();
-  // `command` is null when a snapshot replaces the store.
+  // `command` is null when a snapshot replaces the store. A command from before `started_` is being replayed
+  // from the Raft log after a restart.
   if (!command || command->time < started_) return;
   for (const Change& change : command->changes) {
     if (change.kind == Kind::kService && !change.object) pending_removals_.push_back(change.id);

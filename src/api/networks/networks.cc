@@ -216,8 +216,8 @@ static Result<bool> resolve_ip_family(NetworkCreateOptions& request, const char*
   return from_option.value_or(fallback);
 }
 
-// A network takes its settings either from a config-only network or from the request, never from both. A
-// config-only network cannot define who may use a network.
+// A network takes its settings either from a config-only network or from the request, never from both. The
+// ingress, internal, attachable and scope fields belong to the actual network, not to a config-only one.
 static Result<> validate_config_network(const NetworkCreateOptions& request) {
   const Network& network = request.network;
   if (network.config_only &&

@@ -68,6 +68,7 @@ JsonObject add_usage_summaries(JsonObject lists, DiskUsageItems placement) {
     Json& items = lists.at(section.list_key);
     if (items.is_null()) continue;
     JsonObject summary = summarize(items.get_array(), section);
+    // Images share layers, so their total is not the sum of their sizes.
     if (section.total_key) summary["TotalSize"] = lists.at(section.total_key);
 
     if (placement == DiskUsageItems::kInSections) {

@@ -42,8 +42,9 @@ const Json* select_field(const Json& value, std::string_view name) {
   return hidden ? member(*hidden, name) : nullptr;
 }
 
-// Replaces each marked value (see go_value.h) with a plain one. The print functions receive its text, unless
-// the format requires a number or raw bytes.
+// A marked value wraps a JSON value together with the text that Go prints for it, such as "1m0s" (see
+// go_value.h). This unwraps each one. The print functions receive the text, unless the format requires a
+// number or raw bytes.
 void unwrap_arguments(std::string_view function, std::vector<Json>& arguments) {
   const std::string format = function == "printf" && !arguments.empty() ? str(arguments[0]) : "";
   for (Json& argument : arguments) {
@@ -356,6 +357,7 @@ class TemplateExecutor {
 }  // namespace
 
 Result<Template> Template::parse(std::string name, std::string_view text, TemplateFunctions functions) {
+  // "and" and "or" short-circuit, so evaluate_call() implements them instead of the function table.
   const auto is_function = [&](std::string_view function) {
     return function == "and" || function == "or" || functions.contains(function) ||
            template_builtins().contains(function);

@@ -43,6 +43,7 @@ bool apply_annotation_option(BuildOutput& out, std::string_view name, const std:
 // Returns whether an option can be ignored silently. It either concerns the client, attestations or an image
 // store that this engine does not have, or its value describes what the engine does anyway.
 bool can_ignore_silently(const std::string& name, const std::string& value) {
+  // "danging" is BuildKit's own spelling.
   static const std::set<std::string> kAnyValue = {"attestation-inline",
                                                   "attestation-prefix",
                                                   "buildinfo",

@@ -55,6 +55,7 @@ Result<std::vector<RemoteCacheOptions>> parse_cache_imports(const buildkit::Solv
                                                             const std::string& cache_from) {
   std::vector<RemoteCacheOptions> out;
   for (const auto& entry : request.caches().imports()) {
+    // An inline cache is part of an image, so it has no location of its own to import from.
     if (entry.type() == "inline") continue;
     TRY(RemoteCacheOptions cache, parse_cache_options(entry));
     out.push_back(std::move(cache));

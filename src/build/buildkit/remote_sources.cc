@@ -9,6 +9,7 @@ Error unsupported_definition() {
 // Returns the URL that an LLB definition downloads. It fails unless the definition has one remote source and
 // runs no command. buildx adds a file operation that unpacks an archive, which the download does by itself.
 static Result<std::string> remote_source_url(const buildkit::Definition& definition) {
+  // These are the source, that file operation, and the terminal operation that ends every LLB definition.
   constexpr int kMaxOperations = 3;
   std::vector<buildkit::OpSource> sources;
   for (const auto& bytes : definition.ops()) {

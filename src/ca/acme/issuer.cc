@@ -146,9 +146,9 @@ Task<Result<>> Issuer::connect(Client& client) {
   co_return stored;
 }
 
-// Stores the error and the backoff of each host. The Retry-After of an overloaded CA delays the whole
-// account. That of a rate limit, which may concern one domain and last for days, delays only these hosts. So
-// does that of an order that is still being processed.
+// Stores the error and the backoff of each host. If the CA is overloaded, its Retry-After delays the whole
+// account. It delays only these hosts if the order is still being processed, or after a rate limit, which may
+// concern one domain and last for days.
 Task<Result<>> Issuer::store_failure(std::vector<std::string> hosts, Error error,
                                      std::optional<Duration> retry_after) {
   const WallTime now = deps_.loop.wall_now();

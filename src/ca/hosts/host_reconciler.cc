@@ -144,8 +144,8 @@ Result<> HostReconciler::reconcile_routed(const CertificateRequest& request, con
   forget_old_settings(host);
   read_secret(request, host, now, plan);
 
-  // An internal certificate exists only while it is served. One from the future was issued while the clock
-  // was wrong.
+  // A certificate from Panal's internal CA is kept only while the host serves it. One that is not valid yet
+  // was issued while the clock was wrong, and is replaced.
   if (served_source(host) != CertificateSource::kInternal) {
     host.internal = {};
   } else if (host.internal.not_before > now || plan.is_due(acme::default_renewal_time(host.internal), now)) {

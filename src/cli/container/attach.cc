@@ -89,7 +89,8 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
 
   if (has_streams) {
     const Result<StreamEnd> stream_end = relay_streams(std::move(stream), stream_options);
-    // A client that forwards signals is not terminated by SIGPIPE.
+    // A closed stdout normally ends the client with SIGPIPE (see run_command()). A client that forwards
+    // signals reports the error instead.
     if (!stream_end && forwards_signals && output_pipe_broke()) {
       print_error(stream_end.error().message);
       return 1;

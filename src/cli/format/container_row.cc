@@ -67,8 +67,9 @@ std::string format_container_size(const client::ContainerSummary& container) {
 
 }  // namespace
 
-// The order is that of the Docker CLI: runs as they end, then the last run of each group, then remapped
-// ports.
+// Consecutive ports with the same address and protocol (a group) are shown as one range (a run). The order is
+// that of the Docker CLI: runs as they end, then the last run of each group, then the ports that are
+// published under another number.
 std::string format_container_ports(std::vector<client::ContainerPort> ports) {
   std::ranges::stable_sort(ports, {}, [](const client::ContainerPort& port) {
     return std::tie(port.container_port, port.ip, port.host_port, port.protocol);

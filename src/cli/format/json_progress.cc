@@ -63,6 +63,7 @@ void JsonProgressPrinter::update_row(const std::string& id, const std::string& t
 void JsonProgressPrinter::print_message(const Json& message) {
   if (!error_.empty()) return;  // Later messages must not hide the first error.
   if (const Json* aux = find_at(message, {"aux"}); aux && on_aux) on_aux(*aux);
+  // "error" is the older form of "errorDetail". A message may have both, with the same text.
   error_ = string_at(message, {"errorDetail", "message"}) +
            (message.get_object().contains("errorDetail") ? "" : string_at(message, {"error"}));
   if (!error_.empty()) {

@@ -44,7 +44,8 @@ std::optional<Result<>> final_outcome(const client::ServiceInfo& service,
   const bool is_update_completed = service.update_state == UpdateState::kCompleted;
   if (service.update_state != UpdateState::kNone && !is_update_completed) return std::nullopt;
 
-  // The daemon marks the update of a scheduled job as completed unless the user requested a run now.
+  // A job with a cron schedule runs later, so there is nothing to wait for. The daemon marks its update as
+  // completed, unless the user has requested a run now.
   const auto slots = group_by_slot(service, tasks);
   if (service.labels.contains("panal.schedule") && (slots.empty() || is_update_completed)) return Result<>();
 

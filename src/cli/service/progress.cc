@@ -277,6 +277,7 @@ class ServiceWaiter {
     if (service.update_state != UpdateState::kRollbackCompleted || options_.expects_rollback)
       return ExitCode(0);
     print_error("service rolled back: " + service.update_message + last_failure_);
+    // --wait sets `strict`. Its exit code 2 lets a script distinguish a rollback from other failures.
     return ExitCode(options_.strict ? 2 : 1);
   }
 

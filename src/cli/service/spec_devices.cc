@@ -41,6 +41,7 @@ Result<> edit_devices(const Args& args, TaskDevices& devices) {
     return {};
   };
   TRYV(for_each_value("device-rm", remove_device));
+  // `service create` has the plain flags, and `service update` has those that end in -add and -rm.
   for (const char* flag : {"device", "device-add"}) TRYV(for_each_value(flag, add_device));
   if (args.has("gpus")) devices.gpus.clear();
   TRYV(for_each_value("gpus", add_gpus));

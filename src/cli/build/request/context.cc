@@ -124,6 +124,7 @@ static Result<> add_remote_context(const std::string& location, const std::strin
   if (!file.starts_with('/')) return {};
   build.resources.local_dirs["dockerfile"] = fs::path(file).parent_path().string();
   build.set_attribute("filename", fs::path(file).filename().string());
+  // This attribute makes the builder read the Dockerfile from the client although the context is remote.
   build.set_attribute("dockerfilekey", "dockerfile");
   return {};
 }

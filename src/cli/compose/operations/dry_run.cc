@@ -77,6 +77,7 @@ Result<std::string> DryRun::list_containers(const std::string& path) {
   for (Json& container : all) {
     const std::string id = string_at(container, {"Id"});
     if (const auto state = states_.find(id); state != states_.end()) {
+      // An empty state means that the dry run has removed the container.
       if (state->second.empty()) continue;
       container.as_object()["State"] = state->second;
     }

@@ -38,6 +38,7 @@ Result<std::string> read_project_file(const std::string& path) {
   for (;;) {
     const ssize_t n = ::read(file.get(), chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
+    // kConflict lets the loader ignore a directory named .env, such as a Python virtual environment.
     if (n < 0 && errno == EISDIR) return fail(Code::kConflict, "read " + path + ": is a directory");
     if (n < 0) return fail(sys_error(errno, "read", path));
     if (n == 0) return out;

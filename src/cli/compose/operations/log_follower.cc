@@ -234,6 +234,7 @@ bool LogFollower::has_finished() const {
   const std::lock_guard lock(mutex_);
   return std::ranges::none_of(containers_, [&](const auto& entry) {
     const TrackedContainer& container = entry.second;
+    // More output may also come from a container that has yet to start, or that is restarting.
     return container.is_running || container.has_reader || container.is_expected ||
            now < container.may_restart_until;
   });

@@ -61,7 +61,8 @@ class StartupScheduler {
                    ContainersByService containers)
       : ctx_(ctx), project_(project), options_(options), containers_(std::move(containers)) {}
 
-  // Runs until no worker is starting containers and no gate is open. Returns the first error.
+  // Runs until no worker is starting containers and no `depends_on` condition (a Gate) is still being polled.
+  // Returns the first error.
   Result<> run() {
     build_graph();
     for (;;) {
@@ -219,7 +220,7 @@ class StartupScheduler {
 // complete, so merely running is not enough.
 Result<bool> is_ready(const Context& ctx, const ProjectContainer& container, bool is_job) {
   TRY(const client::ContainerDetails state, ctx.client.containers().inspect(container.id));
-  // A job may exit successfully at any moment, whether or not others wait for it.
+  // Exit code 0 counts as ready even without `is_job`, because a one-shot service may have no dependents.
   if (has_exited(state) && state.exit_code == 0) return true;
   if (has_exited(state))
     return fail(Code::kInternal,
