@@ -41,6 +41,7 @@ void RaftPeers::send(raft::Message message, raft::Index match_index) {
     return;
   }
 
+  // Raft tolerates lost messages, so the queue of a slow peer can drop its oldest ones.
   if (box.messages.size() >= kMaxQueuedMessages)
     box.messages.erase(box.messages.begin(), box.messages.begin() + kMaxQueuedMessages / 2);
   box.messages.push_back(std::move(message));

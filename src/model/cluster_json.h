@@ -289,6 +289,7 @@ void fields(A& a, ModeSection& m) {
     a("Replicated", m.replicated);
     a("Global", m.global);
     // reject() fails only if the input has that key, so this fails for a job mode next to another mode.
+    // The API handler rejects Replicated together with Global.
     if (m.replicated || m.global) {
       constexpr const char* kOneMode = "must specify only one service mode";
       a.reject("ReplicatedJob", kOneMode);
@@ -437,6 +438,7 @@ void fields(A& a, Service& s) {
   a("VIPs", s.vips);
   a("Ports", s.ports);
   a.opt("Update", s.update);
+  // A time that is not set is omitted from the output.
   if (A::kReading || s.last_run != WallTime{}) time_field(a, "LastRun", s.last_run);
   if (A::kReading || s.schedule_cursor != WallTime{}) time_field(a, "Scheduled", s.schedule_cursor);
   a.opt("Scaled", s.scaled_replicas);

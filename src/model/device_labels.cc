@@ -121,6 +121,7 @@ Result<std::string> gpu_driver(GpuOptions& options) {
   return driver;
 }
 
+// `label` is one of kDeviceLabels, so the last branch handles the label for privileged mode.
 Result<> parse_label(const std::string& label, const std::string& value, TaskDevices& devices) {
   if (value.size() > kMaxLabelBytes) return fail(Code::kInvalid, "the value is too long");
   if (label == kDevicesLabel) {

@@ -48,6 +48,7 @@ std::optional<DnsQuestion> parse_dns_query(std::string_view packet) {
   const size_t end = read_name(packet, kDnsHeaderBytes, name);
   if (end == std::string_view::npos || end + 4 > packet.size()) return std::nullopt;
   q.name = lower(name);
+  // The name is followed by a 16-bit type and a 16-bit class.
   q.type = read_u16(packet, end);
   q.klass = read_u16(packet, end + 2);
   return q;

@@ -13,6 +13,7 @@ std::optional<Ip4> parse_ip4(std::string_view text) {
   Ip4 ip = 0;
   for (const auto& part : parts) {
     const auto n = parse_int(part);
+    // The range alone would admit "0001" and "-0".
     if (!n || *n < 0 || *n > 255 || part.size() > 3 || part[0] == '-') return std::nullopt;
     ip = ip << 8 | static_cast<Ip4>(*n);
   }

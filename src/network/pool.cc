@@ -52,7 +52,8 @@ void adopt_bridge_addresses(std::vector<IpamPool>& pools, const std::vector<std:
                             bool ipv6) {
   const auto requested =
       std::ranges::find_if(pools, [ipv6](const IpamPool& p) { return is_ipv6(p) == ipv6; });
-  // The first address of this IP version that lies in the user's subnet, if there is one, completes the pool.
+  // The bridge's first address of this IP version supplies the subnet and the gateway that the user has
+  // omitted. If the user has given a subnet, only an address inside it qualifies.
   for (const auto& text : addresses) {
     const auto assigned = parse_subnet(text);
     if (!assigned || assigned->base.ipv6 != ipv6) continue;

@@ -192,6 +192,8 @@ void AddressTracker::protect_nodes() {
   const ManagerPtr& manager = deps_.host.manager();
   if (!manager) return;
   const MonoTime now = deps_.loop.now();
+  // An error means that the host has lost an address that the user gave as a literal IP. Only the user can
+  // replace it, so this case has no time limit.
   const bool waits_for_user = error_since_ && !manager->store().cluster.transport.uses_tunnel();
   if (waits_for_user || (missing_since_ && now - *missing_since_ < kMaxOfflineGrace))
     manager->node_monitor().restart_grace(now);

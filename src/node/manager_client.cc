@@ -24,7 +24,8 @@ std::vector<std::string> ManagerClient::manager_addresses() const {
 
   const ManagerPtr& manager = host_.manager();
   if (directory_.settings().uses_tunnel()) {
-    // A call to the node's own outer address does not use the network.
+    // The leader calls itself at its address outside the tunnel. Such a call does not use the network, so it
+    // works even if the tunnel is broken.
     if (manager)
       add(manager->is_leader() ? identity_.membership().manager_address() : manager->leader_address());
     std::ranges::for_each(directory_.manager_addresses(), add);

@@ -20,6 +20,7 @@ static const TransportSettings& current_settings(const SwarmNode& swarm) {
 void add_transport_info(const SwarmNode& swarm, JsonObject& info) {
   const ManagerPtr& manager = swarm.manager();
   const TransportSettings& settings = current_settings(swarm);
+  // The settings keep their defaults in a swarm that has never tried WireGuard.
   if (settings == TransportSettings{}) return;
 
   JsonObject status{{"Phase", name_of(settings.phase)}};

@@ -33,6 +33,7 @@ void Indexes::for_each_key(Kind, const Node& n, const Visit& visit) {
 
 void Indexes::for_each_key(Kind, const Service& s, const Visit& visit) {
   visit(services_by_name, s.spec.name);
+  // The spec's ports count too, so that a port conflicts with other services even before it is allocated.
   for (const auto* ports : {&s.ports, &s.spec.ports})
     for (const auto& p : *ports)
       if (p.published) visit(services_by_port, published_key(p));

@@ -176,8 +176,8 @@ Plan Planner::plan(WallTime now, Entropy& entropy, const AgentProgress& agents) 
   if (!store_.volumes.empty() && inventory_.have_reservations_changed())
     enqueue_waiting_volumes(&WaitCondition::needs_resources);
   add_volume_subjects(store_, queue_);
-  // The records of the nodes on which services have local volumes are committed first, because the scheduler
-  // reads them from the store. The queue is kept for the next pass, which follows at once.
+  // Changes in the location of local volumes are committed first, because the scheduler reads the locations
+  // from the store. The queue is kept for the next pass, which follows at once.
   if (Command records = record_local_volumes(store_, queue_, now); !records.empty())
     return {.command = std::move(records), .deadline = now};
   Plan plan;

@@ -100,6 +100,7 @@ Differ::LowerEntry Differ::find_lower_entry(const std::vector<size_t>& layer_ind
   LowerEntry found;
   for (const size_t n : layer_indexes) {
     struct stat info;
+    // Skipping the leading slash makes the path relative to the layer.
     if (::fstatat(layers_[n].get(), path.c_str() + 1, &info, AT_SYMLINK_NOFOLLOW) != 0) continue;
     // As in overlayfs, only directories are merged. A whiteout, any other file or an opaque directory hides
     // the layers below it.

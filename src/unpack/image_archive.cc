@@ -120,6 +120,7 @@ Result<> extract_image_archive(const std::string& dir) {
     } else if (const char* hard_link_target = archive_entry_hardlink(entry)) {
       print_file_record(path, clean_path(hard_link_target), "", "", 0);
     } else if (archive_entry_filetype(entry) == AE_IFREG) {
+      // The file is named after its position, so no name from the archive becomes a path on disk.
       const std::string file = std::to_string(n);
       TRY(const auto saved, save_entry(reader.get(), input, archive_entry_size(entry), file, holes));
       print_file_record(path, "", dir + "/" + file, saved.first, saved.second);

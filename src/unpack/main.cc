@@ -102,6 +102,7 @@ int exit_status(Code code) {
 int main(int argc, char** argv) try {
   using namespace panal;
   ::setlocale(LC_CTYPE, "C.UTF-8");  // in other locales, libarchive marks non-ASCII names as binary
+  // Extracted entries must get exactly the modes that the commands request.
   ::umask(0);
   const Result<> result = run({argv + 1, argv + argc});
   if (result) return std::fflush(stdout) == 0 ? 0 : 1;

@@ -173,7 +173,8 @@ void PathSelector::update_relays() {
     direct_managers_ = std::move(direct);
     actions_.has_status_changed = true;
     for (const auto& [index, peer] : peers_)
-      // The available relays have changed, which matters to the active paths that lack a link on both sides.
+      // The available relays have changed. That affects each active path, unless both of its nodes report a
+      // working direct link.
       if (peer.status.first != PathState::kIdle && !peer.session.is_link_shared())
         schedule(index, kImmediately);
   }
@@ -383,7 +384,8 @@ void PathSelector::step_peer(NodeIndex index, MonoTime now) {
   if (output.attempt) device_.reconnect(index, output.attempt->text());
   // A link fails when the peer switches to its next key, and only the device knows whether it has.
   if (!member.next_public_key.empty() && output.probe_link && !session.link().is_up()) reads_.request();
-  // The search will begin with the endpoint to which the device has last followed the peer.
+  // WireGuard updates a peer's endpoint when the peer moves. Read it now, because the search for a working
+  // endpoint will begin there.
   if (output.probe_link && session.link().is_failing()) reads_.request();
   if (output.probe_link) actions_.probes.push_back({index, Channel::kLink});
   if (output.probe_path) actions_.probes.push_back({index, Channel::kPath});
@@ -400,8 +402,9 @@ void PathSelector::step_peer(NodeIndex index, MonoTime now) {
     actions_.transitions.push_back(path_to(member));
 }
 
-// Queues a message for the peer. If both nodes have the link, it takes only that. While the path is in doubt,
-// it takes every route, because any one of them may be the only one.
+// Queues a message for the peer. If both nodes report that their direct link works, the message uses only
+// that link. Otherwise it also goes through the current relay and every directly reachable manager, because
+// any of these routes may be the only one that works.
 void PathSelector::send(const PathMessage& message, const PeerSession& session) {
   const std::string payload = encode_message(message);
   actions_.messages.push_back({{message.to, Channel::kLink}, payload});

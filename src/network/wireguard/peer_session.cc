@@ -172,8 +172,8 @@ void PeerSession::probe(const Context& context, Output& output) {
 
 // Rebuilds this node's offer from the state of the link. Negotiation sends it only if it has changed.
 void PeerSession::update_offer(const Context& context) {
-  // The hold keeps an unstable link out of the offer. It ends early if no relay carries the traffic
-  // meanwhile.
+  // A link that has failed repeatedly is offered only after it has been up for `link_hold_`. That delay ends
+  // early if no relay carries the traffic meanwhile.
   const bool has_working_relay = carrier_ != peer_ && path_.is_up();
   if (!has_working_relay || context.now >= link_up_since_ + link_hold_) link_hold_ = {};
 

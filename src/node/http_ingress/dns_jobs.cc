@@ -75,8 +75,8 @@ Task<Result<>> ServiceDnsJob::remove_copy(ManagerPtr manager) {
   co_return co_await manager->propose(std::move(removal));
 }
 
-// Waits until the copy's task has completed. An error has the reason kInterrupted if this node is no longer
-// the leader.
+// Waits until the task of `service_id`, which is the copy of the user's DNS job, has completed. An error has
+// the reason kInterrupted if this node is no longer the leader.
 Task<Result<>> ServiceDnsJob::wait_for_completion(ManagerPtr manager, std::string service_id) {
   const MonoTime deadline = loop_.now() + acme::kDnsJobTimeout;
   const Store& store = manager->store();

@@ -50,8 +50,8 @@ void SwarmCertificateStore::on_applied(const Store& store) {
   if (store.issuer() || can_inherit() || !routed_services(store).empty()) scope_.spawn(follow(manager));
 }
 
-// Runs until this node stops being a manager. On the leader, it commits the inheritance from the local store,
-// and calls `on_changed` after an election and after each relevant change.
+// Runs until this node stops being a manager. On the leader, it copies this node's standalone ingress state
+// to the swarm (see inheritance()), and calls `on_changed` after an election and after each relevant change.
 Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
   followed_ = manager.get();
   co_await loop_.yield();  // The manager is in the middle of applying a command.

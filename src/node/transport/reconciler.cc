@@ -431,8 +431,9 @@ void TransportReconciler::repeat_report_during_switch() {
 
 // ---- Queries
 
-// A manager behind NAT advertises an address that only its own site reaches, so this adds the hosts at which
-// its tunnel has responded, and those through which this node joined.
+// Returns the managers' addresses outside the tunnel. A manager behind NAT advertises an address that only
+// its own site reaches, so this adds the hosts at which its tunnel has responded, and those through which
+// this node joined.
 std::vector<std::string> TransportReconciler::outer_manager_addresses() const {
   const Membership& membership = deps_.identity.membership();
   std::set<std::string> addresses(membership.join_hosts.begin(), membership.join_hosts.end());

@@ -50,7 +50,8 @@ Task<Result<SyncResponse>> TransportSyncClient::exchange(std::string address) {
   co_return decode_json<SyncResponse>(body);
 }
 
-// While the node has a session, sends the report to the managers whenever the store may have another one.
+// While the node has a session, sends its transport report to the managers until one confirms that the store
+// has it. This repeats whenever the report changes or is invalidated.
 Task<void> TransportSyncClient::report_loop() {
   while (is_running_) {
     if (recorded_ == report_ || !deps_.has_session()) {

@@ -96,8 +96,8 @@ static void review_container_labels(const ServiceSpec& spec, const Service* curr
   }
 }
 
-// Returns the key and the message of each rejection that an update from `current` to `spec` may keep. A label
-// that is invalid must also keep its value.
+// Returns the label key and the message of each routing error that `current` already has, and that therefore
+// does not block its update to `spec`. An invalid label is not tolerated if its value changes.
 static std::set<std::pair<std::string, std::string>> tolerated_rejections(
     const Store& store, const ServiceSpec& spec, const Service& current, std::optional<uint16_t> image_port) {
   RouteReview before = review_spec_routes(store, current.spec, current.meta.id, image_port);

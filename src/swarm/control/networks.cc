@@ -66,6 +66,8 @@ static Result<> check_ingress_network(const Store& store, const Network& network
 // ---- Creation
 
 Result<ClusterNetwork> new_network(const Context& context, Network requested) {
+  // Each node creates its own instance of a macvlan, ipvlan or --config-from network. Any other swarm network
+  // is an overlay, so that tasks on different nodes can reach each other.
   if (uses_parent_interface(requested.driver) || !requested.config_from.empty()) {
     if (requested.driver.empty() || requested.driver == "default") requested.driver = "bridge";
     TRYV(check_node_local_network(context, requested));

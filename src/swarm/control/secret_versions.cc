@@ -23,7 +23,8 @@ Result<std::optional<uint64_t>> parse_version_limit(const Labels& labels) {
   return static_cast<uint64_t>(*n);
 }
 
-// Returns the previous versions of `name`, by version number.
+// Returns the previous versions of `name`, by version number. Each is a separate object with a name such as
+// NAME.v1, and its label distinguishes it from an unrelated object of that name.
 static std::map<int64_t, const SecretObject*> earlier_versions(const Store& store, Kind kind,
                                                                const std::string& name) {
   std::map<int64_t, const SecretObject*> out;

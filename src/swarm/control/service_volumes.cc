@@ -118,6 +118,8 @@ Result<> check_services_can_adopt(const Store& store, const std::string& name) {
     const ServiceSpec& spec = store.service(id)->spec;
     TRYV(check_single_task(spec, name));
     for (const Mount& mount : spec.task.container.mounts)
+      // After the adoption, a mount that names another driver would not use the cluster volume, and the
+      // options of a mount without a driver would be read as those of the panal driver.
       if (mount.type == "volume" && mount.source == name && mount.driver_name != kClusterVolumeDriver &&
           (!mount.driver_name.empty() || !mount.driver_options.empty()))
         return fail(Code::kConflict, fmt::format("service {} mounts volume {} with a driver or with options: "
@@ -127,7 +129,7 @@ Result<> check_services_can_adopt(const Store& store, const std::string& name) {
   return check_data_is_shared(store, name);
 }
 
-// Returns the mount that describes the volume: the first one with options, or else the first one.
+// Returns the mount that describes the volume: the first one with options, or else the last one.
 static const Mount* find_describing_mount(const Store& store, const ServiceSpec& spec,
                                           const std::string& name) {
   const Mount* found = nullptr;

@@ -24,7 +24,8 @@ static constexpr int kMaxTrustedProxies = 4;
 
 // Renders the `global` and `defaults` sections. The keep-alive timeout also bounds how long an old worker
 // forwards requests after a reload. The other timeouts are long, because gRPC streams, server-sent events and
-// WebSockets may be idle. TCP keepalives end the requests to a node that has died.
+// WebSockets may be idle. TCP keepalives end the requests to a node that has died. `tune.maxrewrite` reserves
+// buffer space for added headers, and `redispatch 1` lets each retry choose another server.
 static std::string render_haproxy_globals(const HaproxyOptions& options) {
   std::string out = fmt::format("global\n  maxconn {}\n", options.max_connections);
   if (options.threads > 0) out += fmt::format("  nbthread {}\n", options.threads);
@@ -133,10 +134,10 @@ static constexpr const char* kSecondaryEntry = R"(  bind abns@secondary
   http-request del-header x-panal-client
 )";
 
-// Renders kUnroutedBackend, which responds with 404 or forwards the request to the secondary proxy.
-// Each request to the secondary proxy has a connection of its own, so none is idle when that proxy reloads.
-// gRPC uses HTTP/2, because HTTP/1.1 would drop the trailers of a response that has a Content-Length.
-// Unlike nbsrv(), srv_is_up() still works in an old worker.
+// Renders kUnroutedBackend, which responds with 404 or forwards the request to the secondary proxy. That
+// proxy serves the sites whose rules the primary one lacks until its next reload. Each request to it has a
+// connection of its own, so none is idle when it reloads. gRPC uses HTTP/2, because HTTP/1.1 would drop the
+// trailers of a response that has a Content-Length. Unlike nbsrv(), srv_is_up() still works in an old worker.
 static std::string render_unrouted_backend(const HaproxyOptions& options) {
   if (options.is_secondary)
     return fmt::format("\nbackend {}\n  http-request deny deny_status 404\n", kUnroutedBackend);

@@ -274,6 +274,7 @@ std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const Ingre
     const auto parsed = parse_route_label(value, source, settings, route);
     if (parsed) continue;
     route.error = "invalid label " + quote_label_text(key) + ": " + parsed.error().message;
+    // A label with unknown hosts may have been meant to protect any route of the source, so all of them fail.
     if (route.matches.empty()) source_error = route.error;
   }
   for (HttpRoute& route : routes)

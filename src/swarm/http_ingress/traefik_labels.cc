@@ -53,6 +53,7 @@ TraefikLabels group_traefik_labels(const std::map<std::string, std::string>& lab
     if (!is_traefik_label(label)) continue;
     const std::string key = lower(label.substr(kTraefikPrefix.size()));
     const std::string value(trim(untrimmed));
+    // Traefik's Docker provider and its Swarm provider each have a label for this setting.
     if (key == "docker.network" || key == "swarm.network") {
       out.network = value;
     } else if (key.starts_with("tcp.") || key.starts_with("udp.")) {

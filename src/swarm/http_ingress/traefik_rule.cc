@@ -130,6 +130,7 @@ class TraefikRuleParser {
   // as unsupported and matches every request.
   RouteMatch match_of(const std::string& matcher, const std::string& argument) {
     const std::string name = lower(matcher);
+    // The prefix also covers matchers such as HostRegexp, which leave the rule's hosts unknown.
     const RuleGap gap = name.starts_with("host") ? RuleGap::kHosts : RuleGap::kConditions;
     if (name != "host" && name != "path" && name != "pathprefix")
       return unsupported(gap, "the matcher " + quote_label_text(matcher) + " is not supported").front();

@@ -27,7 +27,7 @@ ServiceSlots::ServiceSlots(Draft& target_draft, const AgentProgress& agents, con
     (task->slot ? slot_by_number(task->slot) : slot_by_node(task->node_id)).tasks.push_back(task);
 }
 
-// Applies the changes that involve no decision. The task of a removed node becomes orphaned, and a task that
+// Updates a task before its slot is reconciled. The task of a removed node becomes orphaned, and a task that
 // already satisfies the new spec adopts its version.
 void ServiceSlots::normalize_task(const ClusterTask& original) {
   const bool is_alive = !is_terminal(original.status.state);

@@ -90,8 +90,9 @@ bool outlived(const ServiceSlots& slots, const ClusterTask& task, const ClusterT
   return stored && is_terminal(stored->status.state) && task.meta.version > stored->meta.version;
 }
 
-// Prepares the slot's first task of the current version. If it replaces a task that ran, it is an update step
-// and awaits a verdict. In a new slot, in a job, or while the rollout is paused, it starts as passed.
+// Prepares the slot's first task of the current version. If it replaces a task that ran, the update must
+// monitor it, so its verdict starts as pending. In a new slot, in a job, or while the rollout is paused, it
+// starts as passed. Returns nullopt if the restart policy forbids a new task.
 std::optional<ClusterTask> first_task_of_version(const ServiceSlots& slots, const Slot& slot) {
   const ClusterTask* predecessor = nullptr;
   bool has_healthy_task = false;  // even if a version in between was unschedulable

@@ -10,6 +10,7 @@ namespace panal {
 uint64_t NetworkAddresses::next_free(uint64_t from, uint64_t end) const {
   while (from < end) {
     const uint64_t next = reserved.next_free(held.next_free(from, end), end);
+    // On the ingress network, each task reaches its node at x.y.z.1 of its own address.
     const bool is_node_address = is_ingress && (next & 0xff) == 1;
     // Skipping reserved addresses can land on a held one, so the search repeats until it no longer advances.
     if (next == from && !is_node_address) break;

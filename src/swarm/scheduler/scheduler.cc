@@ -434,7 +434,8 @@ class Scheduler {
     return it->second;
   }
 
-  // Ranks nodes like choose_node(), but compares the spread branches directly after the failures.
+  // Ranks nodes like choose_node(), but compares the service's task counts in the spread branches directly
+  // after the failures. A branch is a group of nodes with the same value for a placement preference.
   const Node* choose_by_preferences(const ClusterTask& task) {
     const ServiceTaskCounts& task_counts = task_counts_of(task.service_id);
     const SpreadTree& tree = spread_tree_of(task.service_id, task.spec.placement.spread);

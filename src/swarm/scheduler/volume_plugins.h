@@ -7,7 +7,8 @@
 
 namespace panal {
 
-// Returns the first volume driver of the task that the node lacks, or null.
+// Returns the first volume driver of the task that the node lacks, or null. The drivers "local" and "panal"
+// are built in, so they need no plugin.
 inline const std::string* find_missing_volume_plugin(const TaskSpec& spec, const Node& node) {
   for (const Mount& mount : spec.container.mounts) {
     const std::string& driver = mount.driver_name;

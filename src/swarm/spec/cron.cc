@@ -125,6 +125,7 @@ Result<Cron> Cron::parse(const std::string& input, const std::string& zone) {
   // A field that starts with "*" counts as unrestricted even with a step, such as "*/2".
   out.any_day_ = fields[kDay].starts_with('*');
   out.any_weekday_ = fields[kWeekday].starts_with('*');
+  // Only such a schedule runs in both occurrences of the hour that repeats when daylight saving time ends.
   out.every_hour_ = fields[kHour].starts_with('*');
   if (!zone.empty() && !find_zone(zone))
     return fail(Code::kInvalid,

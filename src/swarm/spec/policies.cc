@@ -134,6 +134,7 @@ static Result<AutoscalePolicy> parse_autoscale(const ServiceSpec& spec, const st
   if (!out.cpu && !out.memory && !out.requests && !out.connections)
     return label.error("a scaling target is required, such as cpu=70%, memory=80% or requests=50");
   // Traffic is counted for each network namespace, so such a task would report that of the whole host.
+  // connections= is still accepted, and is documented to count all of the host's connections.
   const auto is_host = [](const NetworkAttachment& n) { return n.target == "host"; };
   if (out.requests && std::ranges::any_of(spec.task.networks, is_host))
     return label.error(

@@ -38,7 +38,8 @@ std::vector<FailoverCandidate> find_failover_candidates(const Store& store, cons
     const VolumeRole role = role_of(volume, id);
     const bool is_ahead = report.epoch > volume.epoch;
     const bool is_unlisted = has_unlisted_copy(status, id) && (is_store_outdated || id == requested_id);
-    // A candidate is a replica, the stored primary if it knows a newer epoch, or an accepted unlisted copy.
+    // A candidate is a replica, or the stored primary if it knows a newer epoch. A node that the store does
+    // not list qualifies with a newer copy only if a member also reports a newer epoch, or the user named it.
     if (role != VolumeRole::kReplica && !(role == VolumeRole::kPrimary && is_ahead) && !is_unlisted) continue;
     // Only a primary reports an interval. A node that the store does not list has no role to report.
     const bool acts_as_primary = is_ahead && report.interval != Duration{};

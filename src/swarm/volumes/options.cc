@@ -95,6 +95,7 @@ static Result<> check_option_name(const std::string& key) {
   static const std::vector<std::string> kKnown = {"replicas",  "interval", "failover",
                                                   "max-pause", "keep",     "backup"};
   if (std::ranges::find(kKnown, key) != kKnown.end()) return {};
+  // These are the local driver's mount options.
   if (key == "type" || key == "device" || key == "o")
     return invalid("the panal driver does not support the option \"" + key +
                    "\": use the local driver to mount a device or a network share");

@@ -120,6 +120,7 @@ static Error translate_runtime_error(const std::string& text, const std::string&
   if (mentions("No such file or directory"))
     return {Code::kInvalid, (name.empty() ? text : "exec: \"" + name + "\": stat " + name) +
                                 ": no such file or directory: unknown"};
+  // Without its first letter, the phrase matches both "Permission" and "permission".
   if (mentions("ermission denied"))
     return {Code::kInvalid,
             (name.empty() ? text : "exec: \"" + name + "\"") + ": permission denied: unknown"};

@@ -104,7 +104,8 @@ Result<std::unique_ptr<Conmon>> CrunRuntime::start_conmon(ConmonOptions spec) {
 }
 
 // Returns conmon's command line for a container. -u and -n are its UUID and name, -P is conmon's own PID
-// file, and -l selects the log driver.
+// file, and -l selects the log driver. With --no-sync-log, conmon does not sync the log to disk when the
+// container exits.
 SpawnOptions CrunRuntime::container_command(const ConmonOptions& spec) {
   SpawnOptions command = conmon_command(spec.id, spec.bundle, make_runtime_wrapper(spec, daemon_oom_score()));
   command.argv.insert(

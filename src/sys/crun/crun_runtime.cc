@@ -67,7 +67,8 @@ SpawnOptions CrunRuntime::conmon_command(const std::string& container, const std
   const auto custom = custom_runtimes_.find(container);
   // crun runs from a read-only mount, passed as descriptor 6, so that it need not re-execute itself.
   const std::string program = custom ? custom->path : program_.add_to(command, 6);
-  // --api-version is a flag without a value.
+  // --api-version is a flag without a value. With --full-attach, conmon does not shorten the path of the
+  // attach socket, so the socket is in `dir`.
   command.argv = {paths_.conmon,
                   "--api-version",
                   "-c",

@@ -25,6 +25,7 @@ static std::set<std::string> containers_being_created(const std::string& state,
     if (std::ranges::find(args, root_flag) == args.end()) continue;
     const auto id_flag = std::ranges::find(args, "-c");  // conmon's flag; the runtime has the ID last
     const std::string id = id_flag != args.end() && id_flag + 1 != args.end() ? id_flag[1] : args.back();
+    // A container ID has 64 hex digits. crun writes the status file once it has created the container.
     if (id.size() == 64 && id.find_first_not_of("0123456789abcdef") == std::string::npos &&
         !exists(state + "/" + id + "/status"))
       out.insert(id);

@@ -16,6 +16,7 @@ void FileRemover::remove_next() {
   const std::string path = paths_.front();
   loop_.offload(
       [files = files_, dir = dir_, path, done] {
+        // The previous deletion must be durable first, so that a crash leaves no gap in the log.
         *done = files->sync_dir(dir);
         if (*done) *done = files->remove(path);
       },

@@ -72,6 +72,7 @@ void RaftKeyRotation::reencrypt_next() {
 bool RaftKeyRotation::start_reencrypting_segment(raft::Index number) {
   const std::string path = log_.segment_path(number);
   const auto reader = files_->open_to_read(path);
+  // The first record of an encrypted file names its key, so the start of the file is enough.
   const auto head = reader ? (*reader)->read(0, 4096) : std::unexpected(reader.error());
   size_t offset = 0;
   const auto old = head ? find_seal(vault_, *head, offset) : std::unexpected(head.error());

@@ -23,6 +23,7 @@ bool RaftLog::has_segment(raft::Index number) const {
 Result<> RaftLog::load(const std::vector<std::string>& names, raft::PersistentState& state) {
   segments_.clear();
   for (const auto& name : names)
+    // A segment's name has its number in hex. A ".new" file is an unfinished replacement of a segment.
     if (name.starts_with("log-") && !name.ends_with(".new"))
       segments_.push_back(std::strtoull(name.c_str() + 4, nullptr, 16));
   std::ranges::sort(segments_);

@@ -33,6 +33,7 @@ std::optional<std::string> decode_record(std::string_view data, size_t& offset) 
   if (offset + kRecordHeaderBytes > data.size()) return std::nullopt;
   const uint32_t size = record_body_size(data.substr(offset));
   uint32_t sum;
+  // The header is the body's size followed by its checksum, with 4 bytes each.
   std::memcpy(&sum, data.data() + offset + 4, 4);
   if (size == 0 || offset + kRecordHeaderBytes + size > data.size()) return std::nullopt;
   std::string body(data.substr(offset + kRecordHeaderBytes, size));

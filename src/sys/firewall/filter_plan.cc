@@ -70,7 +70,8 @@ size_t slot_for_drop_jump(const FilterTable& table, const Rules& rules) {
   return index;
 }
 
-// Bridges whose owner decides what may reach them. Panal's containers get no exception there.
+// Returns the bridges that Docker or libvirt filters. Their rules must also apply to traffic from Panal's
+// containers.
 std::set<std::string> protected_bridges(const FilterTable& table, const FilterSpec& spec) {
   std::set<std::string> out;
   for (const auto& [name, chain] : table) {

@@ -61,6 +61,8 @@ Task<Result<>> apply_edits(AsioLoop& loop, IpVersion version, Backend backend,
                            std::vector<FilterEdit> edits) {
   if (backend == Backend::kNft)
     co_return co_await blocking(loop, [version, edits] { return apply_nft_edits(version, edits); });
+  // --noflush keeps the table's other rules. --wait allows another program 10 seconds to release the xtables
+  // lock.
   std::vector<std::string> argv{command_of(version, backend) + "-restore", "--noflush", "--wait=10"};
   CO_TRYV(co_await run_legacy(loop, std::move(argv), format_iptables_restore(edits)));
   co_return Result<>{};

@@ -140,6 +140,7 @@ Result<std::set<Association>> list_associations(Xfrm& xfrm, uint16_t port) {
   std::set<Association> out;
   TRYV(xfrm.dump(XFRM_MSG_GETSA, [&](const nlmsghdr* h) {
     const auto* info = static_cast<const xfrm_usersa_info*>(mnl_nlmsg_get_payload(h));
+    // Panal marks a network's associations by using its VXLAN port as their request ID.
     if (info->reqid != port || info->id.proto != IPPROTO_ESP) return;
     Association a{text_of(info->saddr, info->family), text_of(info->id.daddr, info->family),
                   ntohl(info->id.spi), ""};
@@ -201,6 +202,7 @@ Result<> update_policy(Xfrm& xfrm, const Policy& policy, const std::string& self
     transform.family = policy.family;
     transform.reqid = port;
     transform.mode = XFRM_MODE_TRANSPORT;
+    // These masks allow every algorithm, so the association alone determines the cipher.
     transform.aalgos = transform.ealgos = transform.calgos = ~0u;
     mnl_attr_put(message.header, XFRMA_TMPL, sizeof transform, &transform);
   }

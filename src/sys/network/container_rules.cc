@@ -91,6 +91,7 @@ Task<Result<>> ContainerRules::set_vips(std::map<std::string, VipTable> tables) 
   Result<> outcome;
   const auto set = [this, &outcome](std::string ns_path, VipTable table) -> Task<void> {
     auto done = co_await set_vips_in(ns_path, std::move(table));
+    // The first error is returned. A namespace that has disappeared with its container is not an error.
     if (!done && outcome && exists(ns_path)) outcome = std::move(done);
   };
   Scope updates;

@@ -31,6 +31,7 @@ ListedRoute parse_route(const nlmsghdr* message) {
   each_attribute(message, sizeof(rtmsg), [&](const nlattr* attribute) {
     const int type = mnl_attr_get_type(attribute);
     if (type == RTA_OIF) route.device = mnl_attr_get_u32(attribute);
+    // replace_route() sends these attributes back, so that the route changes only in its MTU.
     if (type == RTA_DST || type == RTA_GATEWAY || type == RTA_OIF || type == RTA_PREFSRC ||
         type == RTA_PRIORITY || type == RTA_TABLE)
       route.attributes.push_back(copy_attribute(attribute));

@@ -12,7 +12,8 @@ namespace panal::nft {
 
 static constexpr std::string_view kTable = "requests";
 
-// The last packet of each write has the PSH flag, and a packet without payload never does. One bit of the
+// Counts a request each time the container replies to data that it has received over TCP. The last packet of
+// each write has the PSH flag, and a packet without payload never does. The bit 0x04000000 of the
 // connection's mark is set from the request until the response. The other bits belong to the container.
 std::string request_counter_table() {
   return R"(table inet requests { }

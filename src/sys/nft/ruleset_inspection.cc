@@ -210,6 +210,7 @@ Result<std::vector<ClosedChain>> closed_forward_chains() {
     if ((!c.drops && !c.last_rule_drops_all) || c.accepted == (kInSide | kOutSide)) continue;
     const std::string family = family_text(c.table.first);
     const std::string table = family + " " + c.table.second;
+    // iptables-nft gives its chain these names, so the suggested fix is an iptables command.
     const bool iptables = c.table.second == "filter" && c.name == "FORWARD" && c.table.first != Family::kInet;
     std::string remedy;
     for (const std::string side : {"in", "out"}) {

@@ -64,6 +64,7 @@ class OpensslWebCrypto final : public WebCrypto {
     std::string suffix(4, '\0');
     if (!ca || RAND_bytes(writable_bytes(suffix), static_cast<int>(suffix.size())) != 1)
       return openssl_error("create CA");
+    // The random suffix lets a browser trust several ingress CAs at once.
     add_name(X509_get_subject_name(ca.get()), "CN", "Panal ingress CA " + hex(suffix));
     X509_set_issuer_name(ca.get(), X509_get_subject_name(ca.get()));
     add_extension(ca.get(), ca.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
@@ -97,7 +98,8 @@ class OpensslWebCrypto final : public WebCrypto {
                              .not_after = time_of(X509_get0_notAfter(leaf.get()))};
   }
 
-  // The subject stays empty. A CA takes the name from the extension, which has no length limit of 64 bytes.
+  // The subject stays empty, because a common name is limited to 64 bytes. The CA takes the host from the
+  // subjectAltName extension.
   Result<std::string> create_csr(const std::string& key_pem, const std::string& host) override {
     TRY(const std::string name, alternative_name(host));
     TRY(EVP_PKEY * key, read_key(key_pem));

@@ -36,8 +36,8 @@ bool WireguardGo::is_available() { return !find_program(kProgram).empty(); }
 // ---- The process
 
 // Starts wireguard-go in the host's namespace. The program returns once it has created the device and the
-// socket, and leaves a child running. The empty environment keeps LOG_LEVEL from it, with which the child
-// would hold the output pipes open. The one variable distinguishes the processes of several nodes.
+// socket, and leaves a child running. The environment is cleared, because the child would hold the output
+// pipes open if LOG_LEVEL were set. PANAL_TUNNEL_SANDBOX distinguishes the processes of several nodes.
 Task<Result<>> WireguardGo::start_process() {
   std::vector<std::string> argv = {"env",
                                    "--ignore-environment",

@@ -63,6 +63,7 @@ Result<std::vector<std::string>> PoolFileSystem::list_volumes() const {
   std::vector<std::string> names;
   std::error_code error;
   for (std::filesystem::directory_iterator it(root_, error), end; !error && it != end; it.increment(error))
+    // The balloon file and unfinished directories have names that start with a period.
     if (std::string name = it->path().filename(); !name.starts_with('.')) names.push_back(std::move(name));
   if (error && error.value() != ENOENT) return fail(sys_error(error.value(), "list", root_));
   std::ranges::sort(names);

@@ -128,8 +128,9 @@ void SnapshotBuilder::discard() const {
   if (!generation_.empty()) (void)remove_tree(store_.clones_dir() + "/" + generation_);
 }
 
-// Reflinks a file into the generation, and stores the clone's path in `entry`. Returns false if the file
-// changed meanwhile, in which case the clone may be incomplete.
+// Reflinks a file into the generation, which is the directory of this snapshot's new clones, and stores the
+// clone's path in `entry`. Returns false if the file changed meanwhile, in which case the clone may be
+// incomplete.
 Result<bool> SnapshotBuilder::clone_file(FileEntry& entry, int dir, const std::string& name) {
   TRY(const Fd source, open_scanned_file(entry, dir, name));
   const std::string inode = std::to_string(entry.inode);

@@ -142,7 +142,8 @@ Result<> ChangeEncoder::update_regular(const FileEntry& entry, const FileEntry& 
 Result<SparseFile> ChangeEncoder::open_and_record(const FileEntry& entry) {
   auto file = target_.open_data(entry);
   if (!file && !options_.is_changing) return file;
-  // Without a ctime, the next pass reads the file again.
+  // The ctime is cleared if the file could not be opened, or if it is too recent to reveal a further write.
+  // The next pass then reads the file again.
   FileEntry sent = entry;
   if (!file || entry.ctime >= options_.reliable_ctimes_before) sent.ctime = {};
   TRYV(record(sent));

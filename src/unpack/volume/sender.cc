@@ -89,7 +89,7 @@ Result<> Sender::receive_hello() {
   TRY(const Message first, channel_.receive());
   const auto* hello = std::get_if<Hello>(&first);
   if (!hello) return unexpected_message();
-  // A later receiver names its newest version, and still understands this one.
+  // A receiver of a newer release announces a higher protocol version, but still understands this one.
   if (hello->protocol_version < kProtocolVersion) return unexpected_message();
   receiver_version_ = hello->version_id;
   for (;;) {

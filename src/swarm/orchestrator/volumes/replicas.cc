@@ -84,8 +84,8 @@ static void retire_surplus(const VolumeGroup& group, ClusterVolume& volume, std:
   for (; useful.size() > desired; useful.pop_back()) retire_node(volume, useful.back());
 }
 
-// Retires the replicas that are not in `useful`. One that may have a snapshot is retired only when enough
-// others are complete, because it may be all that is left.
+// Retires the replicas that are not in `useful`. A replica that may have a snapshot is retired only when
+// enough others are complete, because it could be the only copy besides the primary's.
 static void retire_replaced(const VolumeGroup& group, ClusterVolume& volume,
                             const std::vector<std::string>& useful, size_t desired) {
   const auto is_complete = [&](const std::string& id) {
