@@ -148,6 +148,7 @@ Result<OpenRequest> Client::open_request(const HttpCall& request) const {
 // Asking for the version first would cost every command a request. Instead, the client assumes the default
 // version, and sends the request again if the daemon rejects it.
 Result<HttpResult> Client::send(const HttpCall& request) const {
+  // In a dry run, the interceptor responds to the requests that would change something.
   if (interceptor_ && request.upload_fd < 0 && request.upgrade.empty()) {
     if (auto response = interceptor_(request.method, request.path, request.body)) {
       TRY(std::string body, std::move(*response));

@@ -175,6 +175,7 @@ void add_personality_rules(JsonArray& rules) {
   constexpr uint64_t kQuery = 0xffffffff, kTopBit = 0x80000000;
   for (const uint64_t value : {kLinux, kLinux32, kUname26, kLinux32 | kUname26, kQuery})
     rules.push_back(if_argument(allow("personality"), 0, "SCMP_CMP_EQ", value));
+  // kQuery has the kNoRandomize bit too, so the mask includes the top bit to exempt it from this rule.
   rules.push_back(
       if_argument(deny("personality"), 0, "SCMP_CMP_MASKED_EQ", kTopBit | kNoRandomize, kNoRandomize));
 }

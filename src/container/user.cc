@@ -38,9 +38,9 @@ Result<uint32_t> parse_id_column(const Row& row, size_t column, const std::strin
                                   row[kName].substr(0, 64) + " in " + file + ": " + kOutOfRange);
 }
 
-// Looks up a user by name or ID in the rows of /etc/passwd. An ID without an entry is valid and gets GID 0. A
-// number is always an ID. Otherwise an image could make `--user 1000` root with an entry named "1000". `name`
-// receives the name of the matching entry, and stays unchanged for an ID without one.
+// Looks up a user by name or ID in the rows of /etc/passwd. A number is always an ID, so that an image cannot
+// make `--user 1000` root with an entry named "1000". An ID without an entry is valid, gets GID 0 and leaves
+// `name` unchanged. Otherwise, `name` receives the name of the entry.
 Result<ResolvedUser> find_user(const std::vector<Row>& users, const std::string& user, std::string& name) {
   ResolvedUser out;
   const bool by_id = is_number(user);

@@ -96,6 +96,7 @@ Result<> StageArguments::declare(const Instruction& instruction, char escape,
     } else if (!values_[name]) {
       values_[name] = build_->global(name);
     }
+    // In BuildKit, an ARG overrides an earlier ENV of the same name. In the legacy builder, ENV always wins.
     if (dialect_ == Dialect::kBuildKit && values_[name]) overriding_env_.insert(name);
   }
   return {};

@@ -21,6 +21,7 @@ Result<> validate_file_list(const std::vector<buildkit::Stat>& entries) {
       return invalid("is not a path inside the directory");
     if (!seen.insert(path).second) return invalid("is listed twice");
     const size_t slash = path.rfind('/');
+    // The parent must be a listed directory, so that no entry is written through a symlink.
     if (slash != std::string_view::npos && !dirs.contains(path.substr(0, slash)))
       return invalid("is listed without its parent directory");
     if (S_ISDIR(unix_mode(entry.mode()))) dirs.insert(path);

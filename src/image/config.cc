@@ -158,6 +158,7 @@ Result<std::string> manifest_with_layers(const std::string& manifest, const std:
     descriptor["size"] = layers[i].size_bytes;
     changed = true;
   }
+  // An unchanged manifest keeps its exact text, and therefore its digest.
   return changed ? dump(json) : manifest;
 }
 

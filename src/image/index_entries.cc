@@ -66,6 +66,7 @@ Result<std::string> rewrite_index(const std::string& index, const std::map<std::
     }
     rewritten.push_back(std::move(entry));
   }
+  // An unchanged index keeps its exact text, and therefore its digest.
   if (rewritten == *entries) return index;
   *entries = std::move(rewritten);
   return dump(json);

@@ -65,6 +65,8 @@ Result<ModeChange> ModeChange::parse(std::string_view text) {
       clause.execute_if_any = has('X');
       // "t" has no effect in a clause that names only "o".
       const mode_t sticky = has('t') && (who == 0 || who & 06770) ? 01000 : 0;
+      // As in chmod(1), a clause that names no class applies to all of them, except for the bits of the
+      // umask.
       clause.allowed_mask = (who ? who : kWithoutSticky & ~kUmask) | sticky;
       clause.clear_mask = (who ? who : kWithoutSticky) | sticky;
       out.clauses_.push_back(clause);

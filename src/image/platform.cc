@@ -69,6 +69,7 @@ ImagePlatform normalize_platform(ImagePlatform p) {
     p.variant = "v6";
   }
   if (!p.variant.empty() && p.variant[0] >= '0' && p.variant[0] <= '9') p.variant = "v" + p.variant;
+  // The baseline variant is implied, so that linux/arm64/v8 equals linux/arm64.
   if ((p.architecture == "arm64" && p.variant == "v8") || (p.architecture == "amd64" && p.variant == "v1"))
     p.variant.clear();
   if (p.architecture == "arm" && p.variant.empty()) p.variant = "v7";

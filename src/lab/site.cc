@@ -64,6 +64,7 @@ bool can_connect(const LabSite& from, const LabSite& to) { return !to.has_router
 // peer's first packet would occupy the port that a node at the site is about to use.
 std::string router_rules(const LabSite& site) {
   std::string limits;
+  // The mask 0x3fff selects the "more fragments" flag and the fragment offset, so it matches every fragment.
   if (site.drops_fragments)
     limits += fmt::format("ip length > {} drop; ip frag-off & 0x3fff != 0 drop; ", site.mtu);
   if (site.drops_udp) limits += "ip protocol udp drop; ";

@@ -107,6 +107,8 @@ Task<Result<>> Dispatcher::on_session(Peer peer, RpcStream& stream) {
   // Leadership may have been lost during the read.
   if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
 
+  // The leader tells the node if it connects from another address than it advertises, so that the node can
+  // detect a NAT.
   const bool has_other_address = peer.address != hello.address;
   const SessionPtr session = open_session(peer.node_id, stream, std::move(hello));
   if (has_other_address) session->observed_address = peer.address;
@@ -197,7 +199,8 @@ void Dispatcher::handle_message(Session& session, AgentMessage message) {
       deps_.autoscaler.record_usage(task_id, usage, now);
   if (message.paths) deps_.paths.record(node_id, std::move(*message.paths));
   if (message.ingress) deps_.ingress.record(node_id, std::move(*message.ingress));
-  // The node's HTTP proxy may still use withdrawn tasks, so the timeout of their drain is deferred.
+  // The node's HTTP proxy may still use tasks that were removed from load balancing, so the leader waits
+  // longer before it stops them.
   if (message.drain_hold_ms > 0) deps_.drains.hold(std::chrono::milliseconds(message.drain_hold_ms), now);
   if (message.volumes && in_term_ && deps_.volumes.record_report(node_id, std::move(*message.volumes), now))
     deps_.wake_leader.notify(deps_.loop);

@@ -131,8 +131,8 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
 
   for (const auto& [id, since] : disconnected_since_) {
     const Node* node = store_.node(id);
-    // A node that is down and has no running deadline cannot change by itself. The end of an outage can still
-    // mark it as expected if it has local volumes.
+    // A node that is down and has no running deadline cannot change by itself. If it has local volumes, the
+    // end of an outage can still set `is_expected`, which makes its tasks wait for it to boot.
     const bool is_settled = node && node->state == NodeState::kDown &&
                             node->restart_grace_until == WallTime{} && !node->is_expected;
     if (!is_settled || (pending_.is_outage_ending && !node->local_volumes.empty())) ids.insert(id);

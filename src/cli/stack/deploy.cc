@@ -63,6 +63,7 @@ Result<int> deploy_stack(Session& session) {
 
   const compose::Context ctx{session.client, session.config, session.bin_dir, session.connection};
   TRY(const int code, compose::deploy_stack(ctx, project, options));
+  // --detach is true by default, so either --detach=false or --wait makes the command wait.
   if (code != 0 || (session.args.get_bool("detach") && !session.args.get_bool("wait"))) return code;
   return wait_for_stack(session, stack);
 }

@@ -60,6 +60,7 @@ Result<int> back_up_swarm(Session& session) {
   }));
   if (text.size() > kMaxBackupBytes) return fail(Code::kTooLarge, "the backup is larger than 1 GiB");
   TRY(const std::string unlock_key, find_unlock_key(text));
+  // Only a swarm with autolock has an unlock key, so only its backup is encrypted.
   if (unlock_key.empty()) {
     text.insert(0, kPlainHeader);
   } else {

@@ -42,6 +42,7 @@ Result<int> print_completion(Session& session) {
   std::string text(shell == "bash" ? kBash : shell == "zsh" ? kZsh : shell == "fish" ? kFish : "");
   if (text.empty())
     return fail(Code::kInvalid, "completion is available for bash, zsh and fish, but not for " + shell);
+  // The script must complete the name under which this program was started, such as "docker".
   constexpr std::string_view kProgramPlaceholder = "panal";
   for (size_t position = 0; (position = text.find(kProgramPlaceholder, position)) != text.npos;
        position += session.program.size())

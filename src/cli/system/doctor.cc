@@ -55,6 +55,7 @@ Problem connection_problem(const Session& session, const Error& error) {
             "The request to the daemon at " + host + " failed: " + error.message,
             "Check the address and the network, and run this on that host.",
             {"panal doctor"}};
+  // The suffix matches the default socket under both /run and /var/run.
   if (!host.ends_with("/run/panal.sock") && exists(std::string(kDefaultSocket)))
     return {"daemon",
             "The daemon at " + host + " is not running, but there is a socket at " +

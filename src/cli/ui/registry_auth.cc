@@ -8,6 +8,7 @@ namespace panal::cli {
 std::optional<CredentialRequest> find_credential_request(const HttpRequest& request) {
   constexpr std::string_view kPrefix = "/engine/distribution/", kSuffix = "/json";
   const std::string requested = url_decode(request.header("x-panal-login"));
+  // Missing credentials are an error (`is_required`) only if the web UI has explicitly requested them.
   if (!requested.empty()) return CredentialRequest{requested, true};
   const std::string pulled = request.path == "/engine/images/create" ? request.param("fromImage") : "";
   if (!pulled.empty()) return CredentialRequest{pulled, false};

@@ -147,6 +147,7 @@ Task<Result<>> StackHandler::route(HttpExchange& http) {
   }
   co_return co_await stream_operation(
       http, [ctx, stack_request, is_removal](Operation& operation) -> Result<> {
+        // In the response stream, "told" is the key of a progress message.
         const auto report = operation.sink_for("told"), warn = operation.sink_for("warning");
         if (is_removal) {
           TRYV(compose::remove_stack(ctx.client, stack_request.upload.stack, report, warn));

@@ -92,6 +92,7 @@ class ConsistencyChecker {
       if (find_sorted(services, dependency.key) || (required && required->text == "false")) continue;
       // A dependency on a disabled service is reported later, when the dependent service starts.
       if (find_sorted(disabled_, dependency.key)) continue;
+      // An implicit dependency, such as one from `links`, has no position in the file.
       return invalid(dependency.mark.line ? dependency.mark : entry.mark,
                      "service \"" + entry.key + "\" depends on undefined service \"" + dependency.key + "\"" +
                          suggest_name(dependency.key, keys_of(&services)));

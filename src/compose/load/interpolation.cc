@@ -89,6 +89,7 @@ class Interpolator {
     if (op == '+' && !is_set) lookup_.on_default(name, "");
     if (op == '+') return is_set ? inner.expand(rest.substr(1)) : std::string();
     if (is_set) return *value;
+    // A stack file keeps $NAME in an operand as it is, unless the operand also contains a ${...}.
     const bool is_literal = lookup_.has_literal_defaults && !rest.contains("${");
     TRY(std::string operand, is_literal ? Result<std::string>(rest.substr(1)) : inner.expand(rest.substr(1)));
     if (op == '-') {

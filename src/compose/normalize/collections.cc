@@ -102,6 +102,7 @@ Result<> normalize_extra_hosts(YamlNode& node, const FieldContext& ctx) {
       bare_address = bare_address.substr(1, bare_address.size() - 2);
     list.items.push_back(YamlNode::string(name + "=" + bare_address, address.mark));
   };
+  // The colon gives the order of the "name:address" strings, in which "db2" comes before "db".
   std::ranges::sort(node.entries, {}, [](const YamlEntry& entry) { return entry.key + ":"; });
   for (const YamlEntry& entry : node.entries) {
     if (entry.value.is_null() && is_stack(ctx)) continue;

@@ -123,7 +123,8 @@ JsonArray container_links(const Project& project, const YamlNode& service, const
 // Returns the EndpointSettings for one of the service's networks. `attachment` may be a null node.
 JsonObject endpoint_request(const YamlNode& attachment, const ContainerParams& params) {
   JsonArray aliases{Json(params.name)};
-  // Only a one-off container has a slug. By default, it does not get the service's aliases.
+  // Only a one-off container of `compose run` has a slug, which is its random ID. It gets the service's
+  // aliases only with --use-aliases.
   if (params.slug.empty() || params.use_aliases) {
     aliases.emplace_back(params.service);
     for (const Json& alias : to_string_array(attachment.find("aliases"))) aliases.push_back(alias);

@@ -7,6 +7,7 @@
 namespace panal::compose {
 namespace {
 
+// Writes each "$" as "$$", so that loading the printed file does not interpolate the values again.
 void escape_dollars(YamlNode& node) {
   for (YamlNode& item : node.items) escape_dollars(item);
   for (YamlEntry& entry : node.entries) escape_dollars(entry.value);

@@ -61,7 +61,7 @@ Result<Nodes> expand_ports(const YamlNode& node) {
   const auto published_range = PortRange::parse(published);
   if (!published.empty() && !published_range)
     return invalid("the published port must be a number up to 65535, or a range");
-  // A published range with a single target stays one entry.
+  // A published range with a single target stays one entry, because the daemon picks one port from it.
   if (published_range && target->size() == 1 && published_range->size() > 1)
     return Nodes{make_port(node.mark, host, target->first, published, protocol)};
   if (published_range && published_range->size() != target->size())

@@ -128,6 +128,8 @@ Result<> check_edits(const OciEdits& e) {
   for (const auto& n : e.nodes) {
     if (n.path.empty()) return invalid("invalid (empty) device path");
     if (n.path[0] != '/') return invalid("device \"" + n.path + "\": the path must be absolute");
+    // The types are those of mknod(1): block, character, unbuffered character and FIFO. The type may be
+    // empty.
     if (n.type.size() > 1 || !std::string_view("bcup").contains(n.type))
       return invalid("device \"" + n.path + "\": invalid type \"" + n.type + "\"");
     if (n.permissions != "none" && n.permissions.find_first_not_of("rwm") != std::string::npos)

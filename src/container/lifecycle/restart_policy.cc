@@ -13,6 +13,7 @@ static constexpr Duration kStableRunTime = 10s;
 bool should_restart(const Container& c, Trigger trigger) {
   // A task runs only once, and the swarm replaces it with a new one.
   if (c.managed_by_swarm || c.is_build_step || c.desired_state == DesiredState::kRemoved) return false;
+  // `docker restart` starts the container itself. If the daemon died before that, the next one starts it.
   if (c.desired_state == DesiredState::kRestart) return trigger == Trigger::kDaemonStart;
   const RestartPolicy& policy = c.host.restart_policy;
   const bool desired_running = c.desired_state == DesiredState::kRunning;

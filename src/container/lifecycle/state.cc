@@ -56,6 +56,7 @@ Error restarting_error(const Container& c) {
 }
 
 Result<> check_not_finished_task(const Container& c) {
+  // A failed first start leaves the phase "created", but records an error.
   const bool never_started = c.state.phase == Phase::kCreated && c.state.error.empty();
   if (!c.managed_by_swarm || is_up(c.state.phase) || never_started) return {};
   return fail(

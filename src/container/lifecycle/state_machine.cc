@@ -354,6 +354,7 @@ Result<> Step::on(const Exited& input) {
   memory().stopping = false;
   memory().interrupted = false;
 
+  // If the record already has the flag, the event was emitted while the container was running.
   if (input.oom_killed && !stored_.state.oom_killed) then(Emit{"oom"});
   then(Emit{"die",
             {{"exitCode", std::to_string(input.exit_code)},

@@ -19,7 +19,7 @@ constexpr int kMaxRawFiles = 1000;  // the daemon deletes them after conversion
 
 // Returns whether a regular expression is safe to compile. regcomp(3) copies the operand of `+`, `?` and
 // {n,m} at every nesting level, so "a++++..." would exhaust memory. This limits the total expansion and
-// rejects consecutive quantifiers, which Go rejects, too.
+// rejects consecutive quantifiers, including non-greedy ones such as "*?".
 bool is_bounded(const std::string& text) {
   size_t copies = 1;
   bool after_quantifier = false;

@@ -38,6 +38,7 @@ Result<> resolve_runtimes(DaemonOptions& options) {
   options.runtime_programs.clear();
   for (const auto& [name, setting] : options.runtimes) {
     TRYV(validate_runtime(name, setting));
+    // Panal runs no containerd shims. The runc shim only wraps an OCI runtime, which Panal can run directly.
     if (!setting.type.empty() && setting.type != kRuncShim) {
       warn_no_effect("runtimes=" + name,
                      setting.type + " is a containerd shim; set path to the runtime's executable instead");

@@ -238,6 +238,7 @@ Result<> normalize_options(DaemonOptions& options) {
   if (options.max_download_attempts < 0)
     return fail(Code::kInvalid,
                 "invalid max download attempts: " + std::to_string(options.max_download_attempts));
+  // With -1, only each container's own stop timeout applies.
   if (options.shutdown_timeout_seconds < -1)
     return fail(Code::kInvalid,
                 "invalid shutdown timeout: " + std::to_string(options.shutdown_timeout_seconds));

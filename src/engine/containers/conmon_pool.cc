@@ -84,8 +84,8 @@ void ConmonPool::on_container_started(const ConmonKind& kind) {
   });
 }
 
-// Replaces the spare with a new one, under a random ID that no container has yet. A failure is ignored,
-// because a container can launch its own conmon.
+// Replaces the spare, a pre-started conmon for the next container, with one under a new random container ID.
+// A failure is ignored, because a container can launch its own conmon.
 void ConmonPool::launch_spare(const ConmonKind& kind) {
   drop_spare();
   if (idle_.size() >= kMaxIdle) return;

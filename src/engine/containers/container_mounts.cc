@@ -172,6 +172,7 @@ Task<bool> ContainerMounts::tear_down(const Container& c) {
 
 // Ends the container's use of a volume, and unmounts the volume if no other container uses it.
 Task<void> ContainerMounts::release_volume(const Container& c, const MountPoint& mount) {
+  // An "unmount" event is published only if this daemon process has published the matching "mount" event.
   if (announced_.erase(c.id + mount.destination) > 0)
     deps_.events.publish("volume", "unmount", mount.name, {{"container", c.id}, {"driver", mount.driver}});
   if (auto released = co_await deps_.volumes.release(mount.name, c.id); !released)

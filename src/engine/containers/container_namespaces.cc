@@ -21,7 +21,8 @@ Result<> ContainerNamespaces::resolve_references(HostConfig& host) const {
   return {};
 }
 
-// `mode` is a HostConfig value such as "host" or "container:ID", and `kind` is a name in /proc/PID/ns.
+// Returns "host", the path of the namespace to join, or "" for a new namespace. `mode` is a HostConfig value
+// such as "host" or "container:ID", and `kind` is a name in /proc/PID/ns.
 Result<std::string> ContainerNamespaces::namespace_for(const Container& c, const std::string& mode,
                                                        const std::string& kind) const {
   if (mode == "host") return mode;

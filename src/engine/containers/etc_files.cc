@@ -35,8 +35,8 @@ static std::string builtin_hosts(HostFiles& files, const Container& c) {
 }
 
 // Returns the addresses that /etc/hosts lists for the container's own hostname, in interface order. Programs
-// advertise the first one, and peers cannot reach those on the ingress network and the egress bridge. One of
-// those endpoints is listed only if the hostname would otherwise not resolve at all.
+// advertise the first one, and peers cannot reach those on the ingress network and the egress bridge
+// (docker_gwbridge). One of those is listed only if the hostname would otherwise not resolve at all.
 static std::vector<std::string> own_addresses(const Container& c, const Networks& networks) {
   std::multimap<int, const Endpoint*> reachable;  // by interface number
   std::multimap<int, const Endpoint*> infrastructure;

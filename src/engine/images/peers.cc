@@ -193,7 +193,7 @@ Task<Result<ImagePeers::Location>> ImagePeers::ask_peer(std::string address, std
 
 // A digest identifies the same image on every node, so the first compatible response wins. A tag that no
 // registry has refers to the image that a user tagged on this node, or else to the one that was tagged last
-// on another node. Copies rank last.
+// on another node. An image that a node has only fetched from a peer ranks last.
 Task<Result<ImagePeers::Location>> ImagePeers::find(std::string reference, PeerScope scope) {
   const auto ref = parse_tagged_reference(reference);
   const bool by_content = !ref || !ref->digest.empty();
@@ -211,8 +211,8 @@ Task<Result<ImagePeers::Location>> ImagePeers::find(std::string reference, PeerS
     const auto remote = co_await ask_peer(address, reference);
     if (!remote) continue;
     if (!best || rank(*remote) > rank(*best)) best = *remote;
-    // An image from a registry also ends the search, because only tags without one are compared by their
-    // time.
+    // An image from a registry also ends the search. Tag times are compared only for images that no registry
+    // has.
     if (remote->is_compatible && (remote->from_registry || by_content)) break;
   }
   if (best && scope == PeerScope::kWorkers) record_worker_warning(reference, *best);

@@ -185,7 +185,8 @@ Task<Result<>> ImagePuller::add_to_store(RegistrySession& session, Job& job) {
   MultiPlatformStore::Source source{.index = job.from_index ? job.top.text : "",
                                     .for_tasks = job.options.for_tasks,
                                     .selects_variant = true};
-  // An image for the build cache takes no name from the user's images.
+  // An image that is pulled for a build gets no tag, and gets the repository digest only if no other image
+  // has it. A name belongs to one image, so the user's image would otherwise lose it.
   if (!job.options.for_builds || !images_.resolve(repo_digest)) source.repo_digests = {repo_digest};
   if (!job.options.for_builds && !tag.empty()) source.tags = {tag};
   MultiPlatformStore store(images_, layers_);

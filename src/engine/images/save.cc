@@ -123,6 +123,7 @@ static Result<ImageArchiveEntry> make_entry(const LayerStore& layers, const Name
                                             const std::vector<NamedImage>& variants, bool is_whole) {
   ImageArchiveEntry entry;
   for (const NamedImage& variant : variants) {
+    // The fallback is the variant that an engine without multi-platform images loads.
     if (variant.variant == named.variant) entry.fallback = entry.images.size();
     entry.images.push_back(stored_content(variant, layers));
   }

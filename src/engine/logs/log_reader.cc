@@ -10,6 +10,7 @@
 namespace panal {
 
 std::optional<LogLine> parse_log_line(std::string_view line) {
+  // A line of json-file is a JSON object, and one of conmon's raw log starts with a timestamp.
   if (line.starts_with('{')) return parse_json_line(line);
   const auto raw = split_log_line(line);
   if (!raw) return std::nullopt;

@@ -116,7 +116,8 @@ std::vector<LogSegment> log_segments(const std::string& path) {
       if (const auto s = segment.compressed ? std::nullopt : status_of(segment.path);
           s && inode_of(*s) == inode_of(*active))
         segment.active = is_numbered = true;
-    // After rotations that the daemon missed, the active file has no number yet, and one number is skipped.
+    // After rotations that the daemon missed, the active file has no number yet. One number is skipped to
+    // mark that lines may be missing before it.
     const uint64_t highest = files.empty() ? 0 : files.rbegin()->first;
     if (!is_numbered)
       files[highest == 0 ? 1 : highest + 2] = {highest == 0 ? 1 : highest + 2, path, false, true};

@@ -216,7 +216,8 @@ Task<std::string> EmbeddedResolver::resolve_query(std::string container_id, std:
   }
   auto response = co_await kernel_.forward_dns(query, upstreams(container_id), transport);
   if (response) co_return *response;
-  // An unknown name without a dot does not exist. For other names, report that no server responded.
+  // No upstream server has responded. A name without a dot is then reported as nonexistent (NXDOMAIN), and
+  // any other as a server failure (SERVFAIL).
   co_return dns_error_response(query, question->name.contains('.') ? kServerFailure : kNoSuchName);
 }
 

@@ -60,8 +60,8 @@ MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listener
   return listeners.has(key, ListenScope::kAnyAddress) ? Conflict::kLoopbackProcess : Conflict::kNone;
 }
 
-// Binds the port on IPv4 and IPv6, or records in `state` what else uses it. Without the IPv4 port there is no
-// IPv6 relay, because it would expose the other user's socket.
+// Binds the port on IPv4 and IPv6, or records in `state` what else uses it. The daemon relays IPv6 traffic to
+// the IPv4 port. If something else holds that port, there is no relay, because it would expose that socket.
 void MeshPorts::try_acquire(const Key& key, State& state, Listeners& listeners) {
   state.has_ipv4 = deps_.acquire(binding(key, false)).has_value();
   state.has_ipv6_relay = state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, true));

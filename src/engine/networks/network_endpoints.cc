@@ -91,6 +91,7 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
     plan.addresses.push_back(endpoint.ip_address + "/" + std::to_string(endpoint.ip_prefix_len));
   if (!endpoint.ip6_address.empty())
     plan.addresses.push_back(endpoint.ip6_address + "/" + std::to_string(endpoint.ip6_prefix_len));
+  // The prefix lengths are those of the link-local subnets, fe80::/64 and 169.254.0.0/16.
   for (const auto& ip : endpoint.ipam.link_local_ips)
     plan.addresses.push_back(ip + (is_ipv6_address(ip) ? "/64" : "/16"));
 

@@ -137,6 +137,7 @@ Task<Result<PluginVolume>> PluginClient::get(std::string volume) {
   if (!json.is_object()) co_return fail(Code::kNotFound, kPluginRefused, "VolumeDriver.Get: no such volume");
   PluginVolume found = read_plugin_volume(json);
   found.name = volume;
+  // The mount point is optional in the response to Get.
   if (found.mountpoint.empty())
     if (const auto path = co_await call("Path", arguments, kPluginTimeout))
       found.mountpoint = plugin_text(*path, "Mountpoint");

@@ -38,6 +38,7 @@ static std::string volume_name_of_removal(const std::string& dir_name) {
 
 // Creates the directories of a local volume, and sets a quota if the volume has the option "size".
 Result<> Volumes::create_directory(const Volume& volume) const {
+  // Others may traverse the directory, so that the root of a user namespace can reach the data.
   TRYV(files_.make_dirs(dir_ + "/" + volume.name, 0701));
   TRYV(files_.make_dirs(volume.mountpoint, 0755));
   TRYV(files_.chown(volume.mountpoint, ids_.root_uid(), ids_.root_gid()));

@@ -145,7 +145,8 @@ class Tunnel {
         co_return fail(Code::kUnavailable, "closed the connection");
       received.append(chunk, 0, *n);
     }
-    // If the browser reused this connection, the daemon could respond to its request for a script.
+    // The browser must not reuse this connection. Its next request would go straight to the daemon, which
+    // could then serve its own scripts as those of the web UI.
     const std::string closing = status == 101 && may_upgrade_ ? "" : "Connection: close\r\n";
     received.insert(received.find("\r\n", begin) + 2, closing + std::string(response_headers));
     co_return received;

@@ -108,6 +108,7 @@ Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, ProgressCallback o
       }
     }
     std::string location;
+    // A registry that declines a cross-repository mount may start an upload instead, which sets `location`.
     if (attempt == 1 && !upload.mount_from.empty() && co_await try_mount(upload, location)) {
       report_done("Mounted from " + upload.mount_from);
       co_return sent;
