@@ -91,12 +91,12 @@ void TunnelPaths::request_step() {
 // Only this coroutine reads and updates the WireGuard device, so a read never overlaps with an update.
 Task<void> TunnelPaths::run() {
   while (is_running_) {
-    if (is_device_in_doubt_ || loop_.now() >= selector_->next_device_read()) co_await read_device();
-    if (!is_device_in_doubt_) co_await step();
+    if (needs_device_read_ || loop_.now() >= selector_->next_device_read()) co_await read_device();
+    if (!needs_device_read_) co_await step();
     if (!is_running_) break;
 
     const MonoTime due = std::min(selector_->next_step(), selector_->next_device_read());
-    if (is_device_in_doubt_)
+    if (needs_device_read_)
       co_await loop_.sleep(kErrorRetryDelay);
     else if (has_events_ || due <= loop_.now())
       co_await loop_.yield();
@@ -107,7 +107,7 @@ Task<void> TunnelPaths::run() {
 
 Task<void> TunnelPaths::read_device() {
   const auto device = co_await tunnel_.peers();
-  is_device_in_doubt_ = !device;
+  needs_device_read_ = !device;
   if (device)
     selector_->on_device_read(*device, loop_.now());
   else
@@ -129,7 +129,7 @@ Task<void> TunnelPaths::step() {
     applied = co_await tunnel_.send_keepalives(std::move(actions.keepalive_keys));
   if (!applied) {
     log::warn("failed to configure the WireGuard peers", {{"error", applied.error().message}});
-    is_device_in_doubt_ = true;
+    needs_device_read_ = true;
   }
   if (!is_running_) co_return;
 
@@ -182,9 +182,9 @@ void TunnelPaths::set_topology(wireguard::Topology topology) {
   if (!selector_) return;
   if (has_new_index) {
     // This node's index, from which its tunnel address derives, has changed, so the selector starts over. It
-    // removes the old peers after the next read of the device, which is_device_in_doubt_ forces.
+    // removes the old peers after the next read of the device, which needs_device_read_ forces.
     create_selector({}, selector_->endpoints());
-    is_device_in_doubt_ = true;
+    needs_device_read_ = true;
     return;
   }
   selector_->set_topology(topology_, loop_.now());

@@ -84,9 +84,9 @@ class TunnelPaths {
   std::unique_ptr<DatagramSocket> socket_;
   std::optional<TunnelForwarding> forwarding_;  // What the tunnel was last set to.
   bool is_running_ = false;
-  bool has_events_ = false;          // The selector has received events since its last step.
-  bool is_device_in_doubt_ = false;  // An update has failed, so the device must be read again.
-  size_t waiter_count_ = 0;          // The running calls of wait_for_peer().
+  bool has_events_ = false;         // The selector has received events since its last step.
+  bool needs_device_read_ = false;  // An update has failed, so the device must be read again.
+  size_t waiter_count_ = 0;         // The running calls of wait_for_peer().
   Event wakeup_;
   Event changed_;
   Scope scope_;

@@ -75,7 +75,7 @@ class NodeIdentity {
   IdentityLock& lock() { return lock_; }
   bool is_member() const { return !membership_.node_id.empty(); }
   // Returns true while the files cannot be decrypted, because autolock waits for the unlock key.
-  bool is_sealed() const { return is_member() && deps_.vault.locked(); }
+  bool is_locked() const { return is_member() && deps_.vault.locked(); }
   // The role in the certificate differs from that in the membership after an interrupted role change.
   bool is_certified_as(NodeRole role) const { return certified_role_ == name_of(role); }
   // Adds the fingerprints by which the leader follows a root rotation.

@@ -107,7 +107,7 @@ Task<Result<>> Dispatcher::on_session(Peer peer, RpcStream& stream) {
   // Leadership may have been lost during the read.
   if (!deps_.raft.is_leader()) co_return redirect_to_leader(deps_.raft.leader_address());
 
-  // The leader tells the node if it connects from another address than it advertises, so that the node can
+  // The leader informs the node if it connects from another address than it advertises, so that the node can
   // detect a NAT.
   const bool has_other_address = peer.address != hello.address;
   const SessionPtr session = open_session(peer.node_id, stream, std::move(hello));

@@ -24,7 +24,7 @@ void NodeMonitor::begin_term(MonoTime now) {
 void NodeMonitor::end_term() {
   restarting_.clear();
   departed_.clear();
-  expected_until_.clear();
+  boot_grace_until_.clear();
   pending_.is_outage_ending = false;
 }
 
@@ -132,9 +132,9 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
   for (const auto& [id, since] : disconnected_since_) {
     const Node* node = store_.node(id);
     // A node that is down and has no running deadline cannot change by itself. If it has local volumes, the
-    // end of an outage can still set `is_expected`, which makes its tasks wait for it to boot.
+    // end of an outage can still set `is_in_boot_grace`, which makes its tasks wait for it to boot.
     const bool is_settled = node && node->state == NodeState::kDown &&
-                            node->restart_grace_until == WallTime{} && !node->is_expected;
+                            node->restart_grace_until == WallTime{} && !node->is_in_boot_grace;
     if (!is_settled || (pending_.is_outage_ending && !node->local_volumes.empty())) ids.insert(id);
   }
 
@@ -150,8 +150,8 @@ std::set<std::string> NodeMonitor::take_nodes_to_check(MonoTime now) {
 void NodeMonitor::update_connected(Node& node) {
   const std::string& id = node.meta.id;
   disconnected_since_.erase(id);
-  expected_until_.erase(id);
-  node.is_expected = false;
+  boot_grace_until_.erase(id);
+  node.is_in_boot_grace = false;
   // A node without its address has a session, but other nodes cannot reach its tasks.
   node.message = connections_.at(id).address_error;
   node.state = node.message.empty() ? NodeState::kReady : NodeState::kDown;
@@ -194,21 +194,22 @@ void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_no
   update_expected(node, now);
 }
 
-// Sets `is_expected`, which makes the tasks that need the node's local volumes wait for it to boot.
+// Sets `is_in_boot_grace`, which makes the tasks that need the node's local volumes wait for it to boot.
 // The deadline is not stored, because the wall clock of a machine without an RTC jumps soon after it boots. A
 // new leader therefore starts the period again.
 void NodeMonitor::update_expected(Node& node, MonoTime now) {
   const std::string& id = node.meta.id;
-  if (pending_.is_outage_ending || node.is_expected) expected_until_.try_emplace(id, now + kBootGrace);
-  const auto deadline = expected_until_.find(id);
-  node.is_expected = node.state == NodeState::kDown && !node.local_volumes.empty() &&
-                     !departed_.contains(id) && deadline != expected_until_.end() && now < deadline->second;
+  if (pending_.is_outage_ending || node.is_in_boot_grace) boot_grace_until_.try_emplace(id, now + kBootGrace);
+  const auto deadline = boot_grace_until_.find(id);
+  node.is_in_boot_grace = node.state == NodeState::kDown && !node.local_volumes.empty() &&
+                          !departed_.contains(id) && deadline != boot_grace_until_.end() &&
+                          now < deadline->second;
 }
 
 // Compares the fields that the monitor maintains.
 static bool has_same_status(const Node& a, const Node& b) {
   return a.state == b.state && a.message == b.message && a.reachable == b.reachable &&
-         a.restart_grace_until == b.restart_grace_until && a.is_expected == b.is_expected &&
+         a.restart_grace_until == b.restart_grace_until && a.is_in_boot_grace == b.is_in_boot_grace &&
          a.description == b.description && a.address == b.address && a.data_address == b.data_address &&
          a.manager_address == b.manager_address && a.raft_id == b.raft_id;
 }
@@ -221,7 +222,7 @@ void NodeMonitor::add_changes(Command& command, MonoTime now, WallTime wall_now,
     // The node has been removed from the swarm.
     if (!stored) {
       disconnected_since_.erase(id);
-      expected_until_.erase(id);
+      boot_grace_until_.erase(id);
       pending_.hellos.erase(id);
       continue;
     }

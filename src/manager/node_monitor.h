@@ -44,7 +44,7 @@ class NodeMonitor {
 
   // Reports that an outage may be ending, because the managers or a node that was down have returned. After a
   // power cut, the nodes that are still absent are probably booting, so those with local volumes are marked
-  // as expected (Node::is_expected) for kBootGrace, once for each absence.
+  // as expected (Node::is_in_boot_grace) for kBootGrace, once for each absence.
   void on_outage_ending() { pending_.is_outage_ending = true; }
 
   void on_connected(const std::string& node_id, AgentMessage hello, MonoTime now);
@@ -92,7 +92,7 @@ class NodeMonitor {
   Pending pending_;
   std::map<std::string, Connection> connections_;
   std::map<std::string, MonoTime> disconnected_since_;
-  std::map<std::string, MonoTime> expected_until_;  // An expired entry stays until its node connects.
+  std::map<std::string, MonoTime> boot_grace_until_;  // An expired entry stays until its node connects.
   std::set<std::string> restarting_;
   std::set<std::string> departed_;
   MonoTime term_start_;

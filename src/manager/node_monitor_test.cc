@@ -101,23 +101,23 @@ TEST_CASE("node monitor: a node with local volumes is expected for a while after
   f.store.nodes.at("a").local_volumes = {{"data", "db"}};
   SUBCASE("without an outage, it is only down") {
     f.after(0s);
-    CHECK(!f.after(kLeaderGrace).is_expected);
+    CHECK(!f.after(kLeaderGrace).is_in_boot_grace);
   }
   SUBCASE("it stays away") {
     f.monitor.on_outage_ending();
     f.after(0s);
-    CHECK(f.after(kLeaderGrace).is_expected);
-    CHECK(!f.after(NodeMonitor::kBootGrace).is_expected);
+    CHECK(f.after(kLeaderGrace).is_in_boot_grace);
+    CHECK(!f.after(NodeMonitor::kBootGrace).is_in_boot_grace);
     f.monitor.on_outage_ending();  // Another node that flaps does not extend the wait.
-    CHECK(!f.after(1s).is_expected);
+    CHECK(!f.after(1s).is_in_boot_grace);
   }
   SUBCASE("it was already down, and then connects") {
     f.after(0s);
     f.after(kLeaderGrace);
     f.monitor.on_outage_ending();
-    CHECK(f.after(1s).is_expected);
+    CHECK(f.after(1s).is_in_boot_grace);
     f.monitor.on_connected("a", {}, f.now);
-    CHECK(!f.after(0s).is_expected);
+    CHECK(!f.after(0s).is_in_boot_grace);
   }
 }
 

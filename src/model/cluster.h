@@ -84,7 +84,7 @@ struct Node {
   std::vector<LocalVolumeUse> local_volumes;  // the `local` volumes that were last used on this node
   // Set for a few minutes if the node is still down after an outage from which other nodes have returned.
   // Meanwhile, the tasks that need its local volumes wait for it.
-  bool is_expected = false;
+  bool is_in_boot_grace = false;
 };
 inline const std::string& data_address(const Node& node) {
   return node.data_address.empty() ? node.address : node.data_address;

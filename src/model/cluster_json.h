@@ -418,7 +418,7 @@ void fields(A& a, Node& n) {
   a.opt("Transport", n.transport);
   if (A::kReading || n.restart_grace_until != WallTime{}) time_field(a, "KeepsUntil", n.restart_grace_until);
   a.opt("LocalVolumes", n.local_volumes);
-  a.opt("Expected", n.is_expected);
+  a.opt("Expected", n.is_in_boot_grace);
 }
 template <class A>
 void fields(A& a, RebalanceStatus& s) {

@@ -202,7 +202,7 @@ void AddressTracker::protect_nodes() {
 // Listens on the new address and saves the membership. A step that fails is repeated with the next check, and
 // a locked node postpones both steps until it has been unlocked.
 void AddressTracker::finish_changes() {
-  if (deps_.identity.is_sealed()) return;
+  if (deps_.identity.is_locked()) return;
   if (needs_listen_) {
     const auto listening = deps_.listener.listen();
     needs_listen_ = !listening;

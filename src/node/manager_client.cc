@@ -16,7 +16,7 @@ static constexpr Duration kNotifyLeaveTimeout = 2s;
 
 std::vector<std::string> ManagerClient::manager_addresses() const {
   std::vector<std::string> addresses;
-  if (identity_.is_sealed()) return addresses;  // The node has no certificate to connect with.
+  if (identity_.is_locked()) return addresses;  // The node has no certificate to connect with.
   const auto add = [&](const std::string& address) {
     if (!address.empty() && std::ranges::find(addresses, address) == addresses.end())
       addresses.push_back(address);

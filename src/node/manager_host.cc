@@ -20,7 +20,7 @@ Result<ManagerPtr> ManagerHost::require_manager() const {
 }
 
 Error ManagerHost::not_manager_error() const {
-  if (deps_.identity.is_sealed()) return swarm_locked_error();
+  if (deps_.identity.is_locked()) return swarm_locked_error();
   if (is_retrying())
     return {Code::kUnavailable,
             "The swarm manager on this node failed to start and is retrying: " + start_error_};

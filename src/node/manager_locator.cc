@@ -84,7 +84,7 @@ void ManagerLocator::on_session_lost() {
 }
 
 bool ManagerLocator::should_search() const {
-  return running_ && enabled_ && !deps_.identity.is_sealed() && !deps_.is_connected();
+  return running_ && enabled_ && !deps_.identity.is_locked() && !deps_.is_connected();
 }
 
 // Returns the locations of the managers that currently respond to this one's Raft node. Raft may have found a
@@ -136,7 +136,7 @@ Task<void> ManagerLocator::run_fallback_search() {
     // The generation counts the phases of switches, so it is 0 in a swarm that has never had a tunnel.
     // `enabled_` is false while WireGuard has the usual port.
     const bool serves = manager && (!enabled_ || manager->store().cluster.transport.generation != 0);
-    if (deps_.is_connected() || deps_.identity.is_sealed()) next_query.reset();
+    if (deps_.is_connected() || deps_.identity.is_locked()) next_query.reset();
     const bool searches = next_query.has_value();
 
     if (serves || searches)

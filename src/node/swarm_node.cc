@@ -167,7 +167,7 @@ std::string SwarmNode::joining_state() const {
 }
 
 std::optional<Error> SwarmNode::lock_error() const {
-  return identity_.is_sealed() ? std::optional(swarm_locked_error()) : std::nullopt;
+  return identity_.is_locked() ? std::optional(swarm_locked_error()) : std::nullopt;
 }
 
 std::string SwarmNode::join_token(NodeRole role) const {
@@ -185,7 +185,7 @@ Task<Result<>> SwarmNode::resume() {
   // Outside a swarm, the cluster volumes start here. On a member, start_agent() starts them.
   if (!is_active() && deps_.volumes) deps_.volumes->start();
   if (!is_active()) co_return Result<>{};
-  if (!identity_.is_sealed()) co_return resume_membership();
+  if (!identity_.is_locked()) co_return resume_membership();
 
   log::warn("the swarm is locked; run docker swarm unlock to start this manager");
   addresses_.reconcile();
@@ -208,7 +208,7 @@ Result<> SwarmNode::resume_membership() {
 }
 
 Task<Result<>> SwarmNode::unlock(std::string key) {
-  if (!identity_.is_sealed()) {
+  if (!identity_.is_locked()) {
     // Only a manager can be locked, so any other node reports that it is not one.
     CO_TRYV(host_.require_manager());
     co_return fail(Code::kConflict, "swarm is not locked");
@@ -282,7 +282,7 @@ Task<Result<std::string>> SwarmNode::init(InitOptions options) {
 // membership in place, so that the user can try again.
 Task<Result<std::string>> SwarmNode::recover_quorum(AddressOptions addresses) {
   joiner_.clear_error();
-  if (identity_.is_sealed()) co_return fail(swarm_locked_error());
+  if (identity_.is_locked()) co_return fail(swarm_locked_error());
   // A node without a Raft ID has no Raft log from which to recover.
   if (!is_active() || raft_id() == 0)
     co_return fail(Code::kInvalid, "--force-new-cluster can only be used on a node that is or was a manager");
@@ -369,7 +369,7 @@ Task<Result<>> SwarmNode::finish_entering(Result<> result) {
 
 Task<Result<>> SwarmNode::update_addresses(AddressOptions options) {
   if (!is_active()) co_return fail(Code::kUnavailable, "This node is not part of a swarm");
-  if (identity_.is_sealed()) co_return fail(swarm_locked_error());
+  if (identity_.is_locked()) co_return fail(swarm_locked_error());
   if (identity_.lock().changing_membership) co_return operation_in_progress();
   co_return co_await addresses_.update(std::move(options));
 }
@@ -425,7 +425,7 @@ Task<Result<>> SwarmNode::leave(bool force) {
     co_return Result<>{};
   }
   if (!is_active()) co_return fail(Code::kUnavailable, "This node is not part of a swarm");
-  if (identity_.is_sealed() && !force)
+  if (identity_.is_locked() && !force)
     co_return fail(Code::kUnavailable,
                    "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this "
                    "message.");

@@ -27,7 +27,7 @@ Task<bool> VolumeAccess::wait_until(std::function<bool()> condition, Duration ti
 }
 
 // Returns why nothing may start to write to the copy, or an empty string.
-std::string VolumeAccess::obstacle(const VolumeCopy& copy) const {
+std::string VolumeAccess::write_block_reason(const VolumeCopy& copy) const {
   if (!copy.error.empty()) return copy.error;
   if (!copy.is_primary()) return "the node is preparing the data";
   if (copy.is_sealed()) return "it is being moved to another node";
@@ -43,7 +43,7 @@ std::string VolumeAccess::wait_reason(const ClusterTask& task,
     const bool is_assigned = copy && copy->ownership == Ownership::kAssigned &&
                              copy->role() == VolumeRole::kPrimary && copy->volume.epoch == volume.epoch;
     const std::string reason = is_assigned
-                                   ? obstacle(*copy)
+                                   ? write_block_reason(*copy)
                                    : "this node is not the primary of epoch " + std::to_string(volume.epoch);
     if (!reason.empty()) return "waiting for volume " + volume.name + ": " + reason;
     if (std::ranges::any_of(context_.host.users(volume.id), is_predecessor, &VolumeUser::container_id))
@@ -101,14 +101,14 @@ Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
   (void)co_await wait_until(is_settled, kReadyTimeout);
   if (copy->role() != VolumeRole::kPrimary) co_return fail(not_here_error(name));
   if (!copy->is_ready)
-    co_return fail(Code::kConflict, "volume " + name + " is not ready: " + obstacle(*copy));
+    co_return fail(Code::kConflict, "volume " + name + " is not ready: " + write_block_reason(*copy));
   co_return copy;
 }
 
 Task<Result<std::string>> VolumeAccess::acquire(std::string name, VolumeUser user) {
   CO_TRY(const CopyPtr copy, co_await find_primary(name));
   (void)co_await wait_until([&] { return leases_.permits_writes(*copy); }, kReadyTimeout);
-  if (const std::string reason = obstacle(*copy); !reason.empty())
+  if (const std::string reason = write_block_reason(*copy); !reason.empty())
     co_return fail(Code::kConflict, "volume " + name + " is not ready: " + reason);
   // If the volume has automatic failover, this puts the container under the watchdog that enforces its lease.
   CO_TRYV(leases_.guard(*copy, user));
@@ -179,7 +179,8 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
   (void)co_await wait_until([&] { return copy->is_ready || !copy->error.empty() || copy->volume.is_removed; },
                             kDataTimeout);
   if (copy->is_primary()) co_return copy;
-  co_return fail(Code::kConflict, copy->volume.is_removed ? copy->operation.error : obstacle(*copy));
+  co_return fail(Code::kConflict,
+                 copy->volume.is_removed ? copy->operation.error : write_block_reason(*copy));
 }
 
 Task<Result<>> VolumeAccess::remove(std::string name) {

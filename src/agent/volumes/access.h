@@ -45,7 +45,7 @@ class VolumeAccess {
   Task<Result<>> remove(std::string name);
 
  private:
-  std::string obstacle(const VolumeCopy& copy) const;
+  std::string write_block_reason(const VolumeCopy& copy) const;
   Error not_here_error(const std::string& name) const;
   Task<Result<CopyPtr>> create_standalone(std::string name, Labels labels, Labels options,
                                           VolumeOperationKind kind);

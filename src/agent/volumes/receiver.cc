@@ -126,7 +126,7 @@ Task<Result<>> VolumeReceiver::serve_offer(CopyPtr copy, const TransferOffer& of
 
   CO_TRYV(co_await prepare_directory(copy, offer));
   // A replica never returns to older data, so it must not go on without a named snapshot.
-  if (const auto followed = co_await snapshots_.follow_named(copy, offer.named); !followed)
+  if (const auto followed = co_await snapshots_.sync_named_snapshots(copy, offer.named); !followed)
     co_return fail(wrap("keep a named snapshot", followed.error()));
 
   VolumeCall call(context_.loop, stream, reception, kOfferTimeout);

@@ -120,7 +120,7 @@ Task<Result<>> VolumeSnapshots::remove_named(CopyPtr copy, std::vector<std::stri
   co_return Result<>{};
 }
 
-Task<Result<>> VolumeSnapshots::follow_named(CopyPtr copy, std::vector<KeptSnapshot> wanted) {
+Task<Result<>> VolumeSnapshots::sync_named_snapshots(CopyPtr copy, std::vector<KeptSnapshot> wanted) {
   std::vector<KeptSnapshot> held;
   for (const KeptSnapshot& snapshot : wanted) {
     const std::string tree = tree_name(snapshot);

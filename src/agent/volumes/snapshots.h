@@ -27,7 +27,7 @@ class VolumeSnapshots {
   Task<Result<>> remove_named(CopyPtr copy, std::vector<std::string> names);
   // Makes a replica's named snapshots follow the primary's list. It can add only those that equal its data.
   // The caller holds the copy's mutex.
-  Task<Result<>> follow_named(CopyPtr copy, std::vector<KeptSnapshot> wanted);
+  Task<Result<>> sync_named_snapshots(CopyPtr copy, std::vector<KeptSnapshot> wanted);
   // Removes the snapshots that nothing needs.
   Task<void> prune(CopyPtr copy);
 

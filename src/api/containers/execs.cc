@@ -134,7 +134,7 @@ static Task<Result<>> start(Api& api, Call& call) {
     client->close_write();
     co_return Result<>{};
   }
-  co_await wait_for_slow_client(deps.loop, call.request());
+  co_await delay_for_python_sdk(deps.loop, call.request());
   const auto& running = *started;
   AttachStream* process = running ? running->attachment() : nullptr;
   if (!process) co_return Result<>{};

@@ -81,7 +81,7 @@ Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input) {
 
 // python3-docker loses output that its buffer reads together with the headers. dockerd is never fast enough
 // to trigger this.
-Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request) {
+Task<void> delay_for_python_sdk(Loop& loop, const HttpRequest& request) {
   if (request.header("user-agent").starts_with("docker-sdk-python")) co_await loop.sleep(25ms);
 }
 
@@ -157,7 +157,7 @@ static Task<Result<>> attach(Api& api, Call& call, AttachProtocol transport) {
   std::unique_ptr<WebSocketStream> socket;
   CO_TRY(Stream * client, co_await hijack_connection(call, transport, tty, socket));
   if (logs) {
-    co_await wait_for_slow_client(deps.loop, request);
+    co_await delay_for_python_sdk(deps.loop, request);
     CO_TRYV(co_await replay_log(deps, live, {.out = out, .err = err}, *client, raw));
   }
   deps.containers.events().emit(live->record, "attach");

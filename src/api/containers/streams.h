@@ -20,7 +20,7 @@ Task<void> close_hijacked(Loop& loop, Stream& client, Scope& input);
 // Returns the Content-Type of a container's output. API 1.42 added a separate type for multiplexed streams.
 std::string stream_type(const HttpRequest& request, bool tty);
 // Delays the first output for clients that lose data which arrives together with the response headers.
-Task<void> wait_for_slow_client(Loop& loop, const HttpRequest& request);
+Task<void> delay_for_python_sdk(Loop& loop, const HttpRequest& request);
 
 // Fails if the container's log driver stores nothing.
 Result<> check_log_readable(const Container& c);

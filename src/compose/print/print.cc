@@ -43,12 +43,12 @@ bool is_ambiguous_scalar(const std::string& text) {
 std::string in_double_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
-    // Each character of kLetters is escaped with the character at the same position in kNames.
-    static constexpr std::string_view kLetters = "\n\t\r\"\\\a\b\v\f\x1b";
-    static constexpr std::string_view kNames = "ntr\"\\abvfe";
-    const size_t letter = kLetters.find(c);
+    // Each character of kEscapedChars is escaped with the character at the same position in kEscapeLetters.
+    static constexpr std::string_view kEscapedChars = "\n\t\r\"\\\a\b\v\f\x1b";
+    static constexpr std::string_view kEscapeLetters = "ntr\"\\abvfe";
+    const size_t letter = kEscapedChars.find(c);
     if (letter != std::string_view::npos)
-      out += std::string("\\") + kNames[letter];
+      out += std::string("\\") + kEscapeLetters[letter];
     else if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f)
       out += fmt::format("\\x{:02X}", static_cast<unsigned char>(c));
     else

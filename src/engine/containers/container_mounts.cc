@@ -82,7 +82,7 @@ Task<Result<>> ContainerMounts::mount_volume(const Container& c, const MountPoin
         if (point.destination == mount.destination) point.source = path;
     }));
   // Both a start and a file operation set up the mounts, but the event is published once until the unmount.
-  if (announced_.insert(c.id + mount.destination).second)
+  if (published_mount_events_.insert(c.id + mount.destination).second)
     deps_.events.publish("volume", "mount", mount.name,
                          {{"container", c.id},
                           {"destination", mount.destination},
@@ -173,7 +173,7 @@ Task<bool> ContainerMounts::tear_down(const Container& c) {
 // Ends the container's use of a volume, and unmounts the volume if no other container uses it.
 Task<void> ContainerMounts::release_volume(const Container& c, const MountPoint& mount) {
   // An "unmount" event is published only if this daemon process has published the matching "mount" event.
-  if (announced_.erase(c.id + mount.destination) > 0)
+  if (published_mount_events_.erase(c.id + mount.destination) > 0)
     deps_.events.publish("volume", "unmount", mount.name, {{"container", c.id}, {"driver", mount.driver}});
   if (auto released = co_await deps_.volumes.release(mount.name, c.id); !released)
     log::warn("failed to unmount a volume", {{"volume", mount.name}, {"error", released.error().message}});

@@ -52,7 +52,7 @@ class ContainerMounts {
 
   Deps deps_;
   std::map<std::string, std::set<std::string>> volume_users_;  // container IDs by volume
-  std::set<std::string> announced_;  // container ID and destination of each "mount" event
+  std::set<std::string> published_mount_events_;  // container ID and destination of each "mount" event
 };
 
 }  // namespace panal

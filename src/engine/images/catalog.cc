@@ -202,7 +202,8 @@ Result<> ImageCatalog::put(Image image) {
   return {};
 }
 
-Result<> ImageCatalog::reserve_names(const std::string& owner_id, const std::vector<std::string>& names) {
+Result<> ImageCatalog::remove_names_from_others(const std::string& owner_id,
+                                                const std::vector<std::string>& names) {
   if (names.empty()) return {};
   const auto is_reserved = [&names](const std::string& name) { return includes_name(names, name); };
   for (auto& [id, image] : images_) {

@@ -55,7 +55,7 @@ class ImageCatalog {
   // Adds or replaces a record. After a failure, the previous record remains.
   Result<> put(Image image);
   // Removes these tags and repository digests from every other image, because a name refers to only one.
-  Result<> reserve_names(const std::string& owner_id, const std::vector<std::string>& names);
+  Result<> remove_names_from_others(const std::string& owner_id, const std::vector<std::string>& names);
   // Changes a record in place, and stores it if `change` returns true.
   Result<> update(const std::string& id, const std::function<bool(Image&)>& change);
   // Deletes a record and returns it. Multi-platform images lose it as a variant.

@@ -212,7 +212,7 @@ Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<s
   image.boot_id = sync_.boot_id();
 
   const std::string id = image.id;
-  CO_TRYV(catalog_.reserve_names(id, sorted_union(image.tags, image.repo_digests)));
+  CO_TRYV(catalog_.remove_names_from_others(id, sorted_union(image.tags, image.repo_digests)));
   CO_TRYV(catalog_.put(std::move(image)));
   schedule_sync(id);
   co_await discard({}, std::move(replaced_blobs));
@@ -299,7 +299,7 @@ Result<> Images::tag(const std::string& name, const std::string& target, TaggedB
   if (by == TaggedBy::kUser)
     for (const NamedImage& variant : catalog_.variants_of(found)) TRYV(claim_for_user(variant.image->id));
   TRYV(found.multi ? catalog_.put(with_tag(*found.multi)) : catalog_.put(with_tag(*found.image)));
-  TRYV(catalog_.reserve_names(id, {new_tag}));
+  TRYV(catalog_.remove_names_from_others(id, {new_tag}));
   publish_event("tag", id, new_tag);
   return {};
 }

@@ -122,7 +122,7 @@ Result<> MultiPlatformStore::store(MultiPlatformImage record, bool for_tasks) {
   std::vector<std::string> names = record.tags;
   add_names(names, record.repo_digests);
   TRYV(catalog.put(std::move(record)));
-  return catalog.reserve_names(id, names);
+  return catalog.remove_names_from_others(id, names);
 }
 
 Result<std::string> MultiPlatformStore::add_variant(const Source& source, const std::string& image_id) {
@@ -155,8 +155,8 @@ Result<std::string> MultiPlatformStore::add_variant(const Source& source, const 
 
 Result<std::string> MultiPlatformStore::assign_names(const Source& source, const std::string& image_id) {
   if (has_other_variant(source, image_id)) return add_variant(source, image_id);
-  TRYV(images_.catalog().reserve_names(image_id, source.tags));
-  TRYV(images_.catalog().reserve_names(image_id, source.repo_digests));
+  TRYV(images_.catalog().remove_names_from_others(image_id, source.tags));
+  TRYV(images_.catalog().remove_names_from_others(image_id, source.repo_digests));
   TRYV(images_.catalog().update(image_id, [&source](Image& image) {
     add_names(image.tags, source.tags);
     add_names(image.repo_digests, source.repo_digests);

@@ -139,7 +139,7 @@ Result<Location> decode_location(const std::string& response, const LayerStore& 
   return location;
 }
 
-bool lacks_own_variant(const Location& location) {
+bool lacks_host_platform_variant(const Location& location) {
   return !location.is_compatible && choose_platform(list_images(location.index), best_host_platform());
 }
 

@@ -16,7 +16,7 @@ std::string encode_location(const ImagePeers::Location& location);
 Result<ImagePeers::Location> decode_location(const std::string& response, const LayerStore& layers);
 
 // Whether the image does not run on this machine, although its index lists a variant that does.
-bool lacks_own_variant(const ImagePeers::Location& location);
+bool lacks_host_platform_variant(const ImagePeers::Location& location);
 
 // The request of /panal.Images/FindVariant.
 struct FindVariantRequest {

@@ -201,7 +201,8 @@ Task<Result<ImagePeers::Location>> ImagePeers::find(std::string reference, PeerS
   if (const auto local = images_.catalog().resolve_content(reference);
       local && scope != PeerScope::kWorkers) {
     best = locate(*local, reference, layers_);
-    const bool may_find_better = by_content ? lacks_own_variant(*best) : is_copy_of_tag(reference, *local);
+    const bool may_find_better =
+        by_content ? lacks_host_platform_variant(*best) : is_copy_of_tag(reference, *local);
     if (!may_find_better) co_return std::move(*best);
   }
   const auto rank = [](const Location& location) {
@@ -392,7 +393,7 @@ Task<Result<std::string>> ImagePeers::ensure(std::string reference, RegistryFetc
 Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetch from_registry,
                                              std::shared_ptr<CancelToken> cancel) {
   auto local = images_.catalog().resolve_content(reference);
-  if (local && lacks_own_variant(locate(*local, reference, layers_)))
+  if (local && lacks_host_platform_variant(locate(*local, reference, layers_)))
     local = fail(Code::kNotFound, "this node has the image only for other platforms");
   // A local copy is replaced if the tag now refers to another image on a manager.
   if (local && is_copy_of_tag(reference, *local)) {
@@ -416,7 +417,7 @@ Task<Result<std::string>> ImagePeers::obtain(std::string reference, RegistryFetc
   const bool by_tag = ref.digest.empty();
   auto found = co_await find(reference, by_tag ? PeerScope::kManagers : PeerScope::kAll);
   // The registry or a worker may have this platform.
-  if (found && !found->is_compatible && (found->from_registry || lacks_own_variant(*found)))
+  if (found && !found->is_compatible && (found->from_registry || lacks_host_platform_variant(*found)))
     found = fail(Code::kNotFound, "No such image: " + ref.familiar() + " for " + host_platform().text());
   // For a tag, the registry goes before a peer whose image may be outdated or is for another platform.
   // `pulled` keeps the result, so that the registry is tried only once.

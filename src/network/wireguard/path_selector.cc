@@ -175,7 +175,7 @@ void PathSelector::update_relays() {
     for (const auto& [index, peer] : peers_)
       // The available relays have changed. That affects each active path, unless both of its nodes report a
       // working direct link.
-      if (peer.status.first != PathState::kIdle && !peer.session.is_link_shared())
+      if (peer.status.first != PathState::kIdle && !peer.session.is_link_up_on_both_sides())
         schedule(index, kImmediately);
   }
 
@@ -409,7 +409,7 @@ void PathSelector::send(const PathMessage& message, const PeerSession& session) 
   const std::string payload = encode_message(message);
   actions_.messages.push_back({{message.to, Channel::kLink}, payload});
   // An offer that gives up the path takes every route too, because the session may end right after it.
-  if (session.is_link_shared() && session.is_direct() && message.offer.is_wanted) return;
+  if (session.is_link_up_on_both_sides() && session.is_direct() && message.offer.is_wanted) return;
   if (session.carrier() != message.to) actions_.messages.push_back({{message.to, Channel::kPath}, payload});
   for (const NodeIndex manager : direct_managers_)
     if (manager != message.to) actions_.messages.push_back({{manager, Channel::kLink}, payload});

@@ -90,12 +90,12 @@ void PeerSession::on_message(const PathMessage& message, Channel channel, MonoTi
     search_.extend_attempt(now);
     link_.probe_now();
   }
-  const bool was_link_shared = is_link_shared();
+  const bool was_link_shared = is_link_up_on_both_sides();
   // A duplicate or outdated message changes nothing else.
   if (!negotiation_.receive(message)) return;
   if (!message.offer.addresses.empty()) search_.set_peer_addresses(message.offer.addresses);
   // The peer has lost the link, so this node checks its own side.
-  if (was_link_shared && !is_link_shared()) link_.probe_now();
+  if (was_link_shared && !is_link_up_on_both_sides()) link_.probe_now();
   if (!path_.is_up()) path_.probe_now();
 }
 
@@ -122,7 +122,7 @@ PeerSession::Output PeerSession::step(const Context& context) {
     set_carrier(agreed, context.now);
   fall_back(context);
   // probe() counts a later failure of the link only if both nodes had agreed on it.
-  if (is_link_shared()) has_used_link_ = true;
+  if (is_link_up_on_both_sides()) has_used_link_ = true;
 
   output.message = negotiation_.poll(context.now, context.max_backoff);
   output.has_ended = has_ended(context);
@@ -133,7 +133,8 @@ PeerSession::Output PeerSession::step(const Context& context) {
 Duration PeerSession::probe_interval(const Liveness& liveness, const Context& context) const {
   if (liveness.is_down()) return kDownProbeInterval;
   // Until the peer has the link too, its next attempt may discard the new WireGuard session.
-  const bool is_link_one_sided = link_.is_up() && negotiation_.is_acknowledged() && !is_link_shared();
+  const bool is_link_one_sided =
+      link_.is_up() && negotiation_.is_acknowledged() && !is_link_up_on_both_sides();
   const bool is_busy = context.upkeep == Upkeep::kFrequent || context.now < busy_until_ || is_link_one_sided;
   return is_busy ? kBusyProbeInterval : kIdleProbeInterval;
 }
@@ -227,7 +228,7 @@ bool PeerSession::has_ended(const Context& context) const {
 // Returns when to repeat an acknowledged offer, so that the managers report the current NAT mappings. A
 // working direct path needs no repetition, and Negotiation retransmits an unacknowledged offer by itself.
 MonoTime PeerSession::next_renewal() const {
-  if (!negotiation_.is_acknowledged() || (is_link_shared() && !path_.is_down())) return kNever;
+  if (!negotiation_.is_acknowledged() || (is_link_up_on_both_sides() && !path_.is_down())) return kNever;
   return negotiation_.last_sent_at() +
          (path_.is_down() ? kUnreachableRenewalInterval : kRelayedRenewalInterval);
 }
@@ -246,7 +247,7 @@ MonoTime PeerSession::next_step(const Context& context) const {
                    next_renewal(), next_fallback()});
 }
 
-bool PeerSession::is_link_shared() const {
+bool PeerSession::is_link_up_on_both_sides() const {
   const auto& peer_offer = negotiation_.peer_offer();
   return negotiation_.own_offer().is_link_up && peer_offer && peer_offer->is_link_up;
 }

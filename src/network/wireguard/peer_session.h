@@ -72,7 +72,7 @@ class PeerSession {
   // True if the direct path works, so that the peer could relay for this node.
   bool is_direct() const { return carrier_ == peer_ && link_.is_up() && path_.is_up(); }
   // True if both nodes have the link, so that messages need no other route.
-  bool is_link_shared() const;
+  bool is_link_up_on_both_sides() const;
   // Says why the path is not direct.
   std::string explain(const std::vector<IpSubnet>& local_addresses) const;
   EndpointSearch& search() { return search_; }

@@ -51,13 +51,14 @@ void SwarmCertificateStore::on_applied(const Store& store) {
 }
 
 // Runs until this node stops being a manager. On the leader, it copies this node's standalone ingress state
-// to the swarm (see inheritance()), and calls `on_changed` after an election and after each relevant change.
+// to the swarm (see make_import_command()), and calls `on_changed` after an election and after each relevant
+// change.
 Task<void> SwarmCertificateStore::follow(ManagerPtr manager) {
   followed_ = manager.get();
   co_await loop_.yield();  // The manager is in the middle of applying a command.
   for (bool was_active = false; !stopping_ && swarm_.manager() == manager;) {
     if (manager->is_leader() && can_inherit()) {
-      if (const auto inherited = co_await propose(inheritance()); !inherited) {
+      if (const auto inherited = co_await propose(make_import_command()); !inherited) {
         log::warn("failed to copy this node's ingress settings to the swarm",
                   {{"error", inherited.error().message}});
         co_await loop_.sleep(kInheritanceRetryDelay);
@@ -85,7 +86,7 @@ bool SwarmCertificateStore::can_inherit() const {
 
 // Returns the command that copies the settings, the issuer and the ACME certificates of the local store to
 // the swarm, as far as the swarm lacks its own.
-Command SwarmCertificateStore::inheritance() const {
+Command SwarmCertificateStore::make_import_command() const {
   Command command;
   if (local_.settings().is_configured && !settings().is_configured) {
     ClusterSettings cluster = store().cluster;

@@ -39,7 +39,7 @@ class SwarmCertificateStore final : public CertificateStore {
   const Store& store() const;
   Task<void> follow(ManagerPtr manager);
   bool can_inherit() const;
-  Command inheritance() const;
+  Command make_import_command() const;
   Task<Result<>> propose(Command command);
 
   Loop& loop_;

@@ -174,7 +174,7 @@ void TransportReconciler::resume(const std::optional<Assignments>& tables) {
   holds_port_ = device_.may_exist();
   on_directory_changed();
   deps_.on_changed();
-  if (!deps_.identity.is_sealed()) start();
+  if (!deps_.identity.is_locked()) start();
 }
 
 void TransportReconciler::start() {

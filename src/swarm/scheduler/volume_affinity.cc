@@ -43,7 +43,7 @@ const Node* LocalVolumePlacement::preferred_node() const {
 
 // Whether the node is down for only a few minutes, and will then accept the task.
 bool LocalVolumePlacement::is_returning(const Node& node) const {
-  return node.state == NodeState::kDown && (node.is_expected || is_node_serving(node)) &&
+  return node.state == NodeState::kDown && (node.is_in_boot_grace || is_node_serving(node)) &&
          node.spec.availability == Availability::kActive && satisfies_placement(task_.spec, node);
 }
 

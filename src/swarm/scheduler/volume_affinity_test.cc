@@ -192,7 +192,7 @@ TEST_CASE("volume affinity: a task waits for a node that is expected to boot") {
   Fixture f;
   f.edit_node("a", [](Node& node) {
     node.state = NodeState::kDown;
-    node.is_expected = true;
+    node.is_in_boot_grace = true;
   });
   f.settle();
   CHECK(f.pending_error() == "waiting for a, which has volume data but is down");
@@ -202,7 +202,7 @@ TEST_CASE("volume affinity: a task waits for a node that is expected to boot") {
     CHECK(f.node_of(f.id) == "a");
   }
   SUBCASE("it stays away") {
-    f.edit_node("a", [](Node& node) { node.is_expected = false; });
+    f.edit_node("a", [](Node& node) { node.is_in_boot_grace = false; });
     f.settle();
     CHECK(f.warning().starts_with("data left on a"));
   }

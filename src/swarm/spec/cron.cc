@@ -126,7 +126,7 @@ Result<Cron> Cron::parse(const std::string& input, const std::string& zone) {
   out.any_day_ = fields[kDay].starts_with('*');
   out.any_weekday_ = fields[kWeekday].starts_with('*');
   // Only such a schedule runs in both occurrences of the hour that repeats when daylight saving time ends.
-  out.every_hour_ = fields[kHour].starts_with('*');
+  out.has_wildcard_hour_ = fields[kHour].starts_with('*');
   if (!zone.empty() && !find_zone(zone))
     return fail(Code::kInvalid,
                 "unknown time zone \"" + zone +
@@ -161,7 +161,7 @@ std::optional<WallTime> Cron::next(WallTime after) const {
     for (int minute = 0; matches_day(day) && minute < 24 * 60; ++minute) {
       if (!(fields_[kHour] >> (minute / 60) & 1) || !(fields_[kMinute] >> (minute % 60) & 1)) continue;
       const std::chrono::seconds local_time = day.time_since_epoch() + std::chrono::minutes(minute);
-      for (const auto& at : to_instants(zone, local_time, every_hour_))
+      for (const auto& at : to_instants(zone, local_time, has_wildcard_hour_))
         if (at && *at > after && (!first || *at < *first)) first = at;
     }
     if (first) return first;

@@ -22,7 +22,7 @@ class Cron {
   bool matches_day(std::chrono::sys_days day) const;
 
   std::array<uint64_t, 5> fields_{};  // a bit set each for minute, hour, day, month and weekday
-  bool any_day_ = false, any_weekday_ = false, every_hour_ = false;
+  bool any_day_ = false, any_weekday_ = false, has_wildcard_hour_ = false;
   std::string zone_;
 };
 

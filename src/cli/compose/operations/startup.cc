@@ -69,11 +69,11 @@ class StartupScheduler {
       if (options_.cancelled && *options_.cancelled) {
         record(Error{Code::kCancelled, "interrupted"});
         ready_.clear();
-        open_.clear();
+        pending_gates_.clear();
       }
-      std::erase_if(open_, [this](Gate* gate) { return poll(*gate); });
+      std::erase_if(pending_gates_, [this](Gate* gate) { return poll(*gate); });
       launch();
-      if (workers_.empty() && open_.empty()) return result_;
+      if (workers_.empty() && pending_gates_.empty()) return result_;
       collect();
     }
   }
@@ -112,7 +112,7 @@ class StartupScheduler {
     if (found == gates_.end()) return;
     for (auto& [condition, gate] : found->second) {
       gate.opened = Clock::now();
-      open_.push_back(&gate);
+      pending_gates_.push_back(&gate);
     }
   }
 
@@ -206,7 +206,7 @@ class StartupScheduler {
   ContainersByService containers_;
   std::map<std::string, size_t> pending_;                   // unmet dependencies of each service to start
   std::map<std::string, std::map<Condition, Gate>> gates_;  // by service and condition
-  std::vector<Gate*> open_;                                 // gates whose service has started
+  std::vector<Gate*> pending_gates_;                        // gates whose service has started
   std::deque<std::string> ready_;
   std::map<std::string, std::thread> workers_;
   Result<> result_;
