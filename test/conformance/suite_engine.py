@@ -178,6 +178,12 @@ class Engine(EngineSuite):
             side.api("GET", f"/containers/{name}/json", arrange=lambda body: {"Healthcheck": body["Config"]["Healthcheck"], "Probe": body["State"]["Health"]["Log"][0]})
         side.docker("ps --filter health=healthy --format '{{.Names}} {{.Status}}'")
 
+    def scenario_inherited_health_settings(self, side):
+        side.docker("build -q -t checked -", input=b"FROM alpine\nHEALTHCHECK --interval=1h --retries=9 CMD true\n")
+        for number, options in enumerate(("--health-cmd false checked", "--health-retries 2 checked", "--no-healthcheck checked", "--health-retries 2 alpine")):
+            side.docker(f"run -d --name app{number} {options} {IDLE}")
+            side.api("GET", f"/containers/app{number}/json", arrange=lambda body: [body["Config"].get("Healthcheck"), "Health" in body["State"]])
+
     def scenario_files(self, side):
         side.write("up/file", "content\n")
         side.docker("run --name app alpine sh -c 'echo x > /new; rm /etc/group; mkdir -p /d/e; ln -s /new /link'")

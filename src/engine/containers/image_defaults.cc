@@ -13,6 +13,17 @@ static void merge_ports(ContainerConfig& config, const ContainerConfig& base) {
     config.exposed_ports.try_emplace(port.contains('/') ? port : port + "/tcp");
 }
 
+// Takes each setting that the user has left empty or zero from the image's health check.
+static HealthConfig with_image_defaults(HealthConfig check, const HealthConfig& image) {
+  if (check.test.empty()) check.test = image.test;
+  if (check.interval == 0) check.interval = image.interval;
+  if (check.timeout == 0) check.timeout = image.timeout;
+  if (check.retries == 0) check.retries = image.retries;
+  if (check.start_period == 0) check.start_period = image.start_period;
+  if (check.start_interval == 0) check.start_interval = image.start_interval;
+  return check;
+}
+
 Result<> merge_image_config(ContainerConfig& config, const Image& image) {
   const ContainerConfig& base = image.config;
   if (config.user.empty()) config.user = base.user;
@@ -39,19 +50,8 @@ Result<> merge_image_config(ContainerConfig& config, const Image& image) {
   } else if (config.entrypoint->size() == 1 && (*config.entrypoint)[0].empty()) {
     config.entrypoint = std::nullopt;
   }
-  // Without a test of its own, the container inherits the image's check, and its nonzero settings override
-  // those of the image.
-  if (!config.healthcheck || config.healthcheck->test.empty()) {
-    const HealthConfig user_values = config.healthcheck.value_or(HealthConfig{});
-    config.healthcheck = base.healthcheck;
-    if (config.healthcheck) {
-      if (user_values.interval) config.healthcheck->interval = user_values.interval;
-      if (user_values.timeout) config.healthcheck->timeout = user_values.timeout;
-      if (user_values.retries) config.healthcheck->retries = user_values.retries;
-      if (user_values.start_period) config.healthcheck->start_period = user_values.start_period;
-      if (user_values.start_interval) config.healthcheck->start_interval = user_values.start_interval;
-    }
-  }
+  if (base.healthcheck)
+    config.healthcheck = with_image_defaults(config.healthcheck.value_or(HealthConfig{}), *base.healthcheck);
   if ((!config.cmd || config.cmd->empty()) && (!config.entrypoint || config.entrypoint->empty()))
     return fail(Code::kInvalid, "no command specified");
   return {};
