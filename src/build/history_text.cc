@@ -45,8 +45,7 @@ Result<std::string> history_text(const Instruction& instruction, const ImageDraf
     case Keyword::kVolume: {
       std::vector<std::string> paths;
       for (const auto& word : instruction.args) {
-        TRY(auto path,
-            instruction.exec_form ? Result<std::string>(word) : expand_word(word, escape, variables));
+        TRY(auto path, expand_word(word, escape, variables));
         paths.push_back(std::move(path));
       }
       return out + " " + history_list(paths);

@@ -83,6 +83,15 @@ Task<Result<>> RunStep::execute() {
   co_return result;
 }
 
+// Returns the part of a cache key that distinguishes ["a b"] from ["a", "b"], whose history texts are equal.
+// It is empty if no word has a space, so that such steps keep the keys that earlier releases stored.
+static std::string word_boundaries(const std::vector<std::string>& words) {
+  std::string out;
+  for (size_t i = 0; i < words.size(); ++i)
+    if (words[i].contains(' ')) out += " " + std::to_string(i) + ":" + std::to_string(words[i].size());
+  return out;
+}
+
 // Takes the step from the cache, or else runs its command and commits the result. `mounts_` must be prepared.
 Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
   std::vector<std::string> argv = command();
@@ -93,7 +102,10 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
   if (!build_args.empty())
     step.created_by =
         "|" + std::to_string(build_args.size()) + " " + join(build_args, " ") + " " + command_line;
-  step.key = deps_.engine.layers.sha256(step.created_by + mounts_.cache_key() + " " + network_mode);
+  const std::string boundaries =
+      word_boundaries(build_args) + (instruction_.exec_form ? word_boundaries(argv) : "");
+  step.key =
+      deps_.engine.layers.sha256(step.created_by + mounts_.cache_key() + " " + network_mode + boundaries);
   // An imported cache is searched by the history text, which must therefore change with the mounted files.
   if (!mounts_.bound_content().empty())
     step.created_by += " # bind:" + deps_.engine.layers.sha256(mounts_.bound_content());

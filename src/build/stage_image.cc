@@ -63,6 +63,9 @@ bool StageImage::is_cache_source(const std::string& id) const {
 bool StageImage::try_local_cache(const std::string& key) {
   const std::string id = StepCache(deps_.engine.loop, deps_.engine.images).find(id_, key, platform_);
   if (id.empty()) return false;
+  // A key is derived from the history text, which is the same for `ENV A=1 B=2` and `ENV A="1 B=2"`.
+  const ContainerConfig& cached = deps_.engine.images.catalog().get(id)->config;
+  if (cached.env != draft_.config.env || cached.labels != draft_.config.labels) return false;
   // In the classic builder, --cache-from replaces the local cache. In BuildKit it adds to it.
   if (!deps_.is_buildkit() && !deps_.request.cache_from.empty() && !is_cache_source(id)) return false;
   advance(id);

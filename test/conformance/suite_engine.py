@@ -262,6 +262,14 @@ class Engine(EngineSuite):
             side.api("GET", f"/v{version}/images/alpine/json")
         side.api("GET", "/v1.99/info")
 
+    def scenario_cache_of_similar_steps(self, side):
+        steps = ('RUN ["touch", "/a b"]', 'RUN ["touch", "/a", "b"]', "ENV A=1 B=2", 'ENV A="1 B=2"', "LABEL a=1 b=2", 'LABEL a="1 b=2"', 'VOLUME ["/$N"]', 'VOLUME ["/$N"]')
+        for number, step in enumerate(steps):
+            argument = "ARG N\n" if "$N" in step else ""
+            side.docker(f"build -q -t app{number} --build-arg N={number} -", input=f"FROM alpine\n{argument}{step}\n".encode())
+            side.docker(f"inspect -f '{{{{json .Config.Env}}}} {{{{with index .Config \"Labels\"}}}}{{{{json .}}}}{{{{end}}}}' app{number}")
+            side.docker(f"run --rm --network none app{number} ls /")
+
     def scenario_build(self, side):
         side.write("app/Dockerfile", 'FROM alpine AS base\nARG V=1\nRUN echo $V > /v\nFROM alpine\nCOPY --from=base /v /v\nCOPY --chown=guest config /etc/app/\nWORKDIR /srv/\n'
                    'ENV A=1\nLABEL l=1\nEXPOSE 80 53/udp\nVOLUME /data\nHEALTHCHECK --interval=1h CMD true\nUSER guest\nCMD cat /v /etc/app/config\n')
