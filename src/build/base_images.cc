@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "image/reference.h"
+#include "image/registry_endpoints.h"
 
 namespace panal {
 
@@ -13,11 +14,8 @@ Task<RegistryAuth> BaseImages::credentials_for(std::string domain) {
     if (auth && (!auth->username.empty() || !auth->identity_token.empty())) co_return *auth;
   }
   RegistryAuth match;
-  // A key is a domain or a URL. Docker Hub's key is "https://index.docker.io/v1/".
-  for (const auto& [registry, auth] : request_.auths)
-    if (registry == domain || registry == "https://" + domain || registry.contains("//" + domain + "/") ||
-        (domain == "docker.io" && registry.contains("index.docker.io")))
-      match = auth;
+  for (const auto& [address, auth] : request_.auths)
+    if (registry_domain(address) == domain) match = auth;
   co_return match;
 }
 

@@ -130,4 +130,10 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
   return out;
 }
 
+std::string registry_domain(std::string_view address) {
+  if (const size_t scheme = address.find("://"); scheme != address.npos) address.remove_prefix(scheme + 3);
+  address = address.substr(0, address.find('/'));
+  return host_part(address) == "index.docker.io" ? "docker.io" : std::string(address);
+}
+
 }  // namespace panal

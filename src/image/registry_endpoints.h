@@ -30,5 +30,8 @@ std::vector<RegistryEndpoint> registry_endpoints(const RegistryOptions& options,
                                                  bool with_mirrors);
 // Returns the host of "host:port", without the brackets of an IPv6 address.
 std::string host_part(std::string_view domain);
+// Returns the domain of the registry that a credential's address selects. The address may be a URL, of which
+// only the host and the port count. Docker Hub's "https://index.docker.io/v1/" becomes "docker.io".
+std::string registry_domain(std::string_view address);
 
 }  // namespace panal

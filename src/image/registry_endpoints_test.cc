@@ -13,6 +13,13 @@ static std::vector<std::string> urls(const RegistryOptions& o, const std::string
 }
 using Urls = std::vector<std::string>;
 
+TEST_CASE("only the host and the port of a credential's address select the registry") {
+  CHECK(registry_domain("https://index.docker.io/v1/") == "docker.io");
+  CHECK(registry_domain("index.docker.io.mirror.test") == "index.docker.io.mirror.test");
+  CHECK(registry_domain("https://mirror.test/index.docker.io") == "mirror.test");
+  CHECK(registry_domain("http://example.test:5000") == "example.test:5000");
+}
+
 TEST_CASE("a registry requires verified TLS unless it is on loopback") {
   CHECK(urls({}, "example.test") == Urls{"https://example.test"});
   for (const std::string local :

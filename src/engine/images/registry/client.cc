@@ -217,13 +217,7 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
 }
 
 Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared_ptr<CancelToken> cancel) {
-  // The address may be a URL, such as "https://index.docker.io/v1/". Only its host and port select the
-  // registry.
-  std::string server = auth.server_address;
-  if (const size_t scheme = server.find("://"); scheme != std::string::npos)
-    server = server.substr(scheme + 3);
-  server = server.substr(0, server.find('/'));
-  if (server.empty() || host_part(server) == "index.docker.io") server = "docker.io";
+  const std::string server = auth.server_address.empty() ? "docker.io" : registry_domain(auth.server_address);
   const auto endpoints = co_await list_endpoints(server, false);
   Result<RegistryLogin> last = fail(Code::kInternal, "no endpoint for " + server);
   for (const auto& endpoint : endpoints) {
