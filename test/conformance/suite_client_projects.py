@@ -207,6 +207,15 @@ class Projects(ClientSuite):
             return result
         self.compare(check, "removed images", observe)
 
+    def case_recreated_volume_spares_other_services(self, check):
+        def observe(side):
+            result = {}
+            for version, line in (("1", "up -d"), ("2", "up -d --yes web")):
+                self.define({"web": service(volumes=["data:/data"]), "other": service()}, volumes={"data": {"labels": {"version": version}}})
+                result[line] = self.step(side, line)
+            return result
+        self.compare(check, "recreated volume", observe)
+
     def case_changed_resources(self, check):
         def define(network_label, volume_label):
             self.define({"web": service(network_mode="", networks=["back"], volumes=["data:/data"])},

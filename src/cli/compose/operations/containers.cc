@@ -32,9 +32,11 @@ ProjectContainer to_project_container(const client::ContainerSummary& summary) {
   return out;
 }
 
-Result<std::vector<ProjectContainer>> list_project_containers(const Context& ctx,
-                                                              const std::string& project) {
-  TRY(const auto summaries, ctx.client.containers().list({.all = true, .filters = project_filter(project)}));
+Result<std::vector<ProjectContainer>> list_project_containers(const Context& ctx, const std::string& project,
+                                                              const std::string& volume) {
+  client::Filters filters = project_filter(project);
+  if (!volume.empty()) filters.add("volume", volume);
+  TRY(const auto summaries, ctx.client.containers().list({.all = true, .filters = filters}));
   std::vector<ProjectContainer> out;
   for (const client::ContainerSummary& summary : summaries) {
     ProjectContainer container = to_project_container(summary);

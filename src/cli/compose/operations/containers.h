@@ -11,7 +11,9 @@ std::string label_value(const client::StringMap& labels, const std::string& name
 ProjectContainer to_project_container(const client::ContainerSummary& summary);
 
 // Returns all containers of a project, including one-off containers, sorted by service and replica number.
-Result<std::vector<ProjectContainer>> list_project_containers(const Context& ctx, const std::string& project);
+// With a `volume`, it returns only those that mount it.
+Result<std::vector<ProjectContainer>> list_project_containers(const Context& ctx, const std::string& project,
+                                                              const std::string& volume = "");
 
 // list_containers_by_service() and list_service_containers() exclude one-off containers.
 using ContainersByService = std::map<std::string, std::vector<ProjectContainer>>;
