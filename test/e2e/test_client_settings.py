@@ -41,6 +41,11 @@ class ClientSettingsTest(OwnHostCase):
             self.assertEqual(self.host.run_in(*command).check().err, "", program)
             os.remove(path)
 
+    def test_a_port_without_a_target_is_rejected_by_that_name(self):
+        for program in CLIENTS:
+            result = self.host.run_in(program, "-H", "unix://" + self.host.socket, "service", "create", "--publish", "published=80", "alpine")
+            self.assertIn("missing mandatory field 'target'", result.err, program)
+
     def test_an_update_replaces_the_external_cas(self):
         certificate = os.path.join(make_ca(os.path.join(self.host.folder, "ca")), "ca.pem")
         self.docker("swarm", "init").check()

@@ -46,7 +46,7 @@ static Result<JsonArray> parse_long_syntax(const std::string& text) {
       return fail(Code::kInvalid, "invalid field key: " + key);
     }
   }
-  if (target.first == 0) return fail(Code::kInvalid, "missing mandatory field '" + text + "'");
+  if (target.first == 0) return fail(Code::kInvalid, "missing mandatory field 'target'");
   return JsonArray{make_port_config(target.first, published.first, protocol, mode)};
 }
 
