@@ -2,11 +2,9 @@
 // components, and runs the daemon.
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/mount.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
 
 #include <cstdio>
 #include <filesystem>
@@ -29,6 +27,7 @@
 #include "daemon/idle_memory.h"
 #include "daemon/instance_locks.h"
 #include "daemon/root_directories.h"
+#include "daemon/secrets_tmpfs.h"
 #include "daemon/security_profiles.h"
 #include "daemon/system_info.h"
 #include "daemon/userns_remap.h"
@@ -72,19 +71,6 @@ class KernelEntropy final : public Entropy {
     return out;
   }
 };
-
-// Secrets never touch the disk. They are stored in a dedicated tmpfs that outlives the daemon, as containers
-// do, and may grow to half of the host's memory. An existing mount is remounted, because older releases used
-// a smaller limit. Returns `dir`.
-Result<std::string> mount_secrets_tmpfs(const std::string& dir) {
-  TRYV(make_dirs(dir, 0700));
-  struct statfs stats{};
-  const bool is_mounted = ::statfs(dir.c_str(), &stats) == 0 && stats.f_type == 0x01021994;  // TMPFS_MAGIC
-  const unsigned long flags = is_mounted ? MS_REMOUNT : 0;  // Not noexec, because a config may be a script.
-  if (::mount("tmpfs", dir.c_str(), "tmpfs", flags, "mode=700,size=50%") != 0 && !is_mounted)
-    return fail(sys_error(errno, "mount tmpfs", dir));
-  return dir;
-}
 
 // Reads the default seccomp profile, and adds it to the security options in `info`.
 Result<SeccompProfiles> prepare_seccomp(const DaemonOptions& options, SystemInfo& info) {
@@ -396,7 +382,8 @@ Result<> run(DaemonOptions options) {
   connect_transport(transport, kernel);
   const auto crypto = make_openssl_crypto();
   ImagePeers peers(loop, transport, images, layers);
-  TRY(const std::string secrets_dir, mount_secrets_tmpfs(options.exec_root + "/secrets"));
+  const std::string secrets_dir = options.exec_root + "/secrets";
+  TRYV(mount_secrets_tmpfs(secrets_dir));
   FetchClient http(loop, entropy, program_dir + "/panal-unpack", options.data_root + "/ingest");
   RegistryServices registry(loop, http, options, images, layers, events);
   peers.pull = std::bind_front(&ImagePuller::pull_for_task, &registry.pull);
