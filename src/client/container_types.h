@@ -40,8 +40,8 @@ struct ContainerSummary {
   std::vector<ContainerMount> mounts;
   std::vector<std::string> networks;  // sorted
   int64_t writable_bytes = 0;         // The sizes are reported only on request.
-  int64_t total_bytes = 0;
-  Json platform;  // an OCI platform, or null
+  int64_t total_bytes = 0;            // includes the image; `ps` shows it as the virtual size
+  Json platform;                      // an OCI platform, or null
 
   bool is_active() const { return state == "running" || state == "paused" || state == "restarting"; }
   static ContainerSummary decode(const Json& json);

@@ -17,6 +17,7 @@ inline constexpr ErrorReason kCommandNotFound{"command not found"};
 inline constexpr ErrorReason kCommandNotExecutable{"command not executable"};
 
 // Reports whether the daemon sent the error, as opposed to a failure of the connection or of the client.
+// `run` chooses its exit code accordingly.
 bool is_daemon_response(const Error& error);
 
 // Returns the "message" field of an error response, or the whole body if it has none.

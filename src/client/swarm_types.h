@@ -57,7 +57,7 @@ struct ServiceInfo : SwarmObject {
   std::optional<int64_t> replicas;  // set for a replicated service
   int64_t total_completions = 0;    // of a replicated job
   int64_t max_replicas_per_node = 0;
-  int64_t job_iteration = 0;
+  int64_t job_iteration = 0;  // identifies a job's latest execution; its tasks have the same value
 
   RestartCondition restart_condition = RestartCondition::kAny;
   int64_t max_restart_attempts = 0;  // 0 means unlimited.
@@ -148,6 +148,7 @@ struct NodeInfo : SwarmObject {
   std::string engine_version;
   std::string trust_root;  // PEM
 
+  // The progress display counts these nodes to estimate how many tasks a global job must complete.
   bool accepts_tasks() const { return state != "down" && availability == "active"; }
   static NodeInfo decode(const Json& json);
 };

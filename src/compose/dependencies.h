@@ -27,7 +27,7 @@ std::vector<Dependency> dependencies_of(const YamlNode& service);
 
 enum class DependencyEdges {
   kAll,
-  kConditions,  // only dependencies with a condition other than `service_started`
+  kConditions,  // omits `service_started`, because a stack may have cycles of those
 };
 
 struct ServiceOrder {

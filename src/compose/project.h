@@ -24,7 +24,8 @@ struct Project {
   YamlNode disabled_services;          // services whose profiles are not enabled
   std::vector<std::string> warnings;
   Dialect dialect = Dialect::kCompose;
-  // The services that others depend on with `service_completed_successfully`.
+  // The services that others depend on with `service_completed_successfully`. A stack deploys them as jobs,
+  // unless they set `deploy.mode` or ask for restarts.
   std::set<std::string> awaited_services;
   // The contents of the seccomp profiles in `security_opt`, by the path as written. A read error is reported
   // only when a container needs the profile.
@@ -39,7 +40,8 @@ struct Project {
   const YamlNode& section(std::string_view name) const;
   // Returns null if the service is undefined or disabled.
   const YamlNode* find_service(std::string_view name) const;
-  // Whether the files define the service, even in a profile that is not enabled.
+  // Whether the files define the service, even in a profile that is not enabled. The containers of any other
+  // service are orphans.
   bool defines_service(std::string_view name) const;
 };
 

@@ -40,14 +40,15 @@ struct OciInputs {
   std::string apparmor;               // the profile; empty for none
   std::string user_ns;                // the namespace file; empty for the host's
   IdMap ids;                          // the ID map of `user_ns`
-  std::vector<MountPoint> submounts;  // bind mounts in addition to the container's
+  std::vector<MountPoint> submounts;  // extra bind mounts that a user namespace requires
   bool mount_mqueue = true;           // at /dev/mqueue
   std::vector<DeviceNode> devices;    // in addition to the default devices
   DeviceNumbers block_devices;        // for the block I/O limits
   OciEdits edits;                     // from device requests; their nodes are in `devices`
-  std::vector<std::string> link_env;  // the variables of linked containers
+  // Variables that are not in the container's record: those of its links, and the secrets of a build step.
+  std::vector<std::string> link_env;
 
-  // Maps a mount destination to the path that is bound there instead of the mount's own source.
+  // For each mount with a subpath, maps its destination to the path that is bound instead of its source.
   std::map<std::string, std::string> source_overrides;
   // Maps a mount destination to the flags of its source's mount: "ro", "nosuid", "nodev" and "noexec". crun
   // 1.8 sets only the listed flags on a bind mount, and a read-only host mount must not become writable.

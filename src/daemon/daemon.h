@@ -21,6 +21,7 @@ struct DaemonDeps {
   SwarmNode& swarm;
   Api& api;
   HttpServer& server;
+  // Passes reloaded settings to the device policy, the registry client and the cluster volumes.
   std::function<void(const DaemonOptions&)> on_reload;
 };
 

@@ -14,7 +14,7 @@ Task<HostFacts> collect_host_facts(AsioLoop& loop, DaemonOptions options);
 // Collects the facts about this process and the host's routes. This function blocks.
 DaemonFacts collect_daemon_facts(const DaemonOptions& options, Crypto& crypto);
 // Finds the firewalls other than Panal's that may drop incoming packets: ufw, legacy iptables, and nftables
-// input chains.
+// input chains. They determine which commands `panal doctor` suggests for a blocked port.
 Task<InputFilters> collect_input_filters(AsioLoop& loop);
 
 // Implements `panald --diagnose`, which prints a JSON report for a host whose daemon is not running.

@@ -11,7 +11,7 @@ struct InstanceLocks {
 };
 // Takes the three locks, and writes this process's ID to the PID file.
 Result<InstanceLocks> acquire_instance_locks(const DaemonOptions& options);
-// Locks the exec root, which must exist. Fails while a daemon is using it.
+// Locks the exec root, which must exist, so that --remove-firewall-rules fails while a daemon is using it.
 Result<Fd> lock_exec_root(const std::string& exec_root);
 
 }  // namespace panal

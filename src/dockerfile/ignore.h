@@ -21,7 +21,8 @@ class PathPatterns {
   // Returns true if the last pattern that matches `path` or one of its parents is not an exception. `path` is
   // relative, such as "a/b.txt".
   bool matches(std::string_view path) const;
-  // Returns whether an exception may match an entry below the directory `path`.
+  // Returns whether an exception may match an entry below the directory `path`. If so, a walk must enter the
+  // directory even if it is excluded.
   bool may_include_descendant(std::string_view path) const;
   bool empty() const { return patterns_.empty(); }
 

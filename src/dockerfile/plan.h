@@ -34,7 +34,7 @@ Result<BuildPlan> plan_build(const Dockerfile& file, const std::string& target, 
                              const SourceFile& source_file,
                              StageSelection selection = StageSelection::kNeeded);
 // Returns the paths and patterns that the needed stages read from the context, or nullopt if they may read
-// all of it.
+// all of it. The builder requests only these paths from the client.
 std::optional<std::vector<std::string>> context_paths(const Dockerfile& file, const BuildPlan& plan);
 // Returns the names of the predefined arguments, such as BUILDPLATFORM.
 const std::vector<std::string>& platform_arg_names();

@@ -17,7 +17,7 @@ struct Heredoc {
   std::string token;    // as written, such as "<<EOT"
   std::string content;  // including line endings
   bool expand = true;   // false if the delimiter was quoted
-  int descriptor = 0;
+  int descriptor = 0;   // the 3 in "3<<EOT"
 };
 
 struct SourceLine {

@@ -61,14 +61,14 @@ struct DaemonFacts {
   std::vector<HostRoute> routes;  // without those of Panal's own interfaces
   std::vector<NetworkSubnet> subnets;
   std::vector<std::pair<std::string, std::string>> firewall_problems;  // description, commands
-  std::vector<std::string> port_conflicts;
+  std::vector<std::string> port_conflicts;  // warnings about routing mesh ports that are already in use
   std::vector<std::string> unauthenticated_hosts;  // TCP addresses of the API that any client may use
   std::optional<Validity> api_certificate;
   std::string api_certificate_path;
   std::string metrics_error;
-  bool docker_config_ignored = false;
+  bool docker_config_ignored = false;  // /etc/docker/daemon.json has settings that no daemon reads
   bool lacks_apparmor_parser = false;
-  bool executable_replaced = false;
+  bool executable_replaced = false;  // panald was upgraded on disk, but not restarted
   bool starts_at_boot = true;
 };
 
@@ -80,7 +80,7 @@ struct MembershipFacts {
   bool is_manager = false;
   bool is_connected = true;  // to the leader
   std::string connection_error;
-  bool is_alone = false;  // the only node of its swarm
+  bool is_alone = false;  // the only node of its swarm, so losing its address is not a problem
   std::string address;
   bool has_address = true;  // on one of the host's interfaces
   std::optional<Validity> certificate;
@@ -88,7 +88,7 @@ struct MembershipFacts {
 
 struct HostFacts {
   WallTime now;
-  WallTime installed;  // the modification time of panald
+  WallTime installed;  // the modification time of panald; a clock that is far behind it is wrong
   KernelFacts kernel;
   StorageFacts storage;
   std::optional<DnsFacts> dns;

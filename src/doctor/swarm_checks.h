@@ -12,9 +12,9 @@ namespace panal {
 struct NodeSurvey {
   enum class Status { kChecked, kOlderRelease, kUnreachable };
   Status status = Status::kUnreachable;
-  std::string error;        // why it is unreachable
-  Duration clock_offset{};  // ahead of this manager's clock, at least
-  InputFilters filters;
+  std::string error;              // why it is unreachable
+  Duration clock_offset{};        // ahead of this manager's clock, at least
+  InputFilters filters;           // its firewalls, for the commands that open a blocked port
   std::vector<Problem> problems;  // of its host
   // By TCP port: the IDs of the nodes that could not connect to it.
   std::map<uint16_t, std::set<std::string>> closed_to;

@@ -36,7 +36,7 @@ struct VolumeJob {
 
   // For `send`.
   std::vector<VolumeTree> bases;
-  std::string label_base64;
+  std::string label_base64;  // SendOptions::label, which the receiver stores with the files.
   // These select SendOptions::Mode::kPreCopy and kVerify. With neither, the mode is kCopy.
   bool is_pre_copy = false, verifies = false;
 };
@@ -59,7 +59,7 @@ struct VolumeJobReport {
   int64_t reserve_bytes = 0;
   int64_t done_bytes = 0, total_bytes = 0;
 
-  bool is_disk_full = false;
+  bool is_disk_full = false;  // Carries the error reason kPoolFull to the daemon.
   std::string label_base64;
   SendResult sent;
   BackupResult backup;

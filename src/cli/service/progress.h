@@ -9,10 +9,11 @@ namespace panal::cli {
 
 struct ServiceWaitOptions {
   bool quiet = false;
-  bool strict = false;            // Gives up on stalled tasks, and exits with 2 after an automatic rollback.
-  bool expects_rollback = false;  // The user requested a rollback.
-  // An additional condition to wait for. It returns a progress line, or an empty string once the condition
-  // holds.
+  // Set by --wait. The wait gives up on stalled tasks, and returns 2 after an automatic rollback.
+  bool strict = false;
+  bool expects_rollback = false;  // The user requested a rollback, so its completion is a success.
+  // Lets --rebalance also wait for the tasks to move. It returns a progress line, or an empty string once the
+  // condition holds.
   std::function<Result<std::string>(const client::ServiceInfo& service)> extra_condition = nullptr;
 };
 

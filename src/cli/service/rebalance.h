@@ -5,7 +5,7 @@
 
 namespace panal::cli {
 
-// Reports whether any given flag changes the service's spec.
+// Reports whether any given flag changes the service's spec. If none does, --rebalance sends no update.
 bool has_spec_flags(const Args& args);
 // Returns a progress line, or an empty string if the rebalance has finished.
 Result<std::string> describe_rebalance(const client::ServiceInfo& service);

@@ -11,7 +11,8 @@ namespace panal::cli {
 Result<> write_output(int fd, std::string_view data);
 // Whether write_output() has failed because the reader was gone.
 bool output_pipe_broke();
-// Whether the reader of standard output has closed its end. Does not write.
+// Whether the reader of standard output has closed its end. Compose polls this while it follows logs, because
+// silent containers cause no write that would fail.
 bool stdout_is_closed();
 // Flushes standard output. If that or an earlier write failed, the process exits: by SIGPIPE if the reader
 // is gone, otherwise with a message and exit code 1.

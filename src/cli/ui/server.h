@@ -23,7 +23,8 @@ class UiServer {
     std::unique_ptr<StackHandler> stacks;
     std::string config_dir;                         // holds the registry credentials
     std::function<void(const std::string&)> print;  // prints a line to the terminal
-    std::function<void()> on_browser_login;         // called when the launched browser has logged in
+    // Deletes the login file once the launched browser has used its key.
+    std::function<void()> on_browser_login;
   };
   explicit UiServer(Deps deps) : deps_(std::move(deps)) {}
 

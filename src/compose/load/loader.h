@@ -23,7 +23,7 @@ struct LoadOptions {
   bool skip_normalization = false;      // --no-normalize
   bool skip_consistency_check = false;  // --no-consistency
   bool keep_unused_resources = false;   // --all-resources
-  bool is_stack_name = false;           // stack names may contain upper-case letters
+  bool is_stack_name = false;           // skips the validation of `name`, since stacks allow upper case
   Dialect dialect = Dialect::kCompose;
   MergeRules merge_rules = MergeRules::kCompose2;
 };

@@ -24,6 +24,7 @@ struct PathContext {
   // normalization. The merge then decides which items are duplicates.
   bool records_spellings = false;
 
+  // Makes a path from the file absolute, unless `skip_path_resolution` is set.
   std::string resolve(std::string_view path) const;
 };
 

@@ -30,7 +30,9 @@ struct DesiredService {
   std::string compose5_hash;  // the config hash of Docker Compose 5
   std::string image_id;
   RecreatePolicy recreate = RecreatePolicy::kIfChanged;
-  std::vector<std::string> earlier_hashes = {};  // the config hashes of earlier Panal releases
+  // The config hashes of earlier Panal releases. They count as current, so that an upgrade does not recreate
+  // containers.
+  std::vector<std::string> earlier_hashes = {};
 };
 
 struct ContainerChanges {

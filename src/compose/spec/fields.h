@@ -71,7 +71,7 @@ struct Field {
   std::string_view hash_name = {};       // the key in the hash input, if it differs from `name`
   Emit emit = Emit::kIfNonEmpty;
   bool is_required = false;
-  bool is_hashed = true;
+  bool is_hashed = true;              // part of the config hash, by which `up` detects a change
   bool accepts_numbers = false;       // a number is converted to a string
   bool is_nullable = false;           // null means that the field is absent
   bool is_lenient_in_stacks = false;  // `docker stack deploy` ignores unknown keys in this object

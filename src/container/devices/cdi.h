@@ -35,7 +35,9 @@ struct OciEdits {
   std::vector<OciMount> mounts;
   std::vector<OciHook> hooks;
   std::vector<uint32_t> gids;
-  std::string unsupported_field;  // a field in use that Panal does not support
+  // Names a field of the spec that Panal does not support. A device with one is not offered to services, and
+  // a request for it fails.
+  std::string unsupported_field;
   void append(const OciEdits& other);
 };
 

@@ -14,6 +14,7 @@ namespace panal::lifecycle {
 enum class StartCause { kStartCommand, kRestartCommand, kRestartPolicy };
 // kInterruption is a stop that no user requested, so the restart policy still applies afterwards.
 enum class StopCause { kStopCommand, kRestartCommand, kInterruption };
+// A pause for a commit is recorded, so that the next daemon unpauses the container if this one exits first.
 enum class PauseCause { kPauseCommand, kCommit };
 // What may remain of a container after teardown. kUnknown means that a file operation keeps its root file
 // system mounted, or that a step has failed.
@@ -75,7 +76,7 @@ struct Exited {
   int exit_code = 0;
   bool oom_killed = false;
   Trigger trigger = Trigger::kExit;
-  bool lost_in_reboot = false;
+  bool lost_in_reboot = false;  // a reboot ended the run, so the restart policy treats it as interrupted
 };
 struct OomKilled {};
 struct HealthProbed {

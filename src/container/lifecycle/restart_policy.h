@@ -27,7 +27,8 @@ bool was_stable_run(const Container& c);
 // Returns whether the container must survive a power loss. Containers with --rm, build containers and swarm
 // tasks need not.
 bool is_durable(const Container& c);
-// Returns whether the container may start by itself after a reboot.
+// Returns whether the container may start by itself after a reboot. If so, a command must sync its change of
+// the desired state before it responds.
 bool restarts_after_reboot(const Container& c);
 
 // Returns the IDs or names of the containers that must run before this one can start.

@@ -22,7 +22,7 @@ struct Memory {
   Duration backoff{0};  // the latest restart delay; 0 after a manual start or a long run
   // These describe the start in progress.
   StartCause start_cause = StartCause::kStartCommand;
-  DesiredState desired_before_start = DesiredState::kNone;
+  DesiredState desired_before_start = DesiredState::kNone;  // restored if a start other than a restart fails
 };
 
 enum class State {

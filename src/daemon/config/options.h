@@ -33,9 +33,10 @@ struct DaemonOptions {
   std::vector<std::string> labels, node_generic_resources;
   bool debug = false, live_restore = true, experimental = false;
   int shutdown_timeout_seconds = 15;
+  // The disk usage at which the node removes unused images that it fetched for tasks. 100 disables that.
   int disk_watermark_percent = 85;
-  std::string swarm_transport = "plain";
-  int64_t volume_rate = 0;   // in bytes per second; 0: unlimited
+  std::string swarm_transport = "plain";  // only the default for a swarm that this node creates
+  int64_t volume_rate = 0;   // limits cluster volume transfers, in bytes per second; 0: unlimited
   std::string metrics_addr;  // "IP:PORT"; empty: off
   std::string log_level = "info", log_format = "text";
   // What the node offers to services. The device lists hold paths and CDI names, which may have wildcards.
@@ -74,7 +75,7 @@ struct DaemonOptions {
   // This invocation
   std::string config_file = "/etc/panal/daemon.json";
   bool is_config_file_explicit = false, validate = false, help = false, version = false;
-  bool remove_firewall_rules = false;
+  bool remove_firewall_rules = false;  // removes the rules of a stopped daemon, and exits
   std::string flags_json;  // The flags as a JSON object. A reload merges them with the file again.
   std::map<std::string, bool> features;
   std::vector<std::string> warnings;  // about settings that have no effect

@@ -29,8 +29,8 @@ Result<LintOptions> resolve_lint_options(std::string_view dockerfile, std::strin
 struct LintImage {
   std::vector<std::string> env;  // "NAME=value"
   std::vector<std::string> on_build;
-  bool has_shell = false;
-  std::string platform;  // such as "linux/amd64"; "" if unknown
+  bool has_shell = false;  // the image sets SHELL, so CMD and ENTRYPOINT in shell form cause no warning
+  std::string platform;    // such as "linux/amd64"; "" if unknown
 };
 
 // Information from outside the Dockerfile. A rule is skipped if the information that it needs is missing.

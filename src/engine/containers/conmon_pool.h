@@ -25,7 +25,7 @@ namespace panal {
 struct ConmonKind {
   bool tty = false, open_stdin = false, stdin_once = false, mapped_users = false;
   std::optional<LogLimits> log_limits;  // unset if the output is not stored
-  std::optional<NamedRuntime> program;
+  std::optional<NamedRuntime> program;  // the OCI runtime; unset for the built-in one
   bool operator==(const ConmonKind&) const = default;
 };
 
@@ -55,6 +55,7 @@ class ConmonPool {
   Result<std::unique_ptr<Conmon>> acquire(const std::string& id, const ConmonKind& kind);
   // Ends the container's idle conmon, if it has one.
   void release(const std::string& id);
+  // A spare has a directory but no record. Orphan removal checks this, so that it keeps that directory.
   bool has_idle_conmon(const std::string& id) const { return idle_.contains(id); }
   // Schedules a spare of this kind, because similar containers often follow.
   void on_container_started(const ConmonKind& kind);
@@ -64,7 +65,7 @@ class ConmonPool {
   std::string new_exec_id(const std::string& container, bool tty, bool open_stdin, bool attach);
   // Returns the exec's idle conmon, or launches one.
   Task<Result<std::unique_ptr<Conmon>>> acquire_for_exec(RuntimeExecOptions start);
-  // Returns whether the spare exec's ID starts with `id`.
+  // Returns whether the spare exec's ID starts with `id`, in which case orphan removal keeps its directory.
   bool has_spare_exec(const std::string& id) const {
     return spare_exec_ && spare_exec_->start.exec_id.starts_with(id);
   }

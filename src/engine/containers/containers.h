@@ -70,7 +70,8 @@ class Containers {
                            std::move(platform));
   }
 
-  // Called after each change of a container's state, health or networks.
+  // Called after each change of a container's state, health or networks. The swarm's task executor sets it,
+  // and the cluster volume driver wraps it, so a further subscriber must also call the previous function.
   std::function<void(const Container&)> on_change;
 
  private:

@@ -31,7 +31,8 @@ class EtcFiles {
   void update_linking_containers(const Container& target);
   // Deletes the three files, so that the next write() creates new ones.
   void remove(const Container& c);
-  // Returns whether the container's resolv.conf lists the embedded DNS server.
+  // Returns whether the container's resolv.conf lists the embedded DNS server. A restarted daemon must then
+  // serve DNS to it, even if resolver_of() has changed.
   bool lists_embedded_resolver(const Container& c);
 
  private:

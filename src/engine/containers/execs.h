@@ -41,8 +41,9 @@ class Execs {
   Result<ExecPtr> find(const std::string& id) const;
   // The caller can keep the result to read the output after the process has exited.
   Task<Result<std::shared_ptr<RunningExec>>> start(ExecPtr exec, bool detach);
-  // Runs a health probe to its end. After `timeout`, kills it with all of its children and fails with
-  // kTimeout.
+  // Runs one of the daemon's own commands to completion: a health probe, a cluster volume hook or the check
+  // of the ingress proxy's configuration. After `timeout`, kills it with all of its children and fails with
+  // kTimeout, or with kContainerFenced if the container is fenced.
   Task<Result<ProbeResult>> run_probe(LivePtr live, ExecConfig config, Duration timeout);
 
   // Drops the execs of a container that has been removed.

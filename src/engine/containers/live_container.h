@@ -20,12 +20,13 @@ struct ExecSession {
   ExecConfig config;
   bool attach_stdin = false, attach_stdout = true, attach_stderr = true;
   bool started = false, running = false;
-  bool is_health_check = false;
-  std::string detach_keys;  // as the client sent them
+  bool is_health_check = false;  // set for every Execs::run_probe(); no spare conmon follows it
+  std::string detach_keys;       // as the client sent them
   std::optional<int> exit_code;
   int pid = 0, rows = 0, columns = 0;
   std::shared_ptr<RunningExec> process;  // null after the exit
-  MonoTime idle_since;                   // the time of its creation, start or exit
+  // The time of its creation, start or exit. It decides when an exec that is not running may be evicted.
+  MonoTime idle_since;
   Event exited;
 };
 using ExecPtr = std::shared_ptr<ExecSession>;
@@ -65,7 +66,9 @@ class LiveContainer {
   AsyncMutex mutex;
   // Notified when the state, the health or the log has changed.
   Event changed;
-  int pending_restarts = 0;                // `docker restart` requests in progress
+  // Counts the `docker restart` requests in progress. Inspect waits instead of showing the container as
+  // exited between the two runs.
+  int pending_restarts = 0;
   std::unique_ptr<Images::Pin> layer_pin;  // keeps the image's layers from being deleted
 
   // The builder sets these before it starts a RUN step.

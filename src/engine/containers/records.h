@@ -24,6 +24,7 @@ class Records {
 
   // A row that cannot be decoded is left untouched, and the others are loaded.
   Result<> load();
+  // If true, the daemon removes no orphans at startup, because they may belong to an unreadable record.
   bool has_unreadable_rows() const { return has_unreadable_rows_; }
 
   const std::map<std::string, LivePtr>& all() const { return containers_; }
@@ -60,6 +61,7 @@ class Records {
   void update_best_effort(const LivePtr& live, const Edit& edit, Write write = Write::kImmediate);
   // Writes every row that is older than the record in memory.
   void flush();
+  // Only tests and the simulator use this.
   bool has_unwritten_changes(const std::string& id) const {
     return pending_.contains(id) || lazy_.contains(id);
   }

@@ -16,8 +16,8 @@
 namespace panal {
 
 struct ContainerLogsDeps {
-  std::string hostname;  // the host's name in syslog and GELF entries
-  NotifyOnWrite notify_on_write;
+  std::string hostname;           // the host's name in syslog and GELF entries
+  NotifyOnWrite notify_on_write;  // wakes the log conversion or forwarding when conmon writes
   OpenLogSink open_sink;
 };
 
@@ -38,9 +38,10 @@ struct ContainerSettings {
   std::function<Task<Result<>>(std::string profile)> load_apparmor_profile;
   IdMap ids;                     // userns-remap; empty if it is off
   std::string mapped_roots_dir;  // root file systems of containers in user namespaces
-  std::string mapped_namespace;  // a user namespace with the map `ids`
+  // A user namespace with the map `ids`, which file operations on stopped containers enter.
+  std::string mapped_namespace;
   DeviceDrivers device_drivers;
-  SetDirectoryQuota set_quota;
+  SetDirectoryQuota set_quota;  // enforces --storage-opt size
 };
 
 // Loads the container's AppArmor profile if necessary, and returns its name, which is empty if none applies.

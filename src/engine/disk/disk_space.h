@@ -16,7 +16,7 @@ struct DiskSpace {
   // As `df` and `df -i` compute them: rounded up, and 100 when only reserved blocks are left.
   int bytes_percent() const;
   int inodes_percent() const;
-  // The higher of the two.
+  // The higher of the two. Image garbage collection compares it with the disk watermark.
   int percent() const;
 };
 

@@ -25,12 +25,15 @@ struct ImageCommitOptions {
   std::vector<std::string> chain_ids;  // the layers below the new one
   std::vector<std::string> changes;    // Dockerfile instructions
   ContainerConfig config;
-  std::string build_key;                        // the cache key, if this is a build step
-  std::optional<WallTime> created;              // defaults to now
-  std::optional<ImagePlatform> platform;        // used if there is no parent
-  bool layer_in_chain = false;                  // the step's layer is the last of `chain_ids`
+  std::string build_key;                  // the cache key, if this is a build step
+  std::optional<WallTime> created;        // defaults to now
+  std::optional<ImagePlatform> platform;  // used if there is no parent
+  // Set for a hit in an imported build cache. The step's layer already exists as the last of `chain_ids`, so
+  // its history entry is not marked as empty.
+  bool layer_in_chain = false;
   std::vector<HistoryEntry> preceding_history;  // steps without a layer between `parent` and this one
-  // If set, it is called once the layer is written, and its result replaces `created_by` and `build_key`.
+  // For a step whose cache key is computed while its layer is written. If set, it is called afterwards, and
+  // its result replaces `created_by` and `build_key`.
   BuildStepKeyProvider late_step_key;
 };
 

@@ -44,7 +44,7 @@ class Images {
     bool for_tasks = false;  // it is pulled for a swarm task
   };
 
-  enum class TaggedBy { kUser, kSwarm };
+  enum class TaggedBy { kUser, kSwarm };  // only a user's tag protects the image from automatic removal
   enum class Parents { kKeep, kRemove };  // for build steps that no other image uses
   // Returns a container that uses the image, or "". It sets `running` if force cannot override that use.
   using InUse = std::function<std::string(const std::string& id, bool& running)>;

@@ -19,6 +19,7 @@ struct NamedImage {
   const std::string& local_digest() const { return multi ? multi->id : image->manifest_digest; }
   WallTime tagged_at() const { return multi ? multi->tagged_at : image->tagged_at; }
   bool is_from_peer() const { return multi ? multi->from_peer : image->from_peer; }
+  // Whether it is an untagged build step, which belongs to the build cache and is listed only on request.
   bool is_hidden() const { return !multi && image->is_hidden(); }
   ImagePlatform platform() const { return variant ? variant->platform : platform_of(*image); }
 };

@@ -53,8 +53,8 @@ class ImagePeers {
   // The documents of an image, and the node that has it.
   struct Location {
     std::string manifest, config, index, pushed, address;  // `address` is "" for this node
-    bool from_registry = false;
-    bool is_compatible = true;             // the image runs on this machine
+    bool from_registry = false;                            // the node has a repository digest for it
+    bool is_compatible = true;                             // the image runs on this machine
     std::vector<ImagePlatform> platforms;  // for which the swarm or the registry has a variant
     WallTime tagged_at;                    // when a user gave it the name there; zero for a copy
     // Returns the document that a registry serves for the reference: the index if there is one, or else the

@@ -33,6 +33,7 @@ class TransferSlots {
 
 struct PullOptions {
   ImagePlatform platform = host_platform();
+  // If true, the image must match `platform`. Otherwise the pull selects the best variant for this CPU.
   bool platform_requested = false;
   RegistryAuth auth;
   std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
@@ -62,7 +63,8 @@ class ImagePuller {
   // `auth` is an X-Registry-Auth header.
   Task<Result<std::string>> pull_for_task(std::string reference, std::string auth,
                                           std::shared_ptr<CancelToken> cancel);
-  // Returns the metadata of every image that a reference lists, without downloading layers.
+  // Returns the metadata of every image that a reference lists, without downloading layers. Builds use it to
+  // import a cache from a registry.
   Task<Result<std::vector<Image>>> fetch_configs(ImageRef ref, RegistryAuth auth,
                                                  std::shared_ptr<CancelToken> cancel);
   // Asks the registry for the descriptor and the platforms of a reference, without downloading layers.

@@ -47,7 +47,7 @@ class ImagePusher {
     std::string id;
     ImagePlatform platform;
   };
-  // Pushes several images by digest, and their index as `ref`. Returns the index.
+  // Exports a build cache: pushes several images by digest, and their index as `ref`. Returns the index.
   Task<Result<std::string>> push_index(std::vector<PlatformImage> images, ImageRef ref, RegistryAuth auth,
                                        std::shared_ptr<CancelToken> cancel, ProgressCallback report);
 

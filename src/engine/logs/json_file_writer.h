@@ -52,7 +52,8 @@ class JsonLog {
     uint64_t number = 0;
     size_t offset = 0;
   };
-  // Returns the current end of the raw log.
+  // Returns the current end of the raw log. A conversion stops there, so that a busy container cannot prolong
+  // it forever.
   RawPosition raw_end() const;
   // Returns whether the checkpoint has reached this position.
   bool has_converted(const RawPosition& end) const;
@@ -68,7 +69,7 @@ class JsonLog {
   const std::string& pending_lines() const { return pending_lines_; }
 
   AsyncMutex mutex;      // serializes the conversion steps, rotations and renames
-  size_t followers = 0;  // the `docker logs --follow` requests in progress
+  size_t followers = 0;  // the log is converted more often while `docker logs --follow` reads it
 
  private:
   struct Checkpoint {

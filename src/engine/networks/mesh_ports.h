@@ -19,6 +19,7 @@ class MeshPorts {
   // What else uses a port on this node.
   enum class Conflict { kNone, kLoopbackProcess, kProcess, kContainer };
   struct Deps {
+    // PortAllocator provides these, so that the mesh and the containers share one table of host ports.
     std::function<Result<>(const PublishedPort&)> acquire;
     std::function<void(const PublishedPort&)> release;
     std::function<bool(const PublishedPort&)> is_reserved;
@@ -33,18 +34,20 @@ class MeshPorts {
 
   Conflict conflict(const Key& key) const;
   // Returns whether the mesh has bound the port on IPv4 but not on IPv6, because the IPv6 port was in use or
-  // the host has no IPv6.
+  // the host has no IPv6. The mesh then does not serve the port over IPv6.
   bool lacks_ipv6_binding(const Key& key) const;
   // One sentence for each port that this node leaves to another user.
   std::vector<std::string> warnings() const;
-  // One sentence for each of these ports that the mesh could not take on this node.
+  // One sentence for each of these ports that a container or host process uses, whether or not the mesh
+  // publishes it. Service requests return them, and the HTTP ingress uses them to test whether a port is
+  // free.
   std::vector<std::string> warnings_for(const std::set<Key>& keys) const;
 
  private:
   struct State {
     bool has_ipv4 = false, has_ipv6_relay = false;
     Conflict conflict = Conflict::kNone;
-    bool listener_was_missing = false;  // At the last check.
+    bool listener_was_missing = false;  // Lets a restarting process keep its port for one more check.
   };
   class Listeners;
   void try_acquire(const Key& key, State& state, Listeners& listeners);

@@ -15,7 +15,7 @@ namespace panal {
 struct NetworkMember {
   std::string container_id, container_name, endpoint_id, mac, address_cidr, address6_cidr;
   std::vector<std::string> names;  // The DNS names on this network.
-  std::string stack;
+  std::string stack;               // The container's DNS queries prefer the names in this stack.
   int gateway_priority = 0;
 };
 

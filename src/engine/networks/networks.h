@@ -52,6 +52,7 @@ class Networks {
   std::string sandbox_path(const std::string& network_id) const { return paths_.overlay(network_id); }
   // Returns the addresses that "host-gateway" resolves to.
   std::vector<std::string> host_gateways() const;
+  // Returns the host's routed subnets, which the managers avoid when they choose one for a swarm network.
   std::vector<std::string> external_routes() const { return subnets_.external_routes(); }
 
   // Adds the daemon's default options for new networks of this driver. An empty driver means bridge.

@@ -20,9 +20,10 @@
 namespace panal {
 
 struct NameQuery {
-  std::string name;            // In lowercase.
-  std::string stack;           // If set, only this stack's names match.
-  std::string client_address;  // On the queried network.
+  std::string name;   // In lowercase.
+  std::string stack;  // If set, only this stack's names match.
+  // On the queried network. It identifies a starting task, which also sees the starting tasks of its service.
+  std::string client_address;
 };
 
 // Returns addresses of both families: nullopt if nothing has the name, and an empty list if the name exists

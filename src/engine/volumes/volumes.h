@@ -61,7 +61,7 @@ class Volumes {
   Result<> forget(const std::string& name);
   // Waits until the set of volumes would survive a power loss.
   Task<Result<>> sync() { return db_.wait_synced(db_.begin_sync()); }
-  // Lets an anonymous volume outlive its container.
+  // Lets an anonymous volume outlive its container. The next daemon would otherwise remove it as an orphan.
   void detach_from_container(const std::string& name);
   // Returns the path of the data, which a driver may change between mounts. A local volume needs a mount only
   // if it has the option "device".

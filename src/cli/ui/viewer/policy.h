@@ -22,9 +22,9 @@ struct ViewerAccess {
 
 // An allowed request. The server acts only on these fields and never forwards the original request.
 struct ViewerRequest {
-  std::string file;    // a static file, or empty
-  std::string target;  // otherwise, the daemon's stream to relay
-  bool needs_filter = false;
+  std::string file;           // a static file, or empty
+  std::string target;         // otherwise, the daemon's stream to relay
+  bool needs_filter = false;  // the stream has private text, which ViewerFilter must remove
 };
 
 // Fails with `kUnauthorized` if only the key is wrong, and with `kForbidden` otherwise.
