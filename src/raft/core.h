@@ -70,6 +70,8 @@ struct Message {
   Index commit = 0;
   std::vector<Entry> entries;
   Index rejected = 0, last_index = 0;  // For kAppendResult.
+  // `disrupt` marks the vote request of a leadership transfer, which a voter considers even if it has a
+  // leader.
   bool granted = false, pre_vote = false, disrupt = false;
   Snapshot snapshot;            // For kInstall.
   bool supports_chunks = true;  // False if the sender runs 0.3.0 or older.
@@ -77,7 +79,7 @@ struct Message {
 };
 
 struct Effects {
-  bool term_or_vote = false;
+  bool term_or_vote = false;           // Core::term() or Core::vote() has changed, and must be persisted.
   std::optional<Index> truncate_from;  // Discard the entries from this index on, then append.
   std::vector<Entry> append;
   std::vector<Message> messages;  // The replica fills in entries and snapshot data.

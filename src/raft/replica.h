@@ -63,10 +63,12 @@ class Replica {
   // Adds one server as a standby, promotes it, changes its address, or removes it.
   // If the configuration needs no change, `done` receives the index 0.
   void change(uint64_t now_ms, Server server, bool remove, Done done);
-  // Calls `done` once every previously acknowledged write is applied here.
+  // Calls `done` once every previously acknowledged write is applied here. A new leader runs one before it is
+  // ready.
   void barrier(uint64_t now_ms, Done done);
   // Starts to transfer the leadership to the member `to`. A failure is not reported.
   void transfer(uint64_t now_ms, Id to);
+  // The owner adapts the timeouts to the measured round-trip times between the managers.
   void set_timeouts(uint32_t election_ms, uint32_t heartbeat_ms) {
     core_->set_timeouts(election_ms, heartbeat_ms);
   }

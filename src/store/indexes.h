@@ -52,13 +52,17 @@ struct Indexes {
   Index services_by_network;  // By the ID or name in the spec.
   Index services_by_secret, services_by_config;
   Index nodes_by_raft_id;  // The key is decimal.
+  // By the name of each `local` volume that services have used on the node; see Node::local_volumes.
   Index nodes_by_local_volume;
   Index services_by_volume;  // By the name of each named volume, whatever its driver.
   Index volumes_by_name;     // Excludes the volumes that are being removed.
   Index volumes_by_node;     // By member_nodes().
   Index ingress_networks;    // A plain set.
-  Index services_by_label;   // Only "panal.*" labels and "traefik.enable".
-  Index replacement_tasks;   // A plain set of the tasks that are about to replace another task.
+  // By label key, only for "panal.*" and "traefik.enable". A service in a one-time rebalance is listed under
+  // "panal.rebalance" even without that label.
+  Index services_by_label;
+  // A plain set of the tasks that are about to replace another task. Rebalancing waits until it is empty.
+  Index replacement_tasks;
 
   // Returns the port's key in `services_by_port`, such as "tcp/8080".
   static std::string published_key(const PortConfig& port);

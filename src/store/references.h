@@ -21,7 +21,8 @@ References references_of(const Store& store, const Command& command);
 
 // Returns true if the previous spec of any service references the object.
 bool is_needed_for_rollback(const Store& store, const std::string& id);
-// Returns true if an object that only the previous spec references has been removed.
+// Returns true if an object that only the previous spec references has been removed. A failed update then
+// pauses instead of rolling back.
 bool is_rollback_broken(const Store& store, const Service& service);
 
 // Fails with out_of_sequence() if the command would leave a dangling reference. If a concurrent write is

@@ -93,7 +93,7 @@ class Store {
   Result<> restore(const std::string& data);
   // Marks all tables as replaced in `touched`, and notifies the observer.
   void touch_all();
-  // Returns a hash that is equal on all managers at the same index.
+  // Returns a hash that is equal on all managers at the same index. Tests use it to compare stores.
   uint64_t hash() const;
 
   // Maintained by apply() and restore().
@@ -102,11 +102,11 @@ class Store {
   NonCopiedPointer<StoreSnapshotSource> snapshot_source;
   NonCopiedPointer<StoreObserver> observer;
 
-  // The IDs that apply() has touched, by kind. The consumer clears them.
-  // The ID "*" stands for the whole table.
+  // The IDs that apply() has touched, by kind. RaftNode takes them after each command, so that the dispatcher
+  // can update the affected assignments. The ID "*" stands for the whole table.
   std::map<Kind, std::set<std::string>> touched;
   // The objects that the last apply() or restore() replaced, except tasks and cluster settings. Empty after
-  // the first restore().
+  // the first restore(). Cluster events and the certificate controller of the HTTP ingress read it.
   std::vector<Replaced> replaced;
 
   const Node* node(const std::string& id) const { return find(nodes, id); }

@@ -24,10 +24,12 @@ struct EndpointRow {
   // `local`: on this node. `serving`: running, healthy and not draining.
   bool local = false, serving = false;
   std::vector<std::string> hostnames = {};  // DNS names of this container alone: its hostname and short ID
-  std::string stack = {};
-  bool starting = false;  // it has not served yet, and it is not being stopped
-  bool ipv6_disabled = false;
-  uint16_t exposed_port = 0;  // see TaskStatus
+  std::string stack = {};                   // lets DNS resolve a name within the client's own stack
+  // The task has not served yet, and is not being stopped. DNS may return it anyway, because starting tasks
+  // may need each other to become healthy.
+  bool starting = false;
+  bool ipv6_disabled = false;  // by the container's sysctls; DNS then omits its IPv6 address
+  uint16_t exposed_port = 0;   // see TaskStatus
   bool operator==(const EndpointRow&) const = default;
 };
 
@@ -61,7 +63,9 @@ struct Assignments {
   std::vector<SecretObject> secrets, configs;
   std::vector<NetworkTable> networks;
   std::vector<ClusterVolume> volumes;  // those in which the node has a role; see role_of()
-  std::vector<std::pair<std::string, std::string>> volume_names;  // of all cluster volumes: ID, name
+  // The ID and name of every cluster volume, so that a node without a copy does not take one for a local
+  // volume.
+  std::vector<std::pair<std::string, std::string>> volume_names;
   // The routing mesh. The subnet is empty if there is no ingress network.
   std::string mesh_subnet;
   int mesh_mtu = 0;              // its interfaces' MTU, if the ingress network has the option; or 0
@@ -72,10 +76,11 @@ struct Assignments {
   NodeRole role = NodeRole::kWorker;
   std::string ca_bundle;  // the PEM certificates that the node trusts
   TransportSettings transport;
-  // Null if the swarm has neither routes nor ingress settings, or if the node runs no proxy. It is not saved.
-  // An update that changes the table replaces it, so comparing the pointers detects a change.
+  // Null if the swarm has neither routes nor ingress settings, or if the node runs no proxy. encode() omits
+  // it. An update that changes the table replaces it, so comparing the pointers detects a change.
   std::shared_ptr<const HttpIngressTable> http;
   // The source address of the node's session, if the node has advertised a different one. It is not saved.
+  // The node uses it to detect that it is behind NAT.
   std::string observed_address;
 };
 

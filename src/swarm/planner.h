@@ -20,7 +20,7 @@ namespace panal {
 struct Plan {
   Command command;
   std::optional<WallTime> deadline;  // when another pass is needed, even without a write
-  size_t subject_count = 0;          // the cost of the pass, independent of the machine
+  size_t subject_count = 0;          // for tests: the cost of the pass, independent of the machine
 };
 
 class Planner final : public StoreObserver {
@@ -66,7 +66,8 @@ class Planner final : public StoreObserver {
   std::set<std::string> global_services_;    // includes global jobs
 };
 
-// Computes one plan from scratch, for all services.
+// Computes one plan from scratch, for all services. Only tests call it, to check the incremental Planner and
+// to detect convergence.
 Plan reconcile(const Store& store, WallTime now, Entropy& entropy, const AgentProgress& agents);
 
 }  // namespace panal

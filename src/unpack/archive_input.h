@@ -27,7 +27,8 @@ class ArchiveInput {
 
   // Replaces archive_read_open_fd() and returns the same codes. The other methods require an open reader.
   int open(archive* reader);
-  // Passes the rest of the descriptor to the observer without decompressing it.
+  // Passes the rest of the descriptor to the observer without decompressing it. A blob's digest must include
+  // any bytes after the compressed stream.
   Result<> drain();
 
   // Returns the number of bytes read from the descriptor.

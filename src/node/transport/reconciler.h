@@ -61,17 +61,21 @@ class TransportReconciler {
 
   // ---- Events
 
+  // Starts the renewal of the WireGuard key, because each key belongs to one certificate.
   void on_certificate_changed(const Crypto::Subject& subject);
   void on_identity_saved() { device_.keyring().reseal(); }
   void on_host_addresses(const std::vector<InterfaceAddress>& addresses);
   void on_assignments(const Assignments& assignments);
+  // The agent has programmed these assignments into the kernel, which may complete a phase of a switch.
   void on_tables_applied(const Assignments& assignments);
+  // Starts a resync if the node may have missed a switch to WireGuard or a change of keys.
   void on_session_failed(const Error& error, MonoTime attempt_start);
 
   const TransportSettings& settings() const { return deps_.directory.settings(); }
   // Returns 0 while the swarm has no tunnel.
   size_t node_count() const { return deps_.directory.node_count(); }
-  // Returns true while WireGuard needs its UDP port.
+  // Returns true while WireGuard needs its UDP port. The ManagerLocator's LAN search uses the same port, so
+  // it is disabled meanwhile.
   bool holds_port() const { return holds_port_; }
   // Returns null unless the tunnel is open.
   TunnelPaths* paths() const { return device_.paths(); }
@@ -79,7 +83,8 @@ class TransportReconciler {
   std::vector<std::string> outer_manager_addresses() const;
   // Returns what keeps this node out of the tunnel and what the user can do, or an empty string.
   std::string error() const;
-  // Returns the name of the user's VPN device if the node's address is on one, or an empty string.
+  // Returns the name of the user's VPN device if the node's address is on one, or an empty string. `docker
+  // info` then notes that traffic is encrypted twice.
   std::string vpn_device() const;
 
  private:

@@ -13,9 +13,11 @@ class SwitchParticipant {
     Transport& transport;
     HostNetwork& network;
     const PeerDirectory& directory;
-    std::function<uint16_t()> data_port;                   // The swarm's VXLAN port.
-    std::function<std::set<std::string>()> own_addresses;  // Outer IP addresses.
-    std::function<void()> on_paths_checked;                // Called after each round of checks.
+    std::function<uint16_t()> data_port;  // The swarm's VXLAN port.
+    // Returns this node's outer IP addresses. Before a switch to the plain transport, each checked node must
+    // see one of them as the source, which rules out NAT.
+    std::function<std::set<std::string>()> own_addresses;
+    std::function<void()> on_paths_checked;  // Called after each round of checks.
   };
   enum class DeviceState { kClosed, kOpen, kFailed };
 

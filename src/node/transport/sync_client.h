@@ -31,7 +31,7 @@ class TransportSyncClient {
   Task<void> join();
 
   void set_report(NodeTransport report);
-  // Sends the report again, because the store has another one.
+  // Sends the report again, because the store may have a different one.
   void invalidate();
   // Sends a report that was waiting for a session.
   void on_session();

@@ -22,6 +22,7 @@ class TransportSyncServer {
     Transport& transport;
     PeerDirectory& directory;
     std::function<Result<ManagerPtr>()> require_manager;
+    // Returns this manager's entry for a response, because the directory's entry may have outdated keys.
     std::function<TunnelMember()> describe_self;
     std::function<bool()> has_session;
     std::function<void()> on_directory_changed;

@@ -19,6 +19,7 @@ class TunnelDevice {
     Vault& vault;
     std::string dir;
     std::function<void()> on_started_or_stopping;  // The result of paths() has changed.
+    // A path to a peer has changed. The owner updates the report from which the leader chooses the relay.
     std::function<void()> on_paths_changed;
   };
   explicit TunnelDevice(Deps deps) : deps_(std::move(deps)), keyring_(*deps_.files, deps_.vault, deps_.dir) {}
@@ -32,6 +33,7 @@ class TunnelDevice {
   // Removes the device and the keys.
   Task<Result<>> close();
 
+  // See TunnelPaths::set_local_addresses(). The addresses are in CIDR form.
   void set_local_addresses(std::vector<std::string> addresses);
   // See TunnelPaths::add_address_hint(). The device need not be open yet.
   void add_hint(const std::string& node_id, const std::string& ip);

@@ -10,6 +10,7 @@
 
 namespace panal {
 
+// The default name of the routing mesh's network, which is unrelated to the HTTP ingress.
 constexpr const char* kIngressName = "ingress";
 constexpr uint32_t kFirstVni = 4097, kVniCount = 0xfff000 - kFirstVni, kFirstIngressPort = 30000,
                    kLastIngressPort = 32767;

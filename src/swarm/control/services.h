@@ -22,7 +22,7 @@ struct ServiceUpdate {
   uint64_t version = 0;             // of the service, as the client read it
   std::optional<ServiceSpec> spec;  // nullopt: roll back to the previous spec
   std::string registry_auth = {};   // empty: keep the credentials of the current or the previous spec
-  bool uses_previous_auth = false;
+  bool uses_previous_auth = false;  // selects the previous spec (registryAuthFrom=previous-spec)
 };
 Result<Command> update_service(const Context& context, const std::string& name, const ServiceUpdate& update);
 

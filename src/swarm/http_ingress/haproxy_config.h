@@ -25,7 +25,8 @@ constexpr const char* kThumbprintsMap = "thumbprints.map";
 // That server is the secondary proxy, which then routes them.
 constexpr const char* kUnroutedBackend = "unrouted";
 constexpr const char* kSecondaryServer = "secondary";
-// The frontend's lines before this one do not depend on the routes.
+// The frontend's lines before this one do not depend on the routes. WorkerConfig compares them to decide
+// whether a reload can be deferred.
 constexpr const char* kFirstRoutingLine = "  acl routed var(txn.route) -m found\n";
 
 struct HaproxyOptions {

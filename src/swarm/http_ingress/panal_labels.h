@@ -22,7 +22,8 @@ std::vector<HttpRoute> parse_panal_routes(const RouteSource& source, const Ingre
 // Returns the secrets that the labels name, without validating the labels.
 std::vector<std::string> password_secrets(const std::map<std::string, std::string>& labels);
 std::vector<std::string> certificate_secrets(const std::map<std::string, std::string>& labels);
-// Replaces the name of each such secret with the result of `rename`.
+// Replaces the name of each such secret with the result of `rename`. The caller adds the stack's prefix, so
+// that a label can use the name from the stack file.
 void rename_route_secrets(std::map<std::string, std::string>& labels,
                           const std::function<std::string(const std::string&)>& rename);
 

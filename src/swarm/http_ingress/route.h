@@ -114,11 +114,11 @@ struct HttpRoute {
   std::string label = {};  // such as "panal.ingress.api" or "traefik.http.routers.api"
 
   std::vector<RouteMatch> matches = {};
-  bool has_explicit_priority = false;
+  bool has_explicit_priority = false;  // lets Traefik routers of different priorities share a host and path
   PlainHttp plain_http = PlainHttp::kServe;
   bool serves_https = true;  // with RouteTls::kOff, only if another route provides the host's certificate
   RouteTls tls = RouteTls::kOff;
-  bool has_explicit_tls = false;
+  bool has_explicit_tls = false;  // a label has chosen `tls`, so it wins over another route's default
   std::string tls_secret = {};
   std::vector<Middleware> middlewares = {};  // in the order in which they run
 

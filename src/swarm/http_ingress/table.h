@@ -1,5 +1,6 @@
 // The part of a node's assignments that configures the HTTP ingress. It contains private keys and password
-// hashes, so a node never saves it. The tasks of a route are in the tables of its network.
+// hashes, so a node saves it only on a tmpfs (agent/http_ingress/saved_routes.h). The tasks of a route are in
+// the tables of its network.
 #pragma once
 #include "base/result.h"
 #include "model/certificates.h"

@@ -18,8 +18,8 @@ bool is_traefik_enabled(const std::map<std::string, std::string>& labels);
 struct TraefikLabels {
   std::map<std::string, TraefikOptions> routers, services, middlewares;
   std::string network;
-  std::string error;  // about a label that belongs to no router, and so affects all of them
-  bool has_tcp_or_udp = false;
+  std::string error;            // about a label that belongs to no router, and so affects all of them
+  bool has_tcp_or_udp = false;  // such routers are ignored, and the user gets a warning
 };
 TraefikLabels group_traefik_labels(const std::map<std::string, std::string>& labels);
 

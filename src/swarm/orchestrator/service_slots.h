@@ -26,8 +26,8 @@ class ServiceSlots {
   ServiceSlots(Draft& draft, const AgentProgress& agents, const Service& service);
 
   Draft& draft;
-  Service service;  // only the rollout changes it
-  const UpdateConfig config;
+  Service service;            // only the rollout changes it
+  const UpdateConfig config;  // the update settings, or the rollback settings during a rollback
   std::map<std::string, Slot> all;
   std::vector<Slot*> desired;  // the slots that should have a task, in update order
 

@@ -40,8 +40,8 @@ struct WaitCondition {
   std::set<std::string> draining;     // tasks that are still in some node's endpoint tables
   std::set<std::string> prefetching;  // tasks that wait for their successor's image
   bool needs_allocation = false;      // waits for a free address or port
-  bool needs_node = false;
-  bool needs_resources = false;  // waits for any task to release resources
+  bool needs_node = false;            // waits for any node to change, because none is suitable
+  bool needs_resources = false;       // waits for any task to release resources
 };
 using WaitConditions = std::map<std::string, WaitCondition>;
 
@@ -103,7 +103,7 @@ class Draft {
   const std::set<std::string>& next_node_requests() const { return next_node_requests_; }
   WaitCondition& wait_condition(const std::string& subject) { return wait_conditions_[subject]; }
   const WaitConditions& wait_conditions() const { return wait_conditions_; }
-  // The subjects that this draft has changed.
+  // The subjects that this draft has changed. The planner reconciles them again in the next pass.
   const std::set<std::string>& changed() const { return changed_; }
 
   bool empty() const { return tasks_.empty() && services_.empty() && nodes_.empty() && volumes_.empty(); }
@@ -116,6 +116,7 @@ class Draft {
   bool has_room_for(const std::string& subject);
   // Like has_room_for(), but a subject that was already changed may always be finished.
   bool can_change(const std::string& subject) { return changed_.contains(subject) || has_room_for(subject); }
+  // The subjects that did not fit into this draft, and that the next pass reconciles.
   const std::set<std::string>& deferred() const { return deferred_; }
   // Returns all differences from the base as one command.
   Command command() const;

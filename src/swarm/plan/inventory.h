@@ -76,13 +76,13 @@ class Inventory {
   const Reservations& reservations_on(const std::string& node_id) const;
   // Counts the tasks that are assigned to the node and should run.
   size_t task_count_on(const std::string& node_id) const;
-  // Like task_count_on(), but without the short-lived tasks of jobs.
+  // Like task_count_on(), but without the short-lived tasks of jobs. Rebalancing compares nodes by it.
   size_t service_task_count_on(const std::string& node_id) const;
   // The schedulable nodes with their task counts, least loaded first.
   const std::set<std::pair<size_t, std::string>>& nodes_by_load() const { return nodes_by_load_; }
 
   // These report whether an address or port was freed, or a node's reservations changed, since the last
-  // checkpoint().
+  // checkpoint(). The allocator and the scheduler then retry the subjects that are waiting.
   bool has_freed_allocation();
   bool have_reservations_changed() const;
   void checkpoint();

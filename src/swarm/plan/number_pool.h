@@ -15,7 +15,8 @@ class NumberPool {
   bool empty() const { return ref_counts_.empty(); }
   // Returns the first free number in [from, end), or `end` if there is none.
   uint64_t next_free(uint64_t from, uint64_t end) const;
-  // Returns the highest taken number in [first, last].
+  // Returns the highest taken number in [first, last]. The allocator continues after it, because other nodes
+  // may still have a freed address cached.
   std::optional<uint32_t> highest_taken(uint32_t first, uint32_t last) const;
 
  private:

@@ -16,7 +16,7 @@ class ServiceTaskCounts {
   // Returns how many of the service's tasks have recently failed on the node, or 0 if only a few have.
   // Repeated failures count against a node, so that a broken node does not win by being empty.
   size_t failures_on(const std::string& node_id) const;
-  // Whether tasks_on() or failures_on() is above zero.
+  // Whether tasks_on() or failures_on() is above zero. The scheduler tries the other nodes first.
   bool has_history_on(const std::string& node_id) const;
   // Visits the nodes for which has_history_on() is true.
   void for_each_node_with_history(const std::function<void(const std::string& node_id)>& visit) const;

@@ -16,7 +16,8 @@ constexpr const char* kClusterVolumesFeature = "cluster volumes";
 constexpr const char* kHttpIngressFeature = "the HTTP ingress";
 constexpr const char* kWireGuardFeature = "the WireGuard transport";
 
-// Whether `version` is later than this daemon's release.
+// Whether `version` is later than this daemon's release. A restore rejects a swarm backup from such a
+// release.
 bool is_newer_release(const std::string& version);
 // Whether the node is known to run a release before `since`.
 bool is_older(const Node& node, const Release& since);

@@ -9,7 +9,8 @@ namespace panal {
 // The labels of services are in policies.h.
 constexpr const char* kManagersLabel = "panal.managers";         // on the swarm
 constexpr const char* kManagerCandidateLabel = "panal.manager";  // on a node
-constexpr const char* kVersionOfLabel = "panal.version-of";      // on a previous version of one
+// On a previous version of a secret or config. The value is the name of the current version.
+constexpr const char* kVersionOfLabel = "panal.version-of";
 
 enum class LabelScope { kService, kNode, kSecret, kSwarm };
 

@@ -52,11 +52,13 @@ class VolumeObservations {
 
   // Returns the time until the primary has certainly stopped its tasks. It is negative from then on.
   Duration lease_remaining(const ClusterVolume& volume) const;
-  // Returns when the primary last asked this leader for a lease in the current epoch and failover mode.
+  // Returns when the primary last asked this leader for a lease in the current epoch and failover mode. The
+  // leader relies on the lease only after such a request.
   std::optional<MonoTime> last_renewal(const ClusterVolume& volume) const;
   // Whether the primary has confirmed that it no longer holds the volume's extended lease.
   bool has_extension_ended(const ClusterVolume& volume) const;
-  // Returns for how long the current phase of the volume's operation has made no progress.
+  // Returns for how long the current phase of the volume's operation has made no progress. A move times out
+  // by this measure.
   Duration stalled_for(const ClusterVolume& volume) const;
 
  private:

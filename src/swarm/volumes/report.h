@@ -57,7 +57,7 @@ struct VolumeReport {
   bool is_out_of_space = false;  // the copy does not fit on this node, so the leader picks another one
   // Why the node cannot use its copy. On the primary, this means that tasks cannot start.
   std::string error = {};
-  std::vector<std::string> diverged = {};  // the local volumes that hold diverged data
+  std::vector<std::string> diverged = {};  // the local volumes with writes that a failover left behind
   std::vector<NamedSnapshot> named_snapshots = {};
 
   // A replica repeats what the primary last told it, so that a new leader knows of newer replicas.
@@ -65,9 +65,10 @@ struct VolumeReport {
 
   // Only the primary sets the remaining fields.
   OperationProgress operation = {};
-  Duration last_pause = {};
+  Duration last_pause = {};                // how long the last snapshot froze the volume's containers
   Duration interval = {};                  // in effect; it grows if transfers are slow
   std::vector<std::string> warnings = {};  // such as a failed hook or backup
+  // `last_verified` is when a verification last succeeded for a replica. It does not refer to backups.
   WallTime last_backup = {}, last_verified = {};
   bool operator==(const VolumeReport&) const = default;
 };

@@ -12,6 +12,8 @@ namespace panal {
 struct VolumePlacement {
   std::string node_id;      // where the volumes are, or will be after their move; empty if unknown
   std::string wait_reason;  // empty if a task may start there now
+  // The volumes with their current epochs. The scheduler stores them in the task, where is_fenced() reads
+  // them.
   std::vector<TaskVolume> volumes;
 };
 // Returns nullopt if the spec mounts no cluster volume.

@@ -76,8 +76,8 @@ class CrunRuntime final : public Runtime {
   const std::vector<std::string>& capabilities() const override { return capabilities_; }
 
   FreezerGate& freezer_gate() { return freezer_gate_; }
-  // Returns the cgroups that must stay frozen because the lease of a cluster volume has expired. It is
-  // optional.
+  // Returns the cgroups that must stay frozen because the lease of a cluster volume has expired. resume()
+  // succeeds without thawing such a container. The callback is optional.
   std::function<std::set<std::string>()> fenced_cgroups;
 
   void stop() { exits_.stop(); }

@@ -57,6 +57,7 @@ class FreezerGate {
     return pauses_.contains(id) ? std::nullopt : QuietPeriod(pause_count_);
   }
   // Returns false if the container has certainly not been paused since quiet_period() returned `start`.
+  // Otherwise an exec replaces its pre-started conmon, whose runtime may have refused the frozen container.
   bool may_have_paused_since(QuietPeriod start) const { return start != pause_count_; }
 
  private:

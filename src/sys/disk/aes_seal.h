@@ -17,7 +17,7 @@ struct VaultKey {
 };
 VaultKey generate_vault_key();
 // Derives an encryption key from an unlock key. It does no key stretching, so the text must have high
-// entropy.
+// entropy. The key encrypts the vault under autolock, and swarm backups.
 VaultKey derive_vault_key(std::string_view text);
 
 // Creates the seal for a new file, with a random salt. A seal encrypts and decrypts the records of one file.

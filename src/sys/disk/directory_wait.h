@@ -8,7 +8,7 @@
 namespace panal {
 
 // Waits until at least one of the directories is not empty. The paths are absolute and need not exist. It
-// returns at once if inotify is unavailable.
+// returns at once if inotify is unavailable. The daemon waits in this way for the first volume plugin.
 Task<void> wait_for_directory_entry(AsioLoop& loop, std::vector<std::string> dirs);
 
 }  // namespace panal

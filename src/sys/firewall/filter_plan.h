@@ -18,9 +18,9 @@ struct FilterSpec {
   bool enabled = true;  // If false, Panal's rules are removed.
   std::set<std::string> interfaces = {};
   std::set<uint16_t> tcp_ports = {}, udp_ports = {};
-  bool esp = false;
+  bool esp = false;                          // Accept IPsec packets, for encrypted overlay networks.
   bool drop_others = false;                  // Drop forwarded packets that no other program accepts.
-  std::set<std::string> other_bridges = {};  // Needed with drop_others.
+  std::set<std::string> other_bridges = {};  // drop_others exempts the traffic within each of these.
   // Docker sets the FORWARD policy to DROP only if it enables forwarding itself. If this is set, Panal does
   // that for Docker when it stops dropping.
   bool hand_over_to_docker = false;
@@ -32,7 +32,8 @@ std::vector<FilterEdit> reconcile_filter(const FilterTable& table, const FilterS
 // The position from 1 of a FORWARD rule that drops all packets before they reach Panal's chain, or 0.
 size_t blocking_rule(const FilterTable& table);
 
-// Whether the name is that of a bridge that a container or VM manager creates and routes for.
+// Whether the name is that of a bridge that another container or VM manager, such as Podman or libvirt,
+// routes for. Panal does not drop its forwarded traffic. Panal's and Docker's bridges do not count.
 bool is_managed_bridge(std::string_view name);
 
 }  // namespace panal::firewall

@@ -11,12 +11,12 @@ namespace panal::firewall {
 enum class IpVersion { k4, k6 };
 
 struct FilterRule {
-  std::string in, out;          // Exact interface names; empty for any.
-  uint8_t protocol = 0;         // 0 for any.
-  std::vector<uint16_t> ports;  // Single destination ports.
-  std::string target;           // A verdict such as ACCEPT, an extension such as REJECT, or a chain.
-  bool other_conditions = false;
-  uint64_t id = 0;  // The nftables handle or the legacy position from 1; 0 for a new rule.
+  std::string in, out;            // Exact interface names; empty for any.
+  uint8_t protocol = 0;           // 0 for any.
+  std::vector<uint16_t> ports;    // Single destination ports.
+  std::string target;             // A verdict such as ACCEPT, an extension such as REJECT, or a chain.
+  bool other_conditions = false;  // The rule also has a match that these fields cannot express.
+  uint64_t id = 0;                // The nftables handle or the legacy position from 1; 0 for a new rule.
 
   bool is_unconditional() const {
     return in.empty() && out.empty() && protocol == 0 && ports.empty() && !other_conditions;

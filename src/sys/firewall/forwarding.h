@@ -11,7 +11,8 @@ Result<bool> is_forwarding(IpVersion version);
 Result<> enable_forwarding(IpVersion version);
 Result<> disable_forwarding(IpVersion version);
 
-// Reports when any program writes the setting, even if the value stays the same.
+// Reports when any program writes the setting, even if the value stays the same. HostFirewall learns from it
+// that another program needs the host to route.
 struct ForwardingWatch {
   Fd inotify;
   std::vector<Fd> files;  // procfs would otherwise replace the watched inodes

@@ -26,6 +26,8 @@ class HostFirewall {
   enum class Ownership { kOwn, kShared };
   void add_interface(const std::string& name, Ownership ownership);
   void remove_interface(const std::string& name);
+  // These open the swarm's own ports for incoming traffic: RPC, LAN discovery, VXLAN and WireGuard. They are
+  // not for the published ports of containers.
   void set_tcp_ports(std::set<uint16_t> ports);
   void set_discovery_ports(std::set<uint16_t> udp_ports);
   void set_vxlan_port(uint16_t port);

@@ -73,7 +73,8 @@ class Rtnl {
   Result<> set_down(const std::string& name);
   Result<> set_master(const std::string& name, const std::string& master);
   Result<> set_mtu(const std::string& name, int mtu);
-  // Makes the kernel segment offloaded batches of packets before it sends them through the interface.
+  // Makes the kernel segment offloaded batches of packets before it sends them through the interface. The
+  // lab's routers need this, so that their rules see the real size of each packet.
   Result<> disable_gso(const std::string& name);
   Result<> set_mac(const std::string& name, const std::string& mac);
   // Keeps a bridge port from exchanging frames with other isolated ports.

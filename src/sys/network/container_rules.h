@@ -23,9 +23,11 @@ class ContainerRules {
 
   // `tables` is keyed by namespace path. A namespace that was removed meanwhile is not an error.
   Task<Result<>> set_vips(std::map<std::string, VipTable> tables);
-  // The first call installs the counter and returns 0.
+  // Returns how many requests the container has served, for autoscaling. The first call installs the counter
+  // and returns 0.
   Task<Result<uint64_t>> count_requests(std::string ns_path);
-  // Returns the addresses that refused a connection from this namespace in the last few seconds.
+  // Returns the addresses that refused a connection from this namespace in the last few seconds. The embedded
+  // resolver omits them from DNS responses.
   Task<std::set<std::string>> refusing_addresses(std::string ns_path);
   // Runs a change of the namespace's ruleset, which repair() then does not take for another program's.
   Task<Result<>> change(std::string ns_path, Task<Result<>> work);

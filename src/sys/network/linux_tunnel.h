@@ -48,7 +48,7 @@ class LinuxTunnel final : public Tunnel {
   Task<Result<bool>> repair();
   // Stops all background work. The device keeps working.
   void stop();
-  // Is called after open() has succeeded.
+  // Called after open() has succeeded. It wakes the DriftMonitor, which then calls repair() periodically.
   std::function<void()> on_open;
 
  private:

@@ -16,7 +16,8 @@ constexpr const char *kNodeSide = "fd70:616e:616c:1::1", *kSandboxSide = "fd70:6
 std::string ipv6_of(const std::string& ipv4);
 // Returns whether this namespace has IPv6.
 bool is_available();
-// Returns whether this namespace has a global IPv6 address other than the mesh's.
+// Returns whether this namespace has a global IPv6 address other than the mesh's. Without one, the mesh does
+// not enable IPv6 forwarding on the host.
 bool has_global_address();
 
 // In the host's namespace, configures the host's end of the veth pair to the sandbox.

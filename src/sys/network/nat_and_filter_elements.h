@@ -15,7 +15,8 @@ using EngineElements =
 constexpr std::array<const char*, 3> kVxlanSets = {"vxlan_port", "nodes4", "nodes6"};
 
 EngineElements bridge_elements(const BridgePlan& plan);
-// Returns the elements that a bridge could have with any options.
+// Returns the elements that a bridge could have with any options. The removal of a bridge uses them, because
+// it knows only the name.
 EngineElements possible_bridge_elements(const std::string& name);
 EngineElements port_elements(const std::vector<PublishedPort>& ports);
 // Skips invalid addresses.

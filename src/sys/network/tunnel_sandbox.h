@@ -29,6 +29,7 @@ class TunnelSandbox {
   // The kernel also deletes the VXLAN devices that use the namespace.
   Task<Result<>> remove();
   // Receives the path when the namespace was created or adopted, and an empty string when it was removed.
+  // GrpcTransport listens and dials in that namespace.
   std::function<void(const std::string&)> on_change;
 
   // Returns nullopt if the device or the namespace does not exist.

@@ -17,7 +17,8 @@ namespace panal::nft {
 void add_refusing_set(Batch& batch, uint32_t number);
 // Adds the rule that fills the set to the chain "refusals".
 void add_refusal_recording_rule(Batch& batch);
-// Returns the addresses in the set.
+// Returns the addresses in the set, so that the embedded resolver can omit them from DNS responses. The load
+// balancer's rules read the set directly.
 std::set<std::string> refusing_addresses();
 // Adds rules that choose a non-refusing endpoint among `slots`. They must precede the chain's unconditional
 // rules.

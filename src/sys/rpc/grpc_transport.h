@@ -45,7 +45,7 @@ class GrpcTransport final : public Transport {
   // Tunnel addresses are dialed from this network namespace, and every listening port is also served there.
   // The path is empty while the node has no tunnel.
   void set_tunnel_namespace(const std::string& path);
-  // Receives all listening ports whenever they change.
+  // Receives all listening ports whenever they change, so that the daemon opens them in the host's firewall.
   std::function<void(std::set<uint16_t>)> on_listening;
   void stop();
   // Call it after stop() to wait for all coroutines.

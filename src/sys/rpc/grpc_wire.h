@@ -1,4 +1,4 @@
-// Implements Grpc with H2Connection.
+// Implements Grpc with H2Connection, for the BuildKit API. Calls between nodes use GrpcTransport instead.
 #pragma once
 #include "io/rpc/grpc.h"
 #include "sys/rpc/h2.h"

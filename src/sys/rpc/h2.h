@@ -40,12 +40,13 @@ struct H2Stream {
   std::deque<std::string> inbox;
   size_t unconsumed = 0;  // Bytes of inbox and partial that flow control still counts.
   size_t buffered = 0;    // All bytes of inbox and partial.
+  // `deferred` means that nghttp2 found `out` empty, and sends no more data until resume().
   bool remote_done = false, local_done = false, closed = false, deferred = false;
   int grpc_status = -1;  // From the peer's trailers.
   std::string grpc_message;
   int reply_status = -1;  // On the server, the trailers to send once `out` is empty.
   std::string reply_message, reply_details;
-  bool handler_finished = false;
+  bool handler_finished = false;  // Until it is set, GrpcWire cancels the handler if the stream closes.
   bool reading_stopped = false;
   Event event;
 };

@@ -49,7 +49,8 @@ class TlsStream final : public Stream {
   Task<void> wait_for_hangup() override { return fd_.wait_for_hangup(); }
   void close() override { fd_.close(); }
   int fd() const { return fd_.get(); }
-  // Returns whether the peer has closed the connection. It consumes no data.
+  // Returns whether the peer has closed the connection. It consumes no data. A log sink checks it first,
+  // because a write to a closed connection appears to succeed.
   bool has_peer_closed();
   // Sets how long a write waits for a peer that does not read. nullopt means no limit.
   void set_write_timeout(std::optional<Duration> timeout) { write_timeout_ = timeout; }

@@ -35,7 +35,7 @@ class ConfinedVolumeStreams final : public VolumeStreams {
     Cancel cancel;
     std::function<void(int64_t done_bytes, int64_t total_bytes)> on_progress;
     std::function<void()> on_output_end;
-    bool may_grow_pool = true;
+    bool may_grow_pool = true;  // False for a copy to a directory outside the pool.
   };
   VolumeJob job_for(const std::string& id) const;
   // Runs `panal-unpack volume COMMAND` and returns its last report. Cancelling kills the process.

@@ -52,7 +52,7 @@ class SnapshotBuilder {
   std::string generation_;  // The directory of this snapshot's new clones. It is empty before the first pass.
   Fd generation_dir_;
   VolumeUsage usage_;
-  bool was_disturbed_ = false;
+  bool was_disturbed_ = false;      // This pass has failed to capture a file consistently.
   bool is_breaking_lease_ = false;  // The last pass has asked a process to give up its lease on a file.
 };
 

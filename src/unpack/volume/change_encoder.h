@@ -18,9 +18,11 @@ class ChangeEncoder {
  public:
   struct Options {
     Emit emit;
+    // Receives each path that differs. The sender reports it as damage if the receiver claims to have the
+    // target already.
     std::function<void(const std::string& path)> on_difference;
     std::function<void(int64_t done_bytes)> on_progress;
-    std::vector<Sha256Value> staged_chunks;
+    std::vector<Sha256Value> staged_chunks;  // See ContentEncoder::Options.
 
     // The remaining options are for a live target. `sent` records what the receiver gets in this pass (one
     // transfer of a live directory), and becomes the base of the next pass.

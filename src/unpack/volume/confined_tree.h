@@ -19,7 +19,8 @@ class ConfinedTree {
 
   // `flags` is O_RDONLY or O_WRONLY.
   Result<Fd> open_file(const std::string& path, int flags);
-  // Creates a hard link to a regular file, as `name` in a directory outside the tree.
+  // Creates a hard link to a regular file, as `name` in a directory outside the tree. The staging area uses
+  // it to keep a renamed file while its old name is replaced.
   Result<> link_out(const std::string& path, int dir, const std::string& name);
 
   // Removes a file or a whole directory, if it exists.

@@ -13,8 +13,8 @@ inline constexpr int64_t kTarBlockBytes = 512;
 
 struct PaxMember {
   FileEntry entry;
-  std::string link_to;  // If set, the member is a hard link to that path, and has no data.
-  std::string group_name;
+  std::string link_to;          // If set, the member is a hard link to that path, and has no data.
+  std::string group_name;       // Empty or kBackupMarker. It is not the name of the file's group.
   std::vector<FileRange> data;  // The runs of a regular file that are not holes.
 };
 

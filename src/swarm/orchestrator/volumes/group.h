@@ -29,6 +29,7 @@ class VolumeGroup {
   const std::string& subject() const { return volumes.front().meta.id; }
 
   std::string name_of(const std::string& node_id) const { return node_name(draft.base, node_id); }
+  // Whether the node is in the state `ready`. This says nothing about its availability or its copies.
   bool is_ready(const std::string& node_id) const;
   // Whether the node could run the services some day: it is not drained, and meets their placement.
   bool is_eligible(const Node& node) const;
@@ -49,6 +50,7 @@ class VolumeGroup {
 
   // Returns the node's recent failure with the volume, or null.
   const VolumeNodeFailure* recent_failure(const ClusterVolume& volume, const std::string& node_id) const;
+  // Starts or lengthens the node's backoff for the volume; see is_backing_off().
   void record_failure(ClusterVolume& volume, const std::string& node_id, const std::string& error) const;
   // Whether the node has failed too recently for another attempt. If so, schedules a pass for that attempt.
   bool is_backing_off(const ClusterVolume& volume, const std::string& node_id) const;
