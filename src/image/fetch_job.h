@@ -7,6 +7,7 @@
 
 namespace panal {
 
+// The serialized form of HttpClientRequest in io/http_client.h, which documents the shared fields.
 struct FetchJob {
   std::string method, url, body;
   std::string send_file;  // If set, the request body is read from this file.

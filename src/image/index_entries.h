@@ -18,7 +18,8 @@ std::vector<AttestationEntry> list_attestations(std::string_view index);
 std::vector<IndexEntry> list_images(std::string_view index);
 
 // Keeps only the entries whose digest is a key of `kept`, and points each to the manifest that the key maps
-// to. An attestation is dropped if its subject is dropped or replaced.
+// to. An attestation is dropped if its subject is dropped or replaced. Push and save use it to describe only
+// what they export.
 Result<std::string> rewrite_index(const std::string& index, const std::map<std::string, IndexEntry>& kept);
 
 }  // namespace panal

@@ -17,7 +17,8 @@ struct ImagePlatform {
 };
 // Returns the platform of this machine.
 ImagePlatform host_platform();
-// Like host_platform(), with the newest variant that the CPU supports, such as linux/amd64/v3.
+// Like host_platform(), with the newest variant that the CPU supports, such as linux/amd64/v3. Pulls and
+// transfers between nodes use it to select an image from an index.
 ImagePlatform best_host_platform();
 // Parses --platform: "linux/arm64", "arm64" or "linux/arm/v7". Missing parts default to those of the host.
 Result<ImagePlatform> parse_platform(std::string_view text);

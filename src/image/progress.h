@@ -11,8 +11,9 @@ namespace panal {
 struct ProgressLine {
   enum class Kind {
     kStatus,
-    kPullStarted,  // the registry has resolved the reference
-    kLayerDone,    // the last line about a layer
+    // The registry has resolved the reference. This stops the timer of pull_with_timeout().
+    kPullStarted,
+    kLayerDone,  // the last line about a layer
   };
 
   std::string id, status;

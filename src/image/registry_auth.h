@@ -31,6 +31,7 @@ std::string repository_scope(const std::string& path, bool push);
 
 struct TokenRequest {
   std::string url, form;  // `form` is the body of a POST; empty for GET
+  // The caller must send the username and password in a Basic Authorization header.
   bool with_basic = false;
 };
 // An identity token is exchanged with an OAuth2 POST, and other credentials use GET. `offline` also requests

@@ -20,7 +20,8 @@ class Crypto {
   virtual Result<KeyPair> create_ca(const std::string& serial_number) = 0;
   // Returns a CSR and its key. If `key` is empty, it generates a P-256 key.
   virtual Result<KeyPair> create_csr(const std::string& key) = 0;
-  // Returns whether the CSR was signed with the certificate's key.
+  // Returns whether the CSR was signed with the certificate's key. This authenticates a node that renews an
+  // expired certificate.
   virtual bool csr_matches_certificate(const std::string& csr, const std::string& certificate) = 0;
   // Issues a node certificate for the public key in `csr`. `role` is "manager" or "worker".
   virtual Result<std::string> sign(const std::string& csr, const KeyPair& ca, const std::string& node_id,
@@ -34,7 +35,8 @@ class Crypto {
     WallTime issued, expires;
   };
   virtual Result<Subject> subject(const std::string& certificate) = 0;
-  // Returns the certificate in `ca_bundle` that signed `certificate`.
+  // Returns the certificate in `ca_bundle` that signed `certificate`. It fails if there is none, so callers
+  // also use it to verify that the swarm issued a certificate.
   virtual Result<std::string> find_issuer(const std::string& certificate, const std::string& ca_bundle) = 0;
   // The subject and public key of a CA certificate in DER, which the API shows as TLSInfo.
   struct IssuerInfo {
@@ -45,7 +47,8 @@ class Crypto {
   // CA. The error explains why a CA cannot sign for a swarm.
   virtual Result<KeyPair> parse_ca(const std::string& certificate, const std::string& key) = 0;
 
-  // Returns the signature of `message` with a node's private key, as raw bytes.
+  // Returns the signature of `message` with a node's private key, as raw bytes. LAN discovery signs its
+  // datagrams with it.
   virtual Result<std::string> sign_message(const std::string& key, const std::string& message) = 0;
   // Returns whether the certificate's key has signed `message`. It does not verify the certificate.
   virtual bool verify_message(const std::string& certificate, const std::string& message,

@@ -8,6 +8,7 @@
 
 namespace panal {
 
+// Wakes an API request that follows a container's log.
 class FileWatch {
  public:
   virtual ~FileWatch() = default;

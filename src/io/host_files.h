@@ -65,7 +65,8 @@ class HostFiles {
   // system that discards each block at once.
   virtual std::shared_ptr<void> hold_small_files(const std::string& path) = 0;
 
-  // Returns those of "ro", "nosuid", "nodev" and "noexec" that the mount which holds `path` has.
+  // Returns those of "ro", "nosuid", "nodev" and "noexec" that the mount which holds `path` has. A
+  // container's bind mount repeats them, so that a read-only host mount does not become writable.
   virtual Result<std::vector<std::string>> mount_flags(const std::string& path) = 0;
   // Gives a mount shared propagation.
   virtual Result<> make_mount_shared(const std::string& mount_point) = 0;

@@ -14,7 +14,9 @@ struct InterfaceAddress {
   std::string interface, address;
   int prefix_length = 0;
   bool is_temporary = false;  // An IPv6 privacy address, or one that is deprecated.
-  bool is_tunnel = false;     // The interface is point-to-point, as that of a VPN is.
+  // The interface is point-to-point, such as a user's VPN. LAN discovery skips it, and an address that was
+  // detected on it never moves to another interface.
+  bool is_tunnel = false;
   bool operator==(const InterfaceAddress&) const = default;
 };
 
@@ -35,7 +37,7 @@ class HostNetwork {
   // Returns the source address of the host's route to an IP address, or an empty string without a route.
   virtual std::string source_address(const std::string& destination) = 0;
   // Returns the name of the user's WireGuard or TUN interface that has the local address, or an empty string.
-  // The swarm's own tunnel does not count. Traffic on such an interface is already encrypted.
+  // The swarm's own tunnel does not count. /info uses it to note that traffic is encrypted twice.
   virtual std::string find_vpn_interface(const std::string& /*local_address*/) { return ""; }
   // Calls `on_change` whenever the result of addresses() may have changed. It replaces the previous callback,
   // and null ends the notifications.

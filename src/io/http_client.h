@@ -35,7 +35,8 @@ struct HttpClientRequest {
   // In PEM: the only CAs to trust, which replace the system's and those in certs_dir, and the client's
   // certificate and key.
   std::string ca_bundle, certificate, key;
-  // A second directory like certs_dir, of which only the CAs are used.
+  // The certificate directory of the URL's host, if a registry has referred the client to another host. Its
+  // CAs are trusted in addition to those in certs_dir, and its client certificates are ignored.
   std::string host_certs_dir;
 };
 

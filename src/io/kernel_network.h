@@ -89,6 +89,7 @@ class KernelNetwork {
   // The state of the host's firewall. warnings() reports the same problems as text.
   virtual FirewallStatus firewall_status() = 0;
   // Waits until the host's firewall allows the interfaces and ports that exist now, or until that fails.
+  // Requests such as swarm init and join call it before they respond.
   virtual Task<void> sync_firewall() = 0;
   // Returns the host's {interface, address} pairs for IPv4 and IPv6, without loopback and link-local
   // addresses.
@@ -107,9 +108,11 @@ class KernelNetwork {
   virtual Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers) = 0;
   // `tables` is keyed by namespace path. A namespace that was removed meanwhile is not an error.
   virtual Task<Result<>> set_vips(std::map<std::string, VipTable> tables) = 0;
-  // Returns how many requests the namespace's servers have answered. The first call starts the counter.
+  // Returns how many requests the namespace's servers have answered. The first call starts the counter. The
+  // agent reports the count for autoscaling.
   virtual Task<Result<uint64_t>> count_requests(std::string ns_path) = 0;
-  // Returns the addresses that refused a connection from this namespace in the last few seconds.
+  // Returns the addresses that refused a connection from this namespace in the last few seconds. The embedded
+  // resolver uses them to filter DNS responses that have several addresses.
   virtual Task<std::set<std::string>> refusing_addresses(std::string ns_path) = 0;
   // Returns true if the mesh and its rules already existed and still serve the table of an earlier daemon
   // process.

@@ -71,7 +71,8 @@ class LayerStore {
   virtual Result<> write_blob(const std::string& digest, std::string_view data) = 0;
   // Flushes all blobs and layers to disk.
   virtual Task<Result<>> sync() = 0;
-  // Returns whether the blob exists and matches its digest.
+  // Returns whether the blob exists and matches its digest. Startup recovery uses it for blobs that may not
+  // have been synced before a host crash.
   virtual Task<bool> verify_blob(std::string digest) = 0;
   virtual std::string blob_path(const std::string& digest) const = 0;
   virtual bool has_blob(const std::string& digest) const = 0;
@@ -95,7 +96,8 @@ class LayerStore {
   virtual Task<Result<>> mount_rootfs(std::string dir, std::vector<int64_t> layers,
                                       Durability durability = Durability::kDurable,
                                       IdMapping mapping = IdMapping::kAsStored) = 0;
-  // Mounts a volatile, ID-mapped writable layer on top of the directory `lower`.
+  // Mounts a volatile, ID-mapped writable layer on top of the directory `lower`. The builder uses it to
+  // discard writes to a bind mount of a RUN instruction.
   virtual Task<Result<>> mount_directory_overlay(std::string dir, std::string lower) = 0;
   // Returns the path under which a file in the data root appears with mapped owners. Without userns-remap,
   // that is `path` itself.
@@ -103,7 +105,8 @@ class LayerStore {
   virtual Task<Result<>> unmount_rootfs(std::string dir) = 0;
   // Unmounts the root filesystem if necessary, and deletes `dir` with the writable layer.
   virtual Task<Result<>> remove_rootfs(std::string dir) = 0;
-  // Mounts a tmpfs for /dev/shm, which several containers may share.
+  // Mounts a tmpfs. It serves as a /dev/shm that containers share, or keeps the secrets, SSH agent sockets
+  // and Git credentials of a build off the disk.
   virtual Result<> mount_shm(const std::string& dir, int64_t size_bytes, IdMapping mapping) = 0;
   virtual void unmount_shm(const std::string& dir) = 0;
   // Mounts the device or share that a volume's options name. It has no timeout.

@@ -35,10 +35,12 @@ struct AttachPlan {
   std::vector<std::string> addresses;  // CIDR. Without an IPv6 address, IPv6 is disabled.
   std::vector<std::string> gateways;   // For the default routes.
   std::vector<std::string> on_link;    // Other subnets on the same link, in CIDR form.
-  // Packets from this IPv4 address leave through this gateway, regardless of the default route.
+  // Packets from this IPv4 address leave through this gateway. Both fields are set if the container is on the
+  // ingress network, because its default route then leads to the routing mesh.
   std::string reply_address, reply_gateway;
   std::vector<std::pair<std::string, std::string>> sysctls;  // IFNAME is replaced by `name`.
   int mtu = 1500;                                            // 0 to use the parent's MTU.
+  // The network disables inter-container communication (enable_icc=false).
   bool isolated = false;
   bool publishes_ports = false;  // The container may connect to itself through a host port.
 };
@@ -111,10 +113,12 @@ struct MeshTable {
   std::vector<MeshNode> nodes;  // Excluding this node.
   std::vector<MeshTask> tasks;  // All live tasks, including draining ones.
   std::vector<MeshPort> ports;
-  std::vector<std::string> vips;             // The services' virtual IPs on the ingress network.
-  std::vector<std::string> overlay_subnets;  // The IPv4 subnets of this node's other overlay networks.
-  uint16_t port = kDataPort;                 // The VXLAN port.
-  int mtu = 1450;  // Of the mesh's interfaces. It leaves 50 of 1500 bytes for VXLAN.
+  std::vector<std::string> vips;  // The services' virtual IPs on the ingress network.
+  // The IPv4 subnets of this node's other overlay networks. The mesh masquerades UDP packets that it forwards
+  // from them to a task.
+  std::vector<std::string> overlay_subnets;
+  uint16_t port = kDataPort;  // The VXLAN port.
+  int mtu = 1450;             // Of the mesh's interfaces. It leaves 50 of 1500 bytes for VXLAN.
   bool operator==(const MeshTable&) const = default;
 };
 
@@ -122,7 +126,8 @@ struct MeshTable {
 struct VxlanPeers {
   uint16_t port = 0;  // 0 if this node is not in a swarm.
   std::vector<std::string> addresses;
-  bool is_current = true;  // If false, the list may be outdated, so no address is removed.
+  // False if the list comes from the tables saved on disk. It may then be outdated, so no address is removed.
+  bool is_current = true;
   bool operator==(const VxlanPeers&) const = default;
 };
 

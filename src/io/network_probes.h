@@ -18,6 +18,7 @@ class ProbeListener {
   virtual std::set<std::string> drain() = 0;
 };
 
+// `panal doctor` sends both sizes, to distinguish a blocked port from a path that drops large packets.
 enum class ProbeSize { kSmall, kFullMtu };
 
 class NetworkProbes {

@@ -47,10 +47,10 @@ class PathProber {
   // Returns the ARP frames that have arrived since the last call. Does not wait.
   virtual std::vector<Frame> receive() = 0;
   // Returns the addresses of the nodes that received overlay or mesh traffic from this node in the last
-  // minute.
+  // minute. The agent probes these nodes frequently and keeps their WireGuard paths active.
   virtual Task<Result<std::set<std::string>>> recent_destinations() = 0;
   // Stops responding to probes, so that other nodes send no new connections here. Existing connections
-  // continue.
+  // continue. A node that leaves the swarm calls it before it kills its tasks.
   virtual Task<Result<>> stop_answering() = 0;
 };
 

@@ -42,6 +42,7 @@ struct RuntimeCreateOptions {
   std::string secret_json;  // Replaces config_json if it has secrets. It is never written to disk.
   std::string program;      // The container's executable, for error messages.
   std::string seccomp;      // The filter in config_json, if any. The runtime may cache its compiled form.
+  // OCI annotations. create() inserts them into both configurations, which must not have any.
   std::map<std::string, std::string> annotations;
 };
 
@@ -93,9 +94,11 @@ struct BlkioCounter {
 // A container's resource usage, as its cgroup reports it.
 struct CgroupStats {
   bool v2 = false;
+  // `host_cpu_ns` is the CPU time of the whole host, which the API reports as system_cpu_usage.
   uint64_t cpu_total_ns = 0, cpu_system_ns = 0, cpu_user_ns = 0, host_cpu_ns = 0;
   std::vector<uint64_t> per_cpu_ns;  // Only with cgroup v1.
   uint64_t periods = 0, throttled_periods = 0, throttled_ns = 0;
+  // `memory_max_bytes` is the peak usage, not the limit in memory.max. It is reported only with cgroup v1.
   uint64_t memory_bytes = 0, memory_max_bytes = 0, memory_limit_bytes = 0, memory_failures = 0;
   std::map<std::string, uint64_t> memory;  // memory.stat
   uint64_t pids = 0, pids_limit = 0;       // A limit of 0 means unlimited.
@@ -122,7 +125,7 @@ class Runtime {
   virtual Task<Result<>> pause(const std::string& id) = 0;
   // Succeeds without thawing the container while is_fenced() is true for its cgroup.
   virtual Task<Result<>> resume(const std::string& id) = 0;
-  // Returns whether a cgroup is frozen or freezing.
+  // Returns whether a cgroup is frozen or freezing. A restarted daemon uses it to find paused containers.
   virtual bool is_frozen(const std::string& cgroup) = 0;
   // Returns whether the cgroup is kept frozen because the lease of a cluster volume has expired.
   virtual bool is_fenced(const std::string& /*cgroup*/) { return false; }

@@ -51,6 +51,7 @@ struct HttpRequest {
   std::string api_version;  // Such as "1.43"; empty if the path has no version.
   std::multimap<std::string, std::string> query;
   std::map<std::string, std::string> headers;  // Names are lowercase.
+  // The client's address, for the request log.
   std::string remote;
   bool has_body = false;
 

@@ -28,7 +28,8 @@ struct SendOptions {
   // sides read all files and compare hashes. A live directory needs no bases, because its last pass is
   // stored.
   std::vector<VolumeTree> bases;
-  // At most 4096 bytes, which the receiver stores atomically with the files.
+  // At most 4096 bytes, which the receiver stores atomically with the files. Replication uses it for the
+  // encoded DataVersion, which identifies the snapshot that a replica holds.
   std::string label;
   // Reports how much of the total size of the files the receiver has, a few times per second. It is optional.
   std::function<void(int64_t done_bytes, int64_t total_bytes)> on_progress;

@@ -29,6 +29,7 @@ class WebCrypto {
   struct CertificateId {
     std::string authority_key_id, serial_number;
   };
+  // The ACME client derives the identifier for renewal information from the result.
   virtual Result<CertificateId> certificate_id(const std::string& certificate) = 0;
 
   // The coordinates of a P-256 public key, as 32 bytes each.

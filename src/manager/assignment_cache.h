@@ -87,6 +87,7 @@ class AssignmentCache {
   // index.
   std::string global_rows_;  // Empty if outdated.
   std::optional<std::pair<uint64_t, std::string>> global_changes_;
+  // The scopes that have changed since the last compact().
   std::set<std::string> dirty_;
   // Counts the rebuilds. A cursor of an earlier generation starts over.
   uint64_t generation_ = 0;

@@ -13,7 +13,9 @@ struct AttachRequest {
   std::string id;  // Chosen by the caller, so that a retry is idempotent.
   std::string network, container_id, name, address;
   std::vector<std::string> aliases;
+  // The container's sysctls disable IPv6, so DNS must not return an IPv6 address for it.
   bool ipv6_disabled = false;
+  // The HTTP ingress proxy may join any network that a route leads to, even if it is not attachable.
   bool is_ingress_proxy = false;
 };
 template <class A>

@@ -16,6 +16,7 @@ class DrainTracker {
   // Starts the timeout for tasks that have begun to drain, and forgets those that have finished. It uses the
   // leader's monotonic clock, so a wall clock step neither shortens nor extends a drain.
   void update(const Store& store, MonoTime now);
+  // An acknowledgement wakes the leader loop only while this is true.
   bool has_draining_tasks() const { return !draining_since_.empty(); }
   // Returns true if the task may stop: no node routes to it any more, or its drain has timed out.
   bool is_drained(const ClusterTask& task, MonoTime now) const;

@@ -22,7 +22,8 @@ class IngressStatuses {
 
   // Works on any manager. Fails quickly if there is no leader, or if it runs a release without ingress.
   Task<Result<IngressStatusMap>> list(Select select);
-  // Only the leader has reports.
+  // Only the leader has reports. An ACME order reads them to wait for the proxies before an HTTP-01
+  // challenge.
   const IngressStatusMap& reports() const { return reports_; }
 
  private:

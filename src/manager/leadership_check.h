@@ -14,7 +14,8 @@ class LeadershipCheck {
   Task<void> join();
 
   // Returns true if this manager is the leader, and no other one was elected before the call. The response of
-  // the member `excluded` does not count, even if that is this manager.
+  // the member `excluded` does not count, even if that is this manager. VolumeLeaseServer calls this before
+  // it grants leases, and with `excluded` to test whether the quorum survives a manager's restart.
   Task<bool> confirm(raft::Id excluded = 0);
 
  private:

@@ -58,6 +58,7 @@ class Manager final : private RaftNode::Listener {
   void set_address(std::string address) { raft_.set_address(std::move(address)); }
   void learn_address(raft::Id id, const std::string& address) { raft_.learn_address(id, address); }
   const std::string* reported_address(raft::Id id) const { return raft_.reported_address(id); }
+  // Returns true if that manager has recently sent a Raft message to this one.
   bool is_responsive(raft::Id id) const { return raft_.peers().is_responsive(id); }
   // Returns why a manager cannot write its Raft log. Empty if it can, or if it has not responded recently.
   std::string log_error(raft::Id id) const { return raft_.log_error(id); }
@@ -74,6 +75,7 @@ class Manager final : private RaftNode::Listener {
   void mark_node_left(const std::string& node_id) { dispatcher_.on_node_left(node_id); }
   // The state of the nodes' sessions. It is meaningful only on the leader.
   NodeMonitor& node_monitor() { return nodes_; }
+  // The nodes' reports about their network paths to each other.
   PathCollector& paths() { return paths_; }
   IngressStatuses& ingress_statuses() { return ingress_statuses_; }
   VolumeServer& volumes() { return volume_server_; }

@@ -52,7 +52,8 @@ class NodeMonitor {
   // The dispatcher has instructed the node to multiply its heartbeat interval by `scale`.
   void on_heartbeat_scaled(const std::string& node_id, uint32_t scale);
   void on_disconnected(const std::string& node_id);
-  // The node's daemon is shutting down gracefully, and its containers keep running.
+  // The node's daemon is shutting down gracefully, and its containers keep running. The node gets a
+  // Node::restart_grace_until, which delays the replacement of its singleton tasks.
   void on_restarting(const std::string& node_id) { restarting_.insert(node_id); }
   // The node has left the swarm and runs no more tasks.
   void on_left(const std::string& node_id);
@@ -65,7 +66,8 @@ class NodeMonitor {
   const Pending& pending() const { return pending_; }
   void restore(const Pending& earlier);
 
-  // Returns the IDs of the nodes that have no live session, in order.
+  // Returns the IDs of the nodes that have no live session, in order. A leader whose address has changed
+  // announces the new one to them.
   std::vector<std::string> disconnected_nodes() const;
   // Returns the factor by which the heartbeat interval is stretched for the current number of sessions.
   uint32_t heartbeat_scale() const;

@@ -43,6 +43,7 @@ class Proposer {
   Task<std::optional<Result<>>> forward(std::string leader, std::string bytes, MonoTime deadline);
   Task<bool> wait_for_index(std::string index, MonoTime deadline);
   Task<Result<std::string>> on_propose(std::string bytes);
+  // Returns the leader's store index, which a follower's catch_up() then waits for.
   Task<Result<std::string>> on_index();
 
   Loop& loop_;

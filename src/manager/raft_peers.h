@@ -29,8 +29,10 @@ class RaftPeers {
   void send(raft::Message message, raft::Index match_index);
   void record_contact(raft::Id id) { last_seen_[id] = loop_.now(); }
 
-  // Returns the epoch for a peer that has never sent a message.
+  // Returns the epoch for a peer that has never sent a message. The leader derives Node::reachable from this
+  // time.
   MonoTime last_seen(raft::Id id) const;
+  // Returns true if a Raft message from the peer has arrived within kPeerTimeout.
   bool is_responsive(raft::Id id) const;
   // Returns why the peer cannot write its Raft log. Empty if it can, or if it is not responsive.
   std::string log_error(raft::Id id) const;

@@ -72,7 +72,8 @@ struct Node {
   // The manager's Raft ID, or 0 if the node is not a Raft member.
   uint64_t raft_id = 0;
   std::string manager_address;  // "192.0.2.1:2377"
-  bool reachable = true;        // the leader can reach this manager
+  // The leader can reach this manager, and the manager can write its Raft log.
+  bool reachable = true;
   // The node's number in the routing mesh. It stays the same for as long as the node exists.
   uint32_t mesh_index = 0;
   std::string mesh_address;  // its address in the ingress network
@@ -179,6 +180,7 @@ struct TaskSpec {
   Placement placement;
   std::vector<NetworkAttachment> networks;
   std::optional<LogDriver> log_driver;
+  // `service update --force` increments it, to replace the tasks or run a job without any other change.
   uint64_t force_update = 0;
   std::string runtime;
   // `swap_bytes` is in addition to the memory limit; -1 means unlimited.
@@ -294,7 +296,9 @@ struct Service {
   // For a scheduled job: every scheduled time up to this one has been run or skipped.
   WallTime schedule_cursor;
   uint64_t scaled_replicas = 0;  // the autoscaler's replica count; 0: use the spec's
-  std::string followed_digest;   // the digest that the image's tag last resolved to
+  // The digest that the image's tag last resolved to under panal.follow-tag. It keeps the leader from rolling
+  // out the same digest again after a rollback.
+  std::string followed_digest;
   std::optional<RebalanceStatus> rebalance;
 };
 // Returns the number of tasks that a replicated service should have.
@@ -334,7 +338,8 @@ struct TaskStatus {
   bool healthy = false;           // the health check has passed, or there is none
   std::vector<PortConfig> ports;  // host-mode ports, with the numbers that the node chose
   bool ipv6 = false;              // its published ports are served on IPv6, too
-  uint16_t exposed_port = 0;      // the image's only exposed TCP port; 0 if it has none or several
+  // The image's only exposed TCP port, or 0 if it has none or several. HTTP routes without a port use it.
+  uint16_t exposed_port = 0;
   bool operator==(const TaskStatus&) const = default;
 };
 
@@ -367,7 +372,9 @@ struct ClusterTask {
   std::vector<PortConfig> ports;
   WallTime not_before;   // the end of the restart delay
   uint64_t attempt = 0;  // earlier restarts of the slot within the policy's window
-  bool serving = true;   // false: withdrawn from the endpoint tables before it stops
+  // The leader clears this to drain the task before it stops. True does not imply that the task receives
+  // connections: it must also be running and healthy.
+  bool serving = true;
   // When the leader first learned that the task is running and healthy, or that it ended before that.
   WallTime started_at;
   // The `started_at` of the first task in this chain of restarts. The update delay counts from it.
@@ -383,7 +390,8 @@ struct ClusterTask {
   std::string next_node;
   // During a rebalance: the ID of the task in the same slot that stops once this one is healthy.
   std::string replaces;
-  bool reports_usage = false;     // the agent reports the task's resource usage
+  // For autoscaling, the agent reports the task's resource usage.
+  bool reports_usage = false;
   bool reports_requests = false;  // the agent also counts the task's requests
   // The number of consecutive early failures in the slot before this task. It determines the restart backoff.
   uint64_t failures = 0;

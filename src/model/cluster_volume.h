@@ -140,6 +140,7 @@ struct ClusterVolume {
   bool is_removed = false;
 
   std::optional<VolumeOperation> operation;
+  // The ID of the latest operation, even if it has ended. The next operation increments it.
   uint64_t operation_count = 0;
   VolumeOperationResult last_result;
   // A user's request to fail over to this node. It waits for the lease to expire.

@@ -150,13 +150,15 @@ struct ContainerState {
   int pid = 0;
   uint64_t pid_start = 0;  // The start time of `pid` in clock ticks since boot, which detects PID reuse.
   std::string boot_id;     // the host's boot ID when this run started
+  // Only part of the stored format. The runtime looks up conmon's PID itself.
   int conmon_pid = 0;
   // The cgroup of the latest or the upcoming run. Empty in records from older releases.
   std::string cgroup;
   // The host IDs of the container's root user in the latest run. 0 without a user namespace.
   uint32_t root_uid = 0, root_gid = 0;
   int exit_code = 0;
-  // The host or the daemon ended this run, rather than a command or the process itself.
+  // The host or the daemon ended this run, rather than a command or the process itself. The on-failure policy
+  // treats that as a failure, but the restart does not increase `restart_count`.
   bool interrupted = false;
   std::string error;
   WallTime started_at, finished_at;
@@ -167,6 +169,7 @@ struct ContainerState {
 
 struct Container {
   PANAL_RECORD(Container);
+  // `image_ref` is the image as the create request named it. `path` is the executable that receives `args`.
   std::string id, name, image_id, image_ref, path;
   std::string image_index;  // the ID of the multi-platform image that `image_id` was selected from, if any
   std::vector<std::string> args;
@@ -178,12 +181,14 @@ struct Container {
   std::map<std::string, Endpoint> networks;  // by network name
   std::vector<PublishedPort> ports;          // while running
   std::vector<std::string> layers;           // chain IDs, lowest layer first
+  // The effective hostname. It is config.hostname, or that of the container whose network this one shares.
   std::string hostname;
   int restart_count = 0;
   DesiredState desired_state = DesiredState::kNone;
   bool remove_volumes = false;     // the removal in progress includes anonymous volumes
   bool paused_for_commit = false;  // paused by `docker commit` while it copies
   bool left_none_network = false;  // created on the "none" network and disconnected from it since
+  // The container runs a swarm task. Its task and service labels are trusted only if this is set.
   bool managed_by_swarm = false;
   bool is_build_step = false;  // runs a build step, and never outlives the daemon
   // Runs the HTTP ingress proxy. It has no image, the daemon manages it, and lists of containers omit it.

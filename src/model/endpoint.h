@@ -23,8 +23,11 @@ struct Endpoint {
   std::string network_id, endpoint_id, gateway, ip_address, mac_address;
   int ip_prefix_len = 0;
   std::string gateway6, ip6_address;
+  // The endpoint with the highest `gateway_priority` is preferred for the default route. The priority also
+  // affects the order in which the embedded resolver searches networks.
   int ip6_prefix_len = 0, gateway_priority = 0;
   int index = -1;  // the interface is eth<index>; -1: not connected
+  // The user's MAC address. It is kept for later runs, because a disconnect clears `mac_address`.
   std::string requested_mac;
   // The addresses of the previous run. The container gets them again if they are still free.
   std::string previous_address, previous_address6;
@@ -36,8 +39,9 @@ struct Endpoint {
 struct PublishedPort {
   std::string host_ip;
   uint16_t host_port = 0, port = 0;
-  uint16_t last_host_port = 0;  // in a request: the end of a range that starts at host_port
-  std::string protocol;         // tcp, udp, sctp
+  // Unused. The range of a requested host port is in PortRequest.
+  uint16_t last_host_port = 0;
+  std::string protocol;  // tcp, udp, sctp
   std::string container_ip;
   bool routed = false;  // reached directly at container_ip; no host port is used
 };

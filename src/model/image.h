@@ -49,6 +49,8 @@ struct Image {
   std::string parent, build_key;
   bool build_step = false;  // an intermediate image of a build
   int64_t cache_hits = 0;
+  // When the image was committed or last matched in the build cache, which is pruned in this order.
+  // Containers do not update it.
   WallTime used_at;
   std::string build_ref;  // the BuildKit solve that produced the image on this node, if any
   WallTime built_at;
@@ -67,6 +69,7 @@ struct Layer {
   int64_t size_bytes = 0;
   std::string boot_id;        // as Image::boot_id, for the directory and the blob
   std::string pushed_digest;  // the digest of an uncompressed blob after a push compressed it
+  // The size of that compressed blob. With both, a later push can check the registry without compressing.
   int64_t pushed_bytes = 0;
 };
 

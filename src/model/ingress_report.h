@@ -11,6 +11,7 @@ namespace panal {
 struct RouteReport {
   std::string host = {};  // "*" for any host; empty if the label names no usable one
   std::string path = {};
+  // The key of the label that defines the route, such as "panal.ingress.api".
   std::string label = {};
   std::string service = {};     // the name of the service or of the standalone container
   std::string service_id = {};  // empty for a standalone container

@@ -18,9 +18,12 @@ enum class GatewayMode {
 };
 
 struct BridgeOptions {
+  // `name` is the bridge interface, and `host_binding` is the default host address for published ports.
   std::string name, host_binding = "", interface_prefix = "eth";
   std::string snat4 = {}, snat6 = {};  // Source of outgoing traffic; empty to masquerade.
   int mtu = 1500;
+  // `icc` allows inter-container communication. `inhibit_ipv4` leaves only the bridge itself without an IPv4
+  // address; containers still get one.
   bool icc = true, masquerade = true, inhibit_ipv4 = false;
   GatewayMode mode4 = GatewayMode::kNat, mode6 = GatewayMode::kNat;
   GatewayMode mode(bool ipv6) const { return ipv6 ? mode6 : mode4; }

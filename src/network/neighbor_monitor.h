@@ -58,8 +58,10 @@ class NeighborMonitor {
   // Returns when the next round is due if no node receives traffic, or nullopt if no node is scheduled.
   std::optional<MonoTime> next_round_at() const;
 
+  // The nodes that have stopped responding. The agent sends no new connections to their tasks.
   const std::set<std::string>& silent() const { return silent_; }
-  // The nodes with Trust::kAfterResponse that have neither responded nor become silent yet.
+  // The nodes with Trust::kAfterResponse that have neither responded nor become silent yet. The agent holds
+  // back connections to them, too.
   const std::set<std::string>& unconfirmed() const { return unconfirmed_; }
   // The node must be one of set_nodes().
   const Status& status(const std::string& name) const { return nodes_.at(name).status; }

@@ -45,7 +45,8 @@ class TunnelPeerTable {
   TunnelPeerEdits keepalive_edits(const std::vector<std::string>& public_keys) const;
   std::vector<std::string> public_keys() const;
   // Returns the tunnel address of the peer that decrypts packets for `address`: the node itself or a relay.
-  // It is empty if there is none.
+  // It is empty if there is none. The tunnel's filter uses it to keep an encrypted network's traffic away
+  // from relays that are not attached to that network.
   std::string carrier_of(const std::string& address) const;
 
  private:

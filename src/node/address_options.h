@@ -11,7 +11,8 @@ namespace panal {
 // The values of --listen-addr, --advertise-addr and --data-path-addr.
 struct AddressOptions {
   std::string listen, advertise, data_path;
-  std::set<std::string> bridges;  // The bridges of this node's networks.
+  // The bridges of this node's networks, which are skipped when the advertise address is detected.
+  std::set<std::string> bridges;
 };
 
 // Returns the host's addresses, and those of the advertise option if it is a host name.

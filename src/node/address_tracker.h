@@ -18,8 +18,9 @@ class AddressTracker {
     PeerListener& listener;
     Scope& background;
     // These two are called only between start() and stop().
-    std::function<void()> on_changed;       // The node's addresses or error() have changed.
-    std::function<void()> on_host_changed;  // host_addresses() has changed.
+    std::function<void()> on_changed;  // The node's addresses or error() have changed.
+    // host_addresses() has changed. The owner passes the addresses to the WireGuard transport.
+    std::function<void()> on_host_changed;
   };
   explicit AddressTracker(Deps deps) : deps_(std::move(deps)) {}
 

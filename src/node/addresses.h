@@ -20,6 +20,7 @@ Result<HostPort> listen_address(const HostAddresses& host, const std::string& re
 Result<HostPort> advertised_address(const HostAddresses& host, const std::string& requested, uint16_t port,
                                     const std::set<std::string>& bridges);
 
+// Recognizes the bridges of Panal and Docker by name, so that address detection can skip them.
 bool is_engine_bridge(const std::string& interface, const std::set<std::string>& bridges);
 
 // Accepts an interface or an address. Returns an empty string if `requested` is empty.

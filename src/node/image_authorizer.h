@@ -13,7 +13,8 @@ class ImageAuthorizer {
 
   // Succeeds if a current or planned task of the node uses the image.
   Task<Result<>> authorize(std::string node_id, ImagePeers::ImageNames names);
-  // Returns the platform that the node has reported to the managers.
+  // Returns the platform that the node has reported to the managers. It selects the variant of a
+  // multi-platform image for a peer whose request names no platform.
   Task<Result<ImagePlatform>> platform_of(std::string node_id);
 
  private:

@@ -31,6 +31,7 @@ class ManagerAnnouncer {
   void reconcile();
 
  private:
+  // Returns true while the announcer is started on a manager that has ever moved.
   bool has_work() const;
   Task<void> run();
   std::vector<std::string> next_targets();

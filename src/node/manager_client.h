@@ -23,10 +23,12 @@ class ManagerClient final : public ClusterAccess {
   enum class OnRejection { kRetry, kFail };
   // Returns the leader's response. It retries for a limited time, and then fails with the last error.
   Task<Result<std::string>> call_leader(std::string method, std::string request, OnRejection on_rejection);
-  // While this is set, call_leader() gives up after its current round of calls.
+  // While this is set, call_leader() gives up after its current round of calls. RoleManager uses it to abort
+  // a role change when the node leaves the swarm.
   void set_aborting(bool aborting) { aborting_ = aborting; }
 
-  // Sets addresses that are tried before those in the membership.
+  // Sets addresses that are tried before those in the membership. ManagerLocator sets them for the duration
+  // of a search.
   void set_preferred_addresses(std::vector<std::string> addresses) { preferred_ = std::move(addresses); }
 
   Task<Result<>> join_raft_group();

@@ -27,7 +27,8 @@ class ManagerHost {
     const DigestResolver& resolve_digest;
     std::function<void(const Store&, const Command*)> on_command;
     std::function<void(const Store&)> on_applied;
-    std::function<void()> on_recovered;  // Called when a start succeeds after a failed one.
+    // Called when a start succeeds after a failed one, so that a postponed role change can proceed.
+    std::function<void()> on_recovered;
   };
   explicit ManagerHost(Deps deps) : deps_(std::move(deps)) {}
 

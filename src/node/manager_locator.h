@@ -6,7 +6,7 @@
 // It only updates the addresses of known managers, so that a restored copy of the swarm on the same LAN
 // cannot take over its nodes.
 //
-// A session is the agent's connection to a manager. A node is sealed while autolock waits for the unlock key.
+// A session is the agent's connection to a manager. A node is locked while autolock waits for the unlock key.
 #pragma once
 #include "node/lan_discovery.h"
 #include "node/manager_client.h"
@@ -26,9 +26,11 @@ class ManagerLocator {
     ManagerHost& host;
     ManagerClient& client;
     Scope& background;
-    std::function<bool()> is_connected;      // Whether the agent has a session.
-    std::function<void()> on_searching;      // Called before each round of a search.
-    std::function<void()> on_manager_moved;  // Also called when a manager responds to the search.
+    std::function<bool()> is_connected;  // Whether the agent has a session.
+    // Called before each round of a search, so that the node also rechecks its own addresses.
+    std::function<void()> on_searching;
+    // Makes the agent reconnect at once. Called when a manager has a new address or responds to the search.
+    std::function<void()> on_manager_moved;
   };
   explicit ManagerLocator(Deps deps);
 

@@ -6,7 +6,7 @@
 // the files of TransportReconciler and the vault's keys.
 //
 // The assignments are what the leader sends to the agent. Their network part is called the tables. The
-// tunnel is the swarm's optional WireGuard transport. The identity is sealed while autolock waits for the
+// tunnel is the swarm's optional WireGuard transport. The identity is locked while autolock waits for the
 // unlock key.
 #pragma once
 #include <functional>
@@ -72,6 +72,7 @@ class SwarmNode {
   // Waits after shutdown() until all coroutines have finished. A process that exits does not need to call it.
   Task<void> wait_stopped();
 
+  // Returns true if the node is a member of a swarm, whatever its availability or connection state.
   bool is_active() const { return identity_.is_member(); }
   const std::string& node_id() const { return identity_.membership().node_id; }
   const std::string& cluster_id() const { return identity_.membership().cluster_id; }
@@ -79,6 +80,7 @@ class SwarmNode {
   uint16_t data_port() const { return identity_.membership().data_port; }
   uint64_t raft_id() const { return identity_.membership().raft_id; }
   NodeRole role() const { return identity_.membership().role; }
+  // Returns the node ID and address of each known manager, which may include this node.
   std::vector<std::pair<std::string, std::string>> remote_managers() const {
     return identity_.membership().managers;
   }
@@ -92,6 +94,7 @@ class SwarmNode {
   bool is_connected() const { return agent_ && agent_->is_connected(); }
   // Returns why other nodes cannot reach this one, or an empty string.
   const std::string& address_error() const { return addresses_.error(); }
+  // Returns the last error of the agent's connection to the managers, for /info and `panal doctor`.
   std::string agent_error() const { return agent_ ? agent_->last_error() : ""; }
 
   // Returns null on a worker and outside a swarm, and not_manager_error() then says why.
@@ -118,9 +121,12 @@ class SwarmNode {
 
   // The API is constructed after the node and sets these before resume(). See Manager::Deps.
   DigestResolver resolve_digest;
+  // Events, metrics, certificates and the change feed share these two callbacks, so each new subscriber must
+  // call the function that it replaces.
   std::function<void(const Store&)> on_applied;
   std::function<void(const Store&, const Command*)> on_command;
-  std::function<void()> on_membership_changed = [] {};  // Called after a join, a leave or a role change.
+  // Called whenever the membership is saved or cleared. It wakes the clients of /panal/changes.
+  std::function<void()> on_membership_changed = [] {};
 
  private:
   // Starts this node from its saved credentials, after a daemon restart or an unlock.

@@ -26,6 +26,8 @@ class Roster {
   // Returns the role, "manager" or "worker", with which a peer may call `method`, or an empty string if the
   // peer is not a member. With an empty method, it returns the peer's own role.
   virtual std::string role_of(const Peer& peer, const std::string& method) const = 0;
+  // Whether peers with expired certificates may connect. Managers may need that to elect the leader that
+  // renews them.
   virtual bool accepts_expired_certificates() const { return false; }
 };
 
@@ -55,6 +57,7 @@ class RpcStream {
   // Sets how long the connection may be idle before TCP keepalive probes start.
   virtual void set_keepalive(Duration idle_time) { (void)idle_time; }
   // Returns the node ID in the certificate of the other end, or nullopt on a transport without certificates.
+  // Cluster volume calls use it to detect that another node has taken over an address.
   virtual std::optional<std::string> peer_node_id() const { return std::nullopt; }
 };
 

@@ -22,7 +22,7 @@ struct ProbeResult {
   bool responded = false;
   std::string text;  // the first line of the body, or the error
 };
-// Sends GET / to the port. It blocks for up to a few seconds.
+// Sends GET / to the port. It blocks for up to a few seconds. The web UI displays the results.
 ProbeResult probe_http(const NodeTarget& target, uint16_t port);
 
 class PortForwarder {

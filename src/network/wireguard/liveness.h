@@ -20,7 +20,8 @@ class Liveness {
   bool is_up() const { return state_ == State::kUp || state_ == State::kAssumedUp; }
   bool is_confirmed() const { return state_ == State::kUp; }
   bool is_down() const { return state_ == State::kDown; }
-  // True if the address is up but has not responded for about a second.
+  // True if the address is up but has not responded for about a second. PathSelector then reads the device,
+  // because the peer may have moved to another endpoint.
   bool is_failing() const { return is_up() && unanswered_count_ >= kFailingUnanswered; }
   std::optional<Duration> rtt() const { return is_confirmed() ? std::optional(rtt_) : std::nullopt; }
 

@@ -35,7 +35,8 @@ struct Actions {
   std::vector<Destination> probes;
   std::vector<OutgoingMessage> messages;
   std::vector<PeerPath> transitions;  // The paths that have become direct, relayed or unreachable.
-  bool has_status_changed = false;    // The results of the const functions differ.
+  // A path, an endpoint or the list of direct managers may have changed, so the caller wakes its waiters.
+  bool has_status_changed = false;
 };
 
 class PathSelector {
@@ -70,7 +71,7 @@ class PathSelector {
   const std::vector<NodeIndex>& direct_managers() const { return direct_managers_; }
   PeerPath path_to(const Member& member) const;
   std::vector<PeerPath> active_paths() const;
-  // Returns the last endpoint that worked, by node ID.
+  // Returns the last endpoint that worked, by node ID. The node saves them for the next daemon process.
   std::map<std::string, std::string> endpoints() const;
 
  private:

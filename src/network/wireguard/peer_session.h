@@ -97,11 +97,15 @@ class PeerSession {
   Liveness path_;
   EndpointSearch search_;
   Negotiation negotiation_;
+  // A key has changed, so the endpoint search runs even if the link still appears to be up.
   bool needs_handshake_ = false;
   bool is_suspended_ = false;
 
+  // Recent traffic shortens the probe interval until this time.
   MonoTime busy_until_ = kImmediately;
+  // With kWhileUsed, this node's offer asks to keep the path until this time.
   MonoTime wanted_until_ = kImmediately;
+  // With kOnRequest, probing is suspended from this time on.
   MonoTime awake_until_ = kImmediately;
 
   // A link that keeps failing must stay up for a while before it replaces a working relay.

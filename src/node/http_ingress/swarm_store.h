@@ -20,7 +20,8 @@ class SwarmCertificateStore final : public CertificateStore {
   // Call this after each command that the manager has applied.
   void on_applied(const Store& store);
   void stop() { stopping_ = true; }
-  // Called on the leader after the requests, the settings or a stored object may have changed.
+  // Called on the leader after the requests, the settings or a stored object may have changed. It wakes the
+  // certificate issuers.
   std::function<void()> on_changed = [] {};
 
   // Fails with kOutOfSequence if another user has changed the swarm's settings at the same time.
@@ -31,6 +32,7 @@ class SwarmCertificateStore final : public CertificateStore {
   const CertificateIssuer* issuer() const override { return store().issuer(); }
   const std::map<std::string, HostCertificate>& hosts() const override { return store().certificates; }
   std::vector<CertificateRequest> requests() const override;
+  // An ACME order waits a limited time for this before an HTTP-01 challenge.
   bool are_proxies_ready() const override;
   Task<Result<>> commit(CertificateChanges changes) override;
 
