@@ -25,20 +25,24 @@ class Agent {
     Executor& executor;
     std::string node_id;
     std::string address;
-    // Returns the addresses to try, the likely leader first.
+    // Returns the addresses to try, the likely leader first. The agent calls it only while it has no session,
+    // so SwarmNode also takes the call as the sign of a lost session.
     std::function<std::vector<std::string>()> managers;
     // Called for each update from the leader.
     std::function<void(const Assignments&)> on_assignments;
-    // Returns the manager address and Raft ID, or empty values on a worker.
+    // Returns this node's own manager address and Raft ID for the first message of a session. Both are empty
+    // on a worker.
     std::function<std::pair<std::string, uint64_t>()> manager_identity;
-    // Called once the kernel has the tables.
+    // Called once the kernel has the tables. The node then saves them for its next start, and advances a
+    // switch of the transport.
     std::function<void(const Assignments&)> on_tables_applied = [](const Assignments&) {};
     // The tables that apply until a manager responds.
     std::optional<Assignments> saved_assignments = std::nullopt;
     std::string data_address = {};
-    // Overrides Executor::describe().
+    // Replaces Executor::describe(), so that the node can add its CA fingerprints to the description.
     std::function<NodeDescription()> describe = nullptr;
-    // Called with the error and the start time of each attempt that has not led to a session.
+    // Called with the error and the start time of each attempt that has not led to a session. The node uses
+    // it to detect that it may have missed a switch to WireGuard or a change of keys.
     std::function<void(const Error&, MonoTime)> on_session_failed = [](const Error&, MonoTime) {};
     NodeVolumes* volumes = nullptr;  // Null on a node without cluster volumes.
   };
@@ -49,7 +53,8 @@ class Agent {
   void shutdown(bool containers_keep_running = false);
   Task<void> join();
 
-  // Applies saved tables until a manager responds.
+  // Applies saved tables until a manager responds. The node also calls it after a missed switch to WireGuard,
+  // to stop sending plain traffic.
   void apply_saved(Assignments saved);
 
   // Starts a new session in order to send a new node description.
@@ -60,6 +65,7 @@ class Agent {
   void retry_now();
   // Returns true once the current session has delivered assignments.
   bool is_connected() const { return connected_; }
+  // Returns why the agent could not open a session, for `panal doctor`.
   const std::string& last_error() const { return last_error_; }
 
  private:
@@ -86,7 +92,7 @@ class Agent {
 
   // Finding the leader.
   std::string leader_hint_;                    // From the last redirect.
-  std::map<std::string, MonoTime> failed_at_;  // By manager address.
+  std::map<std::string, MonoTime> failed_at_;  // By manager address. Recent ones are tried last.
   Duration backoff_{};
   bool retry_now_ = false;
   std::string last_error_;
@@ -101,7 +107,7 @@ class Agent {
   uint64_t applied_index_ = 0;
   uint64_t acked_index_ = 0;
   MonoTime last_usage_report_;
-  bool reports_usage_ = false;
+  bool reports_usage_ = false;  // Heartbeats carry usage for the autoscaler, so they must not slow down.
   Event wake_;
 
   bool stopping_ = false;

@@ -16,11 +16,13 @@ class ClusterNetworks {
   ClusterNetworks(Loop& loop, Networks& networks, InterfaceMtus& interfaces, NodeTables& tables);
 
   // apply_tables() calls this when the new tables are readable, before it routes connections by them.
+  // ReachabilityMonitor uses it to keep connections away from nodes that have not responded to a probe yet.
   std::function<Task<void>()> before_routing;
-  // Called whenever the endpoints that should receive connections may have changed, and are reachable.
+  // Passes the tables to the HTTP ingress. It is called whenever the endpoints or the unreachable nodes may
+  // have changed, but only after the overlays are set up.
   std::function<void()> on_endpoints_changed = [] {};
 
-  // While this is set, no call waits for tables that have not arrived.
+  // Set while the agent stops. No call then waits for tables that have not arrived.
   void set_interrupted(bool interrupted);
 
   // A failure on one network does not keep the others from being updated. Returns the first error.
@@ -44,6 +46,7 @@ class ClusterNetworks {
   void release_attachment(const std::string& attachment_id) { overlays_.unpin(attachment_id); }
   // Waits for the tables of a starting container's networks, and installs their virtual IPs in its namespace.
   Task<Result<>> prepare_connectivity(const Container& container);
+  // For is_accepting_connections(), which waits for such a task to listen even if it publishes no port.
   bool is_on_overlay(const Container& container) const;
 
  private:
@@ -58,7 +61,8 @@ class ClusterNetworks {
   IngressMesh mesh_;
   ServiceVips vips_;
   ContainerMtus mtus_;
-  // The local tasks in the table that was last applied, by network.
+  // The local tasks in the table that was last applied, by network. A starting container waits until it is
+  // listed here.
   std::map<std::string, std::set<std::string>> local_endpoints_;
   bool interrupted_ = false;
   AsyncMutex mutex_;

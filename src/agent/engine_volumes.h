@@ -57,7 +57,7 @@ class EngineVolumes final : public VolumeHost, public VolumeDriver {
   Deps deps_;
   VolumeAccess* access_ = nullptr;
   std::map<std::string, Mounted> mounted_;  // by volume ID; until the last container has released it
-  std::set<std::string> watched_;           // the IDs of the volumes whose users anyone has asked for
+  std::set<std::string> watched_;           // the IDs of the volumes for which `on_users_changed` is called
   std::set<std::string> stopped_;  // the containers that stop_users() has stopped, except those of tasks
   std::map<std::string, std::string> lock_owners_;  // by the name of the `local` volume
   Event changed_;

@@ -58,22 +58,25 @@ class Executor {
   virtual Task<Result<>> stop(std::string container_id) = 0;
   virtual Task<Result<>> remove(std::string container_id) = 0;
 
-  // Returns the container ID of every task on this node, running or not, by task ID.
+  // Returns the container ID of every task on this node, running or not, by task ID. The worker uses it to
+  // adopt the containers of an earlier daemon process.
   virtual std::map<std::string, std::string> task_containers() = 0;
   // Returns kNotStarted for an unknown container.
   virtual Stage stage(const std::string& container_id) = 0;
   // Returns true while another task's container holds an exclusive device that this container needs.
   virtual bool is_waiting_for_devices(const std::string&) { return false; }
-  // Returns the container's ports that are published in host mode.
+  // Returns the container's ports that are published in host mode, for the task's status.
   virtual std::vector<PortConfig> host_ports(const std::string&) { return {}; }
-  // Returns true if the container also listens on its published ports over IPv6.
+  // Returns true if the container also listens on its published ports over IPv6. The routing mesh forwards
+  // IPv6 directly only if all serving tasks of the service do.
   virtual bool serves_ipv6(const std::string&) { return false; }
-  // Returns the only TCP port that the container's image exposes, or 0.
+  // Returns the only TCP port that the container's image exposes, or 0. The HTTP ingress uses it for a route
+  // that names no port.
   virtual uint16_t exposed_port(const std::string&) { return 0; }
-  // Returns nullopt if the usage is unknown.
+  // Returns the container's resource usage for autoscaling and the web UI, or nullopt if it is unknown.
   virtual std::optional<TaskUsage> usage(const std::string&) { return std::nullopt; }
   // Returns how many requests the container has served since the first call, or nullopt if that is not known
-  // yet.
+  // yet. Autoscaling and the web UI use it.
   virtual std::optional<uint64_t> request_count(const std::string&) { return std::nullopt; }
 
   // ---- Networks
@@ -84,14 +87,17 @@ class Executor {
   virtual AttachmentState attachment_state(const std::string&) { return AttachmentState::kNone; }
   // Sets the open WireGuard tunnel and its path selection. Both are null while the node has none.
   virtual void set_tunnel(Tunnel*, TunnelPaths*) {}
-  // Returns what this node knows about its paths to other nodes, or null. Do not keep the pointer.
+  // Returns the probe results that the agent sends to the leader, or null. Do not keep the pointer.
   virtual const PathReport* path_report() const { return nullptr; }
-  // Returns the paths of path_report() in the form that the API serves.
+  // Returns the paths of path_report() in the API's form, for a node that lacks the leader's view.
   virtual SwarmPaths summarize_own_paths(const PathQuery&) const { return {}; }
 
-  LeaderCall call_leader;                        // Set by the node while it is in a swarm.
-  std::function<void()> on_attachments_changed;  // Set by the worker while it runs.
-  std::function<void()> on_description_changed;  // Set by the agent while it runs.
+  // Requests network attachments for standalone containers. It is set only while the node is in a swarm.
+  LeaderCall call_leader;
+  // Makes the worker report each changed attachment_state() to the leader. It is set while the worker runs.
+  std::function<void()> on_attachments_changed;
+  // Makes the agent start a new session, which sends describe() again. It is set while the agent runs.
+  std::function<void()> on_description_changed;
   NodeIngress* ingress = nullptr;  // The HTTP ingress proxy; null if the executor cannot run one.
 };
 

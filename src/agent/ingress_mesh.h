@@ -33,7 +33,7 @@ class IngressMesh {
   Networks& networks_;
   const NodeTables& tables_;
   std::optional<Placement> placement_;  // Set while the mesh exists in the kernel.
-  bool preexisted_ = false;             // An earlier daemon created it.
+  bool preexisted_ = false;  // An earlier daemon created it, so it may be newer than the saved tables.
 };
 
 }  // namespace panal

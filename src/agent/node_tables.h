@@ -23,12 +23,15 @@ struct NodeTables {
   // The networks in `assignments` that the leader no longer sends, but that still have local containers.
   std::set<std::string> outdated_networks;
 
-  std::set<std::string> unreachable_nodes;     // Including those that have not responded yet.
+  // Load balancing, DNS responses and the HTTP ingress avoid the tasks on these nodes. The set includes the
+  // nodes that have not responded yet.
+  std::set<std::string> unreachable_nodes;
   bool has_seen_unreachable_endpoint = false;  // A serving node has been unreachable since the agent started.
   int device_mtu = 1500;                       // Of the interface that has the data address.
   std::map<std::string, int> path_mtus;        // By node ID, for the paths that carry less than the device.
   bool has_path_mtus = false;                  // The first measurements have finished.
-  bool may_lift_mtus = false;                  // The other nodes have had time to announce theirs.
+  // The other nodes have had time to announce their MTUs, so an earlier daemon's limits may be removed.
+  bool may_lift_mtus = false;
 
   VxlanSource vxlan_source() const { return {data_address, device_mtu}; }
   int path_mtu(const std::string& node) const {

@@ -45,7 +45,8 @@ class OverlayNetworks {
   Networks& networks_;
   const NodeTables& tables_;
   std::set<std::string> overlays_;
-  std::set<std::string> preexisting_;                      // The overlays that an earlier daemon created.
+  // The overlays that an earlier daemon created. Saved tables do not replace their peers, which may be newer.
+  std::set<std::string> preexisting_;
   std::map<std::string, OverlayEncryption> encryption_;    // The IPsec state in the kernel, by network.
   std::map<std::string, std::string> underlay_addresses_;  // The local address of each overlay's device.
   std::map<std::string, std::string> pins_;                // The network by attachment.

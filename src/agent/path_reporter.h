@@ -18,7 +18,8 @@ class PathReporter {
   PathReporter(KernelNetwork& kernel, const NodeTables& tables, const ProbeRounds& rounds)
       : kernel_(kernel), tables_(tables), rounds_(rounds) {}
 
-  // Returns the nodes whose packets take another way through the tunnel than at the last call.
+  // Returns the nodes whose packets take another way through the tunnel than at the last call. The caller
+  // restarts their probing and their MTU search.
   std::vector<std::string> find_moved_paths(const TunnelPaths& tunnel);
   // `tunnel` is null on the plain transport.
   PathReport make_report(const DataDevice& device, const TunnelPaths* tunnel, MonoTime now);

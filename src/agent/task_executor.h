@@ -27,9 +27,9 @@ class TaskExecutor final : public Executor {
     ImagePeers& images;
     NodeDevices& devices;
     VolumePlugins& plugins;
-    NodeDescription description;
-    std::string secrets_dir;  // On a memory-backed file system.
-    IdMap ids;                // The mapping of userns-remap.
+    NodeDescription description;  // The fixed part of describe().
+    std::string secrets_dir;      // On a memory-backed file system.
+    IdMap ids;                    // The mapping of userns-remap.
   };
   explicit TaskExecutor(Deps deps);
 

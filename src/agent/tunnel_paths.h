@@ -48,7 +48,8 @@ class TunnelPaths {
   // Waits until the node responds at its tunnel address. It need not be in the topology yet. Fails with
   // kTimeout and the reason, or with kCancelled when stop() is called.
   Task<Result<>> wait_for_peer(std::string node_id, Duration timeout);
-  // Returns the IDs of the other managers to which this node has a working direct path.
+  // Returns the IDs of the other managers to which this node has a working direct path. The node's feedback
+  // on the choice of the relay is derived from them.
   std::set<std::string> direct_managers() const;
   // Returns true if the swarm has other managers and none of them responds. LAN discovery may then help.
   bool is_isolated() const;

@@ -33,6 +33,7 @@ class Worker {
   std::vector<std::pair<std::string, TaskStatus>> statuses() const;
   // Returns the resource usage of the running tasks that are autoscaled.
   std::vector<std::pair<std::string, TaskUsage>> usage();
+  // A stopping agent announces its restart to the leader only if this is true.
   bool has_running_containers() const;
   // Wakes the tasks that wait for a cluster volume.
   void on_volumes_changed();
@@ -76,6 +77,7 @@ class Worker {
   const StatusCallback on_status_;
   std::map<std::string, TaskPtr> tasks_;
   std::map<std::string, TaskStatus> attachments_;  // The last reported statuses.
+  // The first assign() removes the containers of tasks that were unassigned while the daemon was down.
   bool orphans_removed_ = false;
   bool stopping_ = false;
   Scope scope_;

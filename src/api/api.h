@@ -62,7 +62,7 @@ struct ApiDeps {
   Networks& networks;
   Volumes& volumes;
   LayerStore& layers;
-  WatchFile watch_file;
+  WatchFile watch_file;  // wakes `logs --follow` when a container writes to its log
   SystemInfo system_info;
   HttpClient& http;
   RegistryClient& registry;
@@ -72,7 +72,7 @@ struct ApiDeps {
   BuildKitServer& buildkit;
   SwarmNode* swarm = nullptr;
   std::function<Task<std::vector<Component>>()> components;
-  ServeHttp serve_http;
+  ServeHttp serve_http;  // only for the task requests that managers forward over RPC
   DiskUsage* disk = nullptr;
   VolumeOperations* volume_operations = nullptr;
 };

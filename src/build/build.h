@@ -19,7 +19,8 @@ class Build {
   Task<Result<>> open_with_context(Source body);
   // Parses a Dockerfile that the caller provides. The context is requested from the client on demand.
   Result<> open_with_dockerfile(const std::string& text);
-  // Downloads a remote context instead of building. The returned directory is valid until close().
+  // Downloads a remote context for RemoteSources instead of building. The returned directory is valid until
+  // close().
   Task<Result<std::string>> open_remote_files(std::string url);
 
   // Builds all needed stages and returns the ID of the resulting image.
@@ -35,7 +36,7 @@ class Build {
   const std::vector<std::string>& tags() const { return request_.tags; }
   BuildWorkspace& workspace() { return workspace_; }
 
-  // Returns the image ID of each stage that run() has built.
+  // Returns the image ID of each stage that run() has built, for `--cache-to` with mode=max.
   std::vector<std::string> stage_images() const;
   // Set if the error of an open or run call belongs to an instruction or a stage.
   const std::optional<BuildFailure>& failure() const { return failure_; }

@@ -17,8 +17,9 @@ namespace panal {
 struct BuildContext {
   std::string root;
   std::vector<std::string> ignore;  // lines of .dockerignore
-  std::string identity;             // equal for equal content; "" if unknown
-  bool only_dockerfile = false;     // the source was a Dockerfile, not an archive
+  // Lets COPY reuse the digests in the CopyDigestCache: equal identities imply equal content. "" if unknown.
+  std::string identity;
+  bool only_dockerfile = false;  // the source was a Dockerfile, not an archive
 };
 
 // The value of a --build-context: a URL, an image or a directory.

@@ -20,7 +20,8 @@ class RunMounts {
   const std::vector<Mount>& mounts() const { return mounts_; }
   // The mounts' part of the step's cache key.
   const std::string& cache_key() const { return cache_key_; }
-  // Identifies the files of the bind mounts. It is empty without bind mounts.
+  // Identifies the files of the bind mounts, or is empty if there are none. Its digest becomes part of the
+  // step's history text, by which an imported cache is searched.
   const std::string& bound_content() const { return bound_content_; }
   // Variables such as SSH_AUTH_SOCK.
   const std::vector<std::string>& environment() const { return environment_; }

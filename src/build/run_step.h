@@ -33,7 +33,7 @@ class RunStep {
   const Instruction& instruction_;
   RunMounts mounts_;
   std::optional<FailedCommand> failed_command_;
-  std::string stderr_start_;  // the first bytes of the container's standard error
+  std::string stderr_start_;  // the first bytes of standard error, to recognize an "exec format error"
 };
 
 }  // namespace panal

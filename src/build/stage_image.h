@@ -26,7 +26,8 @@ class StageImage {
   std::vector<std::unique_ptr<Images::Pin>> release_pins() { return std::move(pins_); }
 
   using Step = BuildStepKey;
-  // Returns false if no step whose history text ends with `text_suffix` can be a cache hit.
+  // Returns false if no step whose history text ends with `text_suffix` can be a cache hit. COPY then hashes
+  // its sources while it writes the layer, instead of beforehand.
   bool may_be_cached(std::string_view text_suffix) const;
   // Looks for a cached result of the step. On a hit, that image becomes the current one.
   Task<Result<bool>> try_cache(Step step);

@@ -9,9 +9,9 @@
 namespace panal {
 
 struct StageResult {
-  std::string image_id;  // empty for a scratch stage without steps
-  std::string base_id;
-  std::optional<StageArguments> arguments;
+  std::string image_id;                     // empty for a scratch stage without steps
+  std::string base_id;                      // the image of FROM, above which --squash merges the layers
+  std::optional<StageArguments> arguments;  // with BuildKit, a stage that is based on this one inherits them
   std::vector<std::unique_ptr<Images::Pin>> pins;  // the images that the stage has used
   std::optional<BuildFailure> failure;
 };

@@ -15,6 +15,8 @@ class ClusterAccess {
   virtual std::vector<std::string> recovery_addresses() const = 0;
   // Returns null unless this node runs a manager. The pointer is valid until the next suspension.
   virtual const Store* local_store() const = 0;
+  // A demoted manager may still issue itself a manager certificate while this is true, because its removal
+  // may need its vote.
   virtual bool is_raft_member() const = 0;
   virtual bool is_leader() const = 0;
   // Commits a command through this node's manager.

@@ -31,6 +31,7 @@ struct Membership {
   std::string data_address;         // For overlay traffic. Defaults to `address`.
   uint16_t data_port = kDataPort;
   std::vector<std::pair<std::string, std::string>> managers;  // Node IDs and addresses.
+  // How each address was chosen, so that the node can find it again after the host's addresses change.
   AddressSources sources = {};
   bool has_moved = false;  // `address` has changed, so a node that was off may know only an earlier one.
   // The host names and ports through which the node joined. They may lead to a manager that has moved.
@@ -63,6 +64,7 @@ class NodeIdentity {
     DurableFiles& files;
     Vault& vault;
     std::string dir;
+    // Called whenever a certificate comes into use, also at startup. The node then schedules its renewal.
     std::function<void(const Crypto::Subject&)> on_certificate_changed;
     std::function<void()> on_membership_changed;  // Called by save() and clear().
   };

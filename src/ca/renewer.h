@@ -21,13 +21,15 @@ class CertificateRenewer {
     CaServer& ca;
     ClusterAccess& cluster;
     Scope& background;
-    std::function<void()> on_unlocked;  // Called when renew_now() has released the identity lock.
+    // Called when renew_now() has released the identity lock, so that a postponed role change can proceed.
+    std::function<void()> on_unlocked;
   };
   explicit CertificateRenewer(Deps deps) : deps_(std::move(deps)) {}
 
   // Schedules the renewal of a certificate that has just come into use.
   void schedule(const Crypto::Subject& subject);
-  // Replaces the certificate and its key within seconds.
+  // Replaces the certificate and its key within seconds. Enabling autolock calls it, because the old key was
+  // readable on disk.
   void schedule_soon();
   // Cancels the scheduled renewal. After stop(), no other one is scheduled.
   void cancel();
@@ -47,6 +49,7 @@ class CertificateRenewer {
 
   void check_after(Duration delay);
   Duration retry_delay() const;
+  // To self-sign means that this manager issues its own certificate from the swarm's CA, without an RPC.
   bool can_self_sign(NodeRole role) const;
   Task<Result<Issued>> self_sign(KeyPair csr, NodeRole role);
   Task<Result<Issued>> request_renewal(KeyPair csr, NodeRole role);

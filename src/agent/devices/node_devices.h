@@ -28,12 +28,14 @@ class NodeDevices {
 
   // Checks a task's container before it is created, and records its devices in a label.
   Result<> admit(const HostConfig& host, ContainerConfig& config);
-  // Whether another task's container holds one of this container's exclusive devices. The leader cannot rule
-  // that out, because it may have assigned the task under older settings, or been restored from a backup.
+  // Whether the container's start must wait, because another task's container holds one of its exclusive
+  // devices. The leader cannot rule that out, because it may have assigned the task under older settings, or
+  // been restored from a backup.
   bool is_waiting(const Container& container) const;
   // Checks the container again, because the settings or a symlink may have changed, and starts it.
   Task<Result<>> start(LivePtr live);
 
+  // Makes the agent send the leader a new node description.
   std::function<void()> on_offer_changed;
 
  private:
@@ -45,7 +47,7 @@ class NodeDevices {
   DevicePolicy policy_;
   DeviceOffer offer_;
   bool is_scan_scheduled_ = false;
-  std::multiset<std::string> starting_;  // container IDs
+  std::multiset<std::string> starting_;  // The IDs of containers that hold their devices but are not up yet.
 };
 
 }  // namespace panal

@@ -12,7 +12,7 @@ struct ContainerRoutes {
   std::vector<RouteSource> sources;
   RouteEndpoints endpoints;
   std::set<std::string> running_sources;  // The IDs of the sources that have a running container.
-  std::set<std::string> container_ids;
+  std::set<std::string> container_ids;    // A change of one of these containers makes the routes stale.
 };
 
 // Returns whether the container is a standalone one with routing labels.
@@ -23,11 +23,13 @@ ContainerRoutes collect_container_routes(Containers& containers, const Networks&
 RouteSource container_route_source(Containers& containers, const Networks& networks,
                                    const Container& container, const IngressSettings& settings);
 // Returns as much of the container that a create request describes as its routes depend on.
+// NodeRoutes::check() validates the labels with it before the container exists.
 Container preview_container(const std::string& name, const ContainerConfig& config, const HostConfig& host,
                             const std::map<std::string, Endpoint>& endpoints);
 
-// A standalone container has no swarm secrets. Its secret is the file that it mounts at /run/secrets/NAME, as
-// Compose does. Returns nullopt if no container of the source has it.
+// Reads the TLS certificate that a route takes from a secret. A standalone container has no swarm secrets, so
+// this is the file that it mounts at /run/secrets/NAME, as Compose does. Returns nullopt if no container of
+// the source has it.
 std::optional<std::string> read_container_secret(Containers& containers, const std::string& source_id,
                                                  const std::string& name);
 

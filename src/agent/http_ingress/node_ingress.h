@@ -53,6 +53,7 @@ class NodeIngress {
 
   // Returns the highest index of tables that the node may acknowledge.
   uint64_t ack_limit() const;
+  // Returns true while a proxy may still send requests to the task. The agent then delays stopping it.
   bool may_forward_to(const std::string& task_id) const;
   // Returns for how long the leader should wait for an acknowledgement beyond its usual timeout. Such a drain
   // hold follows a reload, because the old worker may still send requests to removed tasks.
@@ -79,6 +80,7 @@ class NodeIngress {
   ProxyInstance::Callbacks proxy_callbacks();
   std::vector<const ProxyInstance*> running_proxies() const;
   void restore_routes();
+  // Returns true while an adopted proxy must stay unchanged, because its routes could not be restored.
   bool keeps_configuration() const;
   Task<Result<>> reconcile();
   Task<Result<>> start_proxy();

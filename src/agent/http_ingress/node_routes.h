@@ -28,7 +28,8 @@ class NodeRoutes {
   // Derives the routes, endpoints, networks and certificates again if they are stale.
   void update();
 
-  // Unlike the other results, this changes with the tables.
+  // Returns the state that SavedRoutes keeps for the next daemon. Unlike the other results, it changes with
+  // the tables.
   const SwarmRoutes& swarm() const { return swarm_; }
   const std::vector<HttpRoute>& routes() const { return routes_; }
   const RouteEndpoints& endpoints() const { return endpoints_; }
@@ -36,6 +37,7 @@ class NodeRoutes {
   // The names of the networks that the proxy must be on, by ID.
   const std::map<std::string, std::string>& networks() const { return route_networks_; }
   bool is_local(const HttpRoute& route) const { return local_source_ids_.contains(route.source_id); }
+  // Considers only standalone containers, so it is false for every route of a service.
   bool has_running_container(const HttpRoute& route) const {
     return running_source_ids_.contains(route.source_id);
   }

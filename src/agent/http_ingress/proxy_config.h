@@ -30,7 +30,7 @@ class ProxyConfig {
   // Returns whether anything has changed. Must not be called while one of the coroutines runs.
   bool set_desired(Desired desired);
 
-  // Returns false while HAProxy has only its initial configuration.
+  // Returns false until the first reload, which opens the proxy's ports.
   bool is_listening() const { return is_listening_; }
   bool needs_reload() const { return is_reload_requested_ || !map_changes_; }
   void request_reload() { is_reload_requested_ = true; }

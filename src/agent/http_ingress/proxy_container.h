@@ -35,9 +35,10 @@ class ProxyContainer {
   // Returns null if there is no container.
   const LivePtr& live() const { return live_; }
   bool is_running() const { return live_ && !live_->removed && live_->record.state.phase == Phase::kRunning; }
-  // Returns false also if a user has restarted the container, which drops its packet filter, or has
-  // disconnected it from kProxyBridge.
+  // Returns false if the container must be replaced: it does not run, or a user has restarted it, which drops
+  // its packet filter, or has disconnected it from kProxyBridge.
   bool is_intact() const;
+  // Returns whether the container has an IPv6 address on kProxyBridge. HAProxy then listens on IPv6, too.
   bool has_ipv6() const;
 
   // Replaces the container. The new HAProxy listens on no port until its first reload, and can connect
@@ -57,7 +58,8 @@ class ProxyContainer {
 
   // Runs "haproxy -c" in the container. Fails with kProxyConfigRejected if the file is invalid.
   Task<Result<>> check_config(std::string name);
-  // Returns whether the program or one of its libraries has been replaced since HAProxy loaded it.
+  // Returns whether the program or one of its libraries has been replaced since HAProxy loaded it. A reload
+  // then switches to the upgraded files.
   bool is_outdated();
 
  private:
@@ -70,8 +72,9 @@ class ProxyContainer {
 
   const Deps deps_;
   LivePtr live_;
-  int pid_ = 0;                         // Of the container when it was started or adopted.
-  std::optional<Error> port_conflict_;  // From the last check.
+  int pid_ = 0;  // Of the container when it was started or adopted.
+  // From the last check. It fails the next one, too, so that a server that restarts gets its port back.
+  std::optional<Error> port_conflict_;
 };
 
 }  // namespace panal

@@ -27,7 +27,8 @@ class ProxyNetworks {
   void stop() { stopping_ = true; }
 
   std::set<std::string> connected() const;
-  // Returns whether each desired network is connected or has failed to.
+  // Returns whether each desired network is connected or has failed to. A new proxy waits briefly for this
+  // before it listens, so that the first requests find servers.
   bool is_settled() const { return scope_.size() == 0; }
   // Returns why the proxy is not connected to the network, or an empty string.
   std::string error(const std::string& network_id) const;

@@ -26,7 +26,8 @@ class ProxyServers {
   void on_reloaded() { tracker_.retire_worker(retired_pid_, loop_.now()); }
 
   const ServerTracker& tracker() const { return tracker_; }
-  // Returns false until the servers of the container have been read once.
+  // Returns false until the servers of the container have been read once. Until then, callers must assume
+  // that the proxy may forward to any task.
   bool is_known() const { return is_known_; }
 
  private:

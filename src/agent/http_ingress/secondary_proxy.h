@@ -37,8 +37,8 @@ class SecondaryProxy {
   Loop& loop_;
   ProxyInstance& primary_;
   ProxyInstance proxy_;
-  MonoTime changed_at_;  // When the routes or the certificates last changed.
-  bool has_failed_ = false;
+  MonoTime changed_at_;                                  // When the routes or the certificates last changed.
+  bool has_failed_ = false;                              // Only limits the warning to one for each container.
   RouteStats last_stats_;                                // Of the current container.
   std::map<std::string, RequestCounts> earlier_counts_;  // Of the removed containers, by route ID.
 };

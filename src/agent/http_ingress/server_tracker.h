@@ -67,11 +67,13 @@ class ServerTracker {
   // Updates the draining servers, once the current worker follows the tables with the index `index`.
   void update_drains(const ServersByBackend& desired, uint64_t index, MonoTime now);
 
-  // Returns the index of the newest tables whose removed servers have all drained.
+  // Returns the index of the newest tables whose removed servers have all drained. The node acknowledges no
+  // newer ones.
   uint64_t drained_index() const;
   bool is_draining() const { return !draining_.empty(); }
   // Returns the servers that may have requests in flight, or may receive new ones.
   std::set<ProxyServer> servers_in_use(MonoTime now) const;
+  // Returns the backends that have a busy disabled server. The caller polls them for record_busy_servers().
   std::set<std::string> busy_backends() const;
   // Returns for how long an old worker may still forward requests.
   Duration old_worker_time_left(MonoTime now) const;

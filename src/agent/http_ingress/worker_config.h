@@ -30,6 +30,7 @@ class WorkerConfig {
   WorkerConfig() = default;
   // `files` is the result of render_haproxy() without servers.
   explicit WorkerConfig(const std::map<std::string, std::string>& files);
+  // ProxyConfig saves the result, so that a restarted daemon can adopt the worker without a reload.
   std::string encode() const;
   static Result<WorkerConfig> decode(std::string_view text);
 

@@ -25,7 +25,8 @@ class VolumeAccess {
   // each container on its volumes for which `is_predecessor` returns true.
   std::string wait_reason(const ClusterTask& task,
                           const std::function<bool(const std::string&)>& is_predecessor) const;
-  // Returns why a restore has stopped this container, or an empty string.
+  // Returns why a restore has stopped this container, or an empty string. The worker then reports the task as
+  // shut down instead of failed, so that it is replaced whatever its restart policy is.
   std::string stop_reason(const std::string& container_id) const;
 
   // Returns true if the name belongs to a copy on this node or to a cluster volume.

@@ -40,6 +40,7 @@ class VolumeCopies {
   void notify(VolumeCopy& copy);
   void notify_all();
   Event& changed() { return changed_; }
+  // Makes the agent check its volume report and the tasks that wait for a volume.
   std::function<void()> on_change;
 
  private:

@@ -22,6 +22,7 @@ struct DataVersion {
   // Whether a copy with this version may become the primary. It is false for the live data that a move sends
   // in advance (the pre-copy), and for an old named snapshot that a new replica receives before the latest.
   bool is_promotable = false;
+  // The epoch of the primary that sent this version. Data from the current primary never counts as diverged.
   uint64_t sender_epoch = 0;
 };
 
@@ -52,15 +53,16 @@ struct CopyRecord {
   bool is_adopting = false;     // The volume from which the data was copied still exists.
   // The primary's latest snapshot. On a replica, the label of a transfer takes precedence.
   DataVersion version;
-  std::vector<KeptSnapshot> named;  // oldest first
-  std::string saving_to;            // the local volume that is being filled with diverged data
-  std::vector<std::string> diverged;
+  std::vector<KeptSnapshot> named;    // oldest first
+  std::string saving_to;              // the local volume that is being filled with diverged data
+  std::vector<std::string> diverged;  // the `local` volumes that hold saved diverged data
   WallTime last_backup = {}, last_verified = {};
 };
 
 // The primary's connection to one replica. A request is a number, which a later attempt satisfies.
 struct ReplicaLink {
   ReplicaProgress progress;
+  // The numbers of the latest request, of the latest that was tried, and of the latest that succeeded.
   uint64_t requested = 1, attempted = 0, completed = 0;
   MonoTime retry_at = {};
   bool has_responded = false;  // since this node became the primary or restarted
@@ -71,8 +73,9 @@ struct ReplicaLink {
   Duration last_duration = {};  // of the latest incremental transfer
   bool needs_verification = false;
   int64_t repaired_files = 0;  // by the latest verification
-  bool is_late = false;        // It has missed the recovery point objective.
-  bool is_closed = false;
+  bool is_late = false;        // It has missed the recovery point objective. This prevents a second warning.
+  bool is_closed = false;      // The node is no longer a replica, or the term has ended.
+  // Cancels the current attempt.
   std::shared_ptr<CancelToken> transfer = std::make_shared<CancelToken>();
 
   // Requests a transfer, skips any retry delay, and returns the number of the request.
@@ -109,12 +112,16 @@ struct VolumeCopy {
   // Cancelled and replaced whenever the role or the epoch changes. All work for the role uses it.
   std::shared_ptr<CancelToken> term = std::make_shared<CancelToken>();
   bool is_inspected = false;  // The node has tried to read the data, so that a report is meaningful.
-  bool is_ready = false;      // The data fits the role.
-  std::string error;          // Why it does not.
+  // The reconciler has finished for the current role, whichever that is: a retired copy is ready once its
+  // data is deleted. VolumeAccess decides whether containers may mount the copy.
+  bool is_ready = false;
+  std::string error;  // Why the reconciler has failed.
   Event changed;
 
   // Held to change the data directory or the list of snapshots.
   AsyncMutex mutex;
+  // A restore or a rollback holds the first while it uses the staging directory. A snapshot holds the second
+  // from its pre hook to its post hook.
   AsyncMutex staging_mutex, hook_mutex;
   bool has_directory = false;
   DataVersion version;
@@ -123,20 +130,20 @@ struct VolumeCopy {
   std::multiset<std::string> pinned_trees;
 
   // On the primary:
-  std::map<std::string, LinkPtr> links;  // by node ID
-  WallTime unchanged_until = {};         // The latest snapshot has every write before this time.
-  Duration last_pause = {};
-  OperationProgress operation;
+  std::map<std::string, LinkPtr> links;         // by node ID
+  WallTime unchanged_until = {};                // The latest snapshot has every write before this time.
+  Duration last_pause = {};                     // For how long the latest snapshot froze the containers.
+  OperationProgress operation;                  // Of the creation, adoption or move, for the leader.
   std::string busy_reason;                      // Set while a command needs the data to itself.
   std::set<std::string> interrupted;            // the containers that were last stopped for a restore
   std::map<std::string, std::string> warnings;  // by the kind of work that has failed
 
   // On a replica:
-  std::shared_ptr<CancelToken> reception;
+  std::shared_ptr<CancelToken> reception;  // Cancels the incoming transfer when a newer offer arrives.
   // What the primary knew of all replicas at its last offer. A new leader learns from it that a newer one
   // exists.
   std::vector<ReplicaProgress> known_replicas;
-  bool is_out_of_space = false;
+  bool is_out_of_space = false;  // A transfer did not fit, so the leader should choose another node.
 };
 using CopyPtr = std::shared_ptr<VolumeCopy>;
 

@@ -34,7 +34,8 @@ class VolumeHost {
   // Makes the volume known to the engine under its name, and forgets it again. Both are idempotent.
   virtual Task<Result<>> publish(std::string name) = 0;
   virtual void unpublish(const std::string& name) = 0;
-  // Returns true if the engine has a volume of this name with any other driver.
+  // Returns true if the engine has a volume of this name with any other driver. Callers use it both to detect
+  // name conflicts and to check that a `local` volume still exists.
   virtual bool has_other_volume(const std::string& name) = 0;
   // Returns the directory of a `local` volume, and refuses to mount or remove that volume until
   // unlock_local(). It fails if a container uses the volume, if another owner has locked it, or if its data
@@ -51,7 +52,8 @@ class VolumeHost {
 
   virtual void emit_event(const std::string& name, const std::string& action, Labels attributes) = 0;
 
-  // Called when users() may have changed. NodeVolumes sets it.
+  // Called when users() may have changed. NodeVolumes then updates the lease watchdog, and wakes the tasks
+  // that wait for a container to exit.
   std::function<void(const std::string& id)> on_users_changed = [](const std::string&) {};
 };
 

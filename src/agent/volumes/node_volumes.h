@@ -87,6 +87,7 @@ class NodeVolumes {
   VolumeCommands commands_;
   CommandRouter router_;
 
+  // The pool's space as last reported. It ignores small changes, so that they cause no new report.
   std::optional<PoolStatus> reported_space_;
   bool is_started_ = false, is_stopping_ = false;
   Scope scope_;

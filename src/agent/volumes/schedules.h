@@ -26,7 +26,7 @@ class VolumeSchedules {
  private:
   // A job that runs once in each period.
   struct Job {
-    std::string kind, key;
+    std::string kind, key;  // `kind` names the work in warnings, and `key` identifies the job across runs.
     Duration period;
     std::function<Task<Result<>>()> run;
   };

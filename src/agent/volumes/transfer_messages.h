@@ -22,10 +22,10 @@ constexpr Duration kTransferTimeout = 30min;
 struct TransferOffer {
   std::string volume_id;
   uint64_t epoch = 0;
-  uint64_t size_bytes = 0;
-  bool is_live = false;  // The primary has no snapshots, and sends its data directory.
+  uint64_t size_bytes = 0;  // A new replica rejects the offer if it has less free space.
+  bool is_live = false;     // The primary has no snapshots, and sends its data directory.
   std::vector<KeptSnapshot> named;
-  std::vector<ReplicaProgress> replicas = {};
+  std::vector<ReplicaProgress> replicas = {};  // The replica reports them; see VolumeCopy::known_replicas.
 };
 template <class A>
 void fields(A& a, TransferOffer& o) {

@@ -25,13 +25,15 @@ struct DiagnoseRequest {
 };
 
 struct DiagnoseResponse {
-  int64_t time_ns = 0;                          // listen: the node's wall clock
-  bool is_listening = false;                    // listen
+  int64_t time_ns = 0;                          // listen: the node's wall clock, to detect skew
+  bool is_listening = false;                    // listen: if false, peers send it no UDP probes
   std::vector<Problem> problems;                // probe
-  InputFilters filters;                         // probe
+  InputFilters filters;                         // probe: its firewalls, for the suggested commands
   std::vector<std::string> closed_tcp_targets;  // probe
   bool has_sent = false;                        // probe: false if it does not have its data address
-  std::vector<std::string> lost, lost_large;    // collect: among the senders
+  // collect: the senders of which no probe has arrived, and those of which only the small one has. The latter
+  // indicates an MTU problem.
+  std::vector<std::string> lost, lost_large;
 };
 
 // The facts that need system calls or the daemon's settings.

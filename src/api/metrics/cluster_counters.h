@@ -22,7 +22,8 @@ class ClusterCounters {
   // Counts the failures that prepare() has found, and forgets the services that the command has removed.
   void applied();
   void record_commit(Duration latency);
-  // Records the successful runs in the task history, and drops services that no longer exist.
+  // Call it before a scrape. It records the successful job runs in the task history, and drops services that
+  // no longer exist.
   void refresh(const Store& store);
 
   FailureCounts failures(const std::string& service_id) const;

@@ -17,7 +17,8 @@ Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOpt
 // Removes the network from the store. It first waits up to `timeout` for standalone containers that are still
 // detaching from it.
 Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout);
-// Always false on a node that is not a manager, because it has no store.
+// Keeps a new local network from taking the name of a swarm network. It is always false on a node that is not
+// a manager, because that has no store.
 bool is_cluster_network_name(ApiDeps& deps, const std::string& name);
 // Returns the swarm-scoped view of a predefined network, which is the same on every manager.
 std::optional<Network> find_predefined_network(const ApiDeps& deps, const std::string& name);

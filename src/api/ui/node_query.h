@@ -11,7 +11,9 @@ struct NodeQuery {
   std::vector<std::string> usage;    // the IDs of task containers to sample
   std::vector<std::string> counted;  // the subset whose requests are counted
   bool images = false, volumes = false;
-  std::string volume = {};  // the name of one volume to describe in detail; nodes before 0.8.0 ignore it
+  // The name of one volume to describe in detail, for the cluster volume routes rather than the web UI. Nodes
+  // before 0.8.0 ignore it.
+  std::string volume = {};
 };
 
 struct TaskStats {
@@ -28,10 +30,10 @@ struct NodeVolume {
   std::string name, driver;
   // Only the response to NodeQuery::volume has these two.
   std::map<std::string, std::string> labels = {};
-  bool has_standalone_container = false;
+  bool has_standalone_container = false;  // blocks the removal of a cluster volume
 };
 struct NodeQueryResponse {
-  int64_t at_ns = 0;  // on the node's monotonic clock
+  int64_t at_ns = 0;  // on the node's monotonic clock; used to turn the counters into rates
   std::vector<TaskStats> usage;
   std::vector<NodeImage> images;
   std::vector<NodeVolume> volumes;

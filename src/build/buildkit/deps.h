@@ -17,6 +17,7 @@ struct BuildKitDeps {
   LayerStore& layers;
   RootfsFiles& files;
   std::string dir, boot_id;
+  // Returns the addresses for "host-gateway" in --add-host. Clients read them from a label of the worker.
   std::function<std::vector<std::string>()> host_gateways;
   ListenLocal listen;
 };

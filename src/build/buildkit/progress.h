@@ -49,6 +49,7 @@ class BuildKitProgress {
 
   // The serialized messages, for the build history. Of a very long build, only the start is kept.
   std::vector<std::string> recorded;
+  // The numbers of vertexes and warnings, for the build's history record.
   struct Counts {
     int started = 0, completed = 0, cached = 0, warnings = 0;
   } counts;
@@ -64,7 +65,7 @@ class BuildKitProgress {
   Loop& loop_;
   std::string ref_;
   std::map<std::string, buildkit::Vertex> running_;
-  std::optional<buildkit::Vertex> finished_first_vertex_;
+  std::optional<buildkit::Vertex> finished_first_vertex_;     // warn() sends it again with the lint warnings
   std::map<std::string, buildkit::Time> status_start_times_;  // statuses in progress
   buildkit::Status pending_;
   // `pending_bytes_` is an estimate: each update counts as 64 bytes plus its log data.

@@ -67,7 +67,8 @@ class BuildKitServer {
   BuildHistory history_;
   BuildCache cache_;
   std::map<std::string, SolvePtr> solves_;
-  std::map<std::string, std::weak_ptr<SolveOutcome>> outcomes_;  // by build reference
+  // The results that other builds of a `buildx bake` may use as inputs, by build reference.
+  std::map<std::string, std::weak_ptr<SolveOutcome>> outcomes_;
 };
 
 }  // namespace panal

@@ -85,7 +85,7 @@ class BuildKitSolve {
   std::shared_ptr<BuildKitSession> session_;
   std::optional<ClientDirectories> directories_;
   std::optional<RemoteCaches> caches_;
-  std::unique_ptr<ClientInputs> source_client_;
+  std::unique_ptr<ClientInputs> source_client_;  // provides the credentials for fetch_source()
 
   std::vector<Target> targets_;
   SubrequestResult subrequest_result_;

@@ -27,8 +27,8 @@ class ContextCache {
   // Keeps the copy for the next build, with `entries` as its content, and evicts old copies. It removes the
   // copy instead if that is temporary, or if `entries` is nullopt because the transfer failed.
   Task<void> release(Copy copy, std::optional<EncodedFileList> entries);
-  // Identifies the current content of this copy. No other copy, and no earlier content, has the same
-  // identity.
+  // Returns the BuildContext::identity of this copy, under which COPY digests are cached. No other copy, and
+  // no earlier content, has the same identity.
   std::string identity(const Copy& copy);
   // Makes identity() return a new value for the copy.
   void mark_changed(const Copy& copy) { generations_.erase(copy.name); }

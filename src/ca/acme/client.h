@@ -17,7 +17,7 @@ inline constexpr ErrorReason kRateLimited{"ACME rate limit"};
 // The CA does not know the account's URL, so the key must be registered again.
 inline constexpr ErrorReason kUnknownAccount{"unknown ACME account"};
 
-// Returns the JWK thumbprint of an account key (RFC 7638).
+// Returns the JWK thumbprint of an account key (RFC 7638), which is part of every challenge response.
 Result<std::string> account_thumbprint(WebCrypto& crypto, const std::string& key);
 
 class Client {

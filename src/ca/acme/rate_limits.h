@@ -28,7 +28,8 @@ void refund_certificate(AcmeAccount& account, const HostCertificate& host, WallT
 // Records the Retry-After of a response that concerns only this host.
 void defer_host(AcmeAccount& account, const HostCertificate& host, WallTime until);
 
-// Returns whether the host has a certificate from the account's current CA.
+// Returns whether the host has a certificate from the account's current CA. Its next order then waits for the
+// renewal time, and does not count against the limit of its registered domain.
 bool is_renewal(const AcmeAccount& account, const HostCertificate& host);
 // Returns true if a stored retry time still lies ahead. One that is further ahead than any delay was written
 // while the clock was wrong, and does not count.

@@ -41,6 +41,7 @@ class HostReconciler {
                             Plan& plan);
   void read_secret(const CertificateRequest& request, HostCertificate& host, WallTime now, Plan& plan);
   void reconcile_unrouted(const HostCertificate& stored, WallTime now, Plan& plan) const;
+  // Ends the host's backoff if the ACME settings have changed, and its order if the CA has.
   void forget_old_settings(HostCertificate& host) const;
 
   // Parsing a secret takes milliseconds, and every pass looks at every host.

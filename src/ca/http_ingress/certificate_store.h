@@ -40,7 +40,8 @@ class CertificateStore {
   virtual const std::map<std::string, HostCertificate>& hosts() const = 0;
   // If several requests have the same host, the first one counts.
   virtual std::vector<CertificateRequest> requests() const = 0;
-  // Whether the proxies answer HTTP-01 challenges by now, as far as this daemon can tell.
+  // Whether the proxies answer HTTP-01 challenges by now, as far as this daemon can tell. An ACME order waits
+  // for this, up to a timeout, before it asks the CA to validate.
   virtual bool are_proxies_ready() const = 0;
   // Returns once the changes are durable. Fails with kOutOfSequence, and changes nothing, if an object has
   // another version.

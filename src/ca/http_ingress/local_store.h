@@ -23,17 +23,18 @@ class LocalCertificateStore final : public CertificateStore {
   void adopt_swarm_settings(const IngressSettings& settings);
   // Returns the certificates of the requested hosts, sorted by host.
   std::vector<ServedCertificate> served() const;
-  // Called after settings() or served() may have changed.
+  // Makes NodeIngress update the proxy after settings() or served() may have changed.
   std::function<void()> on_served_changed = [] {};
-  // Returns whether the proxy is running with the latest routes and certificates.
+  // Returns whether the proxy is running with the latest routes and certificates. An ACME order waits for
+  // this, up to a timeout, before it asks the CA to validate an HTTP-01 challenge.
   std::function<bool()> is_proxy_current = [] { return true; };
 
   // ---- For the API and the issuer
 
   Task<Result<>> set_settings(IngressSettings settings);
-  // Called after the settings, the requests or a stored object have changed.
+  // Wakes the certificate issuers after the settings, the requests or a stored object have changed.
   std::function<void()> on_changed = [] {};
-  // Called for each host that commit() writes. `before` is null for a new one.
+  // Publishes the certificate events for each host that commit() writes. `before` is null for a new one.
   std::function<void(const HostCertificate* before, const HostCertificate& after)> on_host_written = nullptr;
   // Deactivates the store permanently, before the daemon stops its containers.
   void stop() { stopping_ = true; }

@@ -27,7 +27,8 @@ Result<StreamEnd> relay_streams(client::HijackedConnection connection, const Str
 using TtyResizer = std::function<Result<>(int rows, int columns)>;
 
 // Sends the terminal's size to the daemon. A process that is still starting can need several attempts.
-// `extra` is added to the rows and columns.
+// `extra` is added to the rows and columns: `attach` sends a wrong size first, so that full-screen programs
+// redraw.
 void resize_tty(const TtyResizer& resize, int attempts, int extra = 0);
 
 }  // namespace panal::cli

@@ -39,7 +39,7 @@ Result<std::map<std::string, std::string>> parse_attributes(const std::string& t
 bool is_remote_context(const std::string& location);
 // Creates a directory that is removed together with the request.
 Result<std::string> make_temp_dir(BuildRequest& build);
-// Reads up to `bytes` bytes from stdin.
+// Consumes up to `bytes` bytes of stdin, so that the caller can distinguish an archive from a Dockerfile.
 std::string read_stdin_prefix(size_t bytes);
 
 }  // namespace panal::cli

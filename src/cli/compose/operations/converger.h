@@ -50,6 +50,7 @@ class Converger {
   Result<> list_containers();
   Result<> converge_all();
   Result<> converge_service(const std::string& service);
+  // Adds the config hashes that Compose 5 and earlier Panal releases compute, to recognize their containers.
   void add_other_hashes(const std::string& service, DesiredService& desired);
   YamlNode reloaded_service(const std::string& service, MergeRules rules);
   bool has_lost_namespace(const std::string& service);

@@ -48,11 +48,13 @@ class LogFollower {
   bool is_drained() const;
   // Whether the follower is drained and no container is about to start.
   bool has_finished() const;
-  // Whether the logs of all exited containers have been printed.
+  // Whether the logs of all exited containers have been printed. After a failed start, `up` waits for this,
+  // because the last lines of a dependency explain the failure.
   bool has_printed_exited_logs() const;
   // Returns an error if a connection to the daemon broke.
   Result<> status() const;
-  // Return the first container that exited, and the first that exited with a nonzero code.
+  // These return the first container that exited, and the first that exited with a nonzero code, for the
+  // --abort-on flags of `up`.
   std::optional<ContainerExit> first_exit() const;
   std::optional<ContainerExit> first_failure() const;
 
@@ -67,7 +69,7 @@ class LogFollower {
     bool was_signalled = false;    // during its current run
     std::optional<int> exit_code;  // printed after the rest of its log
     WallTime cursor;               // lines before this time have been printed or were not requested
-    MonoTime may_restart_until;
+    MonoTime may_restart_until;    // delays has_finished(), because a stop may be part of a restart
   };
 
   Result<std::vector<ProjectContainer>> list_containers();

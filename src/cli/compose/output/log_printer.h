@@ -61,6 +61,7 @@ class LogDecoder {
   void feed(std::string_view data);
   // Expects a timestamp before each message. `keep` selects whether it is also printed.
   void track_timestamps(bool keep);
+  // LogFollower resumes a log after this time, so that it prints no line twice.
   WallTime last_timestamp() const { return last_timestamp_; }
 
  private:
