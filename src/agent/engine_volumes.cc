@@ -129,7 +129,8 @@ Task<Result<>> EngineVolumes::run_hook(std::string id, std::string service_id, s
       continue;
     ExecConfig config;
     config.cmd = {"/bin/sh", "-c", command};
-    const auto result = co_await deps_.containers.execs().run_probe(live, std::move(config), kHookTimeout);
+    const auto result =
+        co_await deps_.containers.execs().run_internal_command(live, std::move(config), kHookTimeout);
     if (!is_up(live->record.state.phase)) continue;  // A container that has stopped needs no hook.
     if (!result && result.error().code == Code::kTimeout)
       co_return fail(Code::kTimeout, "the command did not finish within " + format_go_duration(kHookTimeout));

@@ -102,7 +102,7 @@ Worker::TaskPtr Worker::add_task(const ClusterTask& task, std::string container_
   tasks_.emplace(task.meta.id, local);
 
   if (!is_terminal(task.status.state)) {
-    local->is_managed = true;
+    local->has_coroutine = true;
     // Task states are ordered, and every desired state after kRunning asks the task to stop.
     local->should_run = task.desired_state <= TaskState::kRunning;
     scope_.spawn(run_task(local));
@@ -119,7 +119,7 @@ void Worker::update_task(LocalTask& local, const ClusterTask& task) {
   const bool should_run = task.desired_state <= TaskState::kRunning;
   if (std::exchange(local.should_run, should_run) != should_run) local.changed.notify(loop_);
   // A task that should no longer run must not wait for its image pull to finish.
-  if (!should_run && local.is_managed) executor_.cancel_prepare(task.meta.id);
+  if (!should_run && local.has_coroutine) executor_.cancel_prepare(task.meta.id);
 }
 
 void Worker::unassign_task(const TaskPtr& local) {
@@ -128,7 +128,7 @@ void Worker::unassign_task(const TaskPtr& local) {
   local->should_run = false;
   local->is_unassigned = true;
   local->changed.notify(loop_);
-  if (local->is_managed)
+  if (local->has_coroutine)
     executor_.cancel_prepare(id);  // run_task() removes the container.
   else
     scope_.spawn(remove_container(id, local->container_id));
@@ -147,7 +147,7 @@ Task<void> Worker::run_task(TaskPtr local) {
 
   // The task was shut down before its container started.
   if (!is_terminal(local->status.state)) set_status(*local, TaskState::kShutdown, "shutdown");
-  local->is_managed = false;
+  local->has_coroutine = false;
   if (local->is_unassigned) co_await remove_container(local->task.meta.id, local->container_id);
 }
 

@@ -44,7 +44,7 @@ class Worker {
     TaskStatus status;
     std::string container_id;  // Empty until the task is prepared.
     bool should_run = true;
-    bool is_managed = false;     // run_task() is running.
+    bool has_coroutine = false;  // run_task() is running.
     bool is_unassigned = false;  // The container is to be removed.
     Event changed;
   };

@@ -110,8 +110,9 @@ Task<Result<bool>> StageImage::try_imported_cache(Step step) {
     CO_TRY(ImageCommitOptions options, commit_options(step));
     options.created = parse_rfc3339(entry.created);
     // The layer is already in the store, so the commit refers to it instead of writing one.
-    options.layer_in_chain = !entry.empty_layer;
-    if (options.layer_in_chain) options.chain_ids.push_back(candidate.chain_ids[current.chain_ids.size()]);
+    options.reuses_cached_layer = !entry.empty_layer;
+    if (options.reuses_cached_layer)
+      options.chain_ids.push_back(candidate.chain_ids[current.chain_ids.size()]);
     CO_TRYV(co_await create_image(std::move(options), nullptr));
     co_return true;
   }

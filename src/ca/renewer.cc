@@ -78,13 +78,14 @@ Task<void> CertificateRenewer::renew_now() {
     log::warn("failed to renew the node certificate; retrying", {{"error", renewed.error().message}});
     check_after(retry_delay());
   }
-  deps_.on_unlocked();
+  deps_.on_identity_lock_released();
 }
 
 Task<Result<>> CertificateRenewer::renew(NodeRole role) {
   // The empty argument generates a new private key. `csr.certificate` holds the CSR.
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
-  Result<Issued> issued = co_await (can_self_sign(role) ? self_sign(csr, role) : request_renewal(csr, role));
+  Result<Issued> issued =
+      co_await (can_issue_locally(role) ? issue_locally(csr, role) : request_renewal(csr, role));
   // An expired certificate is renewed even if the managers know the node in another role.
   if (!issued)
     if (auto recovered = co_await renew_expired()) issued = std::move(recovered);
@@ -109,7 +110,7 @@ Task<Result<>> CertificateRenewer::renew(NodeRole role) {
 // manager signs its own certificate, even after the old one has expired. So does a demoted manager that is
 // still a Raft member, because its removal may need its vote. The store may predate a root rotation, so it
 // must match the trust bundle from the leader.
-bool CertificateRenewer::can_self_sign(NodeRole role) const {
+bool CertificateRenewer::can_issue_locally(NodeRole role) const {
   const Store* store = deps_.cluster.local_store();
   const Node* self = store ? store->node(deps_.identity.membership().node_id) : nullptr;
   if (!self) return false;
@@ -118,7 +119,7 @@ bool CertificateRenewer::can_self_sign(NodeRole role) const {
   return has_role && deps_.identity.credentials().ca_bundle.starts_with(store->cluster.ca_certificate);
 }
 
-Task<Result<CertificateRenewer::Issued>> CertificateRenewer::self_sign(KeyPair csr, NodeRole role) {
+Task<Result<CertificateRenewer::Issued>> CertificateRenewer::issue_locally(KeyPair csr, NodeRole role) {
   const NodeIdentity& identity = deps_.identity;
   CO_TRY(const std::string certificate,
          co_await deps_.ca.issue(deps_.cluster.local_store()->cluster, csr.certificate,

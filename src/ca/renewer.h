@@ -22,7 +22,7 @@ class CertificateRenewer {
     ClusterAccess& cluster;
     Scope& background;
     // Called when renew_now() has released the identity lock, so that a postponed role change can proceed.
-    std::function<void()> on_unlocked;
+    std::function<void()> on_identity_lock_released;
   };
   explicit CertificateRenewer(Deps deps) : deps_(std::move(deps)) {}
 
@@ -50,8 +50,8 @@ class CertificateRenewer {
   void check_after(Duration delay);
   Duration retry_delay() const;
   // To self-sign means that this manager issues its own certificate from the swarm's CA, without an RPC.
-  bool can_self_sign(NodeRole role) const;
-  Task<Result<Issued>> self_sign(KeyPair csr, NodeRole role);
+  bool can_issue_locally(NodeRole role) const;
+  Task<Result<Issued>> issue_locally(KeyPair csr, NodeRole role);
   Task<Result<Issued>> request_renewal(KeyPair csr, NodeRole role);
   Task<Result<Issued>> renew_expired();
 

@@ -87,11 +87,11 @@ static void apply_env(std::vector<std::string>& env, const std::vector<std::stri
 }
 
 std::vector<std::string> process_env(const Container& c, const ResolvedUser& user,
-                                     const std::vector<std::string>& link_env, bool tty) {
+                                     const std::vector<std::string>& extra_env, bool tty) {
   std::vector<std::string> env = {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                                   "HOSTNAME=" + c.hostname};
   if (tty) env.push_back("TERM=xterm");
-  env.insert(env.end(), link_env.begin(), link_env.end());
+  env.insert(env.end(), extra_env.begin(), extra_env.end());
   apply_env(env, c.config.env);
   if (env_value(env, "HOME").value_or("").empty()) set_env(env, "HOME=" + user.home, true);
   return env;
@@ -235,7 +235,7 @@ std::string oci_config(const Container& c, const OciInputs& inputs) {
         JsonObject{{"height", c.host.console_size[0]}, {"width", c.host.console_size[1]}};
   process["user"] = user_json(inputs.user, inputs.edits.gids);
   process["args"] = string_array(args);
-  auto env = process_env(c, inputs.user, inputs.link_env, c.config.tty);
+  auto env = process_env(c, inputs.user, inputs.extra_env, c.config.tty);
   for (const auto& e : inputs.edits.env) set_env(env, e, true);
   process["env"] = string_array(env);
   process["cwd"] = c.config.working_dir.empty() ? "/" : c.config.working_dir;
@@ -298,9 +298,9 @@ std::string oci_config(const Container& c, const OciInputs& inputs) {
 
 std::string oci_process(const Container& c, const ExecConfig& exec, const ResolvedUser& user,
                         const std::vector<std::string>& daemon_capabilities, int rows, int columns,
-                        const std::vector<std::string>& link_env, const std::string& apparmor) {
+                        const std::vector<std::string>& extra_env, const std::string& apparmor) {
   JsonObject process;
-  std::vector<std::string> env = process_env(c, user, link_env, exec.tty);
+  std::vector<std::string> env = process_env(c, user, extra_env, exec.tty);
   apply_env(env, exec.env);
   // `exec --privileged` raises the capabilities of this process only, so it changes a copy.
   HostConfig host = c.host;

@@ -46,7 +46,7 @@ struct OciInputs {
   DeviceNumbers block_devices;        // for the block I/O limits
   OciEdits edits;                     // from device requests; their nodes are in `devices`
   // Variables that are not in the container's record: those of its links, and the secrets of a build step.
-  std::vector<std::string> link_env;
+  std::vector<std::string> extra_env;
 
   // For each mount with a subpath, maps its destination to the path that is bound instead of its source.
   std::map<std::string, std::string> source_overrides;
@@ -66,7 +66,7 @@ std::optional<std::string> env_value(const std::vector<std::string>& env, const 
 // Returns the environment of a process: Docker's defaults for PATH, HOSTNAME, TERM and HOME, overridden by
 // the container's variables, which already include the image's.
 std::vector<std::string> process_env(const Container& c, const ResolvedUser& user,
-                                     const std::vector<std::string>& link_env = {}, bool tty = false);
+                                     const std::vector<std::string>& extra_env = {}, bool tty = false);
 bool is_known_capability(const std::string& name);
 // Applies --privileged, --cap-add and --cap-drop to Docker's default capabilities. The result contains only
 // capabilities that the daemon has.
@@ -83,6 +83,6 @@ struct ExecConfig {
 // Returns the OCI "process" object of an exec as JSON. `rows` is 0 if the terminal size is unknown.
 std::string oci_process(const Container& c, const ExecConfig& exec, const ResolvedUser& user,
                         const std::vector<std::string>& daemon_capabilities, int rows, int columns,
-                        const std::vector<std::string>& link_env = {}, const std::string& apparmor = {});
+                        const std::vector<std::string>& extra_env = {}, const std::string& apparmor = {});
 
 }  // namespace panal

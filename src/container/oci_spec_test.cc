@@ -236,7 +236,7 @@ TEST_CASE("OCI spec: devices, device rules, AppArmor and source overrides are ap
   inputs.cgroup = "/parent/id";
   inputs.apparmor = "mine";
   inputs.source_overrides = {{"/m", "/bound"}};
-  inputs.link_env = {"DB_NAME=/web/db"};
+  inputs.extra_env = {"DB_NAME=/web/db"};
   const Json spec = config(c, inputs);
   CHECK(spec.at_pointer("/linux/cgroupsPath") == "/parent/id");
   CHECK(spec.at_pointer("/linux/devices") == Json{{{"path", "/dev/x"},

@@ -19,7 +19,7 @@ struct FetchJob {
   int64_t limit_bytes = 0;
   bool resume = false, skip_verify = false;
   // If set, send_file is a layer with this diff ID, and it is compressed with gzip while it is sent.
-  std::string gzip_of;
+  std::string uncompressed_digest;
   int64_t response_timeout_seconds = 60;
   std::string ca_certificates, certificate, key;  // PEM
   std::string host_certs_dir;
@@ -38,7 +38,7 @@ void fields(A& a, FetchJob& j) {
   a("limit_bytes", j.limit_bytes);
   a("resume", j.resume);
   a("skip_verify", j.skip_verify);
-  a("gzip_of", j.gzip_of);
+  a("gzip_of", j.uncompressed_digest);
   a("answer_seconds", j.response_timeout_seconds);
   a("authorities", j.ca_certificates);
   a("certificate", j.certificate);

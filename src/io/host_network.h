@@ -16,7 +16,7 @@ struct InterfaceAddress {
   bool is_temporary = false;  // An IPv6 privacy address, or one that is deprecated.
   // The interface is point-to-point, such as a user's VPN. LAN discovery skips it, and an address that was
   // detected on it never moves to another interface.
-  bool is_tunnel = false;
+  bool is_point_to_point = false;
   bool operator==(const InterfaceAddress&) const = default;
 };
 

@@ -28,9 +28,9 @@ struct AttachPlan {
   std::string ns_path;  // The container's network namespace.
   std::string bridge;   // Empty if `parent` is set.
   ParentPlan parent;
-  std::string bridge_ns;  // The bridge's namespace; empty for the host's.
-  std::string host_name;  // The bridge port, or the temporary name of a subinterface.
-  std::string name;       // The interface in the container.
+  std::string bridge_ns;       // The bridge's namespace; empty for the host's.
+  std::string host_interface;  // The bridge port, or the temporary name of a subinterface.
+  std::string name;            // The interface in the container.
   std::string mac;
   std::vector<std::string> addresses;  // CIDR. Without an IPv6 address, IPv6 is disabled.
   std::vector<std::string> gateways;   // For the default routes.

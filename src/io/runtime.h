@@ -98,8 +98,8 @@ struct CgroupStats {
   uint64_t cpu_total_ns = 0, cpu_system_ns = 0, cpu_user_ns = 0, host_cpu_ns = 0;
   std::vector<uint64_t> per_cpu_ns;  // Only with cgroup v1.
   uint64_t periods = 0, throttled_periods = 0, throttled_ns = 0;
-  // `memory_max_bytes` is the peak usage, not the limit in memory.max. It is reported only with cgroup v1.
-  uint64_t memory_bytes = 0, memory_max_bytes = 0, memory_limit_bytes = 0, memory_failures = 0;
+  // `memory_peak_bytes` is the peak usage, not the limit in memory.max. It is reported only with cgroup v1.
+  uint64_t memory_bytes = 0, memory_peak_bytes = 0, memory_limit_bytes = 0, memory_failures = 0;
   std::map<std::string, uint64_t> memory;  // memory.stat
   uint64_t pids = 0, pids_limit = 0;       // A limit of 0 means unlimited.
   std::vector<BlkioCounter> io_bytes, io_operations;

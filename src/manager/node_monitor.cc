@@ -191,13 +191,13 @@ void NodeMonitor::update_disconnected(Node& node, MonoTime now, WallTime wall_no
     node.restart_grace_until = {};
     restarting_.erase(id);
   }
-  update_expected(node, now);
+  update_boot_grace(node, now);
 }
 
 // Sets `is_in_boot_grace`, which makes the tasks that need the node's local volumes wait for it to boot.
 // The deadline is not stored, because the wall clock of a machine without an RTC jumps soon after it boots. A
 // new leader therefore starts the period again.
-void NodeMonitor::update_expected(Node& node, MonoTime now) {
+void NodeMonitor::update_boot_grace(Node& node, MonoTime now) {
   const std::string& id = node.meta.id;
   if (pending_.is_outage_ending || node.is_in_boot_grace) boot_grace_until_.try_emplace(id, now + kBootGrace);
   const auto deadline = boot_grace_until_.find(id);

@@ -84,7 +84,7 @@ class NodeMonitor {
   std::set<std::string> take_nodes_to_check(MonoTime now);
   void update_connected(Node& node);
   void update_disconnected(Node& node, MonoTime now, WallTime wall_now, bool grace_is_over);
-  void update_expected(Node& node, MonoTime now);
+  void update_boot_grace(Node& node, MonoTime now);
   bool is_timed_out(const Connection& connection, MonoTime now) const;
   Duration heartbeat_timeout() const;
   Duration election_grace(MonoTime now) const;

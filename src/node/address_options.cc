@@ -41,7 +41,7 @@ static AddressSource source_of(const NetworkFacts& facts, const std::string& opt
   if (!local) return {Kind::kExternal};
   if (!option.empty()) return {Kind::kLiteral, local->interface};
   // Traffic that ran through a VPN must not move to another network when the VPN goes down.
-  return {local->is_tunnel ? Kind::kInterface : Kind::kDetected, local->interface};
+  return {local->is_point_to_point ? Kind::kInterface : Kind::kDetected, local->interface};
 }
 
 Task<Result<NetworkFacts>> gather_network_facts(HostNetwork& network, std::string advertise) {

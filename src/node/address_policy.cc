@@ -36,7 +36,7 @@ static int common_prefix_length(const std::string& a, const std::string& b) {
 static bool is_self_assigned(const std::string& ip) { return ip.starts_with("169.254."); }
 
 static bool is_lan_address(const InterfaceAddress& entry) {
-  return !entry.is_tunnel && !is_engine_bridge(entry.interface, {});
+  return !entry.is_point_to_point && !is_engine_bridge(entry.interface, {});
 }
 
 // Returns the best replacement for `previous` among the addresses that `accept` admits, or null. That is a

@@ -11,7 +11,7 @@ using Kind = AddressSource::Kind;
 
 const InterfaceAddress kBridge{"panal0", "172.17.0.1", 16};
 const InterfaceAddress kVpn{
-    .interface = "wg0", .address = "10.9.0.2", .prefix_length = 24, .is_tunnel = true};
+    .interface = "wg0", .address = "10.9.0.2", .prefix_length = 24, .is_point_to_point = true};
 
 LocalAddresses advertising(std::string address, AddressSource source) {
   return {.advertise = std::move(address),

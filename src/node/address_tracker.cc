@@ -122,7 +122,7 @@ void AddressTracker::reconcile() {
 
   // Before start(), the node does not listen yet. The first check after start() does the rest.
   if (!running_) return;
-  protect_nodes();
+  extend_node_grace();
   finish_changes();
   if (has_host_changed) deps_.on_host_changed();
 }
@@ -188,7 +188,7 @@ void AddressTracker::update_error(std::string error) {
 // Keeps this manager from marking other nodes as down while it lacks its own address. The nodes cannot reach
 // a leader that has lost its address, and that is no reason to replace their tasks. In the tunnel, a swarm
 // keeps working without the leader's literal address, so it must still detect failures.
-void AddressTracker::protect_nodes() {
+void AddressTracker::extend_node_grace() {
   const ManagerPtr& manager = deps_.host.manager();
   if (!manager) return;
   const MonoTime now = deps_.loop.now();

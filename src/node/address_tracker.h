@@ -48,7 +48,7 @@ class AddressTracker {
   void update_host(std::vector<InterfaceAddress> host);
   void apply(Membership next);
   void update_error(std::string error);
-  void protect_nodes();
+  void extend_node_grace();
   void finish_changes();
 
   Deps deps_;

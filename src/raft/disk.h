@@ -43,7 +43,7 @@ class Disk {
   // Runs `work` on another thread and then `done` on this one, unless the Disk has been destroyed.
   virtual void run_in_background(std::function<void()> work, std::function<void()> done) = 0;
   // Starts a snapshot file, which becomes the current snapshot only through save_snapshot().
-  virtual std::shared_ptr<SnapshotWriter> write_state(const Snapshot& metadata) = 0;
+  virtual std::shared_ptr<SnapshotWriter> start_snapshot_file(const Snapshot& metadata) = 0;
   // Replaces the snapshot with `snapshot.file`, or with `snapshot.data` if there is no file. With `reset`,
   // the log is discarded and restarts after the snapshot. Without it, a crash may leave the previous snapshot
   // and its log.

@@ -110,7 +110,7 @@ void Replica::handle_snapshot_offer(uint64_t now_ms, const Message& message) {
     download_->snapshot.is_chunked = false;
     download_->from = message.from;
     download_->address = message.address;
-    download_->writer = disk_.write_state(offered);
+    download_->writer = disk_.start_snapshot_file(offered);
     download_->builder = machine_.make_snapshot_builder();
     if (on_snapshot_offer) on_snapshot_offer(download_);
     return;

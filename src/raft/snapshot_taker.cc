@@ -24,7 +24,7 @@ void SnapshotTaker::start(Snapshot metadata) {
   job_ = std::make_shared<Job>();
   job_->snapshot = std::move(metadata);
   job_->source = machine_.begin_snapshot();
-  job_->writer = disk_.write_state(job_->snapshot);
+  job_->writer = disk_.start_snapshot_file(job_->snapshot);
   write_next_chunk();
 }
 

@@ -37,8 +37,8 @@ class RecordedLog final : public raft::Disk {
   void run_in_background(std::function<void()> work, std::function<void()> done) override {
     inner_->run_in_background(std::move(work), std::move(done));
   }
-  std::shared_ptr<raft::SnapshotWriter> write_state(const raft::Snapshot& metadata) override {
-    return inner_->write_state(metadata);
+  std::shared_ptr<raft::SnapshotWriter> start_snapshot_file(const raft::Snapshot& metadata) override {
+    return inner_->start_snapshot_file(metadata);
   }
   Result<std::shared_ptr<const raft::SnapshotFile>> save_snapshot(const raft::Snapshot& snapshot,
                                                                   bool reset) override {

@@ -370,10 +370,10 @@ TEST_CASE("a snapshot written in chunks is saved atomically") {
   s.load();
   auto metadata = snapshot_at(5);
   {
-    const auto abandoned = s.disk->write_state(metadata);
+    const auto abandoned = s.disk->start_snapshot_file(metadata);
     REQUIRE(abandoned->add_chunk("half").has_value());
   }
-  const auto file = s.disk->write_state(metadata);
+  const auto file = s.disk->start_snapshot_file(metadata);
   for (const char* chunk : {"a", "", "b"}) REQUIRE(file->add_chunk(chunk).has_value());
   metadata.file = *file->finish();
   CHECK(!std::filesystem::exists(f.path + "/snapshot"));

@@ -69,7 +69,7 @@ struct MemoryDisk final : Disk {
       done();
     });
   }
-  std::shared_ptr<SnapshotWriter> write_state(const Snapshot&) override {
+  std::shared_ptr<SnapshotWriter> start_snapshot_file(const Snapshot&) override {
     return std::make_shared<MemoryWriter>();
   }
   Result<std::shared_ptr<const SnapshotFile>> save_snapshot(const Snapshot& s, bool reset) override {

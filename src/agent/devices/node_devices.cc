@@ -60,7 +60,7 @@ Result<std::vector<NamedDevice>> NodeDevices::authorize(const HostConfig& host) 
   const TaskDevices request = requested_devices(host);
   if (request.empty()) return {};
   scan();
-  auto devices = claim_devices(offer_, request, {});
+  auto devices = select_devices(offer_, request, {});
   if (!devices) return fail(Code::kForbidden, "the node " + singular(explain_shortage(devices.error())));
   return std::move(*devices);
 }
@@ -82,7 +82,7 @@ bool NodeDevices::is_waiting(const Container& container) const {
     if (id == container.id || (!is_up(live->record.state.phase) && !starting_.contains(id))) continue;
     for (NamedDevice& device : held_devices(live->record)) held.insert(std::move(device));
   }
-  const auto devices = claim_devices(offer_, request, held);
+  const auto devices = select_devices(offer_, request, held);
   return !devices && devices.error().cause == DeviceShortage::Cause::kInUse;
 }
 

@@ -270,7 +270,7 @@ void NodeIngress::update_status(const Result<>& result) {
     if (targets_.routes_without_port.contains(route.id))
       error = "the container does not expose exactly one TCP port: set the port in the label";
     // The managers find the errors in the labels of services themselves.
-    if (routes_.has_running_container(route) && !route.error.empty()) error = route.error;
+    if (routes_.has_running_standalone_container(route) && !route.error.empty()) error = route.error;
     if (!error.empty()) status.problems.push_back({route.id, describe_route(route), std::move(error)});
   }
   if (status == status_) return;

@@ -69,7 +69,7 @@ void NodeRoutes::update() {
 void NodeRoutes::update_networks() {
   std::set<std::string> needed;
   for (const HttpRoute& route : routes_)
-    if (route.error.empty() && (!is_local(route) || has_running_container(route)))
+    if (route.error.empty() && (!is_local(route) || has_running_standalone_container(route)))
       needed.insert(route.network_id);
   route_networks_.clear();
   for (const RouteSource& source : sources_)

@@ -38,7 +38,7 @@ class NodeRoutes {
   const std::map<std::string, std::string>& networks() const { return route_networks_; }
   bool is_local(const HttpRoute& route) const { return local_source_ids_.contains(route.source_id); }
   // Considers only standalone containers, so it is false for every route of a service.
-  bool has_running_container(const HttpRoute& route) const {
+  bool has_running_standalone_container(const HttpRoute& route) const {
     return running_source_ids_.contains(route.source_id);
   }
 

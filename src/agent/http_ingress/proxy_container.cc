@@ -222,8 +222,8 @@ Task<Result<>> ProxyContainer::remove() {
 Task<Result<>> ProxyContainer::check_config(std::string name) {
   ExecConfig config;
   config.cmd = {live_->record.path, "-c", "-f", fmt::format("{}/{}", kProxyConfigMount, name)};
-  CO_TRY(const auto result,
-         co_await deps_.containers.execs().run_probe(live_, std::move(config), kConfigCheckTimeout));
+  CO_TRY(const auto result, co_await deps_.containers.execs().run_internal_command(live_, std::move(config),
+                                                                                   kConfigCheckTimeout));
   if (result.exit_code == 0) co_return Result<>{};
   co_return fail(Code::kInvalid, kProxyConfigRejected, first_proxy_alert(result.output));
 }

@@ -96,11 +96,11 @@ Task<Result<CopyPtr>> VolumeAccess::find_primary(std::string name) {
     context_.copies.end_term(*copy);
   }
   const auto is_settled = [&] {
-    return copy->is_ready || !copy->error.empty() || copy->role() != VolumeRole::kPrimary;
+    return copy->is_ready_for_role || !copy->error.empty() || copy->role() != VolumeRole::kPrimary;
   };
   (void)co_await wait_until(is_settled, kReadyTimeout);
   if (copy->role() != VolumeRole::kPrimary) co_return fail(not_here_error(name));
-  if (!copy->is_ready)
+  if (!copy->is_ready_for_role)
     co_return fail(Code::kConflict, "volume " + name + " is not ready: " + write_block_reason(*copy));
   co_return copy;
 }
@@ -176,8 +176,9 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
   const CopyPtr copy = context_.copies.add(std::move(volume), Ownership::kStandalone, "");
   run_copy_(copy);
   // If the creation fails, the reconciler marks the volume as removed and leaves the cause in the operation.
-  (void)co_await wait_until([&] { return copy->is_ready || !copy->error.empty() || copy->volume.is_removed; },
-                            kDataTimeout);
+  (void)co_await wait_until(
+      [&] { return copy->is_ready_for_role || !copy->error.empty() || copy->volume.is_removed; },
+      kDataTimeout);
   if (copy->is_primary()) co_return copy;
   co_return fail(Code::kConflict,
                  copy->volume.is_removed ? copy->operation.error : write_block_reason(*copy));

@@ -90,7 +90,7 @@ struct VolumeCopy {
   const std::string& id() const { return volume.meta.id; }
   VolumeRole role() const;
   // Whether the data directory holds the data of the current epoch, for which this node is the primary.
-  bool is_primary() const { return is_ready && role() == VolumeRole::kPrimary; }
+  bool is_primary() const { return is_ready_for_role && role() == VolumeRole::kPrimary; }
   // Whether the data directory is that of a primary whose epoch has ended.
   bool is_deposed() const;
   // Whether containers may write only under a lease from the leader, as on a primary with automatic failover.
@@ -114,7 +114,7 @@ struct VolumeCopy {
   bool is_inspected = false;  // The node has tried to read the data, so that a report is meaningful.
   // The reconciler has finished for the current role, whichever that is: a retired copy is ready once its
   // data is deleted. VolumeAccess decides whether containers may mount the copy.
-  bool is_ready = false;
+  bool is_ready_for_role = false;
   std::string error;  // Why the reconciler has failed.
   Event changed;
 
@@ -142,7 +142,7 @@ struct VolumeCopy {
   std::shared_ptr<CancelToken> reception;  // Cancels the incoming transfer when a newer offer arrives.
   // What the primary knew of all replicas at its last offer. A new leader learns from it that a newer one
   // exists.
-  std::vector<ReplicaProgress> known_replicas;
+  std::vector<ReplicaProgress> replica_progress_from_primary;
   bool is_out_of_space = false;  // A transfer did not fit, so the leader should choose another node.
 };
 using CopyPtr = std::shared_ptr<VolumeCopy>;

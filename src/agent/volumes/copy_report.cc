@@ -31,7 +31,7 @@ static bool may_have_data(const VolumeCopy& copy) {
     case VolumeRole::kReplica:
       return true;
     case VolumeRole::kRetired:
-      return !copy.is_ready;  // The deletion has not finished.
+      return !copy.is_ready_for_role;  // The deletion has not finished.
     case VolumeRole::kNone:
       break;
   }
@@ -59,7 +59,7 @@ VolumeReport report_copy(const VolumeCopy& copy, VolumeHost& host) {
     if (!copy.volume.is_removed && host.has_other_volume(name)) report.diverged.push_back(name);
   for (const KeptSnapshot& kept : copy.record.named) report.named_snapshots.push_back({kept.name, kept.time});
   if (copy.role() == VolumeRole::kPrimary) add_primary_fields(copy, report);
-  if (copy.role() == VolumeRole::kReplica) report.replicas = copy.known_replicas;
+  if (copy.role() == VolumeRole::kReplica) report.replicas = copy.replica_progress_from_primary;
   return report;
 }
 

@@ -69,7 +69,7 @@ Task<Result<CopyPtr>> VolumeReceiver::authorize(Peer peer, const TransferOffer& 
     if (is_current && peer.node_id != copy->volume.primary)
       co_return fail(Code::kForbidden, "only the primary of a volume may update its replicas");
     const bool is_replica = is_current && copy->role() == VolumeRole::kReplica;
-    if (is_replica && copy->is_ready) co_return copy;
+    if (is_replica && copy->is_ready_for_role) co_return copy;
     if (is_replica && !copy->error.empty()) co_return fail(Code::kUnavailable, copy->error);
     if (context_.loop.now() >= deadline)
       co_return fail(Code::kUnavailable, "the node is not ready to receive this volume");
@@ -92,11 +92,11 @@ Task<Result<>> VolumeReceiver::on_call(Peer peer, RpcStream& stream) {
 
   // This node's report to the leader passes on what the primary knows about the other replicas, so that a new
   // leader learns it.
-  copy->known_replicas.clear();
+  copy->replica_progress_from_primary.clear();
   for (const std::string& node_id : copy->volume.replicas)
     if (const auto it = std::ranges::find(offer.replicas, node_id, &ReplicaProgress::node_id);
         it != offer.replicas.end() && node_id != copy->node_id)
-      copy->known_replicas.push_back({node_id, it->snapshot, it->synced_at});
+      copy->replica_progress_from_primary.push_back({node_id, it->snapshot, it->synced_at});
 
   // The primary makes one offer at a time, so an earlier call belongs to a connection that it has given up.
   if (const auto earlier = std::exchange(copy->reception, reception)) earlier->cancel();
@@ -163,7 +163,7 @@ Task<Result<>> VolumeReceiver::receive(CopyPtr copy, VolumeCall& call, Term rece
   if (label) {
     copy->version = decode_json<DataVersion>(*label).value_or(DataVersion{});
     context_.copies.notify(*copy);
-  } else if (!co_await recover(copy) && copy->is_ready) {
+  } else if (!co_await recover(copy) && copy->is_ready_for_role) {
     context_.copies.end_term(*copy);  // The reconciler reports the error, and retries.
   }
   co_await call.join();

@@ -49,7 +49,7 @@ Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
   if (copy->volume.is_removed) {
     CO_TRYV(co_await delete_data(copy));
     // The leader keeps the volume's record until the node reports this.
-    copy->is_ready = copy->role() == VolumeRole::kRetired && !term->is_cancelled();
+    copy->is_ready_for_role = copy->role() == VolumeRole::kRetired && !term->is_cancelled();
     co_return Result<>{};
   }
 
@@ -126,7 +126,7 @@ Task<Result<>> CopyReconciler::take_role(CopyPtr copy, Term term) {
         CO_TRYV(co_await context_.host.publish(copy->volume.name));
       break;
   }
-  copy->is_ready = !term->is_cancelled();
+  copy->is_ready_for_role = !term->is_cancelled();
   co_return Result<>{};
 }
 

@@ -38,7 +38,7 @@ static JsonObject memory_json(const CgroupStats& usage) {
   out["limit"] = usage.memory_limit_bytes;
   // Docker reports the remaining fields only on cgroup v1.
   if (usage.v2) return out;
-  out["max_usage"] = usage.memory_max_bytes;
+  out["max_usage"] = usage.memory_peak_bytes;
   if (usage.memory_failures) out["failcnt"] = usage.memory_failures;
   return out;
 }

@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kSections[] = {"networks", "volumes", "secrets", "configs"};
 
 // Resolves the host path of a local volume that is a bind mount, as in `driver_opts: {o: bind, device: ./x}`.
-void resolve_bind_device(YamlNode& volume, const PathContext& paths) {
+void resolve_bind_device(YamlNode& volume, const NormalizeContext& paths) {
   YamlNode* options = volume.find("driver_opts");
   const std::string driver = volume.text_of("driver");
   if (!options || (!driver.empty() && driver != "local")) return;
@@ -25,7 +25,7 @@ void resolve_bind_device(YamlNode& volume, const PathContext& paths) {
 
 // Gives each unnamed resource the name PROJECT_KEY, or KEY if it is external. Also converts the deprecated
 // `external.name` and resolves the host paths of bind volumes.
-void name_resources(YamlNode& model, const std::string& project, const PathContext& paths,
+void name_resources(YamlNode& model, const std::string& project, const NormalizeContext& paths,
                     SourceFiles& sources) {
   for (const std::string_view section : kSections) {
     YamlNode* resources = model.find(section);
@@ -153,7 +153,7 @@ void fill_required_defaults(YamlNode& model) {
   }
 }
 
-Result<> fill_defaults(YamlNode& model, const std::string& project, const PathContext& paths,
+Result<> fill_defaults(YamlNode& model, const std::string& project, const NormalizeContext& paths,
                        SourceFiles& sources) {
   YamlNode* services = model.find("services");
   // A stack ignores links and shared namespaces.

@@ -96,7 +96,7 @@ class FileLoader {
   }
 
   // Returns the settings for normalizing a file in `dir` that is not merged yet.
-  PathContext partial_context(const std::string& dir) const {
+  NormalizeContext partial_context(const std::string& dir) const {
     return {.base_dir = dir,
             .home_dir = home_dir_of(scope_.variables),
             .skip_interpolation = scope_.skip_interpolation,
@@ -130,7 +130,7 @@ class FileLoader {
     VariableLookup lookup = make_lookup(scope_.variables, sources_);
     lookup.has_literal_defaults = is_stack();
     if (!scope_.skip_interpolation) TRYV(interpolate_tree(document, "", lookup, sources_));
-    PathContext paths = partial_context(dir);
+    NormalizeContext paths = partial_context(dir);
     // Only Compose 5 compares list items by the way that they are written.
     paths.records_spellings = scope_.merge_rules == MergeRules::kCompose5;
     TRYV(normalize_object(document, kFileSchema, "", paths, sources_));

@@ -28,7 +28,7 @@ Result<> resolve_stack_environment(YamlNode& document, const EnvContext& context
 void fill_required_defaults(YamlNode& model);
 
 // Fills in resource names, the default network, implicit dependencies and other defaults.
-Result<> fill_defaults(YamlNode& model, const std::string& project, const PathContext& paths,
+Result<> fill_defaults(YamlNode& model, const std::string& project, const NormalizeContext& paths,
                        SourceFiles& sources);
 
 // Removes the services whose profiles are not enabled from the model and returns them. A service in

@@ -92,7 +92,7 @@ std::set<std::string> find_awaited_services(const YamlNode& services) {
 
 // Reads the files that `security_opt` names into `project.seccomp_profiles`. A read error is stored as the
 // profile's result, and is reported only when a container needs the profile.
-void read_seccomp_profiles(Project& project, const PathContext& paths, const ReadFile& read) {
+void read_seccomp_profiles(Project& project, const NormalizeContext& paths, const ReadFile& read) {
   for (const YamlEntry& service : project.section("services").entries) {
     const YamlNode* security_options = service.value.find("security_opt");
     if (!security_options) continue;
@@ -110,12 +110,12 @@ Result<> finalize_model(Project& project, const LoadOptions& options, const Read
                         SourceFiles& sources) {
   YamlNode& model = project.model;
 
-  const PathContext paths{.base_dir = project.dir,
-                          .home_dir = home_dir_of(project.variables),
-                          .skip_interpolation = options.skip_interpolation,
-                          .skip_path_resolution = options.skip_path_resolution,
-                          .dialect = options.dialect,
-                          .merge_rules = options.merge_rules};
+  const NormalizeContext paths{.base_dir = project.dir,
+                               .home_dir = home_dir_of(project.variables),
+                               .skip_interpolation = options.skip_interpolation,
+                               .skip_path_resolution = options.skip_path_resolution,
+                               .dialect = options.dialect,
+                               .merge_rules = options.merge_rules};
   const bool is_stack = options.dialect == Dialect::kStack;
   // The values tagged `!reset` have served their purpose in the merge.
   drop_resets(model);

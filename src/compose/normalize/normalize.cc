@@ -25,7 +25,7 @@ bool is_resource_name(std::string_view key) {
 
 class Normalizer {
  public:
-  Normalizer(const PathContext& paths, SourceFiles& sources) : paths_(paths), sources_(sources) {}
+  Normalizer(const NormalizeContext& paths, SourceFiles& sources) : paths_(paths), sources_(sources) {}
 
   // Validates and normalizes each entry of a map, then sorts the entries into the order of `fields`.
   // Extensions come last, sorted by key.
@@ -322,18 +322,18 @@ class Normalizer {
     return !normalize_fields(copy, ctx.field.fields, ctx.path).has_value();
   }
 
-  const PathContext& paths_;
+  const NormalizeContext& paths_;
   SourceFiles& sources_;
 };
 
 }  // namespace
 
-std::string PathContext::resolve(std::string_view path) const {
+std::string NormalizeContext::resolve(std::string_view path) const {
   return skip_path_resolution ? std::string(path) : resolve_path(base_dir, path, home_dir);
 }
 
-Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path, const PathContext& paths,
-                          SourceFiles& sources) {
+Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path,
+                          const NormalizeContext& paths, SourceFiles& sources) {
   return Normalizer(paths, sources).normalize_fields(node, fields, path);
 }
 

@@ -11,7 +11,7 @@
 namespace panal::compose {
 
 // The settings that control normalization, above all how relative paths and "~" are resolved.
-struct PathContext {
+struct NormalizeContext {
   std::string base_dir;
   std::string home_dir;
   bool skip_interpolation = false;    // strings that contain "$" are not validated
@@ -29,7 +29,7 @@ struct PathContext {
 };
 
 // Normalizes `node` in place. `path` identifies it in error messages, as in "services.web".
-Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path, const PathContext& paths,
-                          SourceFiles& sources);
+Result<> normalize_object(YamlNode& node, Fields fields, const std::string& path,
+                          const NormalizeContext& paths, SourceFiles& sources);
 
 }  // namespace panal::compose

@@ -9,7 +9,7 @@ namespace panal::compose {
 struct FieldContext {
   const Field& field;
   const std::string& path;
-  const PathContext& paths;
+  const NormalizeContext& paths;
   SourceFiles& sources;
 
   // Returns an error such as "FILE:3:5: services.web.user must be a string".

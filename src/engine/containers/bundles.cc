@@ -16,9 +16,9 @@ static RuntimeCreateOptions make_create_options(const Container& c, OciInputs in
                                                 const std::vector<std::string>& secret_env) {
   RuntimeCreateOptions options;
   options.config_json = oci_config(c, inputs);
-  // The secrets are passed in `link_env`, which adds variables that are not in the container's record.
+  // The secrets are passed in `extra_env`, which adds variables that are not in the container's record.
   if (!secret_env.empty()) {
-    inputs.link_env.insert(inputs.link_env.end(), secret_env.begin(), secret_env.end());
+    inputs.extra_env.insert(inputs.extra_env.end(), secret_env.begin(), secret_env.end());
     options.secret_json = oci_config(c, inputs);
   }
   options.program = c.path;
@@ -55,7 +55,7 @@ Task<Result<>> Bundles::set_up(LivePtr live, Container& draft) {
   CO_TRY(inputs.network_ns, deps_.namespaces.network_namespace(draft));
   if (joins_network(draft)) draft.hostname = deps_.records.network_owner(draft).hostname;
   CO_TRYV(co_await add_devices(draft, inputs));
-  inputs.link_env = deps_.links.environment(draft);
+  inputs.extra_env = deps_.links.environment(draft);
   CO_TRYV(co_await deps_.mounts.prepare_mount_points(draft, inputs));
   CO_TRYV(co_await add_security(draft, inputs));
   CO_TRYV(deps_.namespaces.set_up(draft, inputs));

@@ -139,7 +139,7 @@ Task<Result<std::shared_ptr<RunningExec>>> Execs::launch(LivePtr live, ExecPtr e
   if (exec->rows > 0)
     process->resize(exec->rows, exec->columns);  // the size may have changed during the start
   // This starts a spare conmon for the user's next exec, unless the run has ended or was paused meanwhile.
-  if (!exec->is_health_check && live->exit_count == run && c.state.phase == Phase::kRunning)
+  if (!exec->is_internal_command && live->exit_count == run && c.state.phase == Phase::kRunning)
     deps_.conmon_pool.on_exec_started(conmon_options);
   scope_.spawn(wait_for_exit(live, exec));
   co_return process;
@@ -184,9 +184,10 @@ static Task<std::string> read_probe_output(std::shared_ptr<RunningExec> process)
   co_return to_utf8(output);
 }
 
-Task<Result<Execs::ProbeResult>> Execs::run_probe(LivePtr live, ExecConfig config, Duration timeout) {
+Task<Result<Execs::ProbeResult>> Execs::run_internal_command(LivePtr live, ExecConfig config,
+                                                             Duration timeout) {
   CO_TRY(const ExecPtr exec, create(live, std::move(config), {.out = true, .err = true}));
-  exec->is_health_check = true;
+  exec->is_internal_command = true;
   // The probe is not detached, because its output is part of the result.
   const auto process = co_await start(exec, false);
   if (!process) {

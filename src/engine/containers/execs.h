@@ -44,7 +44,7 @@ class Execs {
   // Runs one of the daemon's own commands to completion: a health probe, a cluster volume hook or the check
   // of the ingress proxy's configuration. After `timeout`, kills it with all of its children and fails with
   // kTimeout, or with kContainerFenced if the container is fenced.
-  Task<Result<ProbeResult>> run_probe(LivePtr live, ExecConfig config, Duration timeout);
+  Task<Result<ProbeResult>> run_internal_command(LivePtr live, ExecConfig config, Duration timeout);
 
   // Drops the execs of a container that has been removed.
   void forget_all(const LiveContainer& live);

@@ -35,7 +35,7 @@ Task<HealthResult> HealthChecks::probe(LivePtr live) {
     // `outcome` starts out as a success, so only a repeated probe waits.
     if (!outcome) co_await live->changed.wait(loop_, next_health_check_delay(live->record, loop_.wall_now()));
     result.start = loop_.wall_now();
-    outcome = co_await execs_.run_probe(live, config, health_check_timeout(live->record));
+    outcome = co_await execs_.run_internal_command(live, config, health_check_timeout(live->record));
   } while (was_frozen() && live->exit_count == run && !stopping_);
   result.end = loop_.wall_now();
   // As in Docker, -1 means that the probe could not run or has timed out.

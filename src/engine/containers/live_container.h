@@ -20,8 +20,9 @@ struct ExecSession {
   ExecConfig config;
   bool attach_stdin = false, attach_stdout = true, attach_stderr = true;
   bool started = false, running = false;
-  bool is_health_check = false;  // set for every Execs::run_probe(); no spare conmon follows it
-  std::string detach_keys;       // as the client sent them
+  bool is_internal_command =
+      false;                // set for every Execs::run_internal_command(); no spare conmon follows it
+  std::string detach_keys;  // as the client sent them
   std::optional<int> exit_code;
   int pid = 0, rows = 0, columns = 0;
   std::shared_ptr<RunningExec> process;  // null after the exit

@@ -188,7 +188,7 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
     }
     // The last field marks a history entry that has no layer.
     input.entry = {rfc3339(options.created.value_or(loop_.wall_now())), options.created_by, draft.author,
-                   options.comment, !layer && !options.layer_in_chain};
+                   options.comment, !layer && !options.reuses_cached_layer};
     CO_TRY(Image image, make_image(make_commit_config(std::move(input)), blobs));
     image.parent = options.parent;
     image.build_key = options.build_key;

@@ -30,7 +30,7 @@ struct ImageCommitOptions {
   std::optional<ImagePlatform> platform;  // used if there is no parent
   // Set for a hit in an imported build cache. The step's layer already exists as the last of `chain_ids`, so
   // its history entry is not marked as empty.
-  bool layer_in_chain = false;
+  bool reuses_cached_layer = false;
   std::vector<HistoryEntry> preceding_history;  // steps without a layer between `parent` and this one
   // For a step whose cache key is computed while its layer is written. If set, it is called afterwards, and
   // its result replaces `created_by` and `build_key`.

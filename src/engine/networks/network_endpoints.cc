@@ -84,7 +84,7 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
   AttachPlan plan;
   plan.ns_path = deps_.paths.container(container.id);
   plan.name = interface_name(network, endpoint, endpoint.index);
-  plan.host_name = host_interface_name(container, endpoint.index);
+  plan.host_interface = host_interface_name(container, endpoint.index);
   plan.mac = endpoint.mac_address;
   plan.sysctls = endpoint_options_of(endpoint).sysctls;
   if (!endpoint.ip_address.empty())

@@ -8,7 +8,7 @@
 
 namespace panal {
 
-bool uses_ingress(const ServiceSpec& spec) {
+bool uses_routing_mesh(const ServiceSpec& spec) {
   return std::ranges::any_of(spec.ports,
                              [](const PortConfig& port) { return port.mode == PublishMode::kIngress; });
 }
@@ -230,7 +230,7 @@ void allocate_service(Draft& draft, AddressLeases& leases, const Service& curren
     if (const auto* network = find_network(draft.base, attachment.target);
         network && spans_nodes(*network) && service.spec.endpoint_mode == EndpointMode::kVip)
       desired_networks.insert(network->meta.id);
-  if (ingress && uses_ingress(service.spec)) desired_networks.insert(ingress->meta.id);
+  if (ingress && uses_routing_mesh(service.spec)) desired_networks.insert(ingress->meta.id);
   const size_t before = service.vips.size();
   std::erase_if(service.vips, [&](const VirtualIp& vip) {
     if (desired_networks.contains(vip.network_id)) return false;

@@ -27,6 +27,6 @@ Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
                                const std::vector<std::string>& local_routes = {},
                                std::optional<int> prefix = std::nullopt);
 // Returns true if the spec publishes a port through the routing mesh. This is unrelated to the HTTP ingress.
-bool uses_ingress(const ServiceSpec& spec);
+bool uses_routing_mesh(const ServiceSpec& spec);
 
 }  // namespace panal

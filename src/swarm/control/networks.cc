@@ -122,7 +122,7 @@ Result<Command> remove_network(const Context& context, const std::string& id) {
   const ClusterNetwork* network = store.network(id);
   if (!network) return fail(Code::kNotFound, "network " + id + " not found");
   for (const auto& [service_id, service] : store.services)
-    if (network->network.ingress && uses_ingress(service.spec))
+    if (network->network.ingress && uses_routing_mesh(service.spec))
       return failed_precondition("ingress network cannot be removed because service " + service_id +
                                  " depends on it");
   if (const Service* service = find_service_using(store, *network))

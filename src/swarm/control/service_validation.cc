@@ -315,7 +315,7 @@ Result<> validate_service(const Context& context, const ServiceSpec& spec, const
   if (is_job(spec.mode)) TRYV(check_job_spec(context.store, spec));
   TRYV(check_policy_labels(context.store, spec, current ? &current->spec : nullptr));
   TRYV(check_service_routes(context.store, spec, current));
-  if (uses_ingress(spec) && !find_ingress(context.store))
+  if (uses_routing_mesh(spec) && !find_ingress(context.store))
     return failed_precondition("service needs ingress network, but no ingress network is present");
   return {};
 }
@@ -343,7 +343,7 @@ std::string device_warning(const Store& store, const ServiceSpec& spec) {
   PendingMessageBuilder report;
   for (const auto& [id, node] : store.nodes) {
     // No devices count as held, because only what the node offers matters here.
-    const auto devices = claim_devices(node.description.device_offer, spec.task.devices, {});
+    const auto devices = select_devices(node.description.device_offer, spec.task.devices, {});
     if (devices) return {};
     report.add(SchedulingFilter::kDeviceOffer, explain_shortage(devices.error()));
   }

@@ -143,7 +143,7 @@ class Claim {
 
 }  // namespace
 
-DeviceClaim claim_devices(const DeviceOffer& offer, const TaskDevices& request, const HeldDevices& held) {
+DeviceClaim select_devices(const DeviceOffer& offer, const TaskDevices& request, const HeldDevices& held) {
   if (request.empty()) return {};
   if (auto allowed = check_privileges(offer, request); !allowed) return std::unexpected(allowed.error());
   Claim claim(offer, held);
@@ -152,7 +152,7 @@ DeviceClaim claim_devices(const DeviceOffer& offer, const TaskDevices& request, 
 }
 
 bool offers_devices(const DeviceOffer& offer, const TaskDevices& request) {
-  return request.empty() || claim_devices(offer, request, {}).has_value();
+  return request.empty() || select_devices(offer, request, {}).has_value();
 }
 
 bool has_exclusive_device(const std::vector<NamedDevice>& devices) {

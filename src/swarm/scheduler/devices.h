@@ -27,7 +27,7 @@ using DeviceClaim = std::expected<std::vector<NamedDevice>, DeviceShortage>;
 
 // Returns the devices that a task with this request would get next to the tasks that have `held`, or what the
 // node lacks. It reserves nothing.
-DeviceClaim claim_devices(const DeviceOffer& offer, const TaskDevices& request, const HeldDevices& held);
+DeviceClaim select_devices(const DeviceOffer& offer, const TaskDevices& request, const HeldDevices& held);
 // Whether the node could satisfy the request if no other task ran there.
 bool offers_devices(const DeviceOffer& offer, const TaskDevices& request);
 bool has_exclusive_device(const std::vector<NamedDevice>& devices);

@@ -22,7 +22,7 @@ static DeviceOffer test_offer() {
 
 // Returns the claimed names, or the start of the explanation.
 static std::string claimed(const Labels& labels, const HeldDevices& held = {}) {
-  const auto devices = claim_devices(test_offer(), parse_device_labels(labels).value(), held);
+  const auto devices = select_devices(test_offer(), parse_device_labels(labels).value(), held);
   std::string out = devices ? "" : explain_shortage(devices.error());
   for (const NamedDevice& device : devices.value_or(std::vector<NamedDevice>{})) out += device.name + " ";
   return out.substr(0, out.find('('));

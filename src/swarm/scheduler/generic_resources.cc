@@ -42,8 +42,8 @@ std::vector<GenericResource> subtract_resources(std::vector<GenericResource> all
   return all;
 }
 
-std::optional<std::vector<GenericResource>> claim_resources(const std::vector<GenericResource>& free,
-                                                            const std::vector<GenericResource>& requested) {
+std::optional<std::vector<GenericResource>> select_resources(const std::vector<GenericResource>& free,
+                                                             const std::vector<GenericResource>& requested) {
   std::vector<GenericResource> claimed;
   for (const auto& request : requested) {
     if (!request.name.empty()) {

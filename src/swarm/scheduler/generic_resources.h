@@ -15,8 +15,8 @@ Result<std::vector<GenericResource>> parse_generic_resources(const std::vector<s
 
 // Selects resources from `free` to satisfy each request: part of a count, a number of named resources, or the
 // resource with a given name. Returns nullopt if there are not enough. It reserves nothing.
-std::optional<std::vector<GenericResource>> claim_resources(const std::vector<GenericResource>& free,
-                                                            const std::vector<GenericResource>& requested);
+std::optional<std::vector<GenericResource>> select_resources(const std::vector<GenericResource>& free,
+                                                             const std::vector<GenericResource>& requested);
 // Returns what remains of `all` while `held` is reserved.
 std::vector<GenericResource> subtract_resources(std::vector<GenericResource> all,
                                                 const std::vector<GenericResource>& held);

@@ -19,15 +19,15 @@ TEST_CASE("generic resources are either counted or named") {
 
 TEST_CASE("a claimed resource is not available to other tasks") {
   const Resources all{{"disk", "", 4}, {"gpu", "A", 0}, {"gpu", "B", 0}};
-  const auto claimed = claim_resources(all, {{"gpu", "", 1}, {"disk", "", 3}});
+  const auto claimed = select_resources(all, {{"gpu", "", 1}, {"disk", "", 3}});
   REQUIRE(claimed.has_value());
   CHECK(*claimed == Resources{{"gpu", "A", 0}, {"disk", "", 3}});
   const Resources remaining = subtract_resources(all, *claimed);
   CHECK(remaining == Resources{{"disk", "", 1}, {"gpu", "B", 0}});
-  CHECK(!claim_resources(remaining, {{"gpu", "", 2}}));
-  CHECK(!claim_resources(remaining, {{"disk", "", 2}}));
-  CHECK(!claim_resources(remaining, {{"tape", "", 1}}));
-  CHECK(claim_resources(remaining, {}).value().empty());
+  CHECK(!select_resources(remaining, {{"gpu", "", 2}}));
+  CHECK(!select_resources(remaining, {{"disk", "", 2}}));
+  CHECK(!select_resources(remaining, {{"tape", "", 1}}));
+  CHECK(select_resources(remaining, {}).value().empty());
 }
 
 TEST_CASE("tasks are scheduled on nodes with their resources, or stay pending") {
@@ -78,9 +78,9 @@ TEST_CASE("a node with an older release gets no task that it does not support") 
 
 TEST_CASE("a generic resource can be reserved by its name") {
   const std::vector<GenericResource> free = {{"gpu", "A", 0}, {"gpu", "B", 0}};
-  CHECK(claim_resources(free, {free[1]}) == std::vector{free[1]});
-  CHECK(!claim_resources(free, {{"gpu", "C", 0}}));
-  CHECK(!claim_resources(subtract_resources(free, {free[1]}), {free[1]}));
+  CHECK(select_resources(free, {free[1]}) == std::vector{free[1]});
+  CHECK(!select_resources(free, {{"gpu", "C", 0}}));
+  CHECK(!select_resources(subtract_resources(free, {free[1]}), {free[1]}));
 }
 
 }  // namespace panal

@@ -128,9 +128,9 @@ void PendingDiagnoser::add_resource_obstacles(std::vector<Obstacle>& out, const 
                    static_cast<double>(requested.memory_bytes)});
   const auto free = subtract_resources(node.description.generic_resources, reserved.generic);
   for (const GenericResource& resource : requested.generic)
-    if (!claim_resources(free, {resource}))
+    if (!select_resources(free, {resource}))
       out.push_back({ObstacleCode::kGenericResource, resource.kind, 0, static_cast<double>(resource.count)});
-  if (const auto devices = claim_devices(node.description.device_offer, task.spec.devices, reserved.devices);
+  if (const auto devices = select_devices(node.description.device_offer, task.spec.devices, reserved.devices);
       !devices)
     out.push_back({ObstacleCode::kDevice, singular(explain_shortage(devices.error()))});
   for (const PortConfig& port : task.ports)

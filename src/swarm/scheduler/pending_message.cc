@@ -113,7 +113,7 @@ std::string explain_resources(const ResourceLimits& requested, const Node& node,
     return "lack " + format_memory(requested.memory_bytes) + " of free memory";
   const auto free = subtract_resources(node.description.generic_resources, reserved.generic);
   for (const auto& resource : requested.generic)
-    if (!claim_resources(free, {resource}))
+    if (!select_resources(free, {resource}))
       return resource.name.empty() ? "lack " + std::to_string(resource.count) + " free " + resource.kind
                                    : "lack a free " + resource.kind + "=" + resource.name;
   return "lack the reserved resources";

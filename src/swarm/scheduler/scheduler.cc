@@ -53,7 +53,7 @@ bool has_port_conflict(const ClusterTask& task, const Reservations& reserved) {
 }
 
 DeviceClaim claim_devices_on(const Node& node, const ClusterTask& task, const HeldDevices& held) {
-  return claim_devices(node.description.device_offer, task.spec.devices, held);
+  return select_devices(node.description.device_offer, task.spec.devices, held);
 }
 
 // Removes one use of each of the task's devices from `held`, as if the task had stopped.
@@ -285,9 +285,9 @@ class Scheduler {
   std::optional<std::vector<GenericResource>> claim_generic_resources(const Node& node,
                                                                       const ClusterTask& task) const {
     if (task.spec.reservations.generic.empty()) return std::vector<GenericResource>{};
-    return claim_resources(subtract_resources(node.description.generic_resources,
-                                              draft_.inventory.reservations_on(node.meta.id).generic),
-                           task.spec.reservations.generic);
+    return select_resources(subtract_resources(node.description.generic_resources,
+                                               draft_.inventory.reservations_on(node.meta.id).generic),
+                            task.spec.reservations.generic);
   }
 
   // Returns how the task's `local` volumes affect its placement. Call cache_requirements() before asking the

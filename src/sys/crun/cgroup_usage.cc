@@ -88,7 +88,7 @@ void read_v1(const std::string& root, const std::string& cgroup, CgroupStats& us
   usage.throttled_periods = counter(throttling, "nr_throttled");
   usage.throttled_ns = counter(throttling, "throttled_time");
   usage.memory_bytes = read_number(memory + "/memory.usage_in_bytes");
-  usage.memory_max_bytes = read_number(memory + "/memory.max_usage_in_bytes");
+  usage.memory_peak_bytes = read_number(memory + "/memory.max_usage_in_bytes");
   usage.memory_limit_bytes = read_number(memory + "/memory.limit_in_bytes");
   usage.memory_failures = read_number(memory + "/memory.failcnt");
   usage.memory = read_counters(memory + "/memory.stat");

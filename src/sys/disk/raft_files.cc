@@ -68,7 +68,7 @@ class RaftFiles final : public raft::Disk {
     loop_.offload(std::move(work), finish, Lane::kLong);
   }
 
-  std::shared_ptr<raft::SnapshotWriter> write_state(const raft::Snapshot& metadata) override {
+  std::shared_ptr<raft::SnapshotWriter> start_snapshot_file(const raft::Snapshot& metadata) override {
     return snapshots_.create_writer(metadata);
   }
 

@@ -196,7 +196,7 @@ Task<Result<>> HostFirewall::reconcile_version(IpVersion version, FirewallStatus
   if (must_check) {
     CO_TRY(const bool is_enabled, is_forwarding(version));
     must_enable = !is_enabled;
-    state_.enabled_forwarding(version) |= must_enable;
+    state_.owns_forwarding(version) |= must_enable;
   }
   const Result<> saved = co_await save();
 
@@ -204,7 +204,7 @@ Task<Result<>> HostFirewall::reconcile_version(IpVersion version, FirewallStatus
   // Other forwarded traffic is dropped only if Panal enabled forwarding, because only then did the host not
   // route before. `hand_over_to_docker` leaves Docker a DROP policy when Panal stops dropping.
   spec.hand_over_to_docker = spec.enabled && !options_.ip_forward_no_drop;
-  spec.drop_others = spec.hand_over_to_docker && state_.enabled_forwarding(version);
+  spec.drop_others = spec.hand_over_to_docker && state_.owns_forwarding(version);
   if (spec.drop_others) {
     CO_TRY(spec.other_bridges, co_await other_bridges_.list());
   }
@@ -214,7 +214,7 @@ Task<Result<>> HostFirewall::reconcile_version(IpVersion version, FirewallStatus
   CO_TRYV(saved);
   if (!iptables) co_return fail(iptables.error());
   if (must_check) forwarding_checked_.insert(version);
-  if (state_.enabled_forwarding(version) && !forwarding_watches_.contains(version))
+  if (state_.owns_forwarding(version) && !forwarding_watches_.contains(version))
     scope_.spawn(release_forwarding_on_write(version));
 
   for (const auto& backend : iptables->backends) add_once(status.managed, backend);
@@ -296,7 +296,7 @@ Task<void> HostFirewall::release_forwarding_on_write(IpVersion version) {
     if (!was_written || !is_forwarding(version).value_or(false)) continue;
     log::info("another program enabled IP forwarding; other forwarded traffic is no longer dropped",
               {{"family", name_of(version)}});
-    state_.enabled_forwarding(version) = false;
+    state_.owns_forwarding(version) = false;
     declare();
     break;
   }

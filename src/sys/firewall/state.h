@@ -20,7 +20,7 @@ struct FirewallState {
   bool enabled_ipv4_forwarding = false;
   bool enabled_ipv6_forwarding = false;
 
-  bool& enabled_forwarding(IpVersion version) {
+  bool& owns_forwarding(IpVersion version) {
     return version == IpVersion::k4 ? enabled_ipv4_forwarding : enabled_ipv6_forwarding;
   }
   bool operator==(const FirewallState&) const = default;

@@ -26,7 +26,7 @@ Task<Result<>> uninstall(AsioLoop& loop, std::string exec_root) {
   CO_TRY(FirewallState state, load_state(exec_root));
   CO_TRY(const bool keep_forwarding, others_need_forwarding());
   for (const IpVersion version : {IpVersion::k4, IpVersion::k6}) {
-    if (state.enabled_forwarding(version) && !keep_forwarding) CO_TRYV(disable_forwarding(version));
+    if (state.owns_forwarding(version) && !keep_forwarding) CO_TRYV(disable_forwarding(version));
     // If forwarding stays on, Docker gets the DROP policy that it would have set when enabling it.
     const FilterSpec spec{.enabled = false, .hand_over_to_docker = keep_forwarding};
     CO_TRYV(co_await reconcile_iptables(loop, version, spec));

@@ -6,11 +6,11 @@ namespace panal {
 
 Result<> configure_bridge_port(Rtnl& rtnl, const AttachPlan& plan, PortIsolation isolation) {
   // Hairpin mode lets a container reach itself through its published port.
-  if (plan.publishes_ports) TRYV(rtnl.set_hairpin(plan.host_name));
+  if (plan.publishes_ports) TRYV(rtnl.set_hairpin(plan.host_interface));
   if (!plan.isolated) return {};
   // The nftables rules recognize an isolated port by its interface group.
-  TRYV(rtnl.set_group(plan.host_name, nft::kIsolatedGroup));
-  return isolation == PortIsolation::kFlag ? rtnl.set_isolated(plan.host_name) : Result<>{};
+  TRYV(rtnl.set_group(plan.host_interface, nft::kIsolatedGroup));
+  return isolation == PortIsolation::kFlag ? rtnl.set_isolated(plan.host_interface) : Result<>{};
 }
 
 Result<bool> adopt_isolated_ports() {

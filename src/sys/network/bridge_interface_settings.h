@@ -14,7 +14,7 @@ namespace panal {
 enum class PortIsolation { kFlag, kRules };
 
 // Configures the bridge's end of a container's veth pair: hairpin mode if the container publishes ports, and
-// isolation if its network has icc=false. `plan.host_name` is the interface name of that end.
+// isolation if its network has icc=false. `plan.host_interface` is the interface name of that end.
 Result<> configure_bridge_port(Rtnl& rtnl, const AttachPlan& plan, PortIsolation isolation);
 
 // Adds the isolated ports of earlier releases to the group that the rules match. Returns whether any port

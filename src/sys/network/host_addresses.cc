@@ -32,7 +32,7 @@ static std::optional<InterfaceAddress> parse_interface_address(const nlmsghdr* m
                        .address = {},
                        .prefix_length = body->ifa_prefixlen,
                        .is_temporary = is_ipv6 && (body->ifa_flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)),
-                       .is_tunnel = (link.ifr_flags & IFF_POINTOPOINT) != 0};
+                       .is_point_to_point = (link.ifr_flags & IFF_POINTOPOINT) != 0};
   each_attribute(message, sizeof(ifaddrmsg), [&](const nlattr* attribute) {
     const int type = mnl_attr_get_type(attribute);
     // If both are present, IFA_ADDRESS is the peer's.

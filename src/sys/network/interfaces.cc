@@ -37,8 +37,8 @@ Result<> remove_container_namespace(const std::string& path) {
   return unpin_namespace(path);
 }
 
-// Creates a veth pair between the bridge and the container. `plan.host_name` is the interface name of the
-// bridge's end, and `container_ns` is a descriptor of the container's network namespace.
+// Creates a veth pair between the bridge and the container. `plan.host_interface` is the interface name of
+// the bridge's end, and `container_ns` is a descriptor of the container's network namespace.
 static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortIsolation isolation) {
   TRY(auto bridge_ns, NamespaceGuard::enter(plan.bridge_ns));
   TRY(auto rtnl, Rtnl::open());
@@ -46,15 +46,16 @@ static Result<> attach_to_bridge(const AttachPlan& plan, int container_ns, PortI
     return fail(Code::kInternal,
                 "bridge " + plan.bridge + " does not exist; restart the daemon to create it again");
   // A leftover interface of this name would make the creation fail.
-  TRYV(rtnl.remove(plan.host_name));
-  TRYV(netlink::add_veth(rtnl, plan.host_name, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
+  TRYV(rtnl.remove(plan.host_interface));
+  TRYV(
+      netlink::add_veth(rtnl, plan.host_interface, plan.name, container_ns, plan.mac, plan.mtu, plan.bridge));
   auto configured = configure_bridge_port(rtnl, plan, isolation);
   // Only an overlay's bridge has its own namespace. It may have learned the MAC address when a container on
   // another node had it, and would then drop the frames for this container until that sends one.
   if (configured && !plan.bridge_ns.empty())
-    configured = netlink::set_bridge_fdb(rtnl, plan.host_name, plan.mac);
+    configured = netlink::set_bridge_fdb(rtnl, plan.host_interface, plan.mac);
   // After a failure, the pair is removed, because a running container could bring it up without isolation.
-  if (!configured) TRYV(rtnl.remove(plan.host_name));
+  if (!configured) TRYV(rtnl.remove(plan.host_interface));
   return configured;
 }
 

@@ -41,7 +41,7 @@ std::vector<LanLink> list_lan_links(uint16_t port) {
     const auto source = SocketAddress::parse({entry.address, 0});
     // These are Panal's multicast groups for the discovery of managers; see docs/internals/addresses.md.
     const auto group = SocketAddress::parse({is_ipv6 ? "ff02::7946" : "239.255.79.46", port});
-    if (index != 0 && source && group && !entry.is_tunnel && !is_container_bridge(entry.interface))
+    if (index != 0 && source && group && !entry.is_point_to_point && !is_container_bridge(entry.interface))
       links.try_emplace({index, is_ipv6}, LanLink{index, *source, *group});
   }
 

@@ -21,29 +21,29 @@ static Result<> add_subinterface(Rtnl& rtnl, const AttachPlan& plan, int contain
       {"bridge", 0}, {"private", IPVLAN_F_PRIVATE}, {"vepa", IPVLAN_F_VEPA}};
   const ParentPlan& parent = plan.parent;
   if (parent.kind == "macvlan")
-    return netlink::add_macvlan(rtnl, plan.host_name, parent.name, container_ns,
+    return netlink::add_macvlan(rtnl, plan.host_interface, parent.name, container_ns,
                                 kMacvlanModes.at(parent.mode), plan.mac, plan.mtu);
-  return netlink::add_ipvlan(rtnl, plan.host_name, parent.name, container_ns, kIpvlanModes.at(parent.mode),
-                             kIpvlanFlags.at(parent.flag), plan.mtu);
+  return netlink::add_ipvlan(rtnl, plan.host_interface, parent.name, container_ns,
+                             kIpvlanModes.at(parent.mode), kIpvlanFlags.at(parent.flag), plan.mtu);
 }
 
 Result<> attach_to_parent(const AttachPlan& plan, int container_ns) {
   {
     TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
     TRY(auto rtnl, Rtnl::open());
-    for (const auto& name : {plan.name, plan.host_name})  // A daemon crash may have left them behind.
+    for (const auto& name : {plan.name, plan.host_interface})  // A daemon crash may have left them behind.
       TRYV(rtnl.remove(name));
   }
   TRY(auto rtnl, Rtnl::open());
   if (rtnl.index(plan.parent.name) == 0)
     return fail(Code::kInternal,
                 "the requested parent interface " + plan.parent.name + " was not found on the Docker host");
-  // The interface starts under the temporary `host_name`, because the kernel may reject a name such as eth0
-  // that also exists on the host.
+  // The interface starts under the temporary `host_interface`, because the kernel may reject a name such as
+  // eth0 that also exists on the host.
   TRYV(add_subinterface(rtnl, plan, container_ns));
   TRY(auto ns, NamespaceGuard::enter(plan.ns_path));
   TRY(auto container_rtnl, Rtnl::open());
-  TRYV(container_rtnl.rename(plan.host_name, plan.name));
+  TRYV(container_rtnl.rename(plan.host_interface, plan.name));
   // A passthru interface starts with its parent's MAC address, and the parent shares the new one until the
   // container exits.
   return plan.parent.mode == "passthru" ? container_rtnl.set_mac(plan.name, plan.mac) : Result<>{};

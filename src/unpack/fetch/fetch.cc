@@ -66,8 +66,8 @@ struct HttpExchange {
   Fd save, send;
   int64_t resumed_bytes = 0, size = 0, reported_bytes = -1, send_size = 0, header_bytes = 0;
   std::unique_ptr<Sha256Digest> digest = std::make_unique<Sha256Digest>();
-  std::unique_ptr<GzipReader> compressor;  // set if the upload is compressed
-  int64_t transferred_bytes = 0;           // in both directions, at the last check
+  std::unique_ptr<GzipCompressor> compressor;  // set if the upload is compressed
+  int64_t transferred_bytes = 0;               // in both directions, at the last check
   Clock::time_point last_activity = Clock::now();
   FetchLine response;
   std::string failure, failure_kind;
@@ -356,9 +356,10 @@ Result<> open_files(HttpExchange& exchange) {
     if (!exchange.send || ::fstat(exchange.send.get(), &info) != 0)
       return fail(sys_error(errno, "open", exchange.job.send_file));
     exchange.send_size = info.st_size;
-    // `gzip_of` is the diff ID of a layer that must be compressed while it is sent.
-    if (!exchange.job.gzip_of.empty()) {
-      exchange.compressor = std::make_unique<GzipReader>(exchange.send.get(), exchange.job.gzip_of);
+    // `uncompressed_digest` is the diff ID of a layer that must be compressed while it is sent.
+    if (!exchange.job.uncompressed_digest.empty()) {
+      exchange.compressor =
+          std::make_unique<GzipCompressor>(exchange.send.get(), exchange.job.uncompressed_digest);
     }
   }
   return {};

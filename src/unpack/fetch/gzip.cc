@@ -11,7 +11,7 @@ static constexpr int kLevel = 4;  // the default of 6 takes twice as long and sa
 // Adding this to zlib's window bits selects the gzip format.
 static constexpr int kGzipHeader = 16;
 
-Result<> GzipReader::open() {
+Result<> GzipCompressor::open() {
   if (::lseek(fd_, 0, SEEK_SET) < 0) return fail(sys_error(errno, "lseek"));
   ::deflateEnd(&deflate_);
   deflate_ = {};
@@ -38,10 +38,10 @@ Result<> GzipReader::open() {
 }
 
 // Filter -1 of a libarchive reader is the file itself.
-int64_t GzipReader::input_bytes() const { return reader_ ? archive_filter_bytes(reader_.get(), -1) : 0; }
+int64_t GzipCompressor::input_bytes() const { return reader_ ? archive_filter_bytes(reader_.get(), -1) : 0; }
 
 // Gives zlib the next uncompressed bytes. At the end of the layer, it verifies their digest.
-Result<> GzipReader::fill() {
+Result<> GzipCompressor::fill() {
   const la_ssize_t count = archive_read_data(reader_.get(), plain_.data(), plain_.size());
   if (count < 0) return fail(Code::kInvalid, std::string("layer: ") + archive_error_text(reader_.get()));
   const auto size = static_cast<size_t>(count);
@@ -55,7 +55,7 @@ Result<> GzipReader::fill() {
   return {};
 }
 
-Result<size_t> GzipReader::read(char* buffer, size_t capacity) {
+Result<size_t> GzipCompressor::read(char* buffer, size_t capacity) {
   deflate_.next_out = reinterpret_cast<Bytef*>(buffer);
   deflate_.avail_out = static_cast<uInt>(capacity);
   // zlib may consume input without producing output. The loop continues then, because 0 would mean the end.

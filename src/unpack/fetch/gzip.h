@@ -13,13 +13,13 @@
 
 namespace panal {
 
-class GzipReader {
+class GzipCompressor {
  public:
   // The uncompressed content is verified against `plain_digest`, so that a corrupted file is not uploaded
   // under a new digest.
-  GzipReader(int fd, std::string plain_digest) : fd_(fd), plain_digest_(std::move(plain_digest)) {}
-  GzipReader(const GzipReader&) = delete;
-  ~GzipReader() { ::deflateEnd(&deflate_); }
+  GzipCompressor(int fd, std::string plain_digest) : fd_(fd), plain_digest_(std::move(plain_digest)) {}
+  GzipCompressor(const GzipCompressor&) = delete;
+  ~GzipCompressor() { ::deflateEnd(&deflate_); }
   // Starts reading from the beginning. It may be called again to rewind.
   Result<> open();
   // Reads up to `capacity` compressed bytes. Returns 0 at the end.

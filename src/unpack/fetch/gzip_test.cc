@@ -20,7 +20,7 @@ static std::string digest_of(const std::string& content) {
   return digest.finish();
 }
 
-static Result<std::string> read_compressed(GzipReader& reader, size_t capacity) {
+static Result<std::string> read_compressed(GzipCompressor& reader, size_t capacity) {
   std::string out, chunk(capacity, '\0');
   for (;;) {
     TRY(const size_t size, reader.read(chunk.data(), chunk.size()));
@@ -33,7 +33,7 @@ TEST_CASE("compression is deterministic, regardless of the stored compression") 
   std::string plain;
   for (int i = 0; i < 200'000; ++i) plain += std::to_string(i * 7919 % 1000) + " ";
   const Fd file = memory_file(plain);
-  GzipReader reader(file.get(), digest_of(plain));
+  GzipCompressor reader(file.get(), digest_of(plain));
   REQUIRE(reader.open());
   const auto once = read_compressed(reader, 1 << 16);
   REQUIRE(once);
@@ -46,21 +46,21 @@ TEST_CASE("compression is deterministic, regardless of the stored compression") 
   REQUIRE(reader.open());
   CHECK(read_compressed(reader, 777).value() == *once);
   const Fd compressed = memory_file(*once);
-  GzipReader again(compressed.get(), digest_of(plain));
+  GzipCompressor again(compressed.get(), digest_of(plain));
   REQUIRE(again.open());
   CHECK(read_compressed(again, 1 << 16).value() == *once);
 }
 
 TEST_CASE("a corrupted layer is not uploaded") {
   const Fd file = memory_file("something else");
-  GzipReader reader(file.get(), digest_of("a layer"));
+  GzipCompressor reader(file.get(), digest_of("a layer"));
   REQUIRE(reader.open());
   CHECK(read_compressed(reader, 1 << 16).error().message.find("is damaged") != std::string::npos);
 }
 
 TEST_CASE("an empty layer") {
   const Fd file = memory_file("");
-  GzipReader reader(file.get(), digest_of(""));
+  GzipCompressor reader(file.get(), digest_of(""));
   REQUIRE(reader.open());
   CHECK(read_compressed(reader, 1 << 16)->size() == 20);
 }

@@ -28,18 +28,18 @@ Result<SimKernelNetwork::Names> SimKernelNetwork::bridge_addresses(const std::st
 }
 
 Task<Result<>> SimKernelNetwork::attach(AttachPlan plan) {
-  CO_TRYV(co_await io_.slow_call("create interface", plan.host_name, IoGate::Kind::kAcquire));
+  CO_TRYV(co_await io_.slow_call("create interface", plan.host_interface, IoGate::Kind::kAcquire));
   if (!machine_.namespaces.contains(plan.ns_path)) co_return fail(sys_error(ENOENT, "open", plan.ns_path));
   for (const auto& [name, other] : machine_.interfaces)
-    if (name != plan.host_name && (other.addresses == plan.addresses || other.mac == plan.mac))
-      machine_.violate("interfaces " + name + " and " + plan.host_name + " have the same address");
-  machine_.interfaces[plan.host_name] = plan;
+    if (name != plan.host_interface && (other.addresses == plan.addresses || other.mac == plan.mac))
+      machine_.violate("interfaces " + name + " and " + plan.host_interface + " have the same address");
+  machine_.interfaces[plan.host_interface] = plan;
   co_return Result<>{};
 }
 
 Task<Result<>> SimKernelNetwork::detach(std::string ns_path, std::string name) {
-  for (const auto& [host_name, plan] : machine_.interfaces)
-    if (plan.ns_path == ns_path && plan.name == name) co_return co_await remove_interface(host_name);
+  for (const auto& [host_interface, plan] : machine_.interfaces)
+    if (plan.ns_path == ns_path && plan.name == name) co_return co_await remove_interface(host_interface);
   co_return Result<>{};
 }
 

@@ -58,7 +58,7 @@ static bool has_free_devices(const Store& store, const Node& node, const Cluster
     if (is_placed(other) && (other.service_id != task.service_id || other.slot != task.slot))
       held.insert(other.devices.begin(), other.devices.end());
   }
-  return claim_devices(node.description.device_offer, task.spec.devices, held).has_value();
+  return select_devices(node.description.device_offer, task.spec.devices, held).has_value();
 }
 
 bool is_starved_of_devices(const Store& store, const Service& service) {

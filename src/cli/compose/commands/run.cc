@@ -124,7 +124,7 @@ Result<> apply_run_flags(YamlNode& service, const CommandContext& ctx, const Pro
   TRYV(add_short_syntax(service, "ports", ShortSyntax::kPort, args.get_list("publish")));
   TRYV(add_short_syntax(service, "volumes", ShortSyntax::kVolume, args.get_list("volume")));
   // The flags have added raw values, such as relative paths, so the service is normalized again.
-  const PathContext paths{project.dir, home_dir_of(ctx.load_options.environment)};
+  const NormalizeContext paths{project.dir, home_dir_of(ctx.load_options.environment)};
   SourceFiles sources;
   return normalize_object(service, kServiceSchema, "run", paths, sources);
 }

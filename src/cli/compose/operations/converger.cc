@@ -101,12 +101,12 @@ int Converger::replica_count(const std::string& service) const {
   return replicas ? static_cast<int>(to_integer(*replicas)) : 1;
 }
 
-// Fills `containers_` and `running_`. The latter includes stopped containers too.
+// Fills `containers_` and `container_refs_`. The latter includes stopped containers too.
 Result<> Converger::list_containers() {
   TRY(containers_, list_containers_by_service(ctx_, project_.name));
   for (const auto& [name, containers] : containers_)
     for (const ProjectContainer& container : containers)
-      running_[name].push_back({container.id, container.name});
+      container_refs_[name].push_back({container.id, container.name});
   return {};
 }
 
@@ -157,7 +157,7 @@ YamlNode Converger::reloaded_service(const std::string& name, MergeRules rules) 
     if (const Result<YamlNode>& services = reloaded_services_.at(rules))
       service = find_sorted(*services, name);
   }
-  return resolve_container_references(service ? *service : service_node(name), running_);
+  return resolve_container_references(service ? *service : service_node(name), container_refs_);
 }
 
 // Adds the hashes that Compose 5 and earlier Panal releases compute for the same files.
@@ -171,7 +171,7 @@ void Converger::add_other_hashes(const std::string& name, DesiredService& desire
 
 // Removes, recreates and creates containers until the service matches its definition. It starts none.
 Result<> Converger::converge_service(const std::string& name) {
-  const YamlNode service = resolve_container_references(service_node(name), running_);
+  const YamlNode service = resolve_container_references(service_node(name), container_refs_);
   DesiredService desired;
   desired.count = replica_count(name);
   desired.hash = sha256_hex(service_hash_input(service));
@@ -191,8 +191,8 @@ Result<> Converger::converge_service(const std::string& name) {
     TRYV(stop_container(ctx_, project_, container, options_.stop));
     return remove_container(ctx_, container);
   }));
-  // Services that converge later take this service's container IDs from `running_`.
-  std::vector<ContainerRef>& running = running_[name];
+  // Services that converge later take this service's container IDs from `container_refs_`.
+  std::vector<ContainerRef>& running = container_refs_[name];
   running.clear();
   if (!changes.recreate.empty()) TRYV(stop_dependents(name));
   for (const ProjectContainer& old : changes.recreate) {
@@ -234,7 +234,7 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
   params.number = number;
   params.name = service_container_name(project_, name, number);
   params.image_id = images_[name];
-  const YamlNode service = resolve_container_references(service_node(name), running_);
+  const YamlNode service = resolve_container_references(service_node(name), container_refs_);
   params.hash = sha256_hex(service_hash_input(service));
   if (replaced) {
     // This becomes the label by which Docker Compose marks a replacement.
@@ -243,7 +243,7 @@ Result<ContainerRef> Converger::create_container(const std::string& name, int nu
       TRY(params.anonymous_volumes, list_anonymous_volumes(ctx_, replaced->id));
     }
   }
-  TRY(const JsonObject body, make_container_request(project_, service, params, running_));
+  TRY(const JsonObject body, make_container_request(project_, service, params, container_refs_));
   const std::string initial_name = replaced ? replaced->id.substr(0, 12) + "_" + params.name : params.name;
   TRY(const client::WriteResult created,
       ctx_.client.containers().create(body, initial_name, service.text_of("platform")));
@@ -261,9 +261,9 @@ Result<std::string> Converger::create_one_off(ContainerParams params) {
   if (params.name.empty()) params.name = project_.name + "-" + name + "-run-" + params.slug.substr(0, 12);
   params.image_id = images_[name];
   TRYV(list_containers());
-  const YamlNode service = resolve_container_references(service_node(name), running_);
+  const YamlNode service = resolve_container_references(service_node(name), container_refs_);
   params.hash = sha256_hex(service_hash_input(service));
-  TRY(JsonObject body, make_container_request(project_, service, params, running_));
+  TRY(JsonObject body, make_container_request(project_, service, params, container_refs_));
   // The process must see the end of its input when the client's input ends.
   body["AttachStdin"] = is_enabled(service, "stdin_open");
   body["StdinOnce"] = is_enabled(service, "stdin_open");

@@ -71,7 +71,7 @@ class Converger {
   std::map<std::string, std::string> images_;
   // The current containers of each service, running or not. References such as `network_mode: service:db`
   // resolve to their IDs.
-  ContainerRefsByService running_;
+  ContainerRefsByService container_refs_;
   ContainersByService containers_;  // as listed at the start, with later state changes
   // From a service to the selected services that restart with it.
   std::multimap<std::string, std::string> restarts_with_;
