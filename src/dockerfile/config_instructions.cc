@@ -223,7 +223,7 @@ Result<> apply_changes(ImageDraft& draft, const std::vector<std::string>& change
   for (const auto& change : changes) {
     TRY(const auto source, read_dockerfile(change, "change"));
     for (const auto& line : source.lines) {
-      // A change is a single line, so its location would not help the user.
+      // A change does not come from a file, so the error omits its location.
       SourceError error;
       const auto instruction = parse_instruction(line, source.escape, SourceFile("change", &error));
       if (!instruction) return fail(instruction.error().code, error.message);

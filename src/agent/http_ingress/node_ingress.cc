@@ -30,6 +30,7 @@ NodeIngress::NodeIngress(Deps deps)
     routes_.mark_stale();
     wake();
   };
+  // An ACME order waits for this before the CA validates its HTTP-01 challenge.
   deps_.certificates.is_proxy_current = [this] {
     return status_.is_serving && !routes_.is_stale() && proxy_.config().is_current() && secondary_.is_ready();
   };

@@ -234,7 +234,7 @@ class FileLoader {
       TRY(YamlNode model, load_include(include, path));
       TRYV(check_conflicts(document, model, include.mark));
       // Drop the included copies of resources that the document also defines. They are identical, and merging
-      // them would repeat list items.
+      // them would repeat list items. In an x- section, they may differ, and the document's entry wins.
       for (const YamlEntry& section : document.entries) {
         for (const YamlEntry& entry : section.value.entries) {
           if (YamlNode* included_section = model.find(section.key)) included_section->erase(entry.key);

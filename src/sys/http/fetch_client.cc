@@ -53,24 +53,24 @@ Task<Result<HttpResponse>> FetchClient::round_trip(HttpClientRequest request) {
   CO_TRY(std::string proxy, proxy_url_for(request.url));
   const std::string sandbox = sandboxes_dir_ + "/" + hex(entropy_.bytes(8));
   CO_TRYV(make_dirs(sandbox, 0700));
-  FetchJob job{request.method,
-               request.url,
-               request.body,
-               request.send_file,
-               request.save_file,
-               request.certs_dir,
-               sandbox,
-               request.headers,
-               request.limit_bytes,
-               request.resume,
-               request.skip_verify,
-               request.uncompressed_digest,
-               request.response_timeout.count(),
-               request.ca_bundle,
-               request.certificate,
-               request.key,
-               request.host_certs_dir,
-               std::move(proxy)};
+  FetchJob job{.method = request.method,
+               .url = request.url,
+               .body = request.body,
+               .send_file = request.send_file,
+               .save_file = request.save_file,
+               .certs_dir = request.certs_dir,
+               .dir = sandbox,
+               .headers = request.headers,
+               .limit_bytes = request.limit_bytes,
+               .resume = request.resume,
+               .skip_verify = request.skip_verify,
+               .uncompressed_digest = request.uncompressed_digest,
+               .response_timeout_seconds = request.response_timeout.count(),
+               .ca_certificates = request.ca_bundle,
+               .certificate = request.certificate,
+               .key = request.key,
+               .host_certs_dir = request.host_certs_dir,
+               .proxy = std::move(proxy)};
   const std::string text = encode_json(job);
   // The program reads the job from its standard input. It prints JSON lines with its progress, and the last
   // one has the response.
