@@ -241,8 +241,7 @@ Task<Result<>> Networks::ensure_egress_bridge() {
   network.options = {{"com.docker.network.bridge.enable_icc", "false"},
                      {"com.docker.network.bridge.enable_ip_masquerade", "true"},
                      {"com.docker.network.bridge.name", kEgressBridge}};
-  auto created = co_await create(network);
-  if (!created && created.error().code != Code::kConflict) co_return std::unexpected(created.error());
+  CO_TRYV(co_await create(network));
   co_return Result<>{};
 }
 
