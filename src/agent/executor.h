@@ -61,7 +61,8 @@ class Executor {
   // Returns the container ID of every task on this node, running or not, by task ID. The worker uses it to
   // adopt the containers of an earlier daemon process.
   virtual std::map<std::string, std::string> task_containers() = 0;
-  // Returns kNotStarted for an unknown container.
+  // Returns how far the container has progressed. A paused container counts as running, and an unknown one as
+  // not started.
   virtual Stage stage(const std::string& container_id) = 0;
   // Returns true while another task's container holds an exclusive device that this container needs.
   virtual bool is_waiting_for_devices(const std::string&) { return false; }

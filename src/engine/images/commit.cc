@@ -106,7 +106,8 @@ Task<Result<std::string>> ImageCommitter::import(Source source, ImageImportOptio
 
   const std::string dir = files_.new_ingest_dir();
   std::vector<std::string> chain_ids;
-  // The layer's pin ends with this lambda, so that discard() can remove the layer after a failure.
+  // The layer's pin ends with this lambda, so that remove_unreferenced() can remove the layer after a
+  // failure.
   const auto create_image = [&]() -> Task<Result<std::string>> {
     CO_TRY(const NewLayer layer,
            co_await create_layer(std::move(source), dir, "", LayerTable::Origin::kClient));
@@ -123,7 +124,7 @@ Task<Result<std::string>> ImageCommitter::import(Source source, ImageImportOptio
   if (id)
     images_.publish_event("import", *id, *id);
   else
-    co_await images_.discard(chain_ids, {});
+    co_await images_.remove_unreferenced(chain_ids, /*digests=*/{});
   co_return id;
 }
 
@@ -205,7 +206,7 @@ Task<Result<std::string>> ImageCommitter::commit(ImageCommitOptions options, Lay
   pipe.abandon();
   co_await scope.join();
   co_await files_.remove_ingest_dir(dir);
-  if (!id) co_await images_.discard(chain_ids, {});
+  if (!id) co_await images_.remove_unreferenced(chain_ids, /*digests=*/{});
   // Only a build step has a build key. For `docker commit`, the API handler publishes a container event.
   if (id && !options.build_key.empty()) images_.publish_event("create", *id, *id);
   co_return id;

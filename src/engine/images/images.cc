@@ -110,7 +110,7 @@ static Task<void> recover_multi_platform(Images& images, LayerStore& files, Mult
   if (!changed) co_return;
   if (const auto stored = images.catalog().put(std::move(record)); !stored)
     log::error("failed to remove corrupted content from an image", {{"error", stored.error().message}});
-  co_await images.discard({}, blobs);
+  co_await images.remove_unreferenced(/*chain_ids=*/{}, blobs);
 }
 
 Task<void> Images::recover() {
@@ -158,8 +158,8 @@ Task<void> Images::collect_garbage() {
   const size_t count_before = chain_ids.size();
 
   // Removing blobs does not suspend, so no new image can start to use them.
-  co_await discard({}, files_.stored_blobs());
-  co_await discard(std::move(chain_ids), {});
+  co_await remove_unreferenced(/*chain_ids=*/{}, files_.stored_blobs());
+  co_await remove_unreferenced(std::move(chain_ids), /*digests=*/{});
   const size_t removed = count_before - layers_.all().size() + orphaned_dirs.size();
   // The next startup retries a directory that cannot be removed.
   for (const int64_t number : orphaned_dirs) (void)co_await files_.remove_layer(number);
@@ -215,7 +215,7 @@ Task<Result<std::string>> Images::unpack_and_register(Image image, std::vector<s
   CO_TRYV(catalog_.remove_names_from_others(id, sorted_union(image.tags, image.repo_digests)));
   CO_TRYV(catalog_.put(std::move(image)));
   schedule_sync(id);
-  co_await discard({}, std::move(replaced_blobs));
+  co_await remove_unreferenced(/*chain_ids=*/{}, std::move(replaced_blobs));
   co_return id;
 }
 
@@ -223,7 +223,7 @@ Task<Result<std::string>> Images::add(Image image, std::vector<ArchiveFile> blob
                                       std::vector<std::string> tags) {
   const std::vector<std::string> digests = blob_digests(image);
   const std::vector<std::string> chain_ids = image.chain_ids;
-  // The pins end with this lambda, so that discard() can remove what a failed attempt has stored.
+  // The pins end with this lambda, so that remove_unreferenced() can remove what a failed attempt has stored.
   const auto add_pinned = [&]() -> Task<Result<std::string>> {
     const Pin blob_pin(*this, digests);
     const Pin layer_pin(*this, chain_ids);
@@ -239,7 +239,7 @@ Task<Result<std::string>> Images::add(Image image, std::vector<ArchiveFile> blob
     co_return co_await unpack_and_register(std::move(image), std::move(tags), std::move(new_blobs));
   };
   auto id = co_await add_pinned();
-  if (!id) co_await discard(chain_ids, digests);
+  if (!id) co_await remove_unreferenced(chain_ids, digests);
   co_return id;
 }
 
@@ -409,7 +409,7 @@ Task<Result<std::vector<std::string>>> Images::erase_with_parents(std::string id
 
 Task<Result<>> Images::erase(std::string id) {
   // Erasing the record also removes the image from the multi-platform images that list it. Their blobs are
-  // collected first, and discard() keeps those that are still referenced.
+  // collected first, and remove_unreferenced() keeps those that are still referenced.
   std::vector<std::string> variant_blobs;
   for (const NamedImage& owner : catalog_.containing(id))
     variant_blobs = sorted_union(variant_blobs, owner.multi->blobs());
@@ -417,7 +417,7 @@ Task<Result<>> Images::erase(std::string id) {
   auto attributes = image.config.labels;
   attributes["name"] = id;
   events_.publish("image", "delete", id, std::move(attributes));
-  co_await discard(image.chain_ids, sorted_union(blob_digests(image), variant_blobs));
+  co_await remove_unreferenced(image.chain_ids, sorted_union(blob_digests(image), variant_blobs));
   co_return Result<>{};
 }
 
@@ -434,7 +434,7 @@ void Images::repoint_layer_blob(const std::string& chain_id) {
 
 // References are checked again before each removal, because an image with the same layers may be added
 // meanwhile.
-Task<void> Images::discard(std::vector<std::string> chain_ids, std::vector<std::string> digests) {
+Task<void> Images::remove_unreferenced(std::vector<std::string> chain_ids, std::vector<std::string> digests) {
   if (has_unreadable_records_) co_return;
   // The layers of an image are listed lowest first, so this removes them from the top.
   for (auto it = chain_ids.rbegin(); it != chain_ids.rend(); ++it)

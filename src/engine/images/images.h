@@ -88,7 +88,7 @@ class Images {
   // Verifies the documents and adds the image. Its layer blobs must be in the content store.
   Task<Result<std::string>> add_incoming(IncomingImage incoming);
   // Removes those of these layers and blobs that no image or Pin refers to.
-  Task<void> discard(std::vector<std::string> chain_ids, std::vector<std::string> digests);
+  Task<void> remove_unreferenced(std::vector<std::string> chain_ids, std::vector<std::string> digests);
 
   Result<> tag(const std::string& name, const std::string& target, TaggedBy by = TaggedBy::kUser);
   // Records that a user wants the image, so that it is never removed automatically.

@@ -218,7 +218,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::shrink(MultiPlatformImage remaini
     images_.publish_event("delete", before.id, before.id);
     removal.deleted.push_back(before.id);
   }
-  CO_TRYV(images_.catalog().put(std::move(remaining)));
+  CO_TRYV(images_.catalog().put(std::move(remaining)));  // This deletes a record that has no variants.
 
   for (const ImageVariant& variant : before.variants) {
     // A variant's image stays if a container runs it, or if it has a name or another owner. The empty owner
@@ -230,7 +230,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::shrink(MultiPlatformImage remaini
            co_await images_.erase_with_parents(variant.image_id, options.parents, options.in_use));
     removal.deleted.insert(removal.deleted.end(), deleted.begin(), deleted.end());
   }
-  co_await images_.discard({}, before.blobs());
+  co_await images_.remove_unreferenced(/*chain_ids=*/{}, before.blobs());
   co_return removal;
 }
 

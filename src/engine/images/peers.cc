@@ -355,7 +355,7 @@ Task<Result<std::string>> ImagePeers::fetch(ImageRef ref, Location found,
     if (fetched) co_return co_await add_fetched(std::move(ref), std::move(found));
   }
   // The pin has been released, so this deletes the blobs of the failed download that nothing else uses.
-  co_await images_.discard({}, digests);
+  co_await images_.remove_unreferenced(/*chain_ids=*/{}, digests);
   co_return std::unexpected(fetched.error());
 }
 

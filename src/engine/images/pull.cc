@@ -170,7 +170,7 @@ Task<Result<>> ImagePuller::fetch(RegistrySession& session, Job& job) {
     if (result && job.options.cancel->is_cancelled()) result = fail(Code::kCancelled, "context canceled");
     if (result) result = co_await add_to_store(session, job);
   }
-  if (!result) co_await images_.discard(image.chain_ids, blobs);
+  if (!result) co_await images_.remove_unreferenced(image.chain_ids, blobs);
   co_return result;
 }
 

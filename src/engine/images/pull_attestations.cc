@@ -47,7 +47,7 @@ static Task<Result<>> pull_attestation(RegistryClient& client, RegistrySession& 
     if (result) result = store.add_attestation(id, {entry.digest, manifest.text, entry.subject, blobs});
   }
   // After a success, the record refers to the blobs, so this removes them only after a failure.
-  co_await images.discard({}, std::move(blobs));
+  co_await images.remove_unreferenced(/*chain_ids=*/{}, std::move(blobs));
   co_return result;
 }
 
