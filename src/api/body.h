@@ -1,5 +1,4 @@
-// Request parsing and response framing that the handlers of several resources share. The functions are
-// defined in containers/containers.cc, containers/streams.cc and images/build.cc.
+// Request parsing and response framing that the handlers of several resources share.
 #pragma once
 #include "api/api.h"
 #include "base/json.h"
@@ -15,9 +14,6 @@ struct TerminalSize {
 };
 // Parses the "h" and "w" parameters of a resize request.
 Result<TerminalSize> terminal_size(const HttpRequest& request);
-
-// Returns the build cache entries for GET /system/df.
-Task<Json> build_cache_usages(ApiDeps& deps);
 
 // Returns a sink that sends status 200 with the first chunk, so that an earlier failure still gets an error
 // status.

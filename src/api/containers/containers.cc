@@ -16,22 +16,6 @@
 
 namespace panal {
 
-Task<Result<Json>> read_json_body(Call& call) {
-  CO_TRY(const std::string text, co_await call.http.body(kMaxJsonBody));
-  const std::string type = call.request().header("content-type"),
-                    kind = lower(trim(type.substr(0, type.find(';'))));
-  if (!text.empty() && kind.empty())
-    co_return fail(Code::kInvalid, "malformed Content-Type header (" + type + "): mime: no media type");
-  if (!kind.empty() && kind != "application/json")
-    co_return fail(Code::kInvalid,
-                   "unsupported Content-Type header (" + type + "): must be 'application/json'");
-  if (trim(text).empty()) co_return Json(JsonObject{});
-  auto parsed = parse_json(text);
-  if (!parsed) co_return std::unexpected(parsed.error());
-  if (!parsed->is_object()) co_return fail(Code::kInvalid, "invalid JSON: the body must be an object");
-  co_return std::move(*parsed);
-}
-
 // Docker accepts a single string for some lists, as in {"Cmd": "ls"}.
 static void accept_strings_as_lists(Json& object, std::initializer_list<const char*> keys) {
   if (!object.is_object()) return;
@@ -385,24 +369,6 @@ static Task<Result<>> remove(Api& api, Call& call) {
   if (call.request().flag("link")) co_return co_await api.deps().containers.updates().remove_link(call.arg());
   co_return co_await api.deps().containers.lifecycle().remove(live, call.request().flag("force"),
                                                               call.request().flag("v"));
-}
-
-// Parses the query parameter `key` as a number of terminal rows or columns. `name` describes it in errors.
-static Result<int> parse_dimension(const HttpRequest& request, const char* key, const char* name) {
-  const std::string text = request.param(key);
-  const auto n = parse_int(text);
-  const std::string prefix = std::string("invalid resize ") + name + " \"" + text.substr(0, 64) + "\": ";
-  // A run of digits that does not parse has overflowed. The search skips a leading minus sign.
-  if (!n && (text.empty() || text.find_first_not_of("0123456789", text[0] == '-') != std::string::npos))
-    return fail(Code::kInvalid, prefix + "invalid syntax");
-  if (!n || *n < 0 || *n > UINT32_MAX) return fail(Code::kInvalid, prefix + "value out of range");
-  return static_cast<int>(std::min<int64_t>(*n, UINT16_MAX));  // the kernel's limit
-}
-Result<TerminalSize> terminal_size(const HttpRequest& request) {
-  TerminalSize out;
-  TRY(out.rows, parse_dimension(request, "h", "height"));
-  TRY(out.columns, parse_dimension(request, "w", "width"));
-  return out;
 }
 
 static Task<Result<>> resize(Api& api, Call& call) {

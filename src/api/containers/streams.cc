@@ -11,17 +11,6 @@
 
 namespace panal {
 
-// Encodes a frame of Docker's multiplexed stream. Its 8-byte header holds the stream (1 for stdout, 2 for
-// stderr), three zero bytes and the size in big-endian order.
-std::string stream_frame(int stream, std::string_view data) {
-  std::string out(8, '\0');
-  out[0] = static_cast<char>(stream);
-  for (int i = 0; i < 4; ++i)
-    out[4 + static_cast<size_t>(i)] = static_cast<char>(data.size() >> (24 - 8 * i));
-  out.append(data);
-  return out;
-}
-
 static Task<Result<>> write_frame(Stream& client, int stream, std::string text) {
   co_return co_await client.write(stream_frame(stream, text));
 }

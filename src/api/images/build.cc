@@ -246,26 +246,6 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
 
 }  // namespace
 
-// Cache mounts and copies of build contexts have no creation time, so they report the current time.
-Task<Json> build_cache_usages(ApiDeps& deps) {
-  JsonArray out;
-  for (const auto& usage : co_await deps.buildkit.cache().list_usage()) {
-    JsonObject entry{
-        {"ID", usage.id},
-        {"Type", usage.type},
-        {"Description", usage.description},
-        {"InUse", usage.in_use},
-        {"Shared", usage.shared},
-        {"Size", usage.size_bytes},
-        {"CreatedAt", rfc3339(usage.created == WallTime{} ? deps.loop.wall_now() : usage.created)},
-        {"LastUsedAt", usage.last_used ? Json(rfc3339(*usage.last_used)) : Json(nullptr)},
-        {"UsageCount", usage.usage_count}};
-    if (!usage.parent.empty()) entry["Parents"] = JsonArray{usage.parent};
-    out.push_back(std::move(entry));
-  }
-  co_return out;
-}
-
 void add_build_routes(Api& api) {
   const auto buildkit = std::make_shared<BuildKitBuilds>(api.deps());
   api.route("POST", "/build", [&api, buildkit](Call& c) { return start_build(api, *buildkit, c); });

@@ -2,12 +2,12 @@
 #include <algorithm>
 
 #include "api/api.h"
-#include "api/body.h"
 #include "api/containers/versioned_view.h"
 #include "api/containers/view.h"
 #include "api/images/manifests.h"
 #include "api/system/disk_usage_summary.h"
 #include "base/json.h"
+#include "build/buildkit/server.h"
 #include "engine/disk/disk_usage.h"
 
 namespace panal {
@@ -125,6 +125,26 @@ static Task<Json> volume_usages(ApiDeps& deps) {
         {"UsageData",
          JsonObject{{"Size", size},
                     {"RefCount", deps.containers.records().containers_using_volume(volume.name).size()}}}});
+  }
+  co_return out;
+}
+
+// Cache mounts and copies of build contexts have no creation time, so they report the current time.
+static Task<Json> build_cache_usages(ApiDeps& deps) {
+  JsonArray out;
+  for (const auto& usage : co_await deps.buildkit.cache().list_usage()) {
+    JsonObject entry{
+        {"ID", usage.id},
+        {"Type", usage.type},
+        {"Description", usage.description},
+        {"InUse", usage.in_use},
+        {"Shared", usage.shared},
+        {"Size", usage.size_bytes},
+        {"CreatedAt", rfc3339(usage.created == WallTime{} ? deps.loop.wall_now() : usage.created)},
+        {"LastUsedAt", usage.last_used ? Json(rfc3339(*usage.last_used)) : Json(nullptr)},
+        {"UsageCount", usage.usage_count}};
+    if (!usage.parent.empty()) entry["Parents"] = JsonArray{usage.parent};
+    out.push_back(std::move(entry));
   }
   co_return out;
 }
