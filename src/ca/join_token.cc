@@ -32,11 +32,15 @@ std::string make_join_token(const std::string& fingerprint, const std::string& s
   return "SWMTKN-1-" + convert_base(fingerprint, 16, 36, 50) + "-" + secret;
 }
 
+Error join_token_required_error() {
+  return {
+      .code = Code::kInvalid,
+      .message =
+          "rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster"};
+}
+
 Result<JoinToken> parse_join_token(const std::string& text) {
-  if (text.empty())
-    return fail(
-        Code::kInvalid,
-        "rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster");
+  if (text.empty()) return fail(join_token_required_error());
   const auto fields = split(text, '-');
   const auto is_base36 = [](const std::string& s) {
     return std::ranges::all_of(s, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'); });

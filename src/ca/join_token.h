@@ -13,5 +13,7 @@ struct JoinToken {
 std::string make_join_token(const std::string& fingerprint, const std::string& secret);
 // Fails with kInvalid if `text` is not a join token.
 Result<JoinToken> parse_join_token(const std::string& text);
+// Returns Docker's error for a token that is missing or has the wrong secret.
+Error join_token_required_error();
 
 }  // namespace panal

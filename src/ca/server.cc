@@ -16,9 +16,7 @@ std::string CaServer::join_token(const ClusterSettings& settings, NodeRole role)
 Result<NodeRole> CaServer::authenticate_secret(const ClusterSettings& settings, const std::string& secret) {
   if (!secret.empty() && secret == settings.manager_secret) return NodeRole::kManager;
   if (!secret.empty() && secret == settings.worker_secret) return NodeRole::kWorker;
-  return fail(
-      Code::kInvalid,
-      "rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster");
+  return fail(join_token_required_error());
 }
 
 Result<std::string> CaServer::authenticate_certificate(const ClusterSettings& settings,

@@ -115,8 +115,8 @@ Task<Result<JoinResponse>> Joiner::request_admission(AttemptPtr attempt) {
     if (body || attempt_ != attempt) break;
   }
   const bool is_unreachable = !body && is_retryable_join_error(body.error(), /*in_background=*/true);
-  // Once a manager is reachable, a missing token is the error to report. Parsing "" produces that error.
-  if (attempt->options.token.empty() && !is_unreachable) CO_TRYV(parse_join_token(""));
+  // Once a manager is reachable, a missing token is the error to report.
+  if (attempt->options.token.empty() && !is_unreachable) co_return fail(join_token_required_error());
   if (!body) co_return fail(body.error());
 
   CO_TRY(auto response, decode_json<JoinResponse>(*body));
