@@ -2,10 +2,12 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstring>
 
+#include "network/ipv4.h"
 #include "network/probe_packet.h"
 #include "network/tunnel_address.h"
 #include "sys/netlink/link_kinds.h"
@@ -54,6 +56,27 @@ std::string mesh_host_elements(const MeshTable& table) {
 
 std::string mesh_sandbox_ruleset(const MeshTable& table) {
   return nft::mesh_sandbox_tables(table.subnet, kGateway);
+}
+
+std::string mesh_connection_elements(const MeshTable& table) {
+  std::map<std::string, std::string> elements;  // A comma-separated list for each set or map.
+  for (const MeshNode& node : table.nodes) {
+    const std::string mac = mesh_mac(node.mesh_address);
+    elements["inet mesh zones"] += fmt::format("{} : {},", mac, node.index);
+    elements["inet mesh node"] += fmt::format("{} : {},", mac, kMarkBase + node.index);
+    elements["netdev steer mac"] += fmt::format("{} : {},", kMarkBase + node.index, mac);
+  }
+  for (const MeshTask& task : table.tasks) {
+    // The address becomes part of nft's input, so only a valid one may pass.
+    const auto address = parse_ip4(task.address);
+    if (!address) continue;
+    const std::string ipv4 = format_ip4(*address);
+    elements["inet mesh live4"] += ipv4 + ",";
+    elements["inet mesh live6"] += mesh6::ipv6_of(ipv4) + ",";
+  }
+  std::string out;
+  for (const auto& [set, list] : elements) out += fmt::format("add element {} {{ {} }}\n", set, list);
+  return out;
 }
 
 // ---- The sandbox
@@ -177,7 +200,7 @@ static void add_overlay_subnets(Transaction& transaction, const std::vector<std:
 
 // Replaces the elements of the sandbox's sets and maps, which nft::mesh_sandbox_tables() defines.
 static void add_mesh_elements(Transaction& transaction, const MeshTable& table) {
-  for (const char* set : {"zone", "node", "svc", "ep4tcp", "ep4udp", "ep4sctp", "live4", "refusing4",
+  for (const char* set : {"zones", "node", "svc", "ep4tcp", "ep4udp", "ep4sctp", "live4", "refusing4",
                           "ep6tcp", "ep6udp", "ep6sctp", "live6", "refusing6", "vips4", "overlays4"})
     transaction.flush(Family::kInet, "mesh", set);
   transaction.flush(Family::kNetdev, "steer", "mac");
@@ -185,7 +208,7 @@ static void add_mesh_elements(Transaction& transaction, const MeshTable& table) 
   // and the steering table maps the mark of a reply back to that address.
   for (const auto& node : table.nodes) {
     const std::string mac = Bytes().mac(mesh_mac(node.mesh_address)).data();
-    transaction.add(Family::kInet, "mesh", "zone", mac,
+    transaction.add(Family::kInet, "mesh", "zones", mac,
                     Bytes().u16(static_cast<uint16_t>(node.index)).data());
     transaction.add(Family::kInet, "mesh", "node", mac, Bytes().u32(kMarkBase + node.index).data());
     transaction.add(Family::kNetdev, "steer", "mac", Bytes().u32(kMarkBase + node.index).data(), mac);

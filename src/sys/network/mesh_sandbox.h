@@ -23,6 +23,9 @@ inline const nft::TableName kMeshSteeringTable{nft::Family::kNetdev, "steer"};
 std::string mesh_host_ruleset(const MeshTable& table);
 std::string mesh_host_elements(const MeshTable& table);
 std::string mesh_sandbox_ruleset(const MeshTable& table);
+// Returns nft input that adds the sandbox's elements on which established connections depend. Load it in the
+// same transaction as the tables, which would otherwise reset every connection until they are programmed.
+std::string mesh_connection_elements(const MeshTable& table);
 
 VxlanDevice mesh_device(const std::string& sandbox, const MeshTable& table);
 

@@ -83,7 +83,7 @@ Task<Result<>> RoutingMesh::set_table(MeshTable table) {
 }
 
 // Replaces the VXLAN device of an existing sandbox if it is missing or has another local address, and returns
-// true if it did. The main table is not reloaded, because it resets connections until it has its elements.
+// true if it did. The main table is not reloaded, because it refuses connections until it is programmed.
 // The caller holds the mutex.
 Task<Result<bool>> RoutingMesh::replace_stale_device(MeshTable table) {
   if (!is_namespace(sandbox_)) co_return false;
@@ -144,7 +144,7 @@ void RoutingMesh::stop() {
 
 Task<Result<>> RoutingMesh::load_rules(MeshTable table) {
   CO_TRYV(co_await host_rules_.load(mesh_host_ruleset(table)));
-  co_return co_await load_in_sandbox(mesh_sandbox_ruleset(table));
+  co_return co_await load_in_sandbox(mesh_sandbox_ruleset(table) + mesh_connection_elements(table));
 }
 
 // Once there is a watch, the load goes through it, so that it is not taken for another program's change.

@@ -248,7 +248,7 @@ static std::string mesh_endpoint_rules(int slots) {
 //   prerouting     sends a published port to the chain "n<slots>", which picks a task from the `ep` maps
 //   dead           rejects packets for mesh addresses that are not in the `live` sets
 std::string mesh_sandbox_tables(const std::string& subnet, const std::string& node_side) {
-  std::string out = R"(  map zone { typeof ether saddr : ct zone; }
+  std::string out = R"(  map zones { typeof ether saddr : ct zone; }
   map node { type ether_addr : mark; }
   map svc  { type inet_proto . inet_service : verdict; }
   set live4 { type ipv4_addr; }
@@ -270,7 +270,7 @@ std::string mesh_sandbox_tables(const std::string& subnet, const std::string& no
       [&](int slots) { out += fmt::format("  chain n{} {{\n{}  }}\n", slots, mesh_endpoint_rules(slots)); });
   out += fmt::format(R"(  chain raw {{
     type filter hook prerouting priority -300; policy accept;
-    iifname "mesh0" ct original zone set ether saddr map @zone
+    iifname "mesh0" ct original zone set ether saddr map @zones
   }}
   chain mangle {{
     type filter hook prerouting priority -150; policy accept;
