@@ -242,11 +242,13 @@ static std::string mesh_endpoint_rules(int slots) {
 
 // gw0 leads to the host, mesh0 to the other nodes, and each "t-*" interface to a local task. A connection
 // mark from 0x10000 on identifies the ingress node, and a lower one is the slot that this node chose.
-//   raw, mangle    select the zone and mark by the source MAC address, and copy the mark to replies
+//   raw            selects the conntrack zone by the source MAC address
 //   refusals       records the slot of a task that answered a SYN with a reset, which has sequence number 0
 //   refuse_there   marks the sandbox's own rejections, so that they return through the ingress node
 //   prerouting     sends a published port to the chain "n<slots>", which picks a task from the `ep` maps
 //   dead           rejects packets for mesh addresses that are not in the `live` sets
+//   classify       selects the mark by the source MAC address, copies it to replies, and calls `refusals` and
+//                  `dead`. They share one hook, because each hook costs CPU time for every packet.
 std::string mesh_sandbox_tables(const std::string& subnet, const std::string& node_side) {
   std::string out = R"(  map zones { typeof ether saddr : ct zone; }
   map node { type ether_addr : mark; }
@@ -272,15 +274,7 @@ std::string mesh_sandbox_tables(const std::string& subnet, const std::string& no
     type filter hook prerouting priority -300; policy accept;
     iifname "mesh0" ct original zone set ether saddr map @zones
   }}
-  chain mangle {{
-    type filter hook prerouting priority -150; policy accept;
-    iifname "mesh0" ct direction original ct mark set ether saddr map @node
-    iifname "t-*" ct direction reply meta mark set ct mark
-  }}
   chain refusals {{
-    type filter hook prerouting priority -140; policy accept;
-    tcp flags & (syn | ack | rst) != (ack | rst) return
-    tcp sequence != 0 return
     meta l4proto tcp ct direction reply ct mark < 0x10000 meta nfproto ipv4 update @refusing4 {{ ct original proto-dst . ct mark }}
     meta l4proto tcp ct direction reply ct mark < 0x10000 meta nfproto ipv6 update @refusing6 {{ ct original proto-dst . ct mark }}
   }}
@@ -294,11 +288,17 @@ std::string mesh_sandbox_tables(const std::string& subnet, const std::string& no
     iifname "t-*" ip daddr @vips4 dnat ip to {2}
   }}
   chain dead {{
+    fib daddr type local accept
+    meta l4proto tcp reject with tcp reset
+    reject with icmpx type port-unreachable
+  }}
+  chain classify {{
     type filter hook prerouting priority 0; policy accept;
-    ip daddr {0} ip daddr != @live4 fib daddr type != local meta l4proto tcp reject with tcp reset
-    ip daddr {0} ip daddr != @live4 fib daddr type != local reject with icmpx type port-unreachable
-    ip6 daddr {1}/96 ip6 daddr != @live6 fib daddr type != local meta l4proto tcp reject with tcp reset
-    ip6 daddr {1}/96 ip6 daddr != @live6 fib daddr type != local reject with icmpx type port-unreachable
+    iifname "mesh0" ct direction original ct mark set ether saddr map @node
+    iifname "t-*" ct direction reply meta mark set ct mark
+    tcp sequence 0 tcp flags & (syn | ack | rst) == (ack | rst) jump refusals
+    ip daddr {0} ip daddr != @live4 goto dead
+    ip6 daddr {1}/96 ip6 daddr != @live6 goto dead
   }}
   chain postrouting {{
     type nat hook postrouting priority 100; policy accept;
