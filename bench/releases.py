@@ -1,5 +1,6 @@
 """Compares two builds of Panal for `bench/run --against`, and finds the rows in which the newer one is worse."""
 
+import math
 import os
 import statistics
 from collections.abc import Sequence
@@ -7,7 +8,7 @@ from collections.abc import Sequence
 from engines import Engine, panal
 from table import Cell, Row
 
-# A row differs if a rank-sum test rejects chance at this level. With about 50 rows, a level of 5% would flag two or three in each run.
+# A row differs if either rank test rejects chance at this level. With about 50 rows, a level of 5% would flag two or three in each run.
 SIGNIFICANCE = 0.005
 
 
@@ -36,6 +37,20 @@ def p_value(first: Sequence[float], second: Sequence[float]) -> float:
     return 2 * statistics.NormalDist().cdf(-abs(wins - pairs / 2) / deviation)
 
 
+def paired_p_value(first: Sequence[float], second: Sequence[float]) -> float:
+    """Returns the two-sided p-value of the Wilcoxon signed-rank test, in its normal approximation.
+
+    The two samples of a round are taken back to back, so this test finds a difference even if the machine's speed drifts by more.
+    """
+    differences = [b - a for a, b in zip(first, second) if a != b]
+    if not differences:
+        return 1.0
+    sizes = [abs(difference) for difference in differences]
+    ranks = [sum(other < size for other in sizes) + (sizes.count(size) + 1) / 2 for size in sizes]  # Ties share their mean rank.
+    signed_sum = sum(map(math.copysign, ranks, differences))
+    return 2 * statistics.NormalDist().cdf(-abs(signed_sum) / math.hypot(*ranks))
+
+
 def verdict(row: Row) -> str:
     before, after = row.docker, row.panal
     if before.word or after.word:
@@ -43,9 +58,10 @@ def verdict(row: Row) -> str:
     count = min(len(before.samples), len(after.samples))
     if count == 0 or p_value(range(count), range(count, 2 * count)) > SIGNIFICANCE:
         return "too few samples"  # Even completely separate samples would not pass the test.
-    if p_value(before.samples, after.samples) > SIGNIFICANCE:
+    if min(p_value(before.samples, after.samples), paired_p_value(before.samples, after.samples)) > SIGNIFICANCE:
         return "no difference"
-    return "better" if (after.value > before.value) == (row.unit == "/s") else "WORSE"
+    change = statistics.median(b - a for a, b in zip(before.samples, after.samples))
+    return "better" if (change > 0) == (row.unit == "/s") else "WORSE"
 
 
 def lines(rows: list[Row]) -> list[list[str]]:
