@@ -20,6 +20,10 @@ namespace panal {
 
 static constexpr Duration kOldIdentityGracePeriod = 30s;
 static constexpr Duration kDialTimeout = 10s;
+// These TCP segments fit into packets of 1280 bytes. The tunnel's size is the one with which the kernel's MTU
+// probing starts, but some kernels ignore that for the first segments of an accepted connection.
+static constexpr int kSafeSegmentBytes = 1220;
+static constexpr int kSafeTunnelSegmentBytes = 1024;
 static constexpr size_t kMaxTlsRecordBytes = 16 << 10;  // A single read never returns more.
 // Managers send each other snapshots. A worker's largest message holds the statuses of all its tasks. A peer
 // without a certificate only needs to request one.
@@ -73,18 +77,20 @@ H2Limits limits_of(const Peer& peer) {
   return peer.role == "manager" ? kManagerLimits : kWorkerLimits;
 }
 
-// Connects to an IP address from the host's namespace, and fails with kInvalid for a host name. Joins,
+// Limits the segments of a connection to `port` in both directions. Call it before connecting. Joins,
 // sessions and Raft must work before any path MTU is known, even if the path drops large packets without an
-// ICMP error. Their segments therefore fit into 1280 bytes, in both directions. Image transfers on the peer
-// port keep the full size.
+// ICMP error. Image transfers on the peer port keep the full size.
+void limit_segment_size(const Fd& socket, uint16_t port, int bytes) {
+  if (port != kPeerPort) ::setsockopt(socket.get(), IPPROTO_TCP, TCP_MAXSEG, &bytes, sizeof bytes);
+}
+
+// Connects to an IP address from the host's namespace, and fails with kInvalid for a host name.
 Task<Result<Fd>> dial_ip(AsioLoop& loop, std::string ip, uint16_t port) {
-  constexpr int kSafeSegmentBytes = 1220;
   Fd socket;
-  if (port != kPeerPort && is_ip(ip)) {
+  if (is_ip(ip)) {
     socket =
         Fd(::socket(ip.contains(':') ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    if (socket)
-      ::setsockopt(socket.get(), IPPROTO_TCP, TCP_MAXSEG, &kSafeSegmentBytes, sizeof kSafeSegmentBytes);
+    if (socket) limit_segment_size(socket, port, kSafeSegmentBytes);
   }
   co_return co_await connect_tcp(loop, std::move(ip), port, 5s, std::move(socket));
 }
@@ -99,6 +105,7 @@ Task<Result<Fd>> dial(AsioLoop& loop, std::string address, std::string tunnel_na
       co_return fail(Code::kUnavailable, kDialFailed,
                      "dial tcp " + address + ": the WireGuard tunnel is not open");
     CO_TRY(Fd socket, socket_in_namespace(tunnel_namespace, AF_INET, SOCK_STREAM, 0));
+    limit_segment_size(socket, at->port, kSafeTunnelSegmentBytes);
     co_return co_await connect_tcp(loop, host, at->port, 5s, std::move(socket));
   }
   Result<Fd> fd = co_await dial_ip(loop, host, at->port);
