@@ -126,6 +126,29 @@ TEST_CASE("an update continues while an old task serves, even if the previous ve
   CHECK(c.update_state(id) == "completed");
 }
 
+TEST_CASE("an update is monitored after a failed and an unschedulable version") {
+  Cluster c;
+  c.add_node("a");
+  const auto id = start_service(
+      c, 3, {.parallelism = 3, .failure_action = FailureAction::kPause, .order = UpdateOrder::kStartFirst});
+  c.should_fail = [](const ClusterTask& task) { return task.spec_version > 1; };
+  update_image(c, id);
+  c.settle(1min);
+  ServiceSpec spec = next_image(c.store.services.at(id).spec);
+  spec.task.placement.constraints = {"node.labels.zone==none"};
+  c.update(id, spec);
+  c.settle(1min);
+  REQUIRE(c.running(id).size() == 3);
+
+  spec.task.placement.constraints.clear();
+  spec.update = UpdateConfig{
+      .parallelism = 1, .failure_action = FailureAction::kPause, .order = UpdateOrder::kStopFirst};
+  c.update(id, next_image(spec));
+  c.settle(1min);
+  CHECK(c.update_state(id) == "paused");
+  CHECK(c.running(id).size() == 2);
+}
+
 TEST_CASE("a resumed update does not count earlier failures") {
   Cluster c;
   c.add_node("a");

@@ -94,18 +94,19 @@ bool outlived(const ServiceSlots& slots, const ClusterTask& task, const ClusterT
 // monitor it, so its verdict starts as pending. In a new slot, in a job, or while the rollout is paused, it
 // starts as passed. Returns nullopt if the restart policy forbids a new task.
 std::optional<ClusterTask> first_task_of_version(const ServiceSlots& slots, const Slot& slot) {
-  const ClusterTask* predecessor = nullptr;
+  TaskList predecessors;
   bool has_healthy_task = false;  // even if a version in between was unschedulable
   for (const auto* task : slot.tasks) {
     // An unschedulable task does not count as the predecessor if the task that it was to replace kept
-    // running.
-    const bool is_abandoned =
-        is_unschedulable(*task) &&
-        (!task->replaces.empty() || (predecessor && outlived(slots, *predecessor, *task)));
+    // running. That task may be several versions older.
+    const auto kept_running = [&](const ClusterTask* older) { return outlived(slots, *older, *task); };
+    const bool is_abandoned = is_unschedulable(*task) &&
+                              (!task->replaces.empty() || std::ranges::any_of(predecessors, kept_running));
     if (task->desired_state == TaskState::kRemove || is_abandoned) continue;
-    predecessor = task;
+    predecessors.push_back(task);
     has_healthy_task |= should_run(*task) && is_running_healthy(*task);
   }
+  const ClusterTask* predecessor = predecessors.empty() ? nullptr : predecessors.back();
   const bool ran = has_healthy_task || (predecessor && !is_unschedulable(*predecessor));
   ClusterTask next;
   next.not_before = slots.draft.now;
