@@ -11,6 +11,9 @@ static constexpr Duration kFirstRenewalCheck = 5s;
 static constexpr Duration kMaxRenewalCheckInterval = 1h;  // The wall clock can step.
 static constexpr Duration kMinRenewalRetry = 10s;
 static constexpr Duration kMaxRenewalRetry = 1min;
+// A failing role change releases the identity lock for only two seconds between its attempts. It may fail
+// because the certificate has expired, so the renewal must not miss that pause.
+static constexpr Duration kIdentityLockPollInterval = 1s;
 static constexpr Duration kRenewalTimeout = 15s;  // Includes a call to an external CA.
 
 WallTime renewal_time(WallTime issued, WallTime expires, uint64_t random) {
@@ -50,7 +53,7 @@ void CertificateRenewer::check_after(Duration delay) {
     if (remaining > 0s)
       check_after(std::min(remaining, kMaxRenewalCheckInterval));
     else if (deps_.identity.lock().is_held())
-      check_after(retry_delay());
+      check_after(kIdentityLockPollInterval);
     else
       deps_.background.spawn(renew_now());
   });
