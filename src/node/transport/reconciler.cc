@@ -455,6 +455,14 @@ std::vector<std::string> TransportReconciler::outer_manager_addresses() const {
       if (const auto at = parse_host_port(endpoint->second, 0))
         addresses.insert(HostPort{at->host, port}.text());
   }
+
+  // A manager that stops right after another one has joined may know that one only from its Raft log, and
+  // needs its key to win an election. A member that has lost its address to another has no port.
+  if (const auto manager = deps_.require_manager())
+    for (const raft::Server& server : (*manager)->replica().newest_configuration())
+      if (server.id != membership.raft_id && deps_.directory.index_of_raft_member(server.id) == 0 &&
+          parse_host_port(server.address, 0).value_or(HostPort{}).port != 0)
+        addresses.insert(server.address);
   return {addresses.begin(), addresses.end()};
 }
 
