@@ -56,10 +56,21 @@ void PolicyChecker::after(const Store& store) {
   moves_.after(store);
 }
 
-static std::string explain_unmet_service_policies(const SimWorld& world, const Service& service) {
+// A rebalance waits for such a task, even if an older task keeps serving in its slot.
+static bool has_unschedulable_task(const Store& store, const Service& service) {
+  return std::ranges::any_of(store.indexes.tasks_by_service(service.meta.id), [&](const std::string& id) {
+    const ClusterTask& task = *store.task(id);
+    return task.desired_state == TaskState::kRunning && task.status.state == TaskState::kPending &&
+           !task.status.error.empty() && task.replaces.empty();
+  });
+}
+
+static std::string explain_unmet_service_policies(const SimWorld& world, const Store& store,
+                                                  const Service& service) {
   if (world.demand.running(service.meta.id) < desired_replicas(service))
     return {};  // no node is eligible to run it
-  if (service.rebalance && service.rebalance->completed == WallTime{})
+  if (service.rebalance && service.rebalance->completed == WallTime{} &&
+      !has_unschedulable_task(store, service))
     return "service " + service.spec.name + " still spreads its tasks";
   if (auto reason = world.registry.explain_unconverged(service); !reason.empty()) return reason;
   return world.demand.explain_unconverged(service);
@@ -67,7 +78,8 @@ static std::string explain_unmet_service_policies(const SimWorld& world, const S
 
 std::string explain_unmet_policies(const SimWorld& world, const Store& store) {
   for (const auto& [id, service] : store.services)
-    if (auto reason = runs_indefinitely(service.spec) ? explain_unmet_service_policies(world, service) : "";
+    if (auto reason =
+            runs_indefinitely(service.spec) ? explain_unmet_service_policies(world, store, service) : "";
         !reason.empty())
       return reason;
   return explain_missing_managers(store);
