@@ -295,8 +295,29 @@ Task<void> ContainerNetworking::disconnect_running(LivePtr live, std::string nam
   store_best_effort(live, draft);
 }
 
+// The daemon may have crashed after it gave a stopped container's host port to another container, but before
+// it recorded the release. The repeated cleanup must not take the port from its new owner.
+static void forget_reassigned_ports(Records& records) {
+  const auto key = [](const PublishedPort& port) {
+    return std::tuple(port.protocol, port.host_port, port.host_ip);
+  };
+  std::set<std::tuple<std::string, uint16_t, std::string>> in_use;
+  for (const auto& [id, live] : records.all())
+    if (is_up(live->record.state.phase))
+      for (const PublishedPort& port : live->record.ports) in_use.insert(key(port));
+
+  const auto is_reassigned = [&](const PublishedPort& port) {
+    return !port.routed && in_use.contains(key(port));
+  };
+  for (const auto& [id, live] : records.all())
+    if (!is_up(live->record.state.phase) && std::ranges::any_of(live->record.ports, is_reassigned))
+      records.update_best_effort(live,
+                                 [&](Container& record) { std::erase_if(record.ports, is_reassigned); });
+}
+
 Task<void> ContainerNetworking::reserve_recorded() {
   Networks& networks = deps_.networks;
+  forget_reassigned_ports(deps_.records);
   std::set<std::string> ids, host_interfaces;
   for (const auto& [id, live] : deps_.records.all()) {
     const Container& c = live->record;
