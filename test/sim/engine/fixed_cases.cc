@@ -37,6 +37,10 @@ class Script : public Harness {
     daemon().requests.spawn(expect_success(machine, std::move(request)));
     run_until_idle();
   }
+  void send_allowing_failure(Task<Result<>> request) {
+    daemon().requests.spawn(ignore_result(std::move(request)));
+    run_until_idle();
+  }
   void expect(bool holds, const std::string& violation) {
     if (!holds) machine.violate(violation);
   }
@@ -144,6 +148,26 @@ void power_loss_during_removal(Script& script) {
   }
 }
 
+// After a crash, a stopped container's record can list a port that a running container has taken since.
+void reassigned_port(Script& script) {
+  HostConfig host;
+  host.port_bindings["80/tcp"] = std::vector<PortBinding>{{"", std::to_string(kHostPort)}};
+  script.run("stopped", host);
+  if (!script.find("stopped")) return;
+  const auto ports = script.find("stopped")->record.ports;
+  script.send(script.containers().lifecycle().stop(script.find("stopped"), 1, ""));
+  script.run("owner", host);
+  // No request produces this record without a crash, so the case writes it directly.
+  auto& records = const_cast<Records&>(script.containers().records());
+  records.update_best_effort(script.find("stopped"), [&](Container& record) { record.ports = ports; });
+  const auto rules = script.machine.port_rules;
+
+  script.restart_daemon();
+  script.run_until_idle();
+  script.send_allowing_failure(script.containers().lifecycle().start(script.find("stopped")));
+  script.expect(script.machine.port_rules == rules, "the port does not lead to its owner");
+}
+
 struct FixedCase {
   const char* name;
   void (*run)(Script&);
@@ -155,6 +179,7 @@ constexpr FixedCase kFixedCases[] = {
     {"restart after a restored interface", restart_after_restored_interface},
     {"exit during the daemon's startup", exit_during_daemon_startup},
     {"power loss during a removal", power_loss_during_removal},
+    {"reassigned port", reassigned_port},
 };
 
 }  // namespace
