@@ -19,8 +19,10 @@ static constexpr Duration kFinalMessageTimeout = 200ms;  // The daemon exits soo
 struct Agent::Session {
   RpcStream& stream;
   AssignmentView view;
-  MonoTime last_received;
-  bool ended = false;  // The receive loop has returned.
+  MonoTime opened;
+  MonoTime last_received = opened;
+  bool is_held_back = false;  // The StaleLeaderGuard has not accepted the assignments in `view` yet.
+  bool ended = false;         // The receive loop has returned.
   std::optional<Error> error;
   PathReportSender path_reports = {};
   uint64_t ingress_version = 0;  // Of the last ingress report.
@@ -229,7 +231,10 @@ Task<void> Agent::receive_loop(Session& session) {
     // A successful read without a message is the end of the stream.
     if (!message || !*message) break;
     session.last_received = deps_.loop.now();
-    if ((*message)->empty()) continue;  // A heartbeat.
+    if ((*message)->empty()) {  // A heartbeat.
+      if (session.is_held_back) handle_assignments(session);
+      continue;
+    }
 
     const uint32_t previous_scale = view.heartbeat_factor();
     if (const auto applied = view.apply(**message); !applied) {
@@ -240,13 +245,21 @@ Task<void> Agent::receive_loop(Session& session) {
     // The leader lengthens the heartbeat interval in a large swarm, and the TCP keepalive follows it.
     if (view.heartbeat_factor() != previous_scale)
       session.stream.set_keepalive(keepalive_idle(view.heartbeat_factor()));
-    handle_assignments(view.current());
+    handle_assignments(session);
   }
   session.ended = true;
   wake_.notify(deps_.loop);
 }
 
-void Agent::handle_assignments(const Assignments& assignments) {
+// Passes the session's current assignments on, unless they may come from a deposed leader.
+void Agent::handle_assignments(Session& session) {
+  const Assignments& assignments = session.view.current();
+  if (!stale_leader_guard_.accept(assignments.index, deps_.loop.now() - session.opened)) {
+    if (!std::exchange(session.is_held_back, true))
+      log::info("delaying assignments that are older than the current ones", {{"index", assignments.index}});
+    return;
+  }
+  session.is_held_back = false;
   connected_ = true;
   last_error_.clear();
   deps_.on_assignments(assignments);

@@ -9,6 +9,7 @@
 #pragma once
 #include <memory>
 
+#include "agent/stale_leader_guard.h"
 #include "agent/worker.h"
 #include "io/rpc/transport.h"
 #include "manager/agent_message.h"
@@ -78,7 +79,7 @@ class Agent {
   Task<Result<>> run_session(std::string address);
   AgentMessage make_hello() const;
   Task<void> receive_loop(Session& session);
-  void handle_assignments(const Assignments& assignments);
+  void handle_assignments(Session& session);
   Task<void> send_loop(Session& session);
   AgentMessage next_message();
   std::optional<NodeVolumeReport> changed_volume_report() const;
@@ -96,6 +97,7 @@ class Agent {
   Duration backoff_{};
   bool retry_now_ = false;
   std::string last_error_;
+  StaleLeaderGuard stale_leader_guard_;
 
   // The session.
   RpcStream* stream_ = nullptr;
