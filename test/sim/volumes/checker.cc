@@ -145,7 +145,7 @@ std::string Checker::explain_copies(const Store& store, const ClusterVolume& vol
   std::vector<const Service*> services;
   for (const std::string& id : find_shared_volumes(store, volume).service_ids)
     services.push_back(store.service(id));
-  size_t candidates = 0;
+  size_t candidates = 0, useful_replicas = 0;
   bool has_snapshots = false;
   for (const auto& host : hosts_) {
     const Node* node = store.node(world_.node(host->index).node_id());
@@ -163,13 +163,15 @@ std::string Checker::explain_copies(const Store& store, const ClusterVolume& vol
     const auto fits = [&](const Service* service) { return satisfies_placement(service->spec.task, *node); };
     if (role == VolumeRole::kPrimary && !std::ranges::all_of(services, fits))
       return "the primary is misplaced";
-    if (role == VolumeRole::kPrimary)
+    if (role == VolumeRole::kPrimary) {
       has_snapshots = host->disk.supports_snapshots;
-    else
-      candidates += host->disk.supports_snapshots && std::ranges::all_of(services, fits);
+    } else if (host->disk.supports_snapshots && std::ranges::all_of(services, fits)) {
+      ++candidates;
+      useful_replicas += role == VolumeRole::kReplica;
+    }
   }
   const size_t desired = has_snapshots ? volume.options.replicas : 0;
-  if (volume.replicas.size() < std::min(desired, candidates)) return "it has too few replicas";
+  if (useful_replicas < std::min(desired, candidates)) return "it has too few replicas";
   return volume.replicas.size() > desired && candidates >= desired ? "it has too many replicas" : "";
 }
 
