@@ -25,16 +25,20 @@ InheritedPaths find_inherited_paths(const Membership& membership,
   }
 
   InheritedPaths inherited{.default_relay = owners[kTunnelSubnet]};
-  for (const auto& [index, status] : statuses) {
+  for (const auto& [index, member] : membership.peers()) {
     // The carrier is the peer that is allowed the node's tunnel address. A missing prefix yields kNoNode, and
     // the default relay then covers it with the whole subnet.
     const NodeIndex owner = owners[tunnel_address(index) + "/32"];
     const NodeIndex carrier = owner == kNoNode ? inherited.default_relay : owner;
     const auto handshake_age = carrier == kNoNode ? std::nullopt : statuses.at(carrier)->handshake_age;
-    inherited.paths.push_back({.peer = index,
-                               .public_key = status->public_key,
-                               .carrier = carrier,
-                               .has_live_session = handshake_age && *handshake_age < kSessionLifetime});
+    const bool has_live_session = handshake_age && *handshake_age < kSessionLifetime;
+    if (const auto status = statuses.find(index); status != statuses.end()) {
+      inherited.paths.push_back({index, status->second->public_key, carrier, has_live_session});
+    } else if (has_live_session && membership.upkeep(member) != Upkeep::kWhileUsed) {
+      // A handshake attempt removes the peer and adds it again. If the daemon stopped between the two steps,
+      // the relay still carries the member's traffic. The member may also be new, so the path is unconfirmed.
+      inherited.paths.push_back({index, member.public_key, carrier});
+    }
   }
   return inherited;
 }

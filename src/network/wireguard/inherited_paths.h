@@ -14,7 +14,7 @@ struct InheritedPath {
   NodeIndex peer = kNoNode;
   std::string public_key;  // The member's key or its next key.
   NodeIndex carrier = kNoNode;
-  bool has_live_session = false;  // The device has a WireGuard session with the carrier.
+  bool has_live_session = false;  // The device has the peer, and a WireGuard session with its carrier.
 };
 
 struct InheritedPaths {

@@ -67,6 +67,17 @@ TEST_CASE("path selector: a manager contacts its workers gradually, and then lea
   CHECK(selector.active_paths().size() == 2);
 }
 
+TEST_CASE("path selector: a restart keeps the relay of a member that is missing from the device") {
+  TunnelPeerStatus relay{.public_key = "key1"};
+  relay.allowed = {"240.80.0.0/16", "240.81.0.1/32"};
+  relay.handshake_age = 10s;
+  PathSelector selector(swarm_of(3, 3), {relay}, {}, 1, kStart);
+  const std::vector<TunnelPeer> changed = selector.step(kStart).device.changed;
+  const auto added = std::ranges::find(changed, "key2", &TunnelPeer::public_key);
+  REQUIRE(added != changed.end());
+  CHECK(added->allowed == std::vector<std::string>{"240.81.0.2/32"});
+}
+
 TEST_CASE("path selector: only managers forward messages, and only those of the sender itself") {
   const auto forwards = [](NodeIndex self, NodeIndex source) {
     PathSelector selector(swarm_of(6, self), {}, {}, 1, kStart);
