@@ -79,6 +79,7 @@ void PeerSession::on_probe_response(Channel channel, MonoTime sent_at, Duration 
     if (!path_.is_up()) path_.probe_now();
   }
   needs_handshake_ = false;
+  is_link_suspect_ = false;
   link_.record_response(rtt);
 }
 
@@ -94,8 +95,12 @@ void PeerSession::on_message(const PathMessage& message, Channel channel, MonoTi
   // A duplicate or outdated message changes nothing else.
   if (!negotiation_.receive(message)) return;
   if (!message.offer.addresses.empty()) search_.set_peer_addresses(message.offer.addresses);
-  // The peer has lost the link, so this node checks its own side.
-  if (was_link_shared && !is_link_up_on_both_sides()) link_.probe_now();
+  // The peer has lost the link, so this node checks its own side, and does not offer the link meanwhile.
+  // Otherwise the peer could return to the link just as this node declares it down.
+  if (was_link_shared && !is_link_up_on_both_sides()) {
+    is_link_suspect_ = true;
+    link_.probe_now();
+  }
   if (!path_.is_up()) path_.probe_now();
 }
 
@@ -178,7 +183,7 @@ void PeerSession::update_offer(const Context& context) {
   const bool has_working_relay = carrier_ != peer_ && path_.is_up();
   if (!has_working_relay || context.now >= link_up_since_ + link_hold_) link_hold_ = {};
 
-  Offer offer{.is_link_up = link_.is_up() && link_hold_ == Duration::zero(),
+  Offer offer{.is_link_up = link_.is_up() && !is_link_suspect_ && link_hold_ == Duration::zero(),
               .is_wanted = context.upkeep != Upkeep::kWhileUsed || context.now < wanted_until_};
   // The relays and addresses are left out while both nodes have the link, so that the offers of direct paths
   // do not change when a manager fails.

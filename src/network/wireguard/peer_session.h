@@ -112,7 +112,8 @@ class PeerSession {
   MonoTime link_up_since_{};
   Duration link_hold_{};
   int link_failure_count_ = 0;
-  bool has_used_link_ = false;  // Since it last came up.
+  bool has_used_link_ = false;    // Since it last came up.
+  bool is_link_suspect_ = false;  // The peer has lost the link, and no probe has confirmed it since.
 
   std::vector<NodeIndex> fallback_options_;
   size_t fallback_count_ = 0;
