@@ -16,6 +16,9 @@ constexpr int kRoundCount = 6;
 // Links that depend on each other come up one after the other.
 constexpr Duration kConvergenceLimit = 60s;
 constexpr Duration kSessionIdleTime = 6min;
+// A daemon learns a peer's new NAT mapping after the peer's next packet, at its next read of the device.
+constexpr Duration kEndpointSaveDelay = 26s;
+constexpr Duration kWireGuardSessionLifetime = 3min;
 
 class Scenario {
  public:
@@ -49,6 +52,7 @@ class Scenario {
   sim::Random random_;
   Swarm swarm_;
   Checker checker_;
+  std::optional<MonoTime> nat_changed_at_;
   int key_count_ = 0;
 };
 
@@ -148,11 +152,13 @@ std::string Scenario::reboot_beside_stopped_daemon() {
   const Pair pair = std::minmax(stopped, rebooted);
   if (!checker_.settled_paths().contains(pair)) return "";
 
+  // With an outdated saved endpoint, the path returns only when the other kernel renews its session.
+  const bool may_be_outdated = nat_changed_at_ && swarm_.now() < *nat_changed_at_ + kEndpointSaveDelay;
   swarm_.stop_daemon(stopped);
   swarm_.power_off(rebooted);
   swarm_.run_for(random_.between(1s, 10s));
   swarm_.start_daemon(rebooted);
-  return checker_.await_paths({pair}, kConvergenceLimit);
+  return checker_.await_paths({pair}, may_be_outdated ? kWireGuardSessionLifetime : kConvergenceLimit);
 }
 
 // The relay is also the leader, so no manager chooses another one.
@@ -213,6 +219,7 @@ void Scenario::disturb_network() {
     internet.unblock_all();
   } else {
     swarm_.trace(fmt::format("site {} gets {}", site, kind == 3 ? "a new public address" : "new ports"));
+    nat_changed_at_ = swarm_.now();
     if (kind == 3)
       internet.change_public_address(site);
     else
