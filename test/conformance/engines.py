@@ -217,6 +217,7 @@ class EngineSuite(Suite):
         machine.remove_everything()
         side.use_clients(lab.CLIENTS)
         for host in side.hosts:
+            host.client = lab.DOCKER  # PANAL_E2E_CLIENTS may select another CLI than the one beside the plugins.
             host.remove_images(keep=[image + ":latest" for image in self.images])
 
     def compare(self, check, scenario):
