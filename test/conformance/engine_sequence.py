@@ -21,6 +21,9 @@ def diverges_by_design(side, command):
     words = command.split()
     if "expose=" in command:  # "exposed-ports-without-gateway"
         return any(not any(endpoint["Gateway"] for endpoint in item["NetworkSettings"]["Networks"].values()) for item in side.get("/containers/json"))
+    if "--volumes-from" in words:  # "volumes-from-tmpfs"
+        source = "/" + words[words.index("--volumes-from") + 1]
+        return any(mount["Type"] == "tmpfs" for item in side.get("/containers/json?all=1") if source in item["Names"] for mount in item["Mounts"])
     if words[0] != "network":
         return False
     stopped = {item["Names"][0][1:]: item["NetworkSettings"]["Networks"] for item in side.get("/containers/json?all=1") if item["State"] not in ("running", "paused")}

@@ -79,6 +79,12 @@ class Engine(EngineSuite):
         side.docker("rm app")
         side.events()
 
+    def scenario_unknown_own_name_with_ndots(self, side):
+        side.docker("network create n")
+        side.docker(f"run -d --name app --network n --dns-option ndots:3 alpine {IDLE}")
+        side.docker("network disconnect n app")
+        side.look_inside("app", without=["resolv.conf"])
+
     def scenario_restart_count(self, side):
         side.docker("run -d --name app --restart on-failure alpine sh -c 'test -e /ran || { touch /ran; exit 1; }; echo again; exec sleep 600'")
         side.wait_for(lambda: b"again" in side.run("logs app").stdout, "the container runs for the second time")

@@ -20,6 +20,10 @@ class DifferencesTest(EngineCase):
         self.docker("create", "--name", "created", "alpine").check()
         self.assertEqual(self.events(since), [("create", "created")])
 
+    def test_volumes_from_skips_a_tmpfs(self):
+        self.docker("run", "-d", "--name", "owner", "--mount", "type=tmpfs,dst=/mnt/private", "-v", "/mnt/shared", *IDLE).check()
+        self.assertEqual(self.docker("run", "--rm", "--volumes-from", "owner", "alpine", "ls", "/mnt").check().out.split(), ["shared"])
+
     def test_stop_of_a_paused_container(self):
         self.docker("run", "-d", "--name", "app", *IDLE).check()
         self.docker("pause", "app").check()

@@ -187,6 +187,12 @@ class ForwardTest(NamesCase):
                     self.assertEqual(records(self.ask(question(name, kind))), data)
                     self.assertEqual(records(self.ask_tcp(question(name, kind))), data)
 
+    def test_a_name_without_a_dot_is_forwarded_despite_ndots(self):
+        self.box("box", "--dns-option", "ndots:3")
+        address = [bytes([192, 0, 2, 7])]
+        with resolver(self.host, {("nas", A): address}):
+            self.assertEqual(records(self.ask(question("nas"))), address)
+
     def test_a_long_answer_comes_over_tcp_or_with_edns(self):
         self.box()
         many = [bytes([10, 0, i // 256, i % 256]) for i in range(100)]
