@@ -16,6 +16,12 @@ def without_stale_endpoints(container):
     return unordered({**container, "Ports": None, "NetworkSettings": sorted(container["NetworkSettings"]["Networks"])})
 
 
+def has_left_removed_first_network(side, name):
+    existing = {"default", *(network["Name"] for network in side.get("/networks"))}
+    return any(item["HostConfig"]["NetworkMode"] not in existing | item["NetworkSettings"]["Networks"].keys()
+               for item in side.get("/containers/json?all=1") if "/" + name in item["Names"])
+
+
 def diverges_by_design(side, command):
     """Whether the command would meet one of those differences."""
     words = command.split()
@@ -24,6 +30,8 @@ def diverges_by_design(side, command):
     if "--volumes-from" in words:  # "volumes-from-tmpfs"
         source = "/" + words[words.index("--volumes-from") + 1]
         return any(mount["Type"] == "tmpfs" for item in side.get("/containers/json?all=1") if source in item["Names"] for mount in item["Mounts"])
+    if words[0] in ("start", "restart"):
+        return has_left_removed_first_network(side, words[-1])  # "connect-without-first-network"
     if words[0] != "network":
         return False
     stopped = {item["Names"][0][1:]: item["NetworkSettings"]["Networks"] for item in side.get("/containers/json?all=1") if item["State"] not in ("running", "paused")}
@@ -31,8 +39,7 @@ def diverges_by_design(side, command):
         existing = {"default", *(network["Name"] for network in side.get("/networks"))}
         if words[-1] in stopped:
             return words[-2] not in existing  # "connect-missing-network"
-        running = {item["Names"][0][1:]: item["HostConfig"]["NetworkMode"] for item in side.get("/containers/json")}
-        return running.get(words[-1], "default") not in existing  # "connect-without-first-network"
+        return has_left_removed_first_network(side, words[-1])  # "connect-without-first-network"
     affected = {"prune": engine_commands.NETWORKS, "rm": words[-1:]}.get(words[1], ())  # "network-of-stopped-container"
     return any(name in networks for name in affected for networks in stopped.values())
 

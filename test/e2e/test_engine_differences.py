@@ -65,6 +65,8 @@ class DifferencesTest(EngineCase):
         self.docker("network", "connect", "bridge", "app").check()
         self.assertEqual(list(self.host.inspect("app")["NetworkSettings"]["Networks"]), ["bridge"])
         self.assertIn("default via", self.host.exec("app", "ip", "route").out)
+        self.docker("restart", "-t", "0", "app").check()
+        self.assertIn("default via", self.host.exec("app", "ip", "route").out)
 
     def test_connect_to_a_missing_network(self):
         self.docker("create", "--name", "stopped", *IDLE).check()
