@@ -69,6 +69,18 @@ static std::string describe_primary_problem(const VolumeGroup& group, const Volu
   return report && !report->error.empty() ? "cannot use it: " + report->error : "";
 }
 
+// Returns the advice for a volume whose failover is up to the user.
+static std::string advise_user(const VolumeGroup& group, const VolumeStatus& status) {
+  const std::string command = "panal volume failover " + status.volume.name;
+  if (find_member_ahead_of_store(status).empty())
+    return "wait for it, or accept the loss of its latest writes with: " + command;
+  // The nodes of a restored swarm reconnect one by one, and the last one may have the newest copy.
+  for (const std::string& id : member_nodes(status.volume))
+    if (group.is_ready(id) && !group.observations.is_connected(id))
+      return "waiting for " + group.name_of(id) + " to report its copy";
+  return "promote the newest copy with: " + command;
+}
+
 // Promotes a replica if the failover may take place now, and then returns an empty string. Otherwise, it
 // returns what the failover is waiting for, or what the user can do.
 static std::string try_failover(const VolumeGroup& group, ClusterVolume& volume, const VolumeStatus& status) {
@@ -90,11 +102,7 @@ static std::string try_failover(const VolumeGroup& group, ClusterVolume& volume,
   const bool is_renewing = group.is_ready(volume.primary) && remaining > 0s;
   // Without a user's request, a failover must be needed, and the primary must have stopped renewing its
   // lease.
-  if (!is_requested && (!is_needed || is_renewing)) {
-    const std::string command = "panal volume failover " + volume.name;
-    if (!find_member_ahead_of_store(status).empty()) return "promote the newest copy with: " + command;
-    return "wait for it, or accept the loss of its latest writes with: " + command;
-  }
+  if (!is_requested && (!is_needed || is_renewing)) return advise_user(group, status);
   // The old primary may run its tasks until the lease expires, so even a requested failover waits.
   if (is_auto && remaining > 0s) return "waiting for its lease to expire";
 

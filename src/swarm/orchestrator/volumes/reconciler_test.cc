@@ -247,6 +247,17 @@ TEST_CASE("cluster volumes: the primary in a restored backup gives way to a repl
   CHECK(!descends_from(c.volume(), {1, 1}));
 }
 
+TEST_CASE("cluster volumes: a restored swarm advises a failover only after its ready members have reported") {
+  VolumeCluster c;
+  c.deploy();
+  c.observations.on_disconnected("a");
+  c.report_ahead("b", 3, {3, 5});
+  CHECK(c.volume().wait_reason.ends_with("waiting for a to report its copy"));
+  SUBCASE("the member reports") { c.report_ahead("a", 3, {3, 5}, 5min); }
+  SUBCASE("the member is marked down") { c.lose("a"); }
+  CHECK(c.volume().wait_reason.ends_with("panal volume failover data"));
+}
+
 TEST_CASE("cluster volumes: a restored swarm promotes the actual primary") {
   VolumeCluster c;
   c.deploy();
