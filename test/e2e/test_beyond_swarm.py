@@ -82,7 +82,8 @@ class AskingTest(SwarmCase):
     def test_it_grows_with_its_requests_and_shrinks(self):
         self.asking("shop", "panal.autoscale=2..10 requests=1 up=1s down=2s", options=("-p", "8080:3000"))
         self.cluster.wait_tasks("shop", 2)
-        self.cluster.get_when_up(1, 8080)
+        for number in self.cluster.numbers:
+            self.cluster.get_when_up(number, 8080)
         with Load(self.cluster, 8080) as load:
             self.cluster.wait_tasks("shop", 10)
             figures = Page(self.cluster.host(1), "--no-browser").enter().socket("/engine/panal/figures?service=shop")
