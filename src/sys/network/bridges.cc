@@ -72,10 +72,20 @@ Task<Result<>> Bridges::remove_rules(std::string name) {
   co_return removed;
 }
 
-Task<Result<>> Bridges::remove(std::string name) {
-  CO_TRYV(co_await remove_rules(name));
+static Task<void> delete_bridge(Loop& loop, std::string name, Result<>& result) {
   auto work = [name] { return delete_interface("", name); };
-  co_return co_await blocking(loop_, work);
+  result = co_await blocking(loop, work);
+}
+
+// Deletes the bridge and its rules concurrently, because each waits for several RCU grace periods in the
+// kernel. No container is attached any more, so their order does not matter.
+Task<Result<>> Bridges::remove(std::string name) {
+  Result<> bridge_deleted;
+  Scope deletion;
+  deletion.spawn(delete_bridge(loop_, name, bridge_deleted));
+  const auto rules_removed = co_await remove_rules(name);
+  co_await deletion.join();
+  co_return rules_removed ? bridge_deleted : rules_removed;
 }
 
 Task<Result<>> Bridges::release(std::string name) {
