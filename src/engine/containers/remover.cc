@@ -9,6 +9,9 @@ namespace panal {
 // With this many deletions in the background, a further removal waits until its files are deleted. That slows
 // down clients that remove containers faster than the disk can follow.
 static constexpr size_t kMaxBackgroundDeletions = 8;
+// This many removals may hold their small files open, which covers a large Compose project or service. Each
+// holds at most 32 descriptors, and the kernel's default hard limit is 4,096.
+static constexpr size_t kMaxHoldingRemovals = 64;
 
 Task<Result<>> ContainerRemover::remove(LivePtr live, lifecycle::Leftovers leftovers) {
   const Container& c = live->record;
@@ -66,7 +69,7 @@ Task<Result<>> ContainerRemover::remove_files(std::string id) {
 // ones are freed. Freeing the two dozen blocks of a container's own directories and small files can take
 // longer than all the rest, and follows in the background.
 Task<Result<>> ContainerRemover::remove_files_for_client(std::string id) {
-  if (holding_count_ >= kMaxBackgroundDeletions) co_return co_await remove_files(std::move(id));
+  if (holding_count_ >= kMaxHoldingRemovals) co_return co_await remove_files(std::move(id));
   ++holding_count_;
   // While the small files are held open, deleting them removes only their names and frees no blocks.
   const auto hold = [this, dir = deps_.paths.dir(id)] { return deps_.files.hold_small_files(dir); };

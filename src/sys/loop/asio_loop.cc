@@ -56,7 +56,8 @@ struct AsioLoop::State {
   LoopContext context;
   std::unordered_map<TimerId, std::unique_ptr<asio::steady_timer>> timers;
   TimerId next_timer = 1;
-  ThreadPool quick{3}, slow{2}, remote{4}, raft_log{1};
+  // Most jobs wait for the disk or the kernel, so the sizes do not depend on the number of CPUs.
+  ThreadPool quick{3}, slow{4}, remote{4}, raft_log{1};
   ThreadPool& pool_for(Lane lane) {
     switch (lane) {
       case Lane::kQuick:
