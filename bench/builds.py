@@ -132,7 +132,7 @@ def files(engines: list[Engine], rounds: int) -> list[Row]:
 def compose(engines: list[Engine], rounds: int) -> list[Row]:
     """A project of three services that are built, started and removed."""
     names = ("web", "api", "store")
-    rounds = max(1, min(5, rounds))
+    rounds = max(1, min(15, rounds))
     with tempfile.TemporaryDirectory(prefix="panal-bench-") as root:
         write(root, {"compose.yaml": COMPOSE, **{f"{name}/Dockerfile": SERVICE for name in names}, **{f"{name}/name": name for name in names}})
 

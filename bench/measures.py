@@ -200,8 +200,8 @@ def parallel_by_cli(engine):
 
 
 def parallel(engines, rounds):
+    started, removed = pair_of(interleave(engines, min(15, rounds), parallel_by_api))
     rounds = max(1, min(3, rounds))
-    started, removed = pair_of(interleave(engines, rounds, parallel_by_api))
     return [Row(f"{PARALLEL} containers started in parallel, API", "s", *started, Goal("under a quarter of Docker's", of_docker=0.25)),
             Row(f"{PARALLEL} containers removed in parallel, API", "s", *removed),
             Row(f"{PARALLEL} containers started in parallel, docker run -d", "s", *interleave(engines, rounds, parallel_by_cli))]
