@@ -10,7 +10,8 @@ namespace panal {
 
 class PathReportSender {
  public:
-  // Returns the report if the next message should carry it. `report` may be null.
+  // Returns the report if the next message should carry it. `report` may be null. The leader raises
+  // `heartbeat_factor` in a large swarm, which makes the reports of round-trip times less frequent.
   std::optional<PathReport> take(const PathReport* report, uint32_t heartbeat_factor, MonoTime now);
 
  private:

@@ -33,6 +33,7 @@ CertificateIssuers::CertificateIssuers(Api& api)
 
 CertificateIssuers::~CertificateIssuers() = default;
 
+// Stops the local and the swarm issuer, and their stores, when the daemon shuts down.
 void CertificateIssuers::stop() { certificates_->stop(); }
 
 }  // namespace panal

@@ -405,7 +405,7 @@ void SwarmNode::on_transport_changed() {
     saved->transport = directory_.settings();
     agent_->apply_saved(std::move(*saved));
   }
-  on_addresses_changed();
+  on_addresses_changed();  // The agent restarts its session when it receives the addresses.
 }
 
 // Stops the components that track this node's addresses, search for managers and announce a move.

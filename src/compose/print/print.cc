@@ -162,9 +162,9 @@ void write_json(const YamlNode& node, const std::string& indent, std::string& ou
 std::string to_yaml(const YamlNode& node) {
   YamlWriter writer;
   if (node.is_map() && !node.entries.empty())
-    writer.write_map(node, "", false);
+    writer.write_map(node, /*indent=*/"", /*in_list=*/false);
   else
-    writer.write_value(node, "", false);
+    writer.write_value(node, /*indent=*/"", /*in_list=*/false);
   return writer.out;
 }
 

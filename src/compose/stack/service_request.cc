@@ -186,7 +186,8 @@ class ServiceSpecBuilder {
   }
 
   // Without `deploy.restart_policy`, the `restart` field applies. Without either, the swarm replaces a task
-  // whenever it exits. `docker stack deploy` treats `restart: "no"` like no policy.
+  // whenever it exits, except for an implicit job. `docker stack deploy` treats `restart: "no"` like no
+  // policy.
   JsonObject restart_policy() const {
     if (const YamlNode* config = find_path(service_, {"deploy", "restart_policy"})) {
       JsonObject out{{"Condition", config->find("condition") ? config->text_of("condition") : "any"}};
@@ -196,7 +197,7 @@ class ServiceSpecBuilder {
       return out;
     }
     const std::string restart_field = service_.text_of("restart");
-    if (is_job()) return {{"Condition", "none"}};
+    if (is_implicit_job()) return {{"Condition", "none"}};
     if (restart_field.empty() || (restart_field == "no" && is_stack())) return {};
     if (restart_field == "no") return {{"Condition", "none"}};
     // The remaining policies, "always" and "unless-stopped", restart a task after any exit.
@@ -256,7 +257,7 @@ class ServiceSpecBuilder {
 
   // A service that others wait for with `service_completed_successfully` becomes a job, unless the file sets
   // `deploy.mode`, or a `restart` other than "no".
-  bool is_job() const {
+  bool is_implicit_job() const {
     const std::string restart = service_.text_of("restart");
     if ((!restart.empty() && restart != "no") || find_path(service_, {"deploy", "mode"})) return false;
     return project_.awaited_services.contains(name_);
@@ -267,7 +268,7 @@ class ServiceSpecBuilder {
     const YamlNode* replicas = deploy ? deploy->find("replicas") : nullptr;
     if (!replicas) replicas = service_.find("scale");
     const int64_t count = replicas ? to_integer(*replicas) : 1;
-    const std::string mode = is_job() ? "replicated-job" : deploy ? deploy->text_of("mode") : "";
+    const std::string mode = is_implicit_job() ? "replicated-job" : deploy ? deploy->text_of("mode") : "";
     if (mode.empty() || mode == "replicated")
       return JsonObject{{"Replicated", JsonObject{{"Replicas", count}}}};
     if (mode == "replicated-job")
