@@ -207,6 +207,8 @@ class BatchWriter {
   Result<> result_;  // the first error
 };
 
+// Owners and extended attributes are not compared, so a file in which only they have changed is not
+// transferred again.
 bool has_same_metadata(const buildkit::Stat& a, const buildkit::Stat& b) {
   return a.mode() == b.mode() && a.size() == b.size() && a.modified() == b.modified() &&
          a.link() == b.link() && a.device_major() == b.device_major() && a.device_minor() == b.device_minor();

@@ -12,7 +12,7 @@ namespace panal {
 // Receives each entry, which is `name` in the open directory `dir`. The name of the root is ".". `xattrs` and
 // `link_target` are empty until read_entry_details() sets them. An error ends the walk.
 using EntryVisitor = std::function<Result<>(FileEntry& entry, int dir, const std::string& name)>;
-// Visits the entries in the order of manifests. It fails at a mount point.
+// Visits the entries in the order of manifests. It fails at a directory on another file system or subvolume.
 Result<> scan_tree(int root, const EntryVisitor& visit);
 
 // Sets the fields that come from stat().

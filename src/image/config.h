@@ -10,7 +10,7 @@
 namespace panal {
 
 // Creates an Image from its config blob, with platform, runtime config, history, diff IDs and chain IDs.
-// `digest` is the digest of the blob.
+// `digest` is the digest of the blob, and is not verified. Fails for an image that is not for Linux.
 Result<Image> image_from_config(const std::string& config_json, const std::string& digest,
                                 const LayerStore& hasher);
 // The blob of a layer. `compression` is the suffix of its media type: "+gzip", "+zstd" or "".

@@ -36,14 +36,17 @@ class Lab {
   Lab(LabState& state, const std::string& bin_dir)
       : state_(state), network_(state), machines_(state, bin_dir), swarm_(state) {}
 
-  // Creates the nodes, forms a swarm and loads the demo images. A failure removes everything again.
+  // Creates the nodes, forms a swarm and loads the demo images. It first deletes an existing lab of this
+  // name, with its data, and fails instead if one of its daemons is running. A later failure removes
+  // everything again.
   Result<> up(const LabOptions& options);
   Result<> down();
   // Returns the name of the new node.
   Result<std::string> add(const NodeOptions& options);
   Result<> remove(const std::string& name);
   Result<> start(const std::string& name);
-  // SIGKILL simulates a power loss, so it also kills the node's containers.
+  // Sends `signal` to the node's daemon, and kills the daemon if it has not exited after 2 seconds. Passing
+  // SIGKILL simulates a power loss, which also kills the node's containers and takes its link down.
   Result<> stop(const std::string& name, int signal);
   Result<> set_link(const std::string& name, LinkState link);
 

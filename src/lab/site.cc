@@ -59,9 +59,10 @@ std::string router_public_address(const LabSite& site) {
 
 bool can_connect(const LabSite& from, const LabSite& to) { return !to.has_router() || from.name == to.name; }
 
-// The chain "limits" runs before the kernel reassembles fragments, and exempts traffic within the site. The
-// chain "input" drops unsolicited packets before conntrack records them, as a home router does. Otherwise, a
-// peer's first packet would occupy the port that a node at the site is about to use.
+// The chain "limits" runs before the kernel reassembles fragments, and exempts packets to the router's own
+// address at the site. The chain "input" drops unsolicited packets before conntrack records them, as a home
+// router does. Otherwise, a peer's first packet would occupy the port that a node at the site is about to
+// use.
 std::string router_rules(const LabSite& site) {
   std::string limits;
   // The mask 0x3fff selects the "more fragments" flag and the fragment offset, so it matches every fragment.

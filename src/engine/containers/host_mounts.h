@@ -10,7 +10,8 @@
 namespace panal {
 
 // Recreates a missing source unless --mount requires it to exist, and checks that the host mount which holds
-// it passes on the mount events that the requested propagation needs.
+// it passes on the mount events that the requested propagation needs. For a slave mount of a source inside
+// `data_root`, it makes that host mount shared if necessary.
 Result<> prepare_bind_source(HostFiles& files, const HostConfig& host, const MountPoint& mount,
                              const std::string& data_root);
 

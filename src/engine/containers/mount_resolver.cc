@@ -134,7 +134,7 @@ Task<void> MountResolver::roll_back(const Container& c) {
     if (volume.owner_container == c.id) created.push_back(name);
   for (const auto& name : created)
     // If this fails, the daemon removes the orphaned volume at its next start.
-    (void)co_await deps_.volumes.remove(name, true);
+    (void)co_await deps_.volumes.remove(name, /*force=*/true);
 }
 
 }  // namespace panal

@@ -89,7 +89,8 @@ class Records {
   bool has_unreadable_rows_ = false;
 };
 
-// Copies the endpoints and published ports of `from` to `record`.
+// Copies the endpoints and published ports of `from` to `record`. An endpoint that `record` already has keeps
+// its links.
 void copy_network_state(Container& record, const Container& from);
 
 }  // namespace panal

@@ -53,7 +53,7 @@ Task<void> ContainerRemover::remove_anonymous_volumes(const Container& c) {
   for (const auto& mount : c.mounts)
     if (is_removable(mount))
       // If this fails, the daemon removes the orphaned volume at its next start.
-      (void)co_await deps_.volumes.remove(mount.name, true);
+      (void)co_await deps_.volumes.remove(mount.name, /*force=*/true);
 }
 
 Task<Result<>> ContainerRemover::remove_files(std::string id) {
@@ -126,7 +126,7 @@ Task<void> ContainerRemover::remove_orphaned_volumes() {
         deps_.records.containers_using_volume(name).empty())
       orphans.push_back(name);
   co_await deps_.volumes.remove_orphans();
-  for (const auto& name : orphans) (void)co_await deps_.volumes.remove(name, true);
+  for (const auto& name : orphans) (void)co_await deps_.volumes.remove(name, /*force=*/true);
 }
 
 }  // namespace panal

@@ -13,7 +13,8 @@ class RootfsLeases {
   // Returns a lease, and first mounts the root file system and the mount sources of a stopped container.
   // Destroying the lease releases it.
   Task<Result<std::shared_ptr<RootfsLease>>> acquire(LivePtr live);
-  // Gives the operations time to finish, and then aborts them. A removal calls this while it holds the mutex.
+  // Gives the operations time to finish, and then aborts them. The wait for the aborted operations also has a
+  // timeout, so a lease may remain. A removal calls this while it holds the mutex.
   Task<void> revoke_all(LivePtr live);
 
   // The next daemon unmounts whatever is released from now on.

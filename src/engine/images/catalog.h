@@ -56,7 +56,8 @@ class ImageCatalog {
   Result<> put(Image image);
   // Removes these tags and repository digests from every other image, because a name refers to only one.
   Result<> remove_names_from_others(const std::string& owner_id, const std::vector<std::string>& names);
-  // Changes a record in place, and stores it if `change` returns true.
+  // Changes a record in place, and stores it if `change` returns true. If the write fails, the change remains
+  // in memory.
   Result<> update(const std::string& id, const std::function<bool(Image&)>& change);
   // Deletes a record and returns it. Multi-platform images lose it as a variant.
   Result<Image> erase(const std::string& id);

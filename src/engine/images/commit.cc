@@ -109,8 +109,8 @@ Task<Result<std::string>> ImageCommitter::import(Source source, ImageImportOptio
   // The layer's pin ends with this lambda, so that remove_unreferenced() can remove the layer after a
   // failure.
   const auto create_image = [&]() -> Task<Result<std::string>> {
-    CO_TRY(const NewLayer layer,
-           co_await create_layer(std::move(source), dir, "", LayerTable::Origin::kClient));
+    CO_TRY(const NewLayer layer, co_await create_layer(std::move(source), dir, /*parent_chain_id=*/"",
+                                                       LayerTable::Origin::kClient));
     chain_ids = {layer.chain_id};
     const std::string config = make_import_config(layer.diff_id, draft.config, options.message,
                                                   rfc3339(loop_.wall_now()), options.platform);

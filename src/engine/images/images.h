@@ -87,7 +87,8 @@ class Images {
   Task<Result<std::string>> add(Image image, std::vector<ArchiveFile> blobs, std::vector<std::string> tags);
   // Verifies the documents and adds the image. Its layer blobs must be in the content store.
   Task<Result<std::string>> add_incoming(IncomingImage incoming);
-  // Removes those of these layers and blobs that no image or Pin refers to.
+  // Removes those of these layers and blobs that no image or Pin refers to. It removes nothing if load() has
+  // found an unreadable record.
   Task<void> remove_unreferenced(std::vector<std::string> chain_ids, std::vector<std::string> digests);
 
   Result<> tag(const std::string& name, const std::string& target, TaggedBy by = TaggedBy::kUser);

@@ -225,7 +225,7 @@ Task<Result<ImageRemoval>> MultiPlatformStore::shrink(MultiPlatformImage remaini
     // ID matches no record, so a variant that `remaining` still lists stays, too.
     bool running = false;
     options.in_use(variant.image_id, running);
-    if (running || !is_exclusive(variant.image_id, "")) continue;
+    if (running || !is_exclusive(variant.image_id, /*owner_id=*/"")) continue;
     CO_TRY(const auto deleted,
            co_await images_.erase_with_parents(variant.image_id, options.parents, options.in_use));
     removal.deleted.insert(removal.deleted.end(), deleted.begin(), deleted.end());
@@ -276,7 +276,8 @@ Task<Result<ImageRemoval>> MultiPlatformStore::remove_platforms(std::string name
                                                                 std::vector<ImagePlatform> platforms,
                                                                 RemoveOptions options) {
   CO_TRY(const NamedImage named, images_.resolve(name));
-  // A single-platform image is removed as a whole, provided that it matches every requested platform.
+  // A single-platform image is removed as a whole, provided that it is compatible with every requested
+  // platform.
   if (!named.multi) {
     for (const ImagePlatform& platform : platforms) CO_TRYV(check_platform(name, *named.image, platform));
     co_return co_await images_.remove(name, options.force, options.parents, options.in_use);

@@ -37,7 +37,9 @@ class ImagePeers {
 
   // Makes `reference` available on this node and returns the image ID. A digest is looked up locally, on the
   // peers and in the registry. A tag is looked up locally, on the managers, in the registry and finally, with
-  // a warning, on the workers. `registry_auth` is an X-Registry-Auth header.
+  // a warning, on the workers. The registry goes before a local or a manager's image that came from a
+  // registry, because the tag may have moved. A copy of a built image is replaced if a manager has a newer
+  // build. `registry_auth` is an X-Registry-Auth header.
   Task<Result<std::string>> ensure(std::string reference, std::string registry_auth,
                                    std::shared_ptr<CancelToken> cancel);
   // The ensure() below is for a user's build, so it also protects the image from automatic removal.
@@ -65,7 +67,9 @@ class ImagePeers {
   };
   enum class PeerScope { kManagers, kWorkers, kAll };
   // Finds a node that has the image, without downloading its layers. It searches this node first, unless the
-  // scope is kWorkers. An image for another platform is returned only if no node has a compatible one.
+  // scope is kWorkers. An image for another platform is returned only if no node has a compatible one, or if
+  // it is a local image that ends the search, such as one that a user has tagged here. With kWorkers, a match
+  // also logs a warning and stores it for warning_for().
   Task<Result<Location>> find(std::string reference, PeerScope scope);
   // Asks one node. It describes the variant for this machine, or another one if it lacks that.
   Task<Result<Location>> ask_peer(std::string address, std::string reference);

@@ -324,7 +324,7 @@ Task<Result<>> ImagePuller::download_with_resume(RegistrySession& session, Job& 
     request.progress = [&job, id, size](int64_t bytes) { job.report_status(id, "Downloading", bytes, size); };
     log::debug("downloading a layer", {{"digest", digest}, {"offset", size_before}, {"size", size}});
     // The client makes one attempt, because this loop does the retries.
-    auto response = co_await client_.call(session, request, 1);
+    auto response = co_await client_.call(session, request, /*attempts=*/1);
     // Status 206 continues a partial file. Server errors, 429 and connection failures are retried below.
     if (response && (response->status == 200 || response->status == 206)) {
       job.report_status(id, "Verifying Checksum");
@@ -365,8 +365,8 @@ Task<Result<>> ImagePuller::run(Job& job) {
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return fetch(session, job);
   };
-  // The argument `false` requests pull access, for which mirrors are tried, too.
-  CO_TRYV(co_await client_.try_endpoints(job.ref, false, job.options.auth, job.options.cancel, work));
+  CO_TRYV(
+      co_await client_.try_endpoints(job.ref, /*push=*/false, job.options.auth, job.options.cancel, work));
   job.report_status("", "Digest: " + job.top.digest);
   events_.publish("image", "pull", job.ref.familiar(), {{"name", job.ref.familiar_name()}});
   log::info("pulled image",
@@ -388,8 +388,7 @@ Task<Result<>> ImagePuller::pull_all(ImageRef ref, PullOptions options, Progress
     CO_TRY(tags, co_await client_.list_tags(session));
     co_return Result<>{};
   };
-  // The argument `false` requests pull access rather than push access.
-  auto listed = co_await client_.try_endpoints(ref, false, options.auth, options.cancel, work);
+  auto listed = co_await client_.try_endpoints(ref, /*push=*/false, options.auth, options.cancel, work);
   if (!listed) co_return std::unexpected(to_pull_error(ref, listed.error(), options.auth));
   bool newer = false;
   for (const auto& tag : tags) {
@@ -485,8 +484,8 @@ Task<Result<std::vector<Image>>> ImagePuller::fetch_configs(ImageRef ref, Regist
     }
     co_return Result<>{};
   };
-  // The argument `false` requests pull access. `work` runs again for each endpoint that is tried.
-  CO_TRYV(co_await client_.try_endpoints(ref, false, auth, cancel, work));
+  // `work` runs again for each endpoint that is tried.
+  CO_TRYV(co_await client_.try_endpoints(ref, /*push=*/false, auth, cancel, work));
   co_return out;
 }
 
@@ -510,8 +509,7 @@ Task<Result<DistributionInfo>> ImagePuller::describe(ImageRef ref, RegistryAuth 
     out.platforms.push_back(platform_of(image));
     co_return Result<>{};
   };
-  // The argument `false` requests pull access rather than push access.
-  auto result = co_await client_.try_endpoints(ref, false, auth, cancel, work);
+  auto result = co_await client_.try_endpoints(ref, /*push=*/false, auth, cancel, work);
   if (!result) co_return std::unexpected(result.error());
   co_return out;
 }

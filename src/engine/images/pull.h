@@ -33,7 +33,8 @@ class TransferSlots {
 
 struct PullOptions {
   ImagePlatform platform = host_platform();
-  // If true, the image must match `platform`. Otherwise the pull selects the best variant for this CPU.
+  // If true, the image must be compatible with `platform`. Otherwise the pull selects the best variant for
+  // this CPU.
   bool platform_requested = false;
   RegistryAuth auth;
   std::shared_ptr<CancelToken> cancel = std::make_shared<CancelToken>();
@@ -59,8 +60,9 @@ class ImagePuller {
   Task<Result<std::string>> pull(ImageRef ref, PullOptions options, ProgressCallback report);
   // Pulls every tag of the repository.
   Task<Result<>> pull_all(ImageRef ref, PullOptions options, ProgressCallback report);
-  // Pulls for a swarm task, without progress, and returns the ID of the image for this host's platform.
-  // `auth` is an X-Registry-Auth header.
+  // Pulls for a swarm task, without progress, and returns the ID of the image for this host's platform. A
+  // reference with both a tag and a digest also moves the local tag to that image. `auth` is an
+  // X-Registry-Auth header.
   Task<Result<std::string>> pull_for_task(std::string reference, std::string auth,
                                           std::shared_ptr<CancelToken> cancel);
   // Returns the metadata of every image that a reference lists, without downloading layers. Builds use it to

@@ -90,9 +90,9 @@ Result<> ImagePusher::prepare(Job& job) const {
 // without them, and no blob is mounted.
 Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
   const std::vector<std::string> own_scopes = session.scopes;
-  // Mounting a blob needs only pull access (`false`) to the repository that has it.
+  // Mounting a blob needs only pull access to the repository that has it.
   for (const auto& upload : job.uploads)
-    if (const std::string scope = repository_scope(upload.mount_from, false);
+    if (const std::string scope = repository_scope(upload.mount_from, /*push=*/false);
         !upload.mount_from.empty() && std::ranges::find(session.scopes, scope) == session.scopes.end())
       session.scopes.push_back(scope);
   for (;;) {
@@ -101,7 +101,7 @@ Task<Result<>> ImagePusher::probe_registry(RegistrySession& session, Job& job) {
     auto response = co_await client_.call(session, probe);
     if (response && response->status >= 500) {
       probe.method = "GET";  // the response to HEAD has no message
-      response = co_await client_.call(session, probe, 1);
+      response = co_await client_.call(session, probe, /*attempts=*/1);
     }
     if (response && (response->status == 200 || response->status == 404)) co_return Result<>{};
     const Error error = response ? response_error(*response, probe.method, probe.url) : response.error();
@@ -189,8 +189,7 @@ Task<Result<std::string>> ImagePusher::push_content(ImageRef ref, PushContent co
   std::function<Task<Result<>>(RegistrySession&)> work = [this, &job](RegistrySession& session) {
     return send(session, job);
   };
-  // The argument `true` requests push access, for which mirrors are not tried.
-  CO_TRYV(co_await client_.try_endpoints(ref, true, std::move(auth), cancel, work));
+  CO_TRYV(co_await client_.try_endpoints(ref, /*push=*/true, std::move(auth), cancel, work));
   co_return std::move(job.manifest);
 }
 
@@ -298,7 +297,7 @@ Task<Result<std::string>> ImagePusher::push_multi_platform(std::string id, Targe
   for (size_t i = 0; i < contents.size(); ++i) {
     CO_TRY(const std::string manifest, co_await push_variant(contents[i], as_stored, target.untagged()));
     const std::string digest = layers_.sha256(manifest);
-    CO_TRYV(record_push(images_.catalog(), contents[i].id, "", manifest, digest));
+    CO_TRYV(record_push(images_.catalog(), contents[i].id, /*repo_digest=*/"", manifest, digest));
     manifests[record.variants[i].digest] = manifest;
     pushed[record.variants[i].digest] = make_index_entry(manifest, digest, {});
   }

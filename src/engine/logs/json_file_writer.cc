@@ -92,7 +92,8 @@ Result<> JsonLog::rotate() {
   uint64_t free_number = 1;
   while (free_number < limit && files.contains(free_number)) ++free_number;
   for (const auto& [number, file] : files) {
-    if (file.compressed) ::unlink(name(number, false).c_str());  // left over from the compression
+    if (file.compressed)
+      ::unlink(name(number, /*compressed=*/false).c_str());  // left over from the compression
     if (number > limit || number == free_number) ::unlink(file.path.c_str());
   }
   for (; free_number > 1; --free_number) {
@@ -101,7 +102,8 @@ Result<> JsonLog::rotate() {
       return fail(sys_error(errno, "rename", file.path));
   }
   // With max-file=1, no rotated file is kept.
-  const int done = limit == 0 ? ::unlink(path_.c_str()) : ::rename(path_.c_str(), name(1, false).c_str());
+  const int done =
+      limit == 0 ? ::unlink(path_.c_str()) : ::rename(path_.c_str(), name(1, /*compressed=*/false).c_str());
   if (done != 0 && errno != ENOENT) return fail(sys_error(errno, "rename", path_));
   ++rotations_;
   return {};

@@ -42,7 +42,8 @@ class JsonLog {
   // Converts one batch. This function blocks. `attributes` is the "attrs" object of each line, or empty. If
   // the container has `exited`, unfinished lines are written, too.
   Result<StepResult> step(const std::string& attributes, bool exited);
-  // Starts a new JSON file and deletes the oldest.
+  // Renames the JSON file to ID-json.log.1, and deletes the files that exceed max-file. The next step()
+  // creates the new file.
   Result<> rotate();
 
   // Renames conmon's files with rename_legacy_log(), and continues with the new names.

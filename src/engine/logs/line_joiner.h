@@ -42,7 +42,7 @@ class LineJoiner {
   void flush() {
     const bool error_first = partial_[0] && partial_[1] && partial_[1]->offset < partial_[0]->offset;
     for (const size_t index : {size_t{error_first}, size_t{!error_first}})
-      if (partial_[index]) finish(partial_[index], false);
+      if (partial_[index]) finish(partial_[index], /*newline=*/false);
   }
   // Where to restart in order to get the same lines. Some line has been unfinished ever since `offset`, and
   // `emitted` lines were emitted since then. Unset if no line is unfinished.

@@ -43,7 +43,9 @@ std::map<uint64_t, LogSegment> numbered_files(const std::string& path);
 // Returns all files, from the oldest to the active one.
 std::vector<LogSegment> log_segments(const std::string& path);
 
-// Deletes excess files and prepares the symlink for the first rotation. Call it before conmon starts.
+// Deletes excess files and prepares the symlink for the first rotation. It switches to a new active file if
+// the current one is at least half full. Without max-size, it only removes that symlink. Call it before
+// conmon starts.
 Result<> prepare_log(const std::string& path, const LogLimits& limits);
 
 enum class OnGap { kKeepOlder, kDropOlder };

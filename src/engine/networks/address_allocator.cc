@@ -96,9 +96,8 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
   clear_addresses(endpoint);
 
   Ip4 mac_suffix = 0;  // The low 32 bits of the endpoint's first address.
-  // The boolean argument of pool_of() and allocate() selects IPv6.
-  if (pool_of(network, false) || !requested.empty()) {
-    TRY(const Allocation ipv4, allocate(network, false, requested, endpoint.previous_address));
+  if (pool_of(network, /*ipv6=*/false) || !requested.empty()) {
+    TRY(const Allocation ipv4, allocate(network, /*ipv6=*/false, requested, endpoint.previous_address));
     mac_suffix = static_cast<Ip4>(ipv4.address.value);
     endpoint.ip_address = format_ip(ipv4.address);
     endpoint.ip_prefix_len = parse_subnet(ipv4.pool->subnet)->prefix;
@@ -107,7 +106,7 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
 
   // A container that disables IPv6 gets no IPv6 address, unless it would then have no address at all.
   const bool skips_ipv6 = !endpoint.ip_address.empty() && has_ipv6_disabled(container, endpoint);
-  if (!skips_ipv6 && (pool_of(network, true) || !endpoint.ipam.ipv6_address.empty())) {
+  if (!skips_ipv6 && (pool_of(network, /*ipv6=*/true) || !endpoint.ipam.ipv6_address.empty())) {
     // On an overlay network, the IPv6 address is derived from the IPv4 address.
     const std::string paired =
         network.driver == "overlay" ? paired_ipv6_address(network.pools, endpoint.ip_address) : "";
@@ -115,8 +114,9 @@ Result<> AddressAllocator::assign(const Container& container, const Network& net
       return fail(Code::kUnsupported,
                   "cannot set an IPv6 address on an overlay network, where it is derived from the IPv4 "
                   "address; remove --ip6");
-    TRY(const Allocation ipv6, allocate(network, true, paired.empty() ? endpoint.ipam.ipv6_address : paired,
-                                        endpoint.previous_address6));
+    TRY(const Allocation ipv6,
+        allocate(network, /*ipv6=*/true, paired.empty() ? endpoint.ipam.ipv6_address : paired,
+                 endpoint.previous_address6));
     if (endpoint.ip_address.empty()) mac_suffix = static_cast<Ip4>(ipv6.address.value);
     endpoint.ip6_address = format_ip(ipv6.address);
     endpoint.ip6_prefix_len = parse_subnet(ipv6.pool->subnet)->prefix;

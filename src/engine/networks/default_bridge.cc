@@ -57,7 +57,7 @@ Task<Result<>> DefaultBridge::reconcile(Network& network, bool has_running_conta
   if (defaults.ipv6 && !ipv6)
     log::warn("IPv6 is disabled on the default bridge because the kernel does not support it");
 
-  const IpamPool* const pool6 = pool_of(network, true);
+  const IpamPool* const pool6 = pool_of(network, /*ipv6=*/true);
   // Without fixed-cidr-v6, any existing IPv6 subnet is acceptable.
   const bool same_ipv6 =
       ipv6 ? pool6 && (defaults.fixed_cidr6.empty() || pool6->subnet == defaults.fixed_cidr6) : !pool6;
@@ -73,11 +73,11 @@ Task<Result<>> DefaultBridge::reconcile(Network& network, bool has_running_conta
 
   const auto before = std::exchange(network.pools, {});
   registry_.erase(network.id);  // Its old subnet must not count as used.
-  CO_TRY(IpamPool pool, subnets_.choose_subnet(wanted, false));
+  CO_TRY(IpamPool pool, subnets_.choose_subnet(wanted, /*ipv6=*/false));
   network.pools = {std::move(pool)};
   network.enable_ipv6 = ipv6;
   if (ipv6) {
-    CO_TRY(IpamPool ipv6_pool, subnets_.choose_subnet({.subnet = defaults.fixed_cidr6}, true));
+    CO_TRY(IpamPool ipv6_pool, subnets_.choose_subnet({.subnet = defaults.fixed_cidr6}, /*ipv6=*/true));
     network.pools.push_back(std::move(ipv6_pool));
   }
   // The existing interface still has the addresses of the old pools.

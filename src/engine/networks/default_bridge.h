@@ -15,7 +15,8 @@ class DefaultBridge {
       : kernel_(kernel), registry_(registry), subnets_(subnets), options_(options) {}
 
   // Updates the interface name, options and subnets in `network`, which the caller then stores. If a subnet
-  // changes, it removes the old interface. Subnets do not change while containers are running.
+  // changes, it removes the old interface and erases the network from the registry, so the caller must put it
+  // back. Subnets do not change while containers are running.
   Task<Result<>> reconcile(Network& network, bool has_running_containers);
   // Gives the default bridge the alternative name docker0. It removes that name instead if the default bridge
   // is disabled, or if a network's own bridge is called docker0.

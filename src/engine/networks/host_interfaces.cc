@@ -44,8 +44,8 @@ Result<> HostInterfaces::choose(Network& network) const {
   network.interface_preexists = kernel_.interface_exists(network.bridge);
   if (!network.interface_preexists) return {};
   TRY(const auto assigned, kernel_.bridge_addresses(network.bridge));
-  if (network.enable_ipv4) adopt_bridge_addresses(network.pools, assigned, false);
-  if (network.enable_ipv6) adopt_bridge_addresses(network.pools, assigned, true);
+  if (network.enable_ipv4) adopt_bridge_addresses(network.pools, assigned, /*ipv6=*/false);
+  if (network.enable_ipv6) adopt_bridge_addresses(network.pools, assigned, /*ipv6=*/true);
   return {};
 }
 
@@ -59,8 +59,8 @@ Task<Result<>> HostInterfaces::ensure_bridge(const Network& network) {
   plan.name = network.bridge;
   plan.mtu = options.mtu;
   plan.internal = network.internal;
-  plan.masquerade4 = options.masquerade && !options.is_routed(false);
-  plan.masquerade6 = options.masquerade && !options.is_routed(true);
+  plan.masquerade4 = options.masquerade && !options.is_routed(/*ipv6=*/false);
+  plan.masquerade6 = options.masquerade && !options.is_routed(/*ipv6=*/true);
   plan.unprotected4 = options.mode4 == GatewayMode::kUnprotected;
   plan.unprotected6 = options.mode6 == GatewayMode::kUnprotected;
   plan.is_external = network.interface_preexists;

@@ -14,8 +14,8 @@ std::set<uint16_t> listening_ports(std::string_view table, ListenScope scope = L
                                    SocketState state = SocketState::kListening);
 
 // Returns whether all of the TCP ports have a listener in the network namespace of the process. It is false
-// if the process has exited. The agent uses it as the readiness check of a task that has published ports but
-// no health check.
+// if the process has exited, unless `ports` is empty. The agent uses it as the readiness check of a task that
+// has published ports but no health check.
 bool is_listening_on_all(int pid, const std::set<uint16_t>& ports);
 // Returns whether one of the TCP ports has a listener on a non-loopback address. An empty set matches any
 // port. This is the readiness check of a task on an overlay network that has neither published TCP ports nor

@@ -55,7 +55,7 @@ static std::string describe(const MeshPorts::Key& key, MeshPorts::Conflict confl
 // Returns what uses the port on this node: a container, a process that other hosts can reach, or a process
 // that listens only on loopback.
 MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listeners) const {
-  if (deps_.is_reserved(binding(key, false))) return Conflict::kContainer;
+  if (deps_.is_reserved(binding(key, /*ipv6=*/false))) return Conflict::kContainer;
   if (listeners.has(key, ListenScope::kNotLoopback)) return Conflict::kProcess;
   return listeners.has(key, ListenScope::kAnyAddress) ? Conflict::kLoopbackProcess : Conflict::kNone;
 }
@@ -63,8 +63,8 @@ MeshPorts::Conflict MeshPorts::find_conflict(const Key& key, Listeners& listener
 // Binds the port on IPv4 and IPv6, or records in `state` what else uses it. The daemon relays IPv6 traffic to
 // the IPv4 port. If something else holds that port, there is no relay, because it would expose that socket.
 void MeshPorts::try_acquire(const Key& key, State& state, Listeners& listeners) {
-  state.has_ipv4 = deps_.acquire(binding(key, false)).has_value();
-  state.has_ipv6_relay = state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, true));
+  state.has_ipv4 = deps_.acquire(binding(key, /*ipv6=*/false)).has_value();
+  state.has_ipv6_relay = state.has_ipv4 && deps_.has_ipv6() && deps_.acquire(binding(key, /*ipv6=*/true));
   const Conflict conflict = state.has_ipv4 ? Conflict::kNone : find_conflict(key, listeners);
   if (conflict != Conflict::kNone && conflict != state.conflict)
     log::warn("a port of the routing mesh is in use on this node",
@@ -77,8 +77,8 @@ void MeshPorts::reconcile(const std::set<Key>& wanted) {
   std::erase_if(ports_, [&](const auto& port) {
     const auto& [key, state] = port;
     if (wanted.contains(key)) return false;
-    if (state.has_ipv4) deps_.release(binding(key, false));
-    if (state.has_ipv6_relay) deps_.release(binding(key, true));
+    if (state.has_ipv4) deps_.release(binding(key, /*ipv6=*/false));
+    if (state.has_ipv6_relay) deps_.release(binding(key, /*ipv6=*/true));
     return true;
   });
   Listeners listeners;
@@ -96,7 +96,7 @@ bool MeshPorts::retry(MonoTime now) {
     // A container's reservation is in memory, so it is checked on every call. Other conflicts need the socket
     // tables in /proc, which are read only once per interval.
     if (state.conflict == Conflict::kContainer) {
-      if (deps_.is_reserved(binding(key, false))) continue;
+      if (deps_.is_reserved(binding(key, /*ipv6=*/false))) continue;
     } else if (!checks_listeners) {
       continue;
     } else if (state.conflict != Conflict::kNone) {

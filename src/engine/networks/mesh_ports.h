@@ -29,7 +29,8 @@ class MeshPorts {
 
   // Binds the new ports and releases those that are no longer wanted.
   void reconcile(const std::set<Key>& wanted);
-  // Tries again to bind the ports that were in use. Returns true if a conflict changed.
+  // Tries again to bind the ports that were in use. Returns true if it has bound a port or a conflict has
+  // changed.
   bool retry(MonoTime now);
 
   Conflict conflict(const Key& key) const;

@@ -95,9 +95,11 @@ AttachPlan NetworkEndpoints::attach_plan(const Container& container, const Netwo
   for (const auto& ip : endpoint.ipam.link_local_ips)
     plan.addresses.push_back(ip + (is_ipv6_address(ip) ? "/64" : "/16"));
 
-  if (const auto gateway = default_gateway_of(network, endpoint, false); routes.ipv4 && !gateway.empty())
+  if (const auto gateway = default_gateway_of(network, endpoint, /*ipv6=*/false);
+      routes.ipv4 && !gateway.empty())
     plan.gateways.push_back(gateway);
-  if (const auto gateway = default_gateway_of(network, endpoint, true); routes.ipv6 && !gateway.empty())
+  if (const auto gateway = default_gateway_of(network, endpoint, /*ipv6=*/true);
+      routes.ipv6 && !gateway.empty())
     plan.gateways.push_back(gateway);
   const auto is_ingress = [&](const std::string& id) {
     const Network* other = deps_.registry.find_by_id(id);
@@ -217,8 +219,8 @@ Task<Result<>> NetworkEndpoints::update_default_routes(const Container& containe
     if (!network || endpoint.index < 0) continue;
     if (network->ingress) has_route.ipv4 = true;  // The mesh provides the default route.
     std::vector<std::string> gateways;
-    const std::string ipv4 = default_gateway_of(*network, endpoint, false);
-    const std::string ipv6 = default_gateway_of(*network, endpoint, true);
+    const std::string ipv4 = default_gateway_of(*network, endpoint, /*ipv6=*/false);
+    const std::string ipv6 = default_gateway_of(*network, endpoint, /*ipv6=*/true);
     if (!has_route.ipv4 && !ipv4.empty()) gateways.push_back(ipv4);
     if (!has_route.ipv6 && !ipv6.empty()) gateways.push_back(ipv6);
     has_route.ipv4 |= !ipv4.empty();
@@ -296,8 +298,8 @@ Task<Result<bool>> NetworkEndpoints::restore(const Container& container, const s
   deps_.registry.remove_member(network.id, container.id);  // Frees the address for the new endpoint.
   Endpoint restored = endpoint;
   restored.ipam = {endpoint.ip_address, endpoint.ip6_address};
-  const auto attached =
-      co_await attach_endpoint(container, network_name, restored, endpoint.index, {}, endpoint.ip_address);
+  const auto attached = co_await attach_endpoint(container, network_name, restored, endpoint.index,
+                                                 /*routes=*/{}, endpoint.ip_address);
   if (!attached) {
     adopt(container, network_name, endpoint);  // The record and its port rules still have the address.
     co_return fail(attached.error());

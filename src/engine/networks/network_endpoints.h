@@ -33,7 +33,8 @@ class NetworkEndpoints {
       : deps_(std::move(deps)), addresses_(deps_.kernel, deps_.registry, deps_.hooks) {}
 
   // Allocates the addresses of `endpoint` and creates the container's interface. `index` is the number of
-  // that interface.
+  // that interface. For a standalone container on a swarm network, it first requests an attachment from the
+  // leader.
   Task<Result<>> connect(const Container& container, const std::string& network_name, Endpoint& endpoint,
                          int index, DefaultRoutes routes);
   // Releases the addresses even if it fails to remove the interface. `namespace_removed` means that the
@@ -54,7 +55,8 @@ class NetworkEndpoints {
 
   // Registers the existing endpoint of a running container.
   void adopt(const Container& container, const std::string& network_name, const Endpoint& endpoint);
-  // Recreates an interface that is recorded but missing in the kernel. Returns true if it did.
+  // Recreates an interface on a bridge, macvlan or ipvlan network that is recorded but missing in the kernel.
+  // Returns true if it did. It adds no default route.
   Task<Result<bool>> restore(const Container& container, const std::string& network_name, Endpoint& endpoint);
   // Removes the veth interfaces of the containers in `ids`, except for the recorded ones in `known`.
   Task<void> remove_stale_veths(const std::set<std::string>& ids, const std::set<std::string>& known);

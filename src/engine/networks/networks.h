@@ -69,7 +69,8 @@ class Networks {
   // Creates the network docker_gwbridge, which gives containers on overlay networks a route to external
   // hosts, unless it exists.
   Task<Result<>> ensure_egress_bridge();
-  // Adds or updates a network that the swarm manages.
+  // Adds or updates a network that the swarm manages. An update is kept only in memory. Another overlay
+  // network with the same name is retired; see retire_cluster_network().
   Task<Result<>> adopt_cluster_network(Network network);
   // Frees the name of a network that the swarm has removed. The network keeps working for its local
   // containers under its ID.

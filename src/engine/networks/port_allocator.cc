@@ -33,12 +33,12 @@ PortTarget PortAllocator::target_of(const Container& container) const {
     const BridgeOptions options = bridge_options_of(*network);
     if (out.ipv4.empty() && !endpoint.ip_address.empty()) {
       out.ipv4 = endpoint.ip_address;
-      out.routed4 = options.is_routed(false);
+      out.routed4 = options.is_routed(/*ipv6=*/false);
       out.host_binding = options.host_binding;
     }
     if (out.ipv6.empty() && !endpoint.ip6_address.empty()) {
       out.ipv6 = endpoint.ip6_address;
-      out.routed6 = options.is_routed(true);
+      out.routed6 = options.is_routed(/*ipv6=*/true);
     }
   }
   if (out.host_binding.empty()) out.host_binding = "0.0.0.0";

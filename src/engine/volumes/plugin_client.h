@@ -11,7 +11,8 @@ namespace panal {
 
 // The plugin has responded with an error, so the request has had no effect.
 inline constexpr ErrorReason kPluginRefused{"the plugin refused the request"};
-// The plugin is not installed or not running, so it has not received the request.
+// The plugin is not installed, is not running or has failed the handshake, so it has not received the
+// request.
 inline constexpr ErrorReason kPluginMissing{"the plugin is missing"};
 
 // A volume as its plugin describes it. Only the name is always set.

@@ -55,7 +55,8 @@ class Volumes {
                                      std::map<std::string, std::string> labels,
                                      std::map<std::string, std::string> options, bool& created,
                                      std::string container_id = {});
-  // Deletes the volume and its data without checking for users. With `force`, a missing volume is no error.
+  // Deletes the volume and its data without checking for users. With `force`, a missing volume is no error,
+  // and a volume whose plugin is missing loses only its record.
   Task<Result<>> remove(std::string name, bool force);
   // Deletes only the record of a volume whose driver no longer has it.
   Result<> forget(const std::string& name);
@@ -70,7 +71,8 @@ class Volumes {
   Task<Result<>> release(std::string name, std::string container_id);
   // Call it when the last container has released the volume.
   Task<Result<>> unmount(std::string name);
-  // A locked volume cannot be mounted or removed, because its data is being copied.
+  // A locked volume cannot be mounted or removed, because its data is being copied. The lock affects only
+  // volumes of the "local" driver.
   void lock(const std::string& name) { locked_.insert(name); }
   void unlock(const std::string& name) { locked_.erase(name); }
   // Records that a running container was found with this volume mounted.

@@ -144,7 +144,7 @@ Task<Result<std::string>> RegistryClient::resolve_digest(RegistrySession& sessio
   if (response.status >= 500) {
     // HEAD has already been retried, so one GET is enough to get the registry's message.
     request.method = "GET";
-    CO_TRY(response, co_await call(session, request, 1));
+    CO_TRY(response, co_await call(session, request, /*attempts=*/1));
     if (response.status != 200) co_return fail(response_error(response, request.method, request.url));
   }
   // After any other failure, the caller's GET gets the message.
@@ -193,7 +193,7 @@ Task<Result<std::vector<std::string>>> RegistryClient::list_tags(RegistrySession
 Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int limit, RegistryAuth auth,
                                                             std::shared_ptr<CancelToken> cancel) {
   // Mirrors are not searched, and Docker Hub serves its search on another host than its registry.
-  auto endpoints = co_await list_endpoints(term.index, false);
+  auto endpoints = co_await list_endpoints(term.index, /*with_mirrors=*/false);
   if (term.index == "docker.io") endpoints = {{"https://index.docker.io"}};
   Result<HttpResponse> response = fail(Code::kInternal, "no endpoint for " + term.index);
   for (const auto& endpoint : endpoints) {
@@ -205,7 +205,7 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
         .url = add_query(add_query(endpoint.url + "/v1/search", "q", term.term), "n", std::to_string(limit)),
         .headers = {{"X-Docker-Token", "true"}},
         .limit_bytes = kMaxSearchBytes};
-    response = co_await call(session, std::move(request), 1);
+    response = co_await call(session, std::move(request), /*attempts=*/1);
     // The next endpoint is tried only if this one was unreachable.
     if (response || response.error().code != Code::kUnavailable) break;
   }
@@ -218,7 +218,7 @@ Task<Result<std::vector<SearchHit>>> RegistryClient::search(SearchTerm term, int
 
 Task<Result<RegistryLogin>> RegistryClient::login(RegistryAuth auth, std::shared_ptr<CancelToken> cancel) {
   const std::string server = auth.server_address.empty() ? "docker.io" : registry_domain(auth.server_address);
-  const auto endpoints = co_await list_endpoints(server, false);
+  const auto endpoints = co_await list_endpoints(server, /*with_mirrors=*/false);
   Result<RegistryLogin> last = fail(Code::kInternal, "no endpoint for " + server);
   for (const auto& endpoint : endpoints) {
     RegistrySession session{endpoint, "", {}, auth, cancel, ""};

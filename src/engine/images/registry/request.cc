@@ -152,7 +152,8 @@ Task<Result<bool>> RegistryRequest::authorize(HttpResponse response, std::string
   // A redirect may rename the repository, and the token must be for the new name.
   std::vector<std::string> scopes = session_.scopes;
   if (*repository != session_.path) {
-    const bool push = std::ranges::find(scopes, repository_scope(session_.path, true)) != scopes.end();
+    const bool push =
+        std::ranges::find(scopes, repository_scope(session_.path, /*push=*/true)) != scopes.end();
     scopes = {repository_scope(*repository, push)};
   }
 

@@ -33,7 +33,7 @@ Task<bool> BlobUploader::try_mount(const BlobUpload& upload, std::string& locati
       .method = "POST",
       .url = add_query(add_query(uploads_url, "mount", upload.blob.digest), "from", upload.mount_from),
       .response_timeout = kMountTimeout};
-  auto response = co_await client_.call(session_, std::move(post), 1);
+  auto response = co_await client_.call(session_, std::move(post), /*attempts=*/1);
   // The registry responds with 201 if it has mounted the blob, and with 202 if it has started an upload.
   if (response && response->status == 202 && !response->headers["location"].empty())
     location = resolve_location(response->url, response->headers["location"]);
@@ -60,8 +60,8 @@ Task<Result<HttpResponse>> BlobUploader::upload_monolithic(std::string location,
                             .send_file = upload.file,
                             .progress = std::move(progress),
                             .response_timeout = kCommitTimeout};
-  // The 1 is the number of attempts. send() does the retries, each with a new upload session.
-  co_return co_await client_.call(session_, std::move(request), 1);
+  // send() does the retries, each with a new upload session.
+  co_return co_await client_.call(session_, std::move(request), /*attempts=*/1);
 }
 
 // Sends the file while compressing it with gzip, and describes the result in `sent`. The size and digest are
@@ -76,7 +76,7 @@ Task<Result<HttpResponse>> BlobUploader::upload_compressed(std::string location,
                          .uncompressed_digest = upload.gzip_of,
                          .progress = std::move(progress),
                          .response_timeout = kCommitTimeout};
-  auto response = co_await client_.call(session_, std::move(data), 1);
+  auto response = co_await client_.call(session_, std::move(data), /*attempts=*/1);
   if (!response || response->status / 100 != 2) co_return response;
   sent = {response->sent_digest, response->sent_bytes, "+gzip"};
   if (const std::string next = response->headers["location"]; !next.empty())
@@ -84,7 +84,7 @@ Task<Result<HttpResponse>> BlobUploader::upload_compressed(std::string location,
   HttpClientRequest end{.method = "PUT",
                         .url = add_query(std::move(location), "digest", sent.digest),
                         .response_timeout = kCommitTimeout};
-  co_return co_await client_.call(session_, std::move(end), 1);
+  co_return co_await client_.call(session_, std::move(end), /*attempts=*/1);
 }
 
 Task<Result<LayerBlob>> BlobUploader::send(BlobUpload upload, ProgressCallback on_status) {
