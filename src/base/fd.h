@@ -1,6 +1,7 @@
 // An owning file descriptor and blocking file system operations. An error names the system call and the path.
 //
 // Functions with a `mode` parameter apply it regardless of the umask. By default, only the owner has access.
+// With write_file() and make_dirs(), a path that already exists can keep wider permissions.
 #pragma once
 #include <unistd.h>
 

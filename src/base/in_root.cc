@@ -55,7 +55,7 @@ static std::optional<std::string> link_target(int root, const std::string& paren
   return target[0] == '/' ? target : parent + "/" + target;
 }
 
-// Creates the missing components of `path` and returns the normalized path.
+// Creates the missing components of `path` and returns it without empty and "." components.
 static Result<std::string> make_path_components(
     int root, const std::string& path,
     int links_left = 40) {  // the kernel's limit for nested symlinks

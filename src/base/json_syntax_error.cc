@@ -138,18 +138,19 @@ class JsonScanner {
       if (peek() != ':') return reject("after object key");
       ++position_;
       if (!scan_value(depth + 1)) return false;
-      if (!has_next_element('}', "after object key:value pair")) return closed_;
+      if (!consume_separator('}', "after object key:value pair")) return closed_;
     }
   }
   bool scan_array(int depth) {
     if (consume_if_empty(']')) return true;
     for (;;) {
       if (!scan_value(depth + 1)) return false;
-      if (!has_next_element(']', "after array element")) return closed_;
+      if (!consume_separator(']', "after array element")) return closed_;
     }
   }
-  // Consumes a comma and returns true. Otherwise, `closed_` distinguishes a closing bracket from an error.
-  bool has_next_element(char end, std::string_view context) {
+  // Consumes a comma or the closing bracket `end`, and returns true for a comma. Otherwise, `closed_`
+  // distinguishes a closing bracket from an error.
+  bool consume_separator(char end, std::string_view context) {
     skip_space();
     closed_ = peek() == end;
     if (peek() != ',' && !closed_) return reject(context);

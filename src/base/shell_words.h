@@ -1,6 +1,6 @@
 // Splits a command line into arguments, and quotes arguments for a shell. In a split, quotes and backslashes
-// work as in a shell, but nothing is expanded. Docker's tools disagree about the other special characters, so
-// the caller selects a syntax.
+// work as in a shell, except that a backslash in double quotes escapes any character. Nothing is expanded.
+// Docker's tools disagree about the other special characters, so the caller selects a syntax.
 #pragma once
 #include <cstdint>
 #include <optional>

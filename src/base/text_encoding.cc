@@ -44,8 +44,8 @@ bool looks_like_utf16(std::string_view bytes) {
 Result<std::string> decode_text_file(std::string_view bytes) {
   // These are the byte order marks of UTF-8, little-endian UTF-16 and big-endian UTF-16.
   if (bytes.starts_with("\xef\xbb\xbf")) return std::string(bytes.substr(3));
-  if (bytes.starts_with("\xff\xfe")) return from_utf16(bytes.substr(2), false);
-  if (bytes.starts_with("\xfe\xff")) return from_utf16(bytes.substr(2), true);
+  if (bytes.starts_with("\xff\xfe")) return from_utf16(bytes.substr(2), /*big_endian=*/false);
+  if (bytes.starts_with("\xfe\xff")) return from_utf16(bytes.substr(2), /*big_endian=*/true);
   if (looks_like_utf16(bytes))
     return fail(Code::kInvalid, "the file is UTF-16 without a byte order mark: save it as UTF-8");
   return std::string(bytes);

@@ -105,14 +105,15 @@ Result<> Build::parse_and_plan(const std::string& text) {
     return fail(error);
   };
   auto parsed = parse_dockerfile(text, source);
-  if (!parsed) return record_failure(wrap("dockerfile parse error", parsed.error()), true);
+  if (!parsed)
+    return record_failure(wrap("dockerfile parse error", parsed.error()), /*is_syntax_error=*/true);
   file_ = std::move(*parsed);
 
   TRYV(arguments_.resolve_globals(file_, request_.platform.value_or(host_platform()), request_.target));
   // BuildKit builds only what the target needs. The classic builder also builds the earlier unnamed stages.
   const StageSelection selection = client_ ? StageSelection::kNeeded : StageSelection::kAlsoUnnamed;
   auto plan = plan_build(file_, request_.target, arguments_.globals(), source, selection);
-  if (!plan) return record_failure(plan.error(), false);
+  if (!plan) return record_failure(plan.error(), /*is_syntax_error=*/false);
   plan_ = std::move(*plan);
   if (!request_.labels.empty()) add_label_step(request_.labels, file_, plan_);
   return {};

@@ -23,7 +23,8 @@ class Build {
   // close().
   Task<Result<std::string>> open_remote_files(std::string url);
 
-  // Builds all needed stages and returns the ID of the resulting image.
+  // Builds all needed stages, squashes and tags the resulting image as the request specifies, and returns its
+  // ID.
   Task<Result<std::string>> run(BuildReporter& reporter);
   Task<void> close();
   void cancel() { cancel_->cancel(); }

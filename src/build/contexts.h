@@ -21,7 +21,8 @@ class BuildContexts {
 
   // Sets a main context that is already complete.
   void set_main(BuildContext context);
-  // Returns the main context with at least these paths in it, or all of it if `paths` is nullopt.
+  // Returns the main context with at least these paths in it, or all of it if `paths` is nullopt. A partial
+  // context is transferred only once, so `paths` must list the paths of all steps.
   Task<Result<BuildContext>> load_main(std::optional<std::vector<std::string>> paths);
   // Returns nullopt if no --build-context has this name. Otherwise either `image_id` or `files` is set.
   Task<Result<std::optional<NamedContext>>> find_named(std::string name);

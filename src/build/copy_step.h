@@ -42,7 +42,8 @@ class CopyStep {
   std::string source_mount_;  // set once the source image is mounted
 };
 
-// Creates the stage's working directory if it is missing.
+// Commits the step of a WORKDIR instruction, or takes it from the cache. The step creates the stage's working
+// directory if it is missing.
 Task<Result<>> create_workdir(StageState& stage);
 
 }  // namespace panal

@@ -20,7 +20,7 @@ struct BuildRequest {
   bool keep_failed_containers = false;
   bool squash = false;                    // merges the layers above the target's base
   std::set<std::string> no_cache_stages;  // lowercase stage names
-  bool keep_image = true;                 // false if only the files are exported
+  bool keep_image = true;                 // promotes the result from a step image to a regular image
   std::optional<ImagePlatform> platform;
   std::string network = "default";
   bool allow_host_network = false;            // the client granted the network.host entitlement

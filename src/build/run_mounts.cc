@@ -174,7 +174,7 @@ Task<Result<>> RunMounts::add_ssh_agent(const RunMount& mount) {
                                  : stage_.absolute_path(mount.target);
   agents_.push_back(std::move(listener));
   if (agents_.size() == 1) environment_.push_back("SSH_AUTH_SOCK=" + target);
-  add_host_path(file, target, false);
+  add_host_path(file, target, /*read_only=*/false);
   co_return set_owner_and_mode(file, dir, mount, 0600);
 }
 
@@ -203,7 +203,7 @@ Task<Result<>> RunMounts::add_secret(const RunMount& mount) {
   CO_TRYV(set_owner_and_mode(file, dir, mount, 0400));
   const std::string target = mount.target.empty() ? "/run/secrets/" + id.substr(id.rfind('/') + 1)
                                                   : stage_.absolute_path(mount.target);
-  add_host_path(file, target, true);
+  add_host_path(file, target, /*read_only=*/true);
   co_return Result<>{};
 }
 
@@ -267,7 +267,7 @@ Result<> RunMounts::add_script(const std::string& content, const std::string& ta
   TRYV(write_file(file, content, 0755));
   // The umask may have reduced the mode.
   if (::chmod(file.c_str(), 0755) != 0) return fail(sys_error(errno, "chmod", file));
-  add_host_path(file, target, true);
+  add_host_path(file, target, /*read_only=*/true);
   return {};
 }
 

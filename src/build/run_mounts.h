@@ -1,6 +1,6 @@
 // Prepares the --mount flags of one RUN instruction on the host, and collects what its container needs.
-// Secrets and agent sockets exist only in a tmpfs and never affect the cache key. The caller must call
-// release(), even after a failure.
+// Secrets and agent sockets are mounted from a tmpfs. Their --mount flags are part of the cache key, but
+// their content is not. The caller must call release(), even after a failure.
 #pragma once
 #include "build/cache/mounts.h"
 #include "build/stage_state.h"

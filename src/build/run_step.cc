@@ -145,10 +145,9 @@ Task<Result<>> RunStep::execute_with_mounts(std::string network_mode) {
 // Passes the container's output to the reporter until it ends, and keeps the start of stderr in
 // `stderr_start_`.
 Task<void> RunStep::forward_output(LivePtr container) {
-  // This attaches without standard input. It waits for the container to start, and yields null if it does
-  // not.
+  // The call waits for the container to start, and yields null if it does not.
   auto attached = co_await deps_.engine.containers.streams().attach(
-      container, false, [this] { return deps_.cancel->is_cancelled(); });
+      container, /*want_stdin=*/false, [this] { return deps_.cancel->is_cancelled(); });
   if (!attached || !*attached) co_return;
   for (;;) {
     auto chunk = co_await (*attached)->read();
@@ -171,7 +170,8 @@ Task<Result<int>> RunStep::start_and_wait(LivePtr container) {
   const auto run = [&]() -> Task<Result<int>> {
     CO_TRYV(co_await containers.lifecycle().start(container));
     deps_.cancel->on_cancel(this, [&] { scope.spawn(kill()); });
-    auto exit_code = co_await containers.lifecycle().wait(container, WaitUntil::kNotRunning, nullptr);
+    auto exit_code =
+        co_await containers.lifecycle().wait(container, WaitUntil::kNotRunning, /*is_cancelled=*/nullptr);
     deps_.cancel->remove_callback(this);
     if (deps_.cancel->is_cancelled()) co_return fail(build_cancelled());
     co_return exit_code;
@@ -217,7 +217,8 @@ Task<Result<int>> RunStep::run_container(StageImage::Step step, ContainerConfig 
     (void)co_await containers.updates().release_from_build(container);
   } else {
     // The removal is forced, and includes the container's anonymous volumes.
-    if (auto removed = co_await containers.lifecycle().remove(container, true, true); !removed)
+    if (auto removed = co_await containers.lifecycle().remove(container, /*force=*/true, /*volumes=*/true);
+        !removed)
       log::warn("failed to remove a build container",
                 {{"container", created.id}, {"error", removed.error().message}});
     if (succeeded) co_await deps_.reporter.on_container_removed(stage_.index(), created.id);

@@ -46,9 +46,9 @@ Task<std::optional<BuildFailure>> StageBuilder::run_steps() {
   co_await deps_.reporter.on_step_finished(index_, base_id_);
 
   if (const auto triggered = co_await run_triggers(); !triggered)
-    co_return make_failure(triggered.error(), 0);
+    co_return make_failure(triggered.error(), /*line=*/0);
   for (const auto& instruction : stage.steps) {
-    if (deps_.cancel->is_cancelled()) co_return make_failure(build_cancelled(), 0);
+    if (deps_.cancel->is_cancelled()) co_return make_failure(build_cancelled(), /*line=*/0);
     co_await deps_.reporter.on_step_started(index_, ++number, instruction, state_.variables());
     const auto executed = co_await execute_and_report(instruction);
     if (executed) continue;
@@ -57,7 +57,7 @@ Task<std::optional<BuildFailure>> StageBuilder::run_steps() {
   }
   // A long series of config steps, such as ENV or LABEL, shares one image, which may not be committed yet.
   if (const auto committed = co_await state_.image().commit_deferred_steps(); !committed)
-    co_return make_failure(committed.error(), 0);
+    co_return make_failure(committed.error(), /*line=*/0);
   co_return std::nullopt;
 }
 

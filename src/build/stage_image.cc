@@ -27,7 +27,7 @@ Result<> StageImage::set_base(const std::string& id, const ImagePlatform& platfo
     platform_ = platform_of(*image);
   }
   // The default PATH applies only if the base image sets none.
-  set_env(draft_.config.env, kDefaultPathEnv, false);
+  set_env(draft_.config.env, kDefaultPathEnv, /*replace=*/false);
   return {};
 }
 
@@ -59,7 +59,8 @@ bool StageImage::is_cache_source(const std::string& id) const {
   return false;
 }
 
-// Makes the step image with this key the current one, and returns false if there is none.
+// Makes the step image with this key the current one, and returns false if there is none that this build may
+// reuse.
 bool StageImage::try_local_cache(const std::string& key) {
   const std::string id = StepCache(deps_.engine.loop, deps_.engine.images).find(id_, key, platform_);
   if (id.empty()) return false;
@@ -113,7 +114,7 @@ Task<Result<bool>> StageImage::try_imported_cache(Step step) {
     options.reuses_cached_layer = !entry.empty_layer;
     if (options.reuses_cached_layer)
       options.chain_ids.push_back(candidate.chain_ids[current.chain_ids.size()]);
-    CO_TRYV(co_await create_image(std::move(options), nullptr));
+    CO_TRYV(co_await create_image(std::move(options), /*write_layer=*/nullptr));
     co_return true;
   }
   co_return false;
@@ -197,7 +198,7 @@ Task<Result<>> StageImage::add_config_step(std::string created_by) {
   const Step step{created_by, deps_.engine.layers.sha256(created_by)};
   CO_TRY(const bool hit, co_await try_cache(step));
   if (hit) co_return Result<>{};
-  co_return co_await commit(step, nullptr);
+  co_return co_await commit(step, /*write_layer=*/nullptr);
 }
 
 Task<Result<>> StageImage::commit_deferred_steps() {
@@ -212,7 +213,7 @@ Task<Result<>> StageImage::commit_deferred_steps() {
   }
   // commit() adds the last step to the history itself, after the other deferred steps.
   deferred_history_.pop_back();
-  co_return co_await commit(last, nullptr);
+  co_return co_await commit(last, /*write_layer=*/nullptr);
 }
 
 }  // namespace panal

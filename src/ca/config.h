@@ -32,8 +32,8 @@ std::vector<ExternalRoot> required_external_roots(const ClusterSettings& setting
 std::vector<std::string> external_ca_urls(const std::vector<ExternalCa>& external,
                                           const std::string& certificate, const ClusterSettings& settings);
 
-// Writes a validated configuration to the settings, which starts a root rotation if necessary. `serial`
-// distinguishes a generated root from earlier ones.
+// Writes a validated configuration to the settings, which may start, replace or cancel a root rotation.
+// `serial` distinguishes a generated root from earlier ones.
 Result<> update_ca_settings(Crypto& crypto, const CaConfig& config, const std::string& serial,
                             ClusterSettings& settings);
 

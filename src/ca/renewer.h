@@ -38,7 +38,9 @@ class CertificateRenewer {
   // Renews the certificate for the current role, and schedules a retry on failure. The identity lock must be
   // free.
   Task<void> renew_now();
-  // Obtains a certificate for `role` and gives the node that role. The caller holds the identity lock.
+  // Obtains a certificate for `role` and gives the node that role. The caller holds the identity lock. If the
+  // managers renew an expired certificate for another role, the node keeps that certificate and the call
+  // fails with kConflict.
   Task<Result<>> renew(NodeRole role);
 
  private:
@@ -49,7 +51,6 @@ class CertificateRenewer {
 
   void check_after(Duration delay);
   Duration retry_delay() const;
-  // To self-sign means that this manager issues its own certificate from the swarm's CA, without an RPC.
   bool can_issue_locally(NodeRole role) const;
   Task<Result<Issued>> issue_locally(KeyPair csr, NodeRole role);
   Task<Result<Issued>> request_renewal(KeyPair csr, NodeRole role);

@@ -133,7 +133,8 @@ Task<Result<>> reply_with_cluster_volume(Api& api, Call& call) {
   co_return Result<>{};
 }
 
-// Proposes an operation, and waits until it has ended. It continues if the client disconnects.
+// Proposes an operation, waits until it has ended unless the request sets `detach`, and responds with the
+// volume. The operation continues if the client disconnects.
 static Task<Result<>> run_operation(Api& api, Call& call, ManagerPtr manager, CommandBuilder start) {
   uint64_t operation_id = 0;
   std::string volume_id;  // A failed adoption frees the name, so only the ID leads to its error.

@@ -6,7 +6,8 @@
 
 namespace panal {
 
-// Creates the volume on this node if it accepts tasks, so that a container can mount it at once.
+// Creates the volume on this node if it accepts tasks, so that a container can mount it at once. If the
+// volume already exists, the request changes only its options.
 Task<Result<Volume>> create_cluster_volume(Api& api, control::VolumeRequest request);
 // What a removal does if it cannot query the primary, which is the only node that knows whether a standalone
 // container uses the volume.

@@ -281,7 +281,7 @@ class TemplateExecutor {
     }
     // A function name in an argument position is a call without arguments.
     if (operand.kind == Operand::kFunction) {
-      TRY(Json value, evaluate_call({{operand}}, dot, nullptr));
+      TRY(Json value, evaluate_call({{operand}}, dot, /*piped=*/nullptr));
       return evaluate_fields(value, operand);
     }
     return evaluate_fields(dot, operand);

@@ -304,7 +304,7 @@ std::string escape_query(std::string_view text) {
 // Returns a function that joins its arguments as `print` does and escapes the result.
 TemplateFunction make_escaper(std::string (*escape)(std::string_view)) {
   return [escape](const Arguments& args) -> Result<Json> {
-    TRY(const Json text, make_printer(false)(args));
+    TRY(const Json text, make_printer(/*is_println=*/false)(args));
     return Json(std::string_view(escape(sv(text.get_string()))));
   };
 }
@@ -329,8 +329,8 @@ const TemplateFunctions& template_builtins() {
       {"le", make_comparison([](int order) { return order <= 0; })},
       {"gt", make_comparison([](int order) { return order > 0; })},
       {"ge", make_comparison([](int order) { return order >= 0; })},
-      {"print", make_printer(false)},
-      {"println", make_printer(true)},
+      {"print", make_printer(/*is_println=*/false)},
+      {"println", make_printer(/*is_println=*/true)},
       {"printf", print_formatted},
       {"html", make_escaper(escape_html)},
       {"urlquery", make_escaper(escape_query)},

@@ -195,7 +195,7 @@ class Parser {
 
   Result<> parse_action(const std::string& action_name, Node& node) {
     if (action_name == "if" || action_name == "with" || action_name == "range")
-      return parse_block(action_name, 1, node);
+      return parse_block(action_name, /*skip=*/1, node);
     if (action_name == "break" || action_name == "continue") {
       if (loop_depth_ == 0) return error_at_segment("{{" + action_name + "}} outside {{range}}");
       if (segments_[position_].tokens.size() > 1)
@@ -206,7 +206,7 @@ class Parser {
     if (action_name == "define" || action_name == "template" || action_name == "block")
       return parse_named_action(action_name, node);
     node.kind = Node::kPrint;
-    return parse_pipeline(0, node);
+    return parse_pipeline(/*skip=*/0, node);
   }
 
   // Parses {{define "x"}}, {{template "x" .}}, or {{block "x" .}}, which both defines and calls a template.
@@ -223,7 +223,7 @@ class Parser {
       node.kind = Node::kCall;
       node.text = name;
       node.column = tokens[1].column;
-      if (tokens.size() > 2 || action_name == "block") TRYV(parse_pipeline(2, node));
+      if (tokens.size() > 2 || action_name == "block") TRYV(parse_pipeline(/*skip=*/2, node));
     }
     return action_name == "template" ? Result<>{} : parse_definition(name);
   }
@@ -291,7 +291,7 @@ class Parser {
       if (!chained.empty() && chained == action_name && action_name != "range") {
         Node inner;
         inner.line = segments_[position_].line;
-        TRYV(parse_block(action_name, 2, inner));
+        TRYV(parse_block(action_name, /*skip=*/2, inner));
         node.else_body.push_back(std::move(inner));
         return {};
       }

@@ -44,7 +44,7 @@ void BuildHistory::record_started(buildkit::BuildRecord record) {
 }
 
 // Removes the record from the disk and from `records_`.
-void BuildHistory::remove_files(const std::string& ref) {
+void BuildHistory::remove_record(const std::string& ref) {
   (void)::unlink(record_path(ref).c_str());
   (void)::unlink((record_path(ref) + kProgressSuffix).c_str());
   records_.erase(ref);
@@ -60,7 +60,7 @@ void BuildHistory::remove_expired() {
   std::ranges::sort(by_age);
   const int64_t now = to_proto_time(loop_.wall_now()).seconds();
   for (size_t i = 0; i < by_age.size(); ++i)
-    if (i >= kMaxHistoryRecords || now + by_age[i].first > kMaxAgeSeconds) remove_files(by_age[i].second);
+    if (i >= kMaxHistoryRecords || now + by_age[i].first > kMaxAgeSeconds) remove_record(by_age[i].second);
 }
 
 // Replaces the record's file atomically. If `progress` is empty, an existing progress file is kept.
@@ -119,7 +119,7 @@ Task<Result<>> BuildHistory::remove(std::string ref) {
   const auto it = records().find(ref);
   if (it == records().end()) co_return record_not_found(ref);
   if (!it->second.has_completed()) co_return fail(Code::kConflict, "build " + ref + " is still running");
-  remove_files(ref);
+  remove_record(ref);
   changed_.notify(loop_);
   co_return Result<>{};
 }

@@ -23,13 +23,13 @@ class BuildHistory {
   Task<Result<std::vector<std::string>>> read_progress(std::string ref);
   Task<Result<>> set_pinned(std::string ref, bool pinned);
   Task<Result<>> remove(std::string ref);
-  // Notified when a record is added, changed or removed.
+  // Notified when a record is added, changed or removed, but not when it expires.
   Event& changed() { return changed_; }
 
  private:
   Task<Result<>> store(buildkit::BuildRecord record, std::vector<std::string> progress);
   void remove_expired();
-  void remove_files(const std::string& ref);
+  void remove_record(const std::string& ref);
   std::string record_path(const std::string& ref) const;
 
   Loop& loop_;

@@ -46,7 +46,8 @@ class RemoteCaches {
   // Returns the images of all caches. A cache that cannot be read is reported and skipped, because it does
   // not exist before the first build.
   Task<std::vector<CacheImage>> import_all(std::vector<RemoteCacheOptions> caches);
-  // `result_ids` has one image for each platform. `stage_ids` are exported too with mode=max.
+  // `result_ids` has one image for each platform. `stage_ids` are exported too with mode=max. With
+  // `cache.ignore_error`, a failure appears only in the progress, and the call succeeds.
   Task<Result<>> export_cache(RemoteCacheOptions cache, std::vector<std::string> result_ids,
                               std::vector<std::string> stage_ids, buildkit::SolveResponse& out);
 

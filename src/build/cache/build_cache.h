@@ -22,13 +22,14 @@ class BuildCache {
   struct PruneOptions {
     bool all = false;                                // includes the steps of listed images
     std::function<bool(const CacheUsage&)> filter;   // empty selects everything
-    int64_t reserved_bytes = 0;                      // the cache never shrinks below this
+    int64_t reserved_bytes = 0;                      // pruning stops once the cache is no larger than this
     int64_t max_used_bytes = 0, min_free_bytes = 0;  // pruning stops once both are met; 0 is unset
   };
   struct PruneResult {
     std::vector<std::pair<std::string, CacheUsage>> entries;  // by full ID, as before the removal
     int64_t bytes = 0;
   };
+  // Removes step images first, then copies of contexts, and then, only with `all` or a filter, cache mounts.
   Task<Result<PruneResult>> prune(PruneOptions options);
 
  private:

@@ -1,6 +1,6 @@
 // Sends the requests of the ACME protocol (RFC 8555) to one CA for one account. It signs them with ES256,
-// keeps the nonce and repeats a request whose nonce was rejected. It makes no other retries, stores nothing,
-// and serves one caller at a time.
+// keeps the nonce and repeats a request whose nonce was rejected. It leaves retries after transient errors to
+// the caller, stores nothing, and serves one caller at a time.
 #pragma once
 #include "base/json.h"
 #include "ca/acme/messages.h"
@@ -36,7 +36,8 @@ class Client {
   // Creates the account, or finds the one that the key already has and updates its contact. Returns its URL.
   Task<Result<std::string>> register_account();
 
-  // Returns the order's URL. `replaced` is the certificate that the order renews, or empty.
+  // Returns the order's URL. `replaced` is the certificate that the order renews, or empty. If the CA rejects
+  // a request that names it, the request is repeated without it.
   Task<Result<std::string>> create_order(std::string host, std::string replaced);
   Task<Result<Order>> get_order(std::string url);
   Task<Result<Authorization>> get_authorization(std::string url);

@@ -65,7 +65,7 @@ constexpr Duration kMaxRetryAfter = 8 * 24h;
 
 // Returns true for an HTTPS URL with a host and without credentials.
 bool is_https_url(std::string_view url);
-// Returns true if the text is not empty and has only the characters of base64url without padding.
+// Returns true if the text has 1 to 1024 characters, all from the base64url alphabet without padding.
 bool is_base64url(std::string_view text);
 std::string base64url(std::string_view bytes);
 

@@ -23,8 +23,9 @@ struct Deps {
   NameServers& name_servers;
 };
 
-// Commits a change to a host's ACME state and to the account together. Fails with kInterrupted.
 using StateEdit = std::function<void(HostCertificate& host, AcmeAccount& account)>;
+// Applies `edit` to each of the hosts that still exists, and commits their ACME state and the account
+// together. `edit` runs again after a concurrent write. Every error has the reason kInterrupted.
 Task<Result<>> edit_hosts(CertificateStore& store, std::vector<std::string> hosts, StateEdit edit);
 
 class OrderRunner {

@@ -24,7 +24,8 @@ Agenda make_agenda(const AcmeAccount& account, const std::map<std::string, HostC
 // Returns the time after two thirds of the certificate's lifetime.
 WallTime default_renewal_time(const IssuedCertificate& certificate);
 // Returns a time in the CA's window that depends only on the certificate, so that every leader picks the
-// same. It leaves time for retries before the certificate expires.
+// same. To leave time for retries, the result is never in the last tenth of the certificate's lifetime or
+// later, even if it then precedes the window.
 WallTime renewal_time(const IssuedCertificate& certificate, const RenewalWindow& window);
 
 // Stores the certificate, and ends the order and the backoff.

@@ -20,7 +20,7 @@ struct StreamOptions {
 enum class StreamEnd { kClosed, kDetached };
 
 // Relays until the process closes its output or the user detaches. An error comes from the daemon or from
-// writing the output.
+// writing the output. A broken connection is reported as kClosed.
 Result<StreamEnd> relay_streams(client::HijackedConnection connection, const StreamOptions& options);
 
 // Resizes the TTY of a container or of an exec process.

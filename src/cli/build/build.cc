@@ -86,7 +86,7 @@ Result<int> build_with_buildkit(Session& session, client::HijackedConnection con
       run_build(session.client, std::move(connection), *request, trace, *display));
   // The plain display has already printed the whole log of the failed step, so only its end is repeated.
   if (build_result.failed)
-    return report_failure(trace, build_result, progress_mode != "plain" && ::isatty(2));
+    return report_failure(trace, build_result, /*full_log=*/progress_mode != "plain" && ::isatty(2));
   // The builder has written only the blobs of a local cache export. The client tags its manifest.
   if (const auto cache = build_result.exported.find("cache.manifest"); cache != build_result.exported.end())
     for (const auto& [dir, tag] : request->cache_tags) TRYV(ContentStore(dir).tag(cache->second, tag));

@@ -10,7 +10,8 @@ namespace panal {
 // Returns nullopt if the client has no such secret.
 Task<Result<std::optional<std::string>>> get_session_secret(BuildKitSession& session, std::string id);
 Task<Result<RegistryAuth>> get_session_credentials(BuildKitSession& session, std::string registry);
-// Serves the client's SSH agent on a socket at `path`. Returns null if the client has no such agent.
+// Serves the client's SSH agent on a socket at `path`. Returns null if the client has no such agent, or if
+// the call that checks for it fails.
 Task<Result<std::unique_ptr<LocalListener>>> forward_session_agent(std::shared_ptr<BuildKitSession> session,
                                                                    ListenLocal listen, std::string id,
                                                                    std::string path);

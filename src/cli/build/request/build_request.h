@@ -31,7 +31,7 @@ Result<BuildRequest> make_build_request(const Session& session);
 
 // Adds the build context and the Dockerfile.
 Result<> add_context(const Session& session, BuildRequest& build);
-// Applies --output, --push, --tag, --cache-to and --cache-from.
+// Applies --output, --push, --load, --tag, --annotation, --cache-to and --cache-from.
 Result<> add_outputs(const Args& args, BuildRequest& build);
 // Parses a list such as "type=local,dest=x". The keys are converted to lower case.
 Result<std::map<std::string, std::string>> parse_attributes(const std::string& text);

@@ -1,6 +1,6 @@
 // Serves a local OCI layout directory to the builder through containerd's content service. It backs local
-// build caches, OCI layout outputs and oci-layout:// contexts. A blob appears under its digest only after its
-// content has been verified.
+// build caches, OCI layout outputs and oci-layout:// contexts. A blob appears under its digest only after it
+// is complete and matches the digest that the builder has announced, if any.
 #pragma once
 #include <string>
 

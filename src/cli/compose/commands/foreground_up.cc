@@ -136,7 +136,8 @@ class ForegroundUp {
     }
   }
 
-  // Stops the containers gracefully. A second interrupt kills them, and a third exits immediately.
+  // Stops the containers gracefully. An interrupt during the shutdown kills them, and another one exits
+  // immediately.
   Result<> shut_down(const char* message) {
     menu_->restore_terminal();
     std::fprintf(stderr, "%s\n", message);

@@ -32,7 +32,8 @@ Result<std::vector<ProjectContainer>> select_targets(const CommandContext& ctx, 
   return containers;
 }
 
-// Sends the same request for each selected container that is in one of `states`.
+// Sends the same request for each selected container that is in one of `states`. `status` is the text that
+// reports each success, such as "Paused".
 Result<int> apply_to_containers(const CommandContext& ctx, std::initializer_list<std::string_view> states,
                                 Orphans orphans, const std::string& status,
                                 const std::function<Result<>(const std::string& id)>& request) {
