@@ -1,6 +1,6 @@
-// Implements `docker diff` by comparing a container's overlayfs upper directory with its lower layers. A file
-// that was modified and then restored is not a change. See Documentation/filesystems/overlayfs.rst in the
-// kernel for whiteouts and opaque directories.
+// Implements `docker diff` by comparing a container's overlayfs upper directory with its lower layers. Files
+// are compared by their metadata, including the size and mtime, and never by their content. See
+// Documentation/filesystems/overlayfs.rst in the kernel for whiteouts and opaque directories.
 //
 // Docker keeps the mount points of its own files in a separate layer. Here the runtime creates them in the
 // upper directory, so they are treated as unchanged.
@@ -198,7 +198,7 @@ Result<> Differ::print_all() {
   if (!upper) return fail(sys_error(errno, "open", "/"));
   LowerEntry all{.exists = true};
   for (size_t n = 0; n < layers_.size(); ++n) all.layer_indexes.push_back(n);
-  TRYV(compare_directory(upper.get(), "/", all, false, 0));
+  TRYV(compare_directory(upper.get(), "/", all, /*opaque=*/false, /*depth=*/0));
   // As in Docker, a container without changes yields null instead of an empty array.
   out_ += has_output_ ? "]\n" : "null\n";
   return flush();

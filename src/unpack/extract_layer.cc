@@ -176,7 +176,7 @@ Result<> LayerExtractor::extract_whiteout(const std::string& dir, const std::str
   if (hidden.empty() || hidden == "." || hidden == "..")
     return fail(Code::kInvalid, "layer: invalid whiteout " + name);
   const std::string path = dir.empty() ? hidden : dir + "/" + hidden;
-  TRYV(remove_existing(path, false));
+  TRYV(remove_existing(path, /*is_dir=*/false));
   if (::mknod(path.c_str(), S_IFCHR, makedev(0, 0)) != 0) return fail(sys_error(errno, "mknod", path));
   return {};
 }
@@ -219,7 +219,7 @@ Result<> LayerExtractor::extract_file(archive* reader, archive_entry* entry, con
   };
   Fd fd = create();
   if (!fd && errno == EEXIST) {
-    TRYV(remove_existing(path, false));
+    TRYV(remove_existing(path, /*is_dir=*/false));
     fd = create();
   }
   if (!fd) return fail(sys_error(errno, "open", path));
@@ -243,18 +243,18 @@ Result<> LayerExtractor::create_non_regular(archive_entry* entry, const std::str
   const mode_t mode = archive_entry_perm(entry);
   switch (archive_entry_filetype(entry)) {
     case AE_IFDIR:
-      TRYV(remove_existing(path, true));
+      TRYV(remove_existing(path, /*is_dir=*/true));
       if (::mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) return fail(sys_error(errno, "mkdir", path));
       return {};
     case AE_IFLNK:
-      TRYV(remove_existing(path, false));
+      TRYV(remove_existing(path, /*is_dir=*/false));
       if (::symlink(archive_entry_symlink(entry), path.c_str()) != 0)
         return fail(sys_error(errno, "symlink", path));
       return {};
     case AE_IFCHR:
     case AE_IFBLK:
     case AE_IFIFO:
-      TRYV(remove_existing(path, false));
+      TRYV(remove_existing(path, /*is_dir=*/false));
       if (::mknod(path.c_str(), archive_entry_filetype(entry) | mode, archive_entry_rdev(entry)) != 0)
         return fail(sys_error(errno, "mknod", path));
       return {};
@@ -266,7 +266,7 @@ Result<> LayerExtractor::create_non_regular(archive_entry* entry, const std::str
 Result<> LayerExtractor::extract_hard_link(const std::string& target, const std::string& path) {
   // A link to a device that a user namespace could not create is skipped too.
   if (skipped_devices_.contains(target)) return {};
-  TRYV(remove_existing(path, false));
+  TRYV(remove_existing(path, /*is_dir=*/false));
   if (::linkat(AT_FDCWD, target.c_str(), AT_FDCWD, path.c_str(), 0) != 0)
     return fail(Code::kInvalid, sys_error(errno, "link", path).message);
   return {};

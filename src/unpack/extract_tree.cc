@@ -150,7 +150,7 @@ Result<> TreeExtractor::remove_existing(const Location& location, bool is_dir) {
   if (job_.no_overwrite_dir_non_dir && is_dir)
     return fail(Code::kInvalid, "cannot overwrite non-directory " + quote_path(location.path) +
                                     " with directory " + quote_path(target_path_));
-  return remove(location.dir, location.name, location.path, 0);
+  return remove(location.dir, location.name, location.path, /*depth=*/0);
 }
 
 Result<> TreeExtractor::create_hard_link(const std::string& target, const Location& location) {

@@ -116,14 +116,14 @@ Result<> extract_image_archive(const std::string& dir) {
           path,
           link[0] == '/' ? clean_path(link)
                          : clean_path((slash == std::string::npos ? "" : path.substr(0, slash) + "/") + link),
-          "", "", 0);
+          /*file=*/"", /*digest=*/"", /*size=*/0);
     } else if (const char* hard_link_target = archive_entry_hardlink(entry)) {
-      print_file_record(path, clean_path(hard_link_target), "", "", 0);
+      print_file_record(path, clean_path(hard_link_target), /*file=*/"", /*digest=*/"", /*size=*/0);
     } else if (archive_entry_filetype(entry) == AE_IFREG) {
       // The file is named after its position, so no name from the archive becomes a path on disk.
       const std::string file = std::to_string(n);
       TRY(const auto saved, save_entry(reader.get(), input, archive_entry_size(entry), file, holes));
-      print_file_record(path, "", dir + "/" + file, saved.first, saved.second);
+      print_file_record(path, /*link=*/"", dir + "/" + file, saved.first, saved.second);
     }
   }
 }
@@ -148,7 +148,7 @@ Result<> save_blob(const std::string& file) {
     TRYV(write_all(out.get(), data));
     size += n;
   }
-  print_file_record("", "", file, digest.finish(), size);
+  print_file_record(/*path=*/"", /*link=*/"", file, digest.finish(), size);
   return {};
 }
 

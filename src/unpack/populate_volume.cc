@@ -161,7 +161,7 @@ Result<> populate_volume(const std::string& root, const std::string& path, const
   if (::fstat(source.get(), &info) != 0) return fail(copy_error(errno, "stat", path));
   const Fd target(::open(kVolumeMount, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!target) return fail(copy_error(errno, "open", volume));
-  TRYV(VolumeCopier(target.get()).copy_directory(source.get(), target.get(), "", 0));
+  TRYV(VolumeCopier(target.get()).copy_directory(source.get(), target.get(), /*path=*/"", /*depth=*/0));
   return copy_metadata(source.get(), target.get(), info, volume);
 }
 

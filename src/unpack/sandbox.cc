@@ -109,7 +109,7 @@ Result<> change_root(const TreeJob& tree, NetworkAccess network) {
   TRY(const Fd mount_dir, open_root(mount_path));
   // pivot_root() needs a mount point, so the directory is bound onto itself. It stays writable until the
   // mount points of the binds exist.
-  TRY(const Fd root, bind_mount_tree(mount_dir.get(), mount_dir.get(), false));
+  TRY(const Fd root, bind_mount_tree(mount_dir.get(), mount_dir.get(), /*read_only=*/false));
   {
     // Missing mount points are created as the container's root user, which differs from the host's with
     // userns-remap.

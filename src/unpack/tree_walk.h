@@ -28,7 +28,8 @@ Result<Fd> open_entry(int dir, const std::string& name, struct stat& info);
 // Returns an extended attribute, or "" if it is not set.
 std::string read_attribute(int fd, const char* name);
 
-// Returns the extended attributes that images preserve, security.capability and user.*, sorted by name.
+// Returns the extended attributes that images preserve, security.capability and user.*, sorted by name. It
+// omits empty attributes and those of overlayfs.
 std::vector<std::pair<std::string, std::string>> read_preserved_attributes(int fd);
 bool is_preserved_attribute(const std::string& name);
 // Returns the target of a symlink, or nullopt if `name` is not one.

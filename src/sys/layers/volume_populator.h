@@ -17,7 +17,8 @@ class VolumePopulator {
   using Copy = std::function<Task<Result<>>(std::string root, std::string path, std::string target)>;
   VolumePopulator(Loop& loop, Copy copy) : loop_(loop), copy_(std::move(copy)) {}
 
-  // Does nothing if the volume at `target` has data, or if the image has no such directory.
+  // Does nothing if the volume at `target` has data, or if the image has no such directory. The files of an
+  // interrupted copy do not count as data, and are deleted first.
   Task<Result<>> populate(std::string root, std::string path, std::string target);
 
  private:

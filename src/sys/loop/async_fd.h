@@ -51,14 +51,16 @@ class FdStream final : public Stream {
   AsyncFd fd_;
 };
 
-// Replaces a stale socket file, and sets the socket's `mode` and `group`.
+// Replaces a stale socket file, and sets the socket's `mode` and `group`. Fails with kConflict if a process
+// listens there.
 Result<Fd> listen_unix(const std::string& path, int mode, const std::string& group);
 Result<Fd> listen_tcp(const std::string& host, uint16_t port);
 // `peer` may be null. It receives the client's IP address, or "@" for a Unix socket.
 Task<Result<Fd>> accept_fd(AsyncFd& listener, std::string* peer);
 // Returns the IP addresses of a host name or address. It blocks.
 Result<std::vector<std::string>> resolve_host(const std::string& host);
-// `socket` may be a non-blocking TCP socket to connect, such as one from another namespace.
+// `host` must be an IP address; a name fails with kInvalid. `socket` may be a non-blocking TCP socket to
+// connect, such as one from another namespace.
 Task<Result<Fd>> connect_tcp(AsioLoop& loop, std::string host, uint16_t port, Duration timeout,
                              Fd socket = {});
 // `type` is a socket type such as SOCK_STREAM. If the listener's backlog is full, the call fails with

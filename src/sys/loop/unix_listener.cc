@@ -6,7 +6,7 @@ static constexpr size_t kMaxConnections = 64;
 
 Task<void> UnixListener::accept_loop() {
   while (!socket_.is_closed()) {
-    auto fd = co_await accept_fd(socket_, nullptr);
+    auto fd = co_await accept_fd(socket_, /*peer=*/nullptr);
     if (!fd && fd.error().code == Code::kCancelled) co_return;
     // A connection over the limit is closed. After an error, such as a lack of descriptors, the loop backs
     // off.
@@ -33,7 +33,7 @@ Task<void> UnixListener::shutdown() {
 ListenLocal unix_listener_factory(AsioLoop& loop) {
   return [&loop](const std::string& path,
                  std::function<Task<void>(Stream&)> serve) -> Result<std::unique_ptr<LocalListener>> {
-    TRY(Fd socket, listen_unix(path, 0600, ""));
+    TRY(Fd socket, listen_unix(path, 0600, /*group=*/""));
     return std::make_unique<UnixListener>(loop, std::move(socket), std::move(serve));
   };
 }

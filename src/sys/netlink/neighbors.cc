@@ -32,16 +32,16 @@ static Result<> change_neighbor(Rtnl& rtnl, int type, int family, const std::str
 
 Result<> set_neighbor(Rtnl& rtnl, const std::string& name, const std::string& address,
                       const std::string& mac) {
-  return change_neighbor(rtnl, RTM_NEWNEIGH, AF_INET, name, address, mac, false);
+  return change_neighbor(rtnl, RTM_NEWNEIGH, AF_INET, name, address, mac, /*is_fdb=*/false);
 }
 
 Result<> remove_neighbor(Rtnl& rtnl, const std::string& name, const std::string& address) {
-  return change_neighbor(rtnl, RTM_DELNEIGH, AF_INET, name, address, "", false);
+  return change_neighbor(rtnl, RTM_DELNEIGH, AF_INET, name, address, /*mac=*/"", /*is_fdb=*/false);
 }
 
 Result<> set_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac,
                  const std::string& destination) {
-  return change_neighbor(rtnl, RTM_NEWNEIGH, AF_BRIDGE, name, destination, mac, true);
+  return change_neighbor(rtnl, RTM_NEWNEIGH, AF_BRIDGE, name, destination, mac, /*is_fdb=*/true);
 }
 
 // NUD_NOARP makes the entry static. The kernel removes it with the port.
@@ -57,7 +57,7 @@ Result<> set_bridge_fdb(Rtnl& rtnl, const std::string& port, const std::string& 
 
 Result<> remove_fdb(Rtnl& rtnl, const std::string& name, const std::string& mac,
                     const std::string& destination) {
-  return change_neighbor(rtnl, RTM_DELNEIGH, AF_BRIDGE, name, destination, mac, true);
+  return change_neighbor(rtnl, RTM_DELNEIGH, AF_BRIDGE, name, destination, mac, /*is_fdb=*/true);
 }
 
 Result<std::set<FdbEntry>> list_fdb(Rtnl& rtnl, const std::string& name) {

@@ -84,6 +84,7 @@ class Rtnl {
   Result<> set_group(const std::string& name, uint32_t group);
   Result<> add_address(const std::string& name, const std::string& cidr);
   Result<> remove_address(const std::string& name, const std::string& cidr);
+  // Replaces a route with the same destination, table and metric, even if it uses another device.
   Result<> add_route(const Route& route);
   Result<> remove_route(const Route& route);
   Result<> add_rule(const PolicyRule& rule);

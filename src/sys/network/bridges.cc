@@ -73,7 +73,7 @@ Task<Result<>> Bridges::remove_rules(std::string name) {
 }
 
 static Task<void> delete_bridge(Loop& loop, std::string name, Result<>& result) {
-  auto work = [name] { return delete_interface("", name); };
+  auto work = [name] { return delete_interface(/*ns_path=*/"", name); };
   result = co_await blocking(loop, work);
 }
 

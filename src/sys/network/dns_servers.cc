@@ -69,8 +69,8 @@ Result<DnsSockets> open_for_iptables() {
 // the redirect fails, it binds port 53 itself. With kVisible, it also opens a second pair for iptables.
 Result<OpenedDnsSockets> open_dns_sockets(const std::string& ns_path, KernelNetwork::DnsIptables iptables) {
   TRY(auto ns, NamespaceGuard::enter(ns_path));
-  TRY(auto udp, bound_socket(SOCK_DGRAM, 0));
-  TRY(auto tcp, bound_socket(SOCK_STREAM, 0));
+  TRY(auto udp, bound_socket(SOCK_DGRAM, /*port=*/0));
+  TRY(auto tcp, bound_socket(SOCK_STREAM, /*port=*/0));
 
   OpenedDnsSockets out;
   out.redirect = {udp.second, tcp.second};
@@ -156,7 +156,7 @@ Task<void> DnsServers::respond_udp(std::shared_ptr<Listener> listener, std::stri
 
 Task<void> DnsServers::serve_tcp(std::shared_ptr<Listener> listener) {
   for (;;) {
-    auto fd = co_await accept_fd(listener->tcp, nullptr);
+    auto fd = co_await accept_fd(listener->tcp, /*peer=*/nullptr);
     if (!fd && listener->tcp.is_closed()) co_return;
     if (!fd) {  // Probably out of file descriptors.
       co_await loop_.sleep(100ms);

@@ -152,7 +152,8 @@ Result<> HostPorts::bind(const PublishedPort& port) {
   if (dual_stack) ipv4->second = Fd();
   auto fd = bind_port(port, relays && tcp, dual_stack ? Stack::kDual : Stack::kSingle);
   if (!fd && dual_stack)
-    ipv4->second = bind_port({.host_port = port.host_port, .protocol = port.protocol}, false).value_or(Fd());
+    ipv4->second = bind_port({.host_port = port.host_port, .protocol = port.protocol}, /*listening=*/false)
+                       .value_or(Fd());
   if (!fd) return std::unexpected(fd.error());
   if (!relays) {
     bindings_[key] = std::move(*fd);
@@ -199,7 +200,7 @@ void HostPorts::stop() {
 // if the port has been released.
 Task<void> HostPorts::accept_loop(std::shared_ptr<Relay> relay) {
   for (;;) {
-    auto client = co_await accept_fd(relay->listener, nullptr);
+    auto client = co_await accept_fd(relay->listener, /*peer=*/nullptr);
     if (relay->listener.is_closed()) co_return;
     if (!client)
       co_await loop_.sleep(100ms);  // Probably out of file descriptors.

@@ -148,17 +148,19 @@ Task<Result<>> HostRules::change_elements(EngineElements add, std::vector<Elemen
   co_return reloaded;
 }
 
-Task<Result<>> HostRules::add_bridge(BridgePlan plan) { return change_elements(bridge_elements(plan), {}); }
+Task<Result<>> HostRules::add_bridge(BridgePlan plan) {
+  return change_elements(bridge_elements(plan), /*remove=*/{});
+}
 
 Task<Result<>> HostRules::remove_bridge(std::string name) {
   // elements_ is complete, because every bridge is added again at startup.
   std::vector<ElementName> stale = element_names(possible_bridge_elements(name));
   std::erase_if(stale, [this](const ElementName& element) { return !elements_.contains(element); });
-  co_return co_await change_elements({}, std::move(stale));
+  co_return co_await change_elements(/*add=*/{}, std::move(stale));
 }
 
 Task<Result<>> HostRules::publish(std::vector<PublishedPort> ports) {
-  CO_TRYV(co_await change_elements(port_elements(ports), {}));
+  CO_TRYV(co_await change_elements(port_elements(ports), /*remove=*/{}));
   // A client that sent datagrams before the port was published has a conntrack entry that bypasses NAT.
   std::set<uint16_t> udp;
   for (const auto& port : ports)
@@ -169,7 +171,7 @@ Task<Result<>> HostRules::publish(std::vector<PublishedPort> ports) {
 }
 
 Task<Result<>> HostRules::unpublish(std::vector<PublishedPort> ports) {
-  CO_TRYV(co_await change_elements({}, element_names(port_elements(ports))));
+  CO_TRYV(co_await change_elements(/*add=*/{}, element_names(port_elements(ports))));
   // conntrack would keep translating active UDP flows to the container's address.
   auto work = [ports]() -> Result<> {
     std::set<std::string> addresses;

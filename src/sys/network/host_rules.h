@@ -24,7 +24,8 @@ class HostRules {
   Task<Result<>> remove_bridge(std::string name);
   Task<Result<>> publish(std::vector<PublishedPort> ports);
   Task<Result<>> unpublish(std::vector<PublishedPort> ports);
-  // Opens the VXLAN port in the host's firewall, and lets only the listed nodes send to it.
+  // Opens the VXLAN port in the host's firewall, and lets only the listed nodes send to it. Nodes of an
+  // earlier list lose their access only if `peers.is_current` is set.
   Task<Result<>> set_vxlan_peers(VxlanPeers peers);
   // Loads the rules for networks with icc=false. Returns false if the kernel cannot filter in bridges.
   Task<bool> ensure_isolation_rules();

@@ -17,7 +17,9 @@ Result<> delete_interface(const std::string& ns_path, const std::string& name);
 Result<> set_default_routes(const std::string& ns_path, const std::string& name,
                             const std::vector<std::string>& gateways);
 
-// Returns the host's {interface, address} pairs, without loopback and link-local addresses.
+// Returns the {interface, address} pairs of the interfaces that are up, without the loopback interface and
+// IPv6 link-local addresses. Unlike the other functions, it may be called in any namespace, and lists that
+// one.
 Result<std::vector<std::pair<std::string, std::string>>> list_host_addresses();
 
 }  // namespace panal

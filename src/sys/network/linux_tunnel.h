@@ -39,6 +39,7 @@ class LinuxTunnel final : public Tunnel {
 
   // Restricts an encrypted network to its own nodes. The tunnel need not be open yet.
   Task<Result<>> restrict_network(OverlayEncryption encryption);
+  // Forgets the network's nodes. Its port stays in the filter, which then blocks it for all nodes.
   Task<Result<>> forget_network(uint16_t port);
 
   bool is_open() const { return options_.has_value(); }

@@ -142,7 +142,8 @@ Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTab
   // socket.
   if (!has_gateway) {
     TRYV(node.remove(kMeshGatewayInterface));
-    TRYV(netlink::add_veth(node, kMeshGatewayInterface, "gw0", sandbox_fd.get(), "", 1500, ""));
+    TRYV(netlink::add_veth(node, kMeshGatewayInterface, "gw0", sandbox_fd.get(), /*peer_mac=*/"",
+                           /*mtu=*/1500, /*master=*/""));
     TRYV(node.set_group(kMeshGatewayInterface, nft::kBridgeGroup));
     TRYV(node.add_address(kMeshGatewayInterface, std::string(kGateway) + "/30"));
     // This lets connections to published ports on 127.0.0.1 be routed into the sandbox.
@@ -388,7 +389,7 @@ Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_
     TRY(auto rtnl, Rtnl::open());
     TRYV(rtnl.remove(sandbox_interface));
     TRYV(netlink::add_veth(rtnl, sandbox_interface, task_interface, container.get(), mesh_mac(task_ip), mtu,
-                           ""));
+                           /*master=*/""));
     TRYV(sysctl("net/ipv4/conf/" + sandbox_interface + "/rp_filter", "0"));
     TRYV(rtnl.set_mac(sandbox_interface, mesh_mac(gateway)));
     TRYV(rtnl.add_address(sandbox_interface, gateway + "/32"));

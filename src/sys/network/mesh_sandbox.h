@@ -36,7 +36,8 @@ struct MeshStatus {
 };
 // Creates the sandbox and its two interfaces unless they exist. The caller loads missing rules.
 Result<MeshStatus> ensure_mesh_sandbox(const std::string& sandbox, const MeshTable& table);
-// Like ensure_mesh_sandbox(), but it also restores the routes and neighbors.
+// Like ensure_mesh_sandbox(), but it also restores the routes and neighbors. In the result, `links` covers
+// them too, and `rules` is also false if an interface had to be created.
 Result<MeshStatus> restore_mesh_links(const std::string& sandbox, const MeshTable& table);
 // Deletes the sandbox and its interfaces. The caller deletes the host's nftables table.
 Result<> delete_mesh_sandbox(const std::string& sandbox);
@@ -53,8 +54,9 @@ Result<> program_mesh(const std::string& sandbox, const MeshTable& table, const 
 // Programs only the nftables elements, after the rules were reloaded.
 Result<> program_mesh_elements(const std::string& sandbox, const MeshTable& table);
 
-// Creates a point-to-point veth pair between the sandbox and a task. `task_ip` is the task's IPv4 address in
-// the mesh, without a prefix length, and `ns_path` is its network namespace.
+// Creates a point-to-point veth pair between the sandbox and a task, and makes it the task's IPv4 default
+// route. `task_ip` is the task's IPv4 address in the mesh, without a prefix length, and `ns_path` is its
+// network namespace.
 Result<> connect_task_to_mesh(const std::string& sandbox, const std::string& ns_path,
                               const std::string& sandbox_interface, const std::string& task_interface,
                               const std::string& task_ip, int mtu);

@@ -38,7 +38,7 @@ static Result<bool> ensure_overlay(const OverlayPlan& plan) {
   for (const char* table : {"iptables", "ip6tables", "arptables"})
     (void)sysctl(std::string("net/bridge/bridge-nf-call-") + table, "0");
   TRYV(rtnl.set_up("lo"));
-  TRYV(netlink::add_bridge(rtnl, "br0", 0, plan.mtu));
+  TRYV(netlink::add_bridge(rtnl, "br0", /*group=*/0, plan.mtu));
   TRYV(rtnl.set_up("br0"));
   TRY(const auto vxlan, rtnl.find_link("vxlan0"));
   // A device that is down or not on the bridge is new or was changed, so the overlay counts as new.

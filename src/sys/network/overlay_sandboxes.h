@@ -20,10 +20,11 @@ class OverlaySandboxes {
   // Returns true if the overlay already existed. If the local address has changed, it replaces the VXLAN
   // device, restores its peers and returns false.
   Task<Result<bool>> ensure(OverlayPlan plan);
-  // Ends the repair of the overlays on an underlay, until their next ensure().
+  // Ends the repair of the overlays on an underlay, until their next ensure(). Until then, set_peers() cannot
+  // change their peers, and fails with kNotFound.
   Task<void> stop_repairing(Underlay underlay);
   Task<Result<>> remove(OverlayPlan plan);
-  // Makes the sandbox's FDB and neighbor table equal to `peers`.
+  // Makes the sandbox's FDB and neighbor table equal to `peers`, without those on the other underlay.
   Task<Result<>> set_peers(std::string sandbox, std::vector<OverlayPeer> peers);
 
   std::vector<std::string> sandboxes() const;

@@ -167,7 +167,7 @@ Task<Result<>> LinuxPathProber::configure(ProbePlan plan) {
   const std::string ns_path = underlay_namespace(namespaces_dir_, plan.data_address);
   // Switching to or from the tunnel changes the namespace, so the table is removed from the previous one.
   if (const std::string old_ns = underlay_namespace(namespaces_dir_, plan_.data_address); old_ns != ns_path)
-    CO_TRYV(co_await set_rules(old_ns, ""));
+    CO_TRYV(co_await set_rules(old_ns, /*ruleset=*/""));
   plan_ = plan;
   CO_TRYV(co_await open_underlay(plan));
   // The table records which nodes receive traffic. On a VPN, it also drops VXLAN packets from other devices.
@@ -247,8 +247,8 @@ Task<Result<>> LinuxPathProber::set_rules(std::string ns_path, std::string rules
   co_return Result<>{};
 }
 
-// Refreshes the MTU. If the device has disappeared, it is looked up again at once. If none was found, the
-// lookup is repeated only at an interval.
+// Refreshes the MTU. If the device has disappeared, the next configure() looks it up again. If none was
+// found, the lookup is repeated only at an interval.
 DataDevice LinuxPathProber::device() {
   if (!sender_) return device_;
   ifreq request{};

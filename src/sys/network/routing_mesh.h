@@ -21,8 +21,8 @@ class RoutingMesh {
         firewall_(firewall),
         sandbox_(std::move(sandbox)) {}
 
-  // Creates the sandbox and loads its rules. Returns true if both already existed, in which case they still
-  // serve the table of an earlier daemon process.
+  // Creates the sandbox and loads its rules. Returns true if the rules and interfaces were already current,
+  // in which case they still serve the table of an earlier daemon process.
   Task<Result<bool>> ensure(MeshTable table);
   // Programs the nodes, tasks and published ports of `table`. Call ensure() first. Both replace the VXLAN
   // device if the local address has changed.

@@ -24,7 +24,8 @@ class RulesetWatch {
   RulesetWatch(AsioLoop& loop, AsyncMutex& mutex, Fd socket, Options options)
       : loop_(loop), mutex_(mutex), socket_(loop, std::move(socket)), options_(std::move(options)) {}
 
-  // Like run_nft(), but the resulting notifications do not trigger a repair.
+  // Like run_nft(), but the resulting notifications do not trigger a repair. Neither do those that another
+  // program causes during the load.
   Task<Result<>> load(std::string ruleset);
   bool has_table(const nft::TableName& table) const { return options_.tables.contains(table); }
   void add_table(const nft::TableName& table) { options_.tables.insert(table); }

@@ -52,8 +52,8 @@ Task<Result<>> Underlays::encrypt(OverlayEncryption encryption) {
 }
 
 Task<Result<>> Underlays::remove_encryption(uint16_t port) {
-  // This undoes restrict_network(). In the tunnel, encrypt() has configured no IPsec, so nothing else is
-  // left.
+  // The tunnel's filter keeps the port, and no longer permits any node on it. In the tunnel, encrypt() has
+  // configured no IPsec, so nothing else is left.
   CO_TRYV(co_await deps_.tunnel.forget_network(port));
   if (is_in_tunnel_) co_return Result<>{};
   co_return co_await deps_.ipsec.remove(port);

@@ -1,6 +1,7 @@
 // Protects VXLAN traffic in the way that its underlay needs: on the host with a filter and IPsec, and in the
 // WireGuard tunnel with the tunnel's filter. Once the node has entered the tunnel, it has no VXLAN device on
-// the host and cannot create one, until it is given peers outside the tunnel again.
+// the host and cannot create one, until set_vxlan_peers() receives an empty list or a peer outside the
+// tunnel.
 //
 // The underlay is the network that carries the VXLAN packets between nodes. A tunnel address is a node's
 // address inside the WireGuard tunnel.

@@ -29,13 +29,14 @@ struct VxlanDevice {
   std::string mac = {};      // Empty for a random one.
 };
 
-// Returns whether the device exists with this local address and port.
+// Returns whether the device exists with this local address and port. If `local_address` is empty, any device
+// of that name counts as current.
 Result<bool> is_vxlan_current(const VxlanDevice& device);
 // Returns true if the device was current. Otherwise it creates or replaces it, because the kernel cannot
 // change the socket of a device. A new device is down and has no FDB entries.
 Result<bool> ensure_vxlan(const VxlanDevice& device);
-// Removes the devices on an underlay from the sandboxes of all overlays and of the mesh, including those
-// that only an earlier daemon process knew.
+// Removes the devices on an underlay from the sandboxes of all overlays, the mesh and the path prober,
+// including those that only an earlier daemon process knew.
 Result<> remove_vxlan_devices(const std::string& namespaces_dir, Underlay underlay);
 
 }  // namespace panal

@@ -29,7 +29,7 @@ class Batch {
   size_t size() const { return count_; }
   struct Failure {
     Error error;
-    size_t message_index = 0;  // The position of the rejected message.
+    size_t message_index = 0;  // The position of the rejected message; also 0 after a socket error.
   };
   std::expected<void, Failure> commit();
 

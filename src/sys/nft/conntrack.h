@@ -9,7 +9,7 @@
 
 namespace panal::nft {
 
-// Deletes the UDP and unreplied entries that were translated to one of the addresses.
+// Deletes the UDP and unreplied entries whose destination, after any DNAT, is one of the addresses.
 Result<> purge_conntrack(const std::set<std::string>& addresses);
 // Deletes the UDP entries for these destination ports. Otherwise a client that sent a datagram before a port
 // was published would keep bypassing its NAT rule.

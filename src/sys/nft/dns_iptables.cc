@@ -104,11 +104,10 @@ class IptablesRule : public Rule {
 
 Result<> add_dns_iptables_rules() {
   Batch batch;
-  // In each add(), the number after the family is the maximum size of the message's attributes in bytes.
-  batch.add(NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_EXCL, Family::kIp, 64,
+  batch.add(NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_EXCL, Family::kIp, /*max_bytes=*/64,
             [](nlmsghdr* h) { mnl_attr_put_strz(h, NFTA_TABLE_NAME, kTable); });
   for (const char* chain : {kOutput, kDockerOutput})
-    batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE, Family::kIp, 256, [&](nlmsghdr* h) {
+    batch.add(NFT_MSG_NEWCHAIN, NLM_F_CREATE, Family::kIp, /*max_bytes=*/256, [&](nlmsghdr* h) {
       mnl_attr_put_strz(h, NFTA_CHAIN_TABLE, kTable);
       mnl_attr_put_strz(h, NFTA_CHAIN_NAME, chain);
       // Only OUTPUT is a base chain with a hook. Packets reach DOCKER_OUTPUT through a jump.
@@ -121,7 +120,7 @@ Result<> add_dns_iptables_rules() {
       mnl_attr_nest_end(h, hook);
     });
   const auto add_rule = [&batch](auto fill) {
-    batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, Family::kIp, 1024, fill);
+    batch.add(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, Family::kIp, /*max_bytes=*/1024, fill);
   };
   add_rule([](nlmsghdr* h) { IptablesRule(h, kOutput).jump(kDockerOutput); });
   for (const uint8_t protocol : {IPPROTO_TCP, IPPROTO_UDP})

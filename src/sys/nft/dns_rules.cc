@@ -98,16 +98,20 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
   constexpr uint32_t kTcpChecksum = 16;
   constexpr uint32_t kIcmpChecksum = 2;
   rule([&](DnsRule& r) {
-    r.address(kDestinationAddressOffset).protocol(IPPROTO_UDP).rewrite(2, 53, udp_port, kUdpChecksum);
+    r.address(kDestinationAddressOffset)
+        .protocol(IPPROTO_UDP)
+        .rewrite(/*offset=*/2, 53, udp_port, kUdpChecksum);
   });
   rule([&](DnsRule& r) {
-    r.address(kDestinationAddressOffset).protocol(IPPROTO_TCP).rewrite(2, 53, tcp_port, kTcpChecksum);
+    r.address(kDestinationAddressOffset)
+        .protocol(IPPROTO_TCP)
+        .rewrite(/*offset=*/2, 53, tcp_port, kTcpChecksum);
   });
   rule([&](DnsRule& r) {
-    r.address(kSourceAddressOffset).protocol(IPPROTO_UDP).rewrite(0, udp_port, 53, kUdpChecksum);
+    r.address(kSourceAddressOffset).protocol(IPPROTO_UDP).rewrite(/*offset=*/0, udp_port, 53, kUdpChecksum);
   });
   rule([&](DnsRule& r) {
-    r.address(kSourceAddressOffset).protocol(IPPROTO_TCP).rewrite(0, tcp_port, 53, kTcpChecksum);
+    r.address(kSourceAddressOffset).protocol(IPPROTO_TCP).rewrite(/*offset=*/0, tcp_port, 53, kTcpChecksum);
   });
   // An ICMP port unreachable error quotes the datagram. The quoted port is rewritten too, so that the client
   // fails fast while no daemon is running.
@@ -116,7 +120,7 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
   rule([&](DnsRule& r) {
     r.address(kSourceAddressOffset)
         .protocol(IPPROTO_ICMP)
-        .byte(0, 3)
+        .byte(/*offset=*/0, /*value=*/3)
         .rewrite(kQuotedPort, udp_port, 53, kIcmpChecksum);
   });
   return batch.commit();
@@ -124,9 +128,9 @@ static std::expected<void, Batch::Failure> load_rules(uint16_t udp_port, uint16_
 
 // Deleting a table costs an RCU grace period of 10 to 20 ms, so the first attempt assumes that there is none.
 Result<> redirect_dns(uint16_t udp_port, uint16_t tcp_port) {
-  auto done = load_rules(udp_port, tcp_port, false);
+  auto done = load_rules(udp_port, tcp_port, /*replace=*/false);
   // The first message of the batch creates the table, and fails if an earlier daemon has left one.
-  if (!done && done.error().message_index == 0) done = load_rules(udp_port, tcp_port, true);
+  if (!done && done.error().message_index == 0) done = load_rules(udp_port, tcp_port, /*replace=*/true);
   if (!done) return fail(wrap("redirect 127.0.0.11:53", done.error().error));
   return {};
 }

@@ -16,7 +16,7 @@ namespace panal::nft {
 constexpr unsigned kBridgeGroup = 0x4443;
 // The interface group of the bridge ports in networks with icc=false.
 constexpr unsigned kIsolatedGroup = 0x4444;
-// Each endpoint count up to this has its own chain. Larger services use the next larger of the wide chains.
+// Each endpoint count up to this has its own chain. Larger services share a few wide chains; see slots_for().
 constexpr int kExactChains = 64;
 
 constexpr std::string_view kCommentPrefix = "panal-";
@@ -54,8 +54,9 @@ std::string mesh_steering_table();
 // The table in the WireGuard tunnel's sandbox. Packets to the ports in `encrypted` pass only to and from the
 // nodes in `permitted`. A relay forwards only between tunnel addresses.
 std::string tunnel_table();
-// Returns the number of slots in the chain for `endpoints` endpoints: the exact count up to 64, and then 256,
-// 1024 or 4096. The load balancer picks a slot at random, and a map assigns an endpoint to each slot.
+// Returns the number of slots in the chain for `endpoints` endpoints: the exact count up to 64, then 1024 for
+// up to 256 endpoints, and 4096 for more. The load balancer picks a slot at random, and a map assigns an
+// endpoint to each slot.
 int slots_for(size_t endpoints);
 // Calls `fn` with every slot count that has a chain.
 void for_each_slot_count(const std::function<void(int slots)>& fn);

@@ -11,7 +11,7 @@ namespace panal::nft {
 
 using TableName = std::pair<Family, std::string>;
 
-// Returns the table's comment, or nullopt if the table does not exist.
+// Returns the table's comment, or nullopt if the table does not exist or cannot be read.
 std::optional<std::string> table_comment(const TableName& table);
 inline bool table_exists(const TableName& table) { return table_comment(table).has_value(); }
 
@@ -37,7 +37,7 @@ struct ClosedChain {
   std::string remedy;        // Commands for the administrator.
 };
 // Returns other programs' forward chains that drop packets by default and do not accept the interface group
-// of Panal's bridges.
+// of Panal's bridges in both directions.
 Result<std::vector<ClosedChain>> closed_forward_chains();
 
 }  // namespace panal::nft

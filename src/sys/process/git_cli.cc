@@ -66,7 +66,7 @@ static Task<Result<std::string>> run_git(AsioLoop& loop, std::vector<std::string
   argv.insert(argv.end(), {"git", "-C", dir});
   for (const char* setting : kGitSettings) argv.insert(argv.end(), {"-c", setting});
   argv.insert(argv.end(), args.begin(), args.end());
-  CO_TRY(const ProgramOutput output, co_await run_program(loop, std::move(argv), {}, kGitTimeout));
+  CO_TRY(const ProgramOutput output, co_await run_program(loop, std::move(argv), /*input=*/{}, kGitTimeout));
   // env exits with 127 if it cannot find git.
   if (output.status == 127)
     co_return fail(

@@ -31,7 +31,8 @@ struct ProgramOutput {
 };
 // Runs a program with `input` as its standard input. A nonzero exit status is not an error. If `timeout`
 // expires, it kills the program's process group and fails. Output beyond about 16 MiB per stream is
-// discarded.
+// discarded. After the program has exited, the call waits without a timeout for any children that hold its
+// pipes open.
 Task<Result<ProgramOutput>> run_program(AsioLoop& loop, std::vector<std::string> argv, std::string input = {},
                                         Duration timeout = 60s);
 

@@ -351,7 +351,7 @@ Task<Result<std::shared_ptr<H2Connection>>> GrpcTransport::connect(std::string a
 // discards the connection if the attempt was aborted or this node's certificate has changed meanwhile.
 Task<void> GrpcTransport::run_dial_attempt(std::string address, std::shared_ptr<DialAttempt> result) {
   const TlsContext context = context_;
-  auto connected = co_await connect(address, context, "");
+  auto connected = co_await connect(address, context, /*pin=*/"");
   if (result->result) {  // The attempt was aborted.
     if (connected) (*connected)->close();
     co_return;
@@ -423,7 +423,8 @@ Task<Result<std::string>> GrpcTransport::call(std::string address, std::string m
 }
 
 // A joining node has neither a certificate nor the CA, so it uses a separate connection that only `pin`
-// authenticates. An empty `pin` accepts any server.
+// authenticates. An empty `pin` accepts any server. Unlike in call(), `timeout` does not include the time to
+// connect.
 Task<Result<std::string>> GrpcTransport::call_pinned(std::string address, std::string method,
                                                      std::string request, std::string pin, Duration timeout) {
   if (!anonymous_context_) {

@@ -79,7 +79,9 @@ class H2Connection : public std::enable_shared_from_this<H2Connection> {
   void reply(H2Stream& stream, const Result<>& result);  // Sends a server's trailers.
   void reply(H2Stream& stream, int status, std::string message, std::string details = {});
   void cancel(H2Stream& stream);
+  // Fails pending and later reads with kCancelled. The peer is not notified, and writes still work.
   void stop_reading(H2Stream& stream);
+  // Also returns after stop_reading(), and on a client once the server has ended the call.
   Task<void> wait_closed(std::shared_ptr<H2Stream> stream);
   // Sends a server's response headers. Call it before write() or reply().
   void start_response(H2Stream& stream);

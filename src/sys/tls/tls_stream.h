@@ -14,8 +14,8 @@ namespace panal {
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 
 // Creates the TLS 1.3 context for connections between nodes, from PEM text. Clients may omit their
-// certificate, but servers must have one that `ca` signed. `accepts_expired` decides about expired
-// certificates and must outlive the context.
+// certificate, but servers must have one that `ca` signed. An expired certificate is accepted if this node's
+// own has expired too, or if `accepts_expired` returns true. That function must outlive the context.
 Result<TlsContext> make_tls_context(const std::string& certificate, const std::string& key,
                                     const std::string& ca, const std::function<bool()>* accepts_expired);
 // Creates a client context without a certificate that accepts any server. The caller must check the server's

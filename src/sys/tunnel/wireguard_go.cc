@@ -45,7 +45,7 @@ Task<Result<>> WireguardGo::start_process() {
                                    "PANAL_TUNNEL_SANDBOX=" + sandbox_,
                                    find_program(kProgram),
                                    host_name_};
-  CO_TRY(const auto output, co_await run_program(loop_, std::move(argv), "", kTimeout));
+  CO_TRY(const auto output, co_await run_program(loop_, std::move(argv), /*input=*/"", kTimeout));
   if (output.status == 0) co_return Result<>{};
   // It logs its errors to standard output.
   const std::string_view message = trim(output.out.empty() ? output.err : output.out);

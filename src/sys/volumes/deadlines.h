@@ -36,10 +36,10 @@ class Deadlines {
   };
   Listing list(Kind kind) const;
 
-  // Returns the cgroups of all leases that have expired at `now`.
+  // Returns the cgroups of all leases that have expired at `now`. It skips a lease that cannot be read.
   std::set<std::string> fenced_cgroups(BootTime now) const;
   // Thaws the containers that are neither `paused` nor listed in an expired lease. If a lease cannot be read,
-  // it thaws none of them and returns false.
+  // it thaws none of them and returns false. A failure to thaw a cgroup is only logged.
   [[nodiscard]] bool thaw(const std::vector<VolumeUser>& users, BootTime now) const;
 
  private:

@@ -60,6 +60,7 @@ Task<Result<>> LinuxVolumePool::open() {
   co_return Result<>{};
 }
 
+// Also opens the pool, which may mount its image.
 Task<Result<>> LinuxVolumePool::check_exists(std::string id) {
   CO_TRYV(check_file_name(id));
   CO_TRYV(co_await open());

@@ -47,7 +47,8 @@ Duration Pause::end() {
   if (entry_.key.empty()) return {};
   const bool is_thawed = deadlines_.thaw(entry_.users, boot_time());
   const Duration length = entry_.users.empty() ? Duration{} : boot_time() - start_;
-  // If the thaw has failed, the entry stays, so that the watchdog tries again from the deadline on.
+  // If a lease was unreadable, nothing was thawed. The entry then stays, so that the watchdog tries again
+  // from the deadline on.
   if (is_thawed) deadlines_.erase(Deadlines::Kind::kPause, entry_.key);
   entry_.key.clear();
   return length;

@@ -21,7 +21,8 @@ class Pause {
   // Returns true if all containers are still frozen and the time limit has not passed. The limit is ignored
   // if all of them were frozen before begin().
   bool is_intact() const;
-  // Thaws the containers that begin() froze, and returns how long they were frozen.
+  // Thaws the containers that begin() froze, except those of an expired lease. Returns the time since they
+  // were frozen, even if the watchdog has thawed them earlier.
   Duration end();
 
  private:

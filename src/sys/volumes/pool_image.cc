@@ -175,6 +175,7 @@ Result<> PoolImage::grow(const Fd& image, const Fd& balloon, int64_t bytes) cons
     if (::ftruncate(image.get(), old_size) != 0) return fail(sys_error(errno, "truncate", path_));
     return allocated;
   }
+  // The image is mounted, so this returns the device that it already has.
   TRY(const LoopDevice device, attach_loop_device(path_));
   TRYV(update_loop_capacity(device));
   const XfsGrowRequest request{.block_count = static_cast<uint64_t>(size_of(image) / kXfsBlockBytes)};

@@ -8,7 +8,7 @@ namespace panal {
 
 inline constexpr int64_t kPoolStepBytes = 64 << 20;      // All sizes are multiples of this.
 inline constexpr int64_t kMinPoolBytes = 320 << 20;      // XFS needs 300 MB.
-inline constexpr int64_t kHostReserveBytes = 256 << 20;  // The pool never takes this much of the data root.
+inline constexpr int64_t kHostReserveBytes = 256 << 20;  // The pool leaves this much of the data root free.
 inline constexpr int64_t kMinHeadroomBytes = 512 << 20;  // The pool grows when it has less free space.
 inline constexpr int64_t kMaxHeadroomBytes = 4LL << 30;  // Limits the same threshold in a large pool.
 inline constexpr int64_t kInitialPoolBytes = 768 << 20;

@@ -19,11 +19,12 @@ class SnapshotBuilder {
   // A previous snapshot that is missing or damaged only makes the first pass slower.
   SnapshotBuilder(SnapshotStore store, std::string data_dir, const std::string& previous);
 
-  // Returns true if the volume equals the previous snapshot. It writes nothing. Call it before any pass.
+  // Returns true if the volume equals the previous snapshot. It writes no files. Call it before any pass,
+  // because it also loads the index with which the first pass skips unchanged files.
   Result<bool> is_unchanged();
   // The first half of a pass, and the only one that reads the volume. An unchanged file costs one stat() and
-  // one lookup in memory. Returns false if a file changed while it was being cloned, or could not be opened
-  // because a process holds a file lease on it (F_SETLEASE in fcntl(2)).
+  // one lookup in memory. Returns false if a file changed or disappeared while it was being captured, or
+  // could not be opened because a process holds a file lease on it (F_SETLEASE in fcntl(2)).
   Result<bool> capture_changes();
   // The second half, which merges the last captured changes into a new manifest.
   Result<> write_manifest();

@@ -20,7 +20,8 @@ class Snapshotter {
         deadlines_(std::move(deadlines)),
         start_watchdog_(std::move(start_watchdog)) {}
 
-  // Leaves nothing behind if it fails.
+  // Creates no snapshot if the volume equals `options.previous`, in which case `changed` is false. A failure
+  // leaves nothing behind, except that the snapshot remains if only its final sync has failed.
   Task<Result<SnapshotResult>> take(SnapshotStore store, std::string data_dir, SnapshotOptions options);
 
  private:

@@ -43,7 +43,7 @@ Result<> copy_sources(const TreeJob& tree) {
   const Fd base(::open(kCopyBase, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!base) return fail(Code::kInternal, sys_error(errno, "open", kCopyBase).message);
   // The layer goes to standard output.
-  return write_copy(job, trees, base.get(), 1);
+  return write_copy(job, trees, base.get(), /*output_fd=*/1);
 }
 
 }  // namespace panal

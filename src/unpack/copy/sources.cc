@@ -156,7 +156,7 @@ Result<std::vector<std::string>> SourceResolver::match_wildcards(size_t tree, co
   TRY(const auto start, follow(tree, join(Components(parts.begin(), first), "/")));
   std::set<std::string> out;
   if (start && start->kind == S_IFDIR)
-    TRYV(expand(tree, start->path, Components(first, parts.end()), 0, false, out));
+    TRYV(expand(tree, start->path, Components(first, parts.end()), /*at=*/0, /*deep=*/false, out));
   return std::vector<std::string>(out.begin(), out.end());
 }
 
@@ -202,7 +202,7 @@ Result<> SourceResolver::walk_from(size_t tree, const CopyNode& parent, const st
                                    std::vector<CopyNode>& nodes) {
   const Fd dir = open_no_follow(trees_[tree].get(), parent.path, O_RDONLY | O_DIRECTORY);
   if (!dir) return fail(sys_error(errno, "open", parent.path));
-  return walk({ignore_[tree], nodes}, dir.get(), parent, relative, 0);
+  return walk({ignore_[tree], nodes}, dir.get(), parent, relative, /*depth=*/0);
 }
 
 // Appends one path without wildcards to `resolved_`, as a file, a directory with its content or an archive to
@@ -217,7 +217,7 @@ Result<bool> SourceResolver::resolve_path(const CopyJobSource& source, const std
     resolved.kind = ResolvedSource::Kind::kDirectory;
     resolved.nodes.push_back({found->path, "", S_IFDIR});
     // The node is copied, because the walk appends to the vector that holds it.
-    TRYV(walk_from(tree, CopyNode(resolved.nodes[0]), "", resolved.nodes));
+    TRYV(walk_from(tree, CopyNode(resolved.nodes[0]), /*relative=*/"", resolved.nodes));
     // An ignored directory counts as missing unless an exception has included some of its content.
     if (resolved.nodes.size() == 1 && is_ignored(tree, found->path)) return false;
   } else {
@@ -287,10 +287,10 @@ Result<> SourceResolver::resolve_with_parents(const CopyJobSource& source) {
 // Appends the matches of `pattern` below `root` to `nodes`, each after its parent directories.
 Result<> SourceResolver::collect_with_parents(size_t tree, const std::string& root,
                                               const std::string& pattern, std::vector<CopyNode>& nodes) {
-  if (pattern.empty()) return walk_from(tree, {root, "", S_IFDIR}, "", nodes);
+  if (pattern.empty()) return walk_from(tree, {root, "", S_IFDIR}, /*relative=*/"", nodes);
   std::set<std::string> found, implied, copied_dirs;
   expanded_.clear();
-  TRYV(expand(tree, root, split(pattern, '/'), 0, true, found));
+  TRYV(expand(tree, root, split(pattern, '/'), /*at=*/0, /*deep=*/true, found));
   for (const auto& path : found) {
     // A match inside a copied directory is already copied with that directory.
     if (is_inside_any(path, copied_dirs)) continue;

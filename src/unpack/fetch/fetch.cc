@@ -272,7 +272,8 @@ std::string certificate_problem(const std::string& detail, long verify_result, c
 }
 
 // Records a failed transfer with its kind and with the message of Go's HTTP client, which Docker's users
-// know. `peer` is the proxy if there is one, and otherwise the server.
+// know. `peer` is the proxy if there is one, and otherwise the server. It records nothing if the connection
+// broke after the server had redirected or rejected an upload.
 void record_curl_error(HttpExchange& exchange, CURLcode code, const char* detail, const HostPort& peer) {
   const std::string text = *detail ? detail : exchange.curl.easy_strerror(code);
   const std::string via = exchange.job.proxy.empty() ? "" : "proxyconnect tcp: ";

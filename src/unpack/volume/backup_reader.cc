@@ -132,7 +132,7 @@ Result<> BackupReader::read_member(archive_entry* member) {
   if (awaits_checksums_ && entry.path == kChecksumsName && has_backup_marker(member))
     return verify_checksums();
   if (builder_) return builder_->add(entry, [&](int fd) { return read_file(entry, fd); });
-  return entry.is_regular() ? read_file(entry, -1) : Result<>{};
+  return entry.is_regular() ? read_file(entry, /*fd=*/-1) : Result<>{};
 }
 
 // Writes the current member's data to `fd`, and remembers its checksum for verify_checksums().

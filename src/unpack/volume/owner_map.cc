@@ -65,7 +65,9 @@ void translate_entry(const IdMap& ids, IdTranslation translate, uint32_t capabil
 
 }  // namespace
 
-void OwnerMap::to_container(FileEntry& entry) const { translate_entry(ids_, swap_to_container, 0, entry); }
+void OwnerMap::to_container(FileEntry& entry) const {
+  translate_entry(ids_, swap_to_container, /*capability_root=*/0, entry);
+}
 
 void OwnerMap::to_host(FileEntry& entry) const {
   translate_entry(ids_, swap_to_host, ids_.root_uid(), entry);

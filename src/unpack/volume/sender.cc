@@ -22,8 +22,8 @@ constexpr int64_t kUncheckedListingBytes = 8 << 20;
 constexpr std::string_view kSentPrefix = "sent-";
 
 // Returns the time before which the ctimes of a scan are reliable. A write through mmap() changes the ctime
-// only if the page was clean, so all pages must be written back before the files are read. tmpfs never does
-// that.
+// only if the page was clean, so this function syncs the whole file system. tmpfs never writes pages back, so
+// its result is zero, which means that no ctime is reliable.
 Result<FileTime> make_ctimes_reliable(int data_root, time_t scan_start) {
   struct statfs disk;
   if (::fstatfs(data_root, &disk) != 0 || ::syncfs(data_root) != 0) return fail(sys_error(errno, "syncfs"));
@@ -128,7 +128,7 @@ Result<TreeVersion> Sender::request_listing() {
   TRY(Fd file, create_scratch_file(state_dir_));
   TRY(ManifestWriter manifest, ManifestWriter::create(file.get()));
   // The receiver is not trusted to end its listing before this node's disk is full.
-  SpaceGuard space(file.get(), {});
+  SpaceGuard space(file.get(), /*grow=*/{});
   for (int64_t allowed_bytes = kUncheckedListingBytes;;) {
     TRY(const Message message, channel_.receive());
     if (std::holds_alternative<EndOfList>(message)) break;

@@ -20,7 +20,8 @@ class SpaceGuard {
 
   // Call it before writing that many bytes. It fails with kPoolFull.
   Result<> claim(int64_t bytes);
-  // Marks the error of a write as kPoolFull if the file system is out of blocks or inodes.
+  // Marks the error of a write as kPoolFull if the file system has less than 16 MiB or no inodes left. It
+  // changes only errors with the code kInternal.
   Error explain(Error error) const;
 
  private:

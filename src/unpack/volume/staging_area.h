@@ -33,7 +33,8 @@ class StagingArea {
   StagingArea(int dir, int journal, ConfinedTree& tree, SpaceGuard& space)
       : dir_(dir), journal_(journal), tree_(tree), space_(space) {}
 
-  // Visits the hashes of what earlier transfers have left. Call it first.
+  // Visits the hashes of what earlier transfers have left. It stops after kMaxStagedChunks. Call it first,
+  // because it also calls remove_links().
   Result<> list_chunks(const std::function<Result<>(const Sha256Value&)>& visit);
   // Removes the hard links to the replica's files that an interrupted transfer has made.
   Result<> remove_links();

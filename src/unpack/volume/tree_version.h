@@ -47,7 +47,8 @@ class TreeVersion {
   Result<> for_each(const Visitor& visit) const;
 
   // Returns the number that all hard links of a file share, which is below inode_count(). The entry may come
-  // from another version.
+  // from another version. Returns nullopt for a directory, or if this version has no file with that inode
+  // number and type.
   std::optional<size_t> find_inode(const FileEntry& entry) const;
   size_t inode_count() const { return inodes_.size(); }
   // The cursor's next entry is the inode's first path.

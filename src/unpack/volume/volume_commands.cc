@@ -83,7 +83,7 @@ Result<Replica> open_replica(const VolumeJob& job) {
   const std::string volume_dir = parent_dir(job.target);
   if (volume_dir != parent_dir(job.state_dir))
     return fail(Code::kInternal, "the data and state directories must be siblings");
-  TRYV(enter_volume_sandbox({}, {volume_dir}));
+  TRYV(enter_volume_sandbox(/*readable=*/{}, {volume_dir}));
   return Replica::open({.data_dir = job.target,
                         .state_dir = job.state_dir,
                         .owners = OwnerMap(job.ids),
@@ -126,7 +126,7 @@ Result<BackupResult> write_and_verify(TreeVersion& version, const std::string& p
   // If the kernel takes this hint, the check reads what the disk has instead of the cache.
   (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
   ArchiveInput input(file.get());
-  return read_backup(input, nullptr);
+  return read_backup(input, /*builder=*/nullptr);
 }
 
 // Writes a backup to the file `job.target`. The file gets that name only after it has been verified.
@@ -152,7 +152,7 @@ Result<VolumeJobReport> backup_file_command(const VolumeJob& job) {
 // Extracts the backup archive on standard input into the directory `job.target`.
 Result<VolumeJobReport> restore_command(const VolumeJob& job) {
   ArchiveInput input(STDIN_FILENO);
-  TRYV(enter_volume_sandbox({}, {job.target}));
+  TRYV(enter_volume_sandbox(/*readable=*/{}, {job.target}));
   TRY(ConfinedTree tree, ConfinedTree::open(job.target, OwnerMap(job.ids)));
   TreeBuilder builder(std::move(tree), ask_pool_to_grow);
   const auto backup = read_backup(input, &builder);
