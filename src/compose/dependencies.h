@@ -36,7 +36,8 @@ struct ServiceOrder {
 };
 
 ServiceOrder order_services(const YamlNode& services, DependencyEdges edges);
-// Returns the service names, sorted so that each service follows all its dependencies.
+// Returns the service names, sorted so that each service follows its dependencies, except where they form a
+// cycle.
 std::vector<std::string> dependency_order(const YamlNode& services);
 
 }  // namespace panal::compose

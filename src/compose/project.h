@@ -17,7 +17,7 @@ using Variables = std::map<std::string, std::string>;
 struct Project {
   std::string name;
   std::string dir;
-  std::vector<std::string> files;      // absolute paths
+  std::vector<std::string> files;      // absolute paths, or "-" for standard input
   std::vector<std::string> env_files;  // absolute paths of the --env-file files
   Variables variables;                 // the process environment and the env files
   YamlNode model;                      // the top-level map: name, services, networks and so on

@@ -15,6 +15,7 @@ struct ContainerDefaults {
   std::string cgroup_parent;
 };
 
+// `runtime` is the name of the default runtime. `defaults.init` is not applied here, but at each start.
 void apply_defaults(HostConfig& host, const ContainerDefaults& defaults, const std::string& runtime);
 
 }  // namespace panal

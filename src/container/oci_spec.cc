@@ -81,7 +81,7 @@ void set_env(std::vector<std::string>& env, const std::string& entry, bool repla
 static void apply_env(std::vector<std::string>& env, const std::vector<std::string>& entries) {
   for (const auto& e : entries)
     if (e.contains('='))
-      set_env(env, e, true);
+      set_env(env, e, /*replace=*/true);
     else
       std::erase_if(env, [&](const std::string& old) { return old.starts_with(e + "="); });
 }
@@ -93,7 +93,7 @@ std::vector<std::string> process_env(const Container& c, const ResolvedUser& use
   if (tty) env.push_back("TERM=xterm");
   env.insert(env.end(), extra_env.begin(), extra_env.end());
   apply_env(env, c.config.env);
-  if (env_value(env, "HOME").value_or("").empty()) set_env(env, "HOME=" + user.home, true);
+  if (env_value(env, "HOME").value_or("").empty()) set_env(env, "HOME=" + user.home, /*replace=*/true);
   return env;
 }
 
@@ -236,7 +236,7 @@ std::string oci_config(const Container& c, const OciInputs& inputs) {
   process["user"] = user_json(inputs.user, inputs.edits.gids);
   process["args"] = string_array(args);
   auto env = process_env(c, inputs.user, inputs.extra_env, c.config.tty);
-  for (const auto& e : inputs.edits.env) set_env(env, e, true);
+  for (const auto& e : inputs.edits.env) set_env(env, e, /*replace=*/true);
   process["env"] = string_array(env);
   process["cwd"] = c.config.working_dir.empty() ? "/" : c.config.working_dir;
   process["capabilities"] = capabilities_json(caps, inputs.user.uid == 0);

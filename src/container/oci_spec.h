@@ -63,8 +63,9 @@ std::vector<std::string> default_readonly_paths();
 void set_env(std::vector<std::string>& env, const std::string& entry, bool replace);
 // Returns the value of NAME in a list of "NAME=value" entries.
 std::optional<std::string> env_value(const std::vector<std::string>& env, const std::string& name);
-// Returns the environment of a process: Docker's defaults for PATH, HOSTNAME, TERM and HOME, overridden by
-// the container's variables, which already include the image's.
+// Returns the environment of a process: Docker's defaults for PATH, HOSTNAME, TERM and HOME, followed by
+// `extra_env`. The container's variables, which already include the image's, override both, and one without
+// "=" unsets its name.
 std::vector<std::string> process_env(const Container& c, const ResolvedUser& user,
                                      const std::vector<std::string>& extra_env = {}, bool tty = false);
 bool is_known_capability(const std::string& name);

@@ -30,7 +30,8 @@ Result<> check_resources(const HostConfig& host, const HostFeatures& machine);
 std::vector<std::string> discard_unsupported_limits(HostConfig& host, const HostFeatures& machine,
                                                     bool cgroup_v2);
 
-// The body of POST /containers/{id}/update. A zero or empty value leaves the setting unchanged.
+// The body of POST /containers/{id}/update. A zero or empty value leaves the setting unchanged, except that a
+// PID limit of 0 removes the limit.
 struct UpdateRequest {
   HostConfig limits;  // only the resource limits are used
   // Block device limits. A list replaces the previous one, even if it is empty.

@@ -15,7 +15,7 @@ struct ProcessTable {
 };
 
 // Splits `ps_args`, which defaults to "-ef". Rejects a column that has the title PID but holds something
-// else.
+// else, unless the first argument defines it.
 Result<std::vector<std::string>> parse_ps_args(const std::string& ps_args);
 // Keeps the rows of `pids`. A thread, whose PID is shown as "-", belongs to the preceding process.
 Result<ProcessTable> parse_ps(const std::string& output, const std::set<int>& pids);

@@ -9,7 +9,9 @@
 namespace panal {
 
 bool cgroup_is_v2();
-// Detects which resource limits and security features this host can apply to containers.
+// Detects which resource limits and security features this host can apply to containers. It creates the
+// cgroup "panal" to probe it. The controller flags, such as `memory` and `pids`, are left for the caller to
+// set.
 HostFeatures detect_host_features(int cpus);
 // Moves the daemon to its own mount namespace if the layout is hybrid. It must be called before any thread
 // starts. After a restart, the daemon joins the mount namespace of the conmon processes recorded below

@@ -52,7 +52,7 @@ void add_cgroup_facts(KernelFacts& facts) {
       for (const auto& name : split(parameter.substr(kDisable.size()), ','))
         facts.disabled_controllers.insert(name);
   // Older Raspberry Pi kernels disable the memory controller without a parameter. Column 3 is "enabled".
-  for (const auto& row : read_table("/proc/cgroups", 4))
+  for (const auto& row : read_table("/proc/cgroups", /*min_columns=*/4))
     if (row[3] == "0") facts.disabled_controllers.insert(row[0]);
 }
 
@@ -101,7 +101,7 @@ std::vector<HostRoute> read_routes() {
   std::vector<HostRoute> routes;
   // Columns 0, 1 and 7 are the interface, the destination and the netmask. The last two are hex numbers whose
   // bytes are in network order.
-  for (const auto& row : read_table("/proc/self/net/route", 8)) {
+  for (const auto& row : read_table("/proc/self/net/route", /*min_columns=*/8)) {
     if (row[0] == "Iface" || row[0] == "*") continue;  // the header or a blackhole route
     const auto number = [](const std::string& hex) {
       return static_cast<uint32_t>(std::strtoul(hex.c_str(), nullptr, 16));

@@ -1,5 +1,5 @@
-// Collects the facts about this host that `panal doctor` checks. It changes nothing, and contacts only the
-// configured DNS servers.
+// Collects the facts about this host that `panal doctor` checks. It changes no configuration, although its
+// probes may load kernel modules, and it contacts only the configured DNS servers.
 #pragma once
 #include "daemon/config/options.h"
 #include "doctor/fix_commands.h"

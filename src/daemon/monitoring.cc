@@ -35,7 +35,7 @@ Task<HostFacts> Monitoring::collect_facts() {
 // Makes one attempt to serve the metrics on `metrics-addr`. As in Docker, an empty host means all addresses,
 // and a name means its first address, preferably IPv4.
 Task<Result<>> Monitoring::listen() {
-  const auto address = parse_host_port(options_.metrics_addr, 0);
+  const auto address = parse_host_port(options_.metrics_addr, /*default_port=*/0);
   if (!address || address->port == 0)
     co_return fail(Code::kInvalid,
                    "metrics-addr \"" + options_.metrics_addr + "\" is not in the form IP:PORT");

@@ -9,6 +9,7 @@
 
 namespace panal {
 
+// Also generates the engine ID and writes it to the data root, if that has none yet.
 SystemInfo collect_system_info(const DaemonOptions& options, Entropy& entropy);
 // Returns the type of the file system that holds `path`, as `docker info` names it.
 std::string file_system_of(const std::string& path);

@@ -5,7 +5,8 @@
 
 namespace panal {
 
-// Returns an empty mapping if remapping is off.
+// Returns an empty mapping if remapping is off or names the user root. With the setting "default", it creates
+// the user dockremap and its subordinate IDs on the host if that user is missing.
 Result<IdMap> load_userns_remap(const DaemonOptions& options);
 // Creates the directory through which the runtime, running as the remapped root, reaches the containers' root
 // file systems. The data root must stay closed to that user. Its files have unmapped owners, so a setuid

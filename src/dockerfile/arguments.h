@@ -1,6 +1,6 @@
 // The scopes of ARG. BuildArguments holds the client's --build-arg values and the global arguments, which
-// only FROM can use. StageArguments holds those that one stage has declared, and combines them with its
-// environment.
+// FROM can use and a stage can import with ARG. StageArguments holds those that one stage has declared, and
+// combines them with its environment.
 #pragma once
 #include <map>
 #include <optional>

@@ -155,7 +155,7 @@ Result<> apply_instruction(ImageDraft& draft, const Instruction& instruction, ch
         assignments.emplace_back(std::move(key), std::move(text));
         // The assignments are applied together, in the last iteration.
         if (assignments.size() < instruction.pairs.size()) continue;
-        for (const auto& [k, v] : assignments) set_env(draft.config.env, k + "=" + v, true);
+        for (const auto& [k, v] : assignments) set_env(draft.config.env, k + "=" + v, /*replace=*/true);
       }
       return {};
     case Keyword::kLabel:

@@ -76,7 +76,7 @@ class Expander {
       } else if (handle_quotes_ && c == '"') {
         TRYV(read_double_quoted());
       } else if (c == '$') {
-        TRYV(read_variable(false));
+        TRYV(read_variable(/*quoted=*/false));
       } else if (c == escape_) {
         if (++pos_ < text_.size()) append(text_[pos_++]);  // a trailing escape is dropped
       } else {
@@ -139,7 +139,7 @@ class Expander {
         return {};
       }
       if (c == '$') {
-        TRYV(read_variable(true));
+        TRYV(read_variable(/*quoted=*/true));
       } else if (c == escape_) {
         if (++pos_ >= text_.size()) break;
         if (text_[pos_] != '"' && text_[pos_] != '$' && text_[pos_] != escape_) append(c);
@@ -197,7 +197,7 @@ class Expander {
         Expander nested(text_.substr(pos_), escape_, variables_, handle_quotes_);
         nested.depth_ = depth_;
         if (text_[pos_] == '$') {
-          TRYV(nested.read_variable(true));
+          TRYV(nested.read_variable(/*quoted=*/true));
         } else if (!handle_quotes_) {
           nested.append(nested.text_[nested.pos_++]);
         } else {
@@ -295,20 +295,20 @@ class Expander {
 }  // namespace
 
 Result<std::string> expand_word(std::string_view text, char escape, const Variables& variables) {
-  Expander expander(text, escape, variables, true);
+  Expander expander(text, escape, variables, /*handle_quotes=*/true);
   TRYV(expander.run());
   return expander.expanded_text();
 }
 
 Result<std::vector<std::string>> expand_words(std::string_view text, char escape,
                                               const Variables& variables) {
-  Expander expander(text, escape, variables, true);
+  Expander expander(text, escape, variables, /*handle_quotes=*/true);
   TRYV(expander.run());
   return expander.words();
 }
 
 Result<std::string> expand_text(std::string_view text, const Variables& variables) {
-  Expander expander(text, '\\', variables, false);
+  Expander expander(text, '\\', variables, /*handle_quotes=*/false);
   TRYV(expander.run());
   return expander.expanded_text();
 }

@@ -90,14 +90,14 @@ static Result<> apply_mount_option(RunMount& mount, const std::string& key, cons
     mount.env = value;
   } else if (key == "mode") {
     TRYV(require_type({Type::kCache, Type::kSecret, Type::kSsh, Type::kTmpfs}));
-    TRY(mount.mode, parse_mount_number(key, value, 8));
+    TRY(mount.mode, parse_mount_number(key, value, /*base=*/8));
     if (*mount.mode > 07777) return invalid("invalid value for mode: " + value);
   } else if (key == "uid") {
     TRYV(require_type({Type::kCache, Type::kSecret, Type::kSsh}));
-    TRY(mount.uid, parse_mount_number(key, value, 10));
+    TRY(mount.uid, parse_mount_number(key, value, /*base=*/10));
   } else if (key == "gid") {
     TRYV(require_type({Type::kCache, Type::kSecret, Type::kSsh}));
-    TRY(mount.gid, parse_mount_number(key, value, 10));
+    TRY(mount.gid, parse_mount_number(key, value, /*base=*/10));
   } else if (key == "size") {
     TRYV(require_type({Type::kTmpfs}));
     const auto bytes = parse_bytes(value);

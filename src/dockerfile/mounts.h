@@ -26,7 +26,8 @@ using ExpandValue = std::function<Result<std::string>(const std::string& value)>
 // Parses the value of one --mount flag, a line of CSV. `expand` replaces the variables in each value. An
 // empty target stands for the working directory.
 Result<RunMount> parse_run_mount(const std::string& text, const ExpandValue& expand = {});
-// Returns the ID by which the client knows a secret, or "" if the mount names none.
+// Returns the ID by which the client knows a secret: `source`, or else `id`, or else the file name of
+// `target`. It is "" if the mount has none of them.
 std::string secret_id(const RunMount& mount);
 
 }  // namespace panal

@@ -52,7 +52,8 @@ std::vector<std::string> global_arg_names(const Dockerfile& file) {
   return out;
 }
 
-// Returns the stages and images from which a step reads files. "" stands for the context.
+// Returns the stages and images that COPY --from and the mounts of RUN name. A COPY or a mount without one
+// yields "", and a mount that is valid only after expansion is skipped.
 static Result<std::vector<std::string>> step_sources(const Instruction& step) {
   std::vector<std::string> out;
   if (step.keyword == Keyword::kCopy) {

@@ -43,7 +43,7 @@ std::vector<std::string> global_arg_names(const Dockerfile& file);
 // Finds the earlier stage that FROM refers to. Only names match, so "FROM 0" is an image.
 std::optional<size_t> find_base_stage(const Dockerfile& file, const std::string& base, size_t stage_index);
 // Finds the stage before `stage_index` that --from refers to by name or index. Returns nullopt if it refers
-// to an image.
+// to an image, or to the current or a later stage.
 std::optional<size_t> find_stage(const Dockerfile& file, const std::string& name, size_t stage_index);
 
 }  // namespace panal

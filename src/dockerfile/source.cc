@@ -38,7 +38,7 @@ static std::optional<std::pair<std::string, std::string>> parse_directive(std::s
   return std::pair{lower(key), std::string(value)};
 }
 
-// If the line ends in an escape character that is not itself escaped, removes it and returns true.
+// If the line ends in an escape character that does not follow another one, removes it and returns true.
 static bool strip_continuation(std::string_view& line, char escape) {
   const auto end = trim_right(line);
   if (end.empty() || end.back() != escape) return false;

@@ -6,7 +6,7 @@
 
 namespace panal {
 
-// Also adds a note for each route that works.
+// Also adds a note for each route that works, or a single note if there are more than ten routes.
 void check_http_ingress(const IngressReport& ingress, DoctorReport& report);
 
 }  // namespace panal

@@ -6,7 +6,8 @@
 
 namespace panal {
 
-// Also adds a note with the primary, the replicas and their lag for each cluster volume.
+// Also adds a note with the primary, the replicas and their lag for each cluster volume, or a single note if
+// there are more than ten.
 void check_volumes(const Store& store, const std::vector<VolumeSummary>& volumes, DoctorReport& report);
 
 }  // namespace panal

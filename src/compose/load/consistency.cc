@@ -51,7 +51,7 @@ class ConsistencyChecker {
     return out;
   }
 
-  // Fails if the service has neither an image nor a build, or if its build has two Dockerfiles.
+  // Fails if the service has no image, build or provider, or if its build has two Dockerfiles.
   Result<> check_image(const YamlEntry& entry) const {
     const YamlNode& service = entry.value;
     const std::string name = "service \"" + entry.key + "\" ";
@@ -125,7 +125,8 @@ class ConsistencyChecker {
     return {};
   }
 
-  // Each secret or config needs exactly one source of content, unless it is external or has a driver.
+  // Each secret or config may have at most one source of content, and needs one unless it is external or has
+  // a driver.
   Result<> check_content_sources(std::string_view section,
                                  const std::vector<std::string>& source_fields) const {
     const YamlNode* definitions = model_.find(section);

@@ -67,19 +67,19 @@ void add_dependency(YamlNode& service, const std::string& other, bool restart) {
 void add_dependencies(YamlNode& service) {
   for (const std::string_view name : {"network_mode", "ipc", "pid", "uts", "cgroup"}) {
     const std::string shared = service.text_of(name);
-    if (shared.starts_with("service:")) add_dependency(service, shared.substr(8), true);
+    if (shared.starts_with("service:")) add_dependency(service, shared.substr(8), /*restart=*/true);
   }
   if (const YamlNode* links = service.find("links")) {
     // The list is copied, because adding `depends_on` to the service may invalidate the pointer.
     const std::vector<YamlNode> items = links->items;
     for (const YamlNode& link : items)
-      add_dependency(service, link.text.substr(0, link.text.find(':')), true);
+      add_dependency(service, link.text.substr(0, link.text.find(':')), /*restart=*/true);
   }
   if (const YamlNode* sources = service.find("volumes_from")) {
     const std::vector<YamlNode> items = sources->items;
     for (const YamlNode& source : items) {
       if (!source.text.starts_with("container:"))
-        add_dependency(service, source.text.substr(0, source.text.find(':')), false);
+        add_dependency(service, source.text.substr(0, source.text.find(':')), /*restart=*/false);
     }
   }
 }

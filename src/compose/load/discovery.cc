@@ -82,8 +82,8 @@ class FileFinder {
     return fail(Code::kNotFound, "no configuration file provided: not found" + misnamed_file_hint());
   }
 
-  // Returns a hint if the directory has a file with a nearly correct name, such as Docker-Compose.yml or
-  // compose.yaml.txt.
+  // Returns a hint if the working directory has a file with a nearly correct name, such as Docker-Compose.yml
+  // or compose.yaml.txt.
   std::string misnamed_file_hint() const {
     for (const std::string_view name : kDefaultFileNames) {
       std::string capitalized(name), title_case(name), upper_case(name);

@@ -208,7 +208,7 @@ class FileLoader {
       TRY(YamlNode services, load_services(path));
       extended_files_.emplace(path, std::move(services));
     }
-    return resolve_extends(name, extended_files_.at(path), nullptr, path, chain);
+    return resolve_extends(name, extended_files_.at(path), /*earlier=*/nullptr, path, chain);
   }
 
   // Loads the `services` section of a file that `extends` names. Their own `extends` are not resolved yet.

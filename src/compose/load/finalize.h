@@ -14,12 +14,13 @@ struct EnvContext {
   Dialect dialect = Dialect::kCompose;
 };
 // Reads each service's `env_file` and `label_file` into `environment` and `labels`. A variable without a
-// value takes it from `context.variables`.
+// value takes it from `context.variables`. So does a build argument, which is removed if it still has none.
 Result<> resolve_environment(YamlNode& model, const EnvContext& context, const ReadFile& read,
                              SourceFiles& sources);
 // Reads `env_file` into `environment` for the services of one file that is not merged yet. `docker stack
 // deploy` resolves the environment of each file before it merges the files, so a later `env_file` overrides
-// an earlier `environment`.
+// an earlier `environment`. A service with `profiles`, or with a tag such as `!reset` on either field, is
+// left to resolve_environment().
 Result<> resolve_stack_environment(YamlNode& document, const EnvContext& context, const ReadFile& read,
                                    SourceFiles& sources);
 
@@ -27,7 +28,8 @@ Result<> resolve_stack_environment(YamlNode& document, const EnvContext& context
 // dependency.
 void fill_required_defaults(YamlNode& model);
 
-// Fills in resource names, the default network, implicit dependencies and other defaults.
+// Fills in resource names, the default network, implicit dependencies and other defaults. Fails if a legacy
+// field such as `mem_limit` contradicts its counterpart in `deploy`.
 Result<> fill_defaults(YamlNode& model, const std::string& project, const NormalizeContext& paths,
                        SourceFiles& sources);
 

@@ -87,7 +87,8 @@ void merge_entries(YamlNode& base, YamlNode& overlay, const Field& field) {
 // any other value is replaced.
 void merge_any(YamlNode& base, YamlNode& overlay) {
   static constexpr Field kUntypedField{.name = "x-", .type = FieldType::kAny};
-  if (base.is_list() && overlay.is_list()) return merge_string_lists(base, overlay, true);
+  if (base.is_list() && overlay.is_list())
+    return merge_string_lists(base, overlay, /*allow_duplicates=*/true);
   if (!base.is_map() || !overlay.is_map()) {
     base = std::move(overlay);
     return;
@@ -97,6 +98,8 @@ void merge_any(YamlNode& base, YamlNode& overlay) {
     merge_value(index.at(entry.key), std::move(entry.value), kUntypedField);
 }
 
+// Merges one field of the later file into `base`. An untagged null keeps the earlier value, except that it
+// clears a command or an entrypoint.
 void merge_value(YamlNode& base, YamlNode overlay, const Field& field) {
   // A tag on the later value is `!reset` or `!override`, and both discard the earlier value.
   const bool is_replaced = !overlay.tag.empty() || base.is_null() || base.tag == "!reset";
@@ -126,10 +129,10 @@ void merge_value(YamlNode& base, YamlNode overlay, const Field& field) {
     case FieldType::kStringSet:
     case FieldType::kExtraHosts:
     case FieldType::kSshKeys:
-      return merge_string_lists(base, overlay, false);
+      return merge_string_lists(base, overlay, /*allow_duplicates=*/false);
     case FieldType::kStringList:
     case FieldType::kPathList:
-      return merge_string_lists(base, overlay, true);
+      return merge_string_lists(base, overlay, /*allow_duplicates=*/true);
     case FieldType::kAny:
       return merge_any(base, overlay);
     default:

@@ -25,7 +25,8 @@ std::string scalar_identity(const YamlNode& item);
 bool has_same_content(const YamlNode& a, const YamlNode& b);
 // Removes the values that are tagged `!reset`, and clears all other tags.
 void drop_resets(YamlNode& node);
-// Removes fields with empty values, such as `dns: []` and `tty: false`.
+// Removes fields with empty values, such as `dns: []` and `tty: false`. It keeps those that `Field::emit`
+// writes even when empty, such as `init: false`, and most empty objects.
 void omit_empty_fields(YamlNode& node, Fields fields);
 
 }  // namespace panal::compose

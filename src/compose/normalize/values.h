@@ -19,7 +19,8 @@ struct FieldContext {
 Result<> normalize_scalar(YamlNode& node, const FieldContext& ctx);
 // Converts a field to a list of strings. This includes commands, health tests, extra hosts and SSH keys.
 Result<> normalize_string_list(YamlNode& node, const FieldContext& ctx);
-// Converts a map or a list of "KEY=VALUE" to a map of strings that is sorted by key.
+// Converts a map or a list of "KEY=VALUE" to a map of strings that is sorted by key. A key without a value
+// stays null in a kEnvMapping field, and in any field before the merge.
 Result<> normalize_mapping(YamlNode& node, const FieldContext& ctx);
 
 }  // namespace panal::compose

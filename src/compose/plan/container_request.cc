@@ -145,7 +145,8 @@ JsonObject endpoint_request(const YamlNode& attachment, const ContainerParams& p
   return out;
 }
 
-// Sets NetworkMode and Links in `host`, and returns the endpoints.
+// Sets NetworkMode and Links in `host`, and returns the endpoints. A service with neither `network_mode` nor
+// a network gets the mode "none".
 JsonObject add_networks(JsonObject& host, const Project& project, const YamlNode& service,
                         const ContainerParams& params, const ContainerRefsByService& running) {
   const JsonArray links = container_links(project, service, params, running);

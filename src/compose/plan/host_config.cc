@@ -135,10 +135,10 @@ void add_devices(JsonObject& host, const YamlNode& service) {
   }
   JsonArray requests;
   add_device_requests(requests, find_path(service, {"deploy", "resources", "reservations", "devices"}),
-                      false);
+                      /*are_gpus=*/false);
   if (!cdi_names.empty())
     requests.push_back(JsonObject{{"Driver", "cdi"}, {"DeviceIDs", std::move(cdi_names)}});
-  add_device_requests(requests, service.find("gpus"), true);
+  add_device_requests(requests, service.find("gpus"), /*are_gpus=*/true);
   if (!mappings.empty()) host["Devices"] = std::move(mappings);
   if (!requests.empty()) host["DeviceRequests"] = std::move(requests);
 }

@@ -38,9 +38,9 @@ Result<std::vector<InjectedFile>> injected_files(const Project& project, const Y
       }
       file.path = reference.find("target") ? reference.text_of("target") : source;
       if (!file.path.starts_with('/')) file.path = (section == "secrets" ? "/run/secrets/" : "/") + file.path;
-      file.mode = parse_unsigned(reference.text_of("mode"), 8, 0444);
-      file.uid = parse_unsigned(reference.text_of("uid"), 10, 0);
-      file.gid = parse_unsigned(reference.text_of("gid"), 10, 0);
+      file.mode = parse_unsigned(reference.text_of("mode"), /*base=*/8, /*fallback=*/0444);
+      file.uid = parse_unsigned(reference.text_of("uid"), /*base=*/10, /*fallback=*/0);
+      file.gid = parse_unsigned(reference.text_of("gid"), /*base=*/10, /*fallback=*/0);
       out.push_back(std::move(file));
     }
   }

@@ -41,7 +41,8 @@ std::string service_image(const Project& project, const std::string& service);
 std::string service_container_name(const Project& project, const std::string& service, int number);
 
 // Returns the service with its references to other services' namespaces and volumes replaced by container
-// IDs. The config hash covers this form.
+// IDs. The ID is that of the service's first container in `running`, or empty if it has none. The config hash
+// covers this form.
 YamlNode resolve_container_references(const YamlNode& service, const ContainerRefsByService& running);
 
 // Returns the body of POST /containers/create. `service` must come from resolve_container_references().

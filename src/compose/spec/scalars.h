@@ -10,8 +10,8 @@ namespace panal::compose {
 // `is_legacy`.
 std::optional<bool> parse_yaml_bool(std::string_view text, bool& is_legacy);
 
-// Resolves `path` against `base_dir`, or against `home_dir` if it starts with "~". An absolute path stays as
-// it is written, because it is part of the config hash.
+// Resolves `path` against `base_dir`, or against `home_dir` if it is "~" or starts with "~/". An absolute
+// path stays as it is written, because it is part of the config hash.
 std::string resolve_path(std::string_view base_dir, std::string_view path, std::string_view home_dir);
 // Returns the directory part of an absolute path.
 std::string parent_dir(const std::string& path);

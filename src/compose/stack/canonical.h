@@ -10,7 +10,8 @@ namespace panal::compose {
 Json canonical_spec(Json spec);
 
 // Copies the task template and the endpoint spec of `current` to `request` if they differ only in notation,
-// because the swarm would otherwise replace the tasks. Both must refer to networks by name.
+// because the swarm would otherwise replace the tasks. The image and its platforms may differ, and `request`
+// keeps its own. Both specs must refer to networks by name.
 void preserve_notation(const Json& current, JsonObject& request);
 
 // The swarm stores the ID of a network where the file has its name. Returns the spec with each ID in `names`

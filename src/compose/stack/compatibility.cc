@@ -69,7 +69,7 @@ constexpr size_t kMaxListedPorts = 10;  // per service, in the warning about hos
 
 // Returns whether `network_mode` has a value that a swarm service cannot have, such as "service:db". Only
 // "host" and "none" are supported.
-bool shares_network_namespace(const YamlNode& service) {
+bool has_unsupported_network_mode(const YamlNode& service) {
   const std::string mode = service.text_of("network_mode");
   return !mode.empty() && mode != "host" && mode != "none";
 }
@@ -119,7 +119,7 @@ std::vector<std::string> rejected_stack_fields(const Project& project) {
     if (project.dialect == Dialect::kStack) continue;
     if (const auto privileges = stack_privileges(project, service.value); !privileges)
       out.push_back(path + "security_opt: " + privileges.error().message);
-    if (shares_network_namespace(service.value))
+    if (has_unsupported_network_mode(service.value))
       out.push_back(path +
                     "network_mode: tasks cannot share namespaces; only \"host\" and \"none\" are supported");
   }

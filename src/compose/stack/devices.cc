@@ -81,7 +81,8 @@ const YamlNode* find_value(const YamlNode& service, const DeviceField& field) {
   return value;
 }
 
-// Whether the node's settings allow the request, even if the devices are not present.
+// Whether the node's settings allow the request, even if the devices are not present. Cgroup rules are not
+// checked.
 bool allows(const DeviceOffer& node, const TaskDevices& request) {
   return (node.privileged || !request.privileged) &&
          std::ranges::all_of(request.paths,

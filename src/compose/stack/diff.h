@@ -11,7 +11,8 @@ struct FieldChange {
 };
 
 // Both arguments are service specs in the format of the Docker API. `before` must be fetched without
-// `insertDefaults`.
+// `insertDefaults`. A zero or empty value counts as absent, so adding `stop_grace_period: 0s` is not
+// reported.
 std::vector<FieldChange> diff_service_specs(const Json& before, const Json& after);
 
 }  // namespace panal::compose

@@ -7,7 +7,8 @@
 namespace panal::compose {
 namespace {
 
-// Converts an entry such as "/directory:size=1m,mode=700".
+// Converts an entry such as "/directory:size=1m,mode=700". Options other than size, mode, exec, noexec, ro
+// and rw are dropped without a warning.
 Result<JsonObject> convert_short_tmpfs(const std::string& text) {
   const size_t colon = text.find(':');
   const auto invalid = [&](const std::string& option, const std::string& expected) {

@@ -50,7 +50,8 @@ void shorten_devices(YamlNode& devices) {
   }
 }
 
-// The short syntax is a list of names, each of which implies the condition service_started.
+// The short syntax is a list of names, each of which implies the condition service_started. Only the
+// conditions decide whether it is used, so `required` and `restart` are lost.
 void shorten_dependencies(YamlNode& dependencies) {
   const auto is_plain = [](const YamlEntry& entry) {
     return entry.value.text_of("condition") == "service_started";

@@ -61,7 +61,8 @@ struct CdiDevices {
   // priority define is omitted and reported in `conflicts` for both.
   std::map<std::string, const CdiSpec*> by_name(
       std::map<std::string, std::vector<std::string>>* conflicts = nullptr) const;
-  // Merges the edits of the devices with these qualified names. Fails if a name is unknown.
+  // Merges the edits of the devices with these qualified names. Fails if a name is unknown or ambiguous, or
+  // if the edits use an unsupported field.
   Result<OciEdits> edits(const std::vector<std::string>& names) const;
 };
 

@@ -14,8 +14,8 @@ std::vector<std::string> health_check_command(const ContainerConfig& config);
 Duration health_check_timeout(const Container& c);
 // Returns the time from `now` to the next probe.
 Duration next_health_check_delay(const Container& c, WallTime now);
-// Updates the health status as Docker does: it is "starting" until the first success, and failures during the
-// start period do not count.
+// Updates the health status as Docker does: a success makes it "healthy", and `retries` consecutive failures
+// make it "unhealthy". Failures during the start period count only after the first success.
 void record_health_result(Container& c, const HealthResult& result);
 
 }  // namespace panal

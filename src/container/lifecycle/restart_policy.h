@@ -16,7 +16,8 @@ enum class Trigger { kExit, kDaemonStart };
 // at kDaemonStart, because the command itself starts the container otherwise.
 bool should_restart(const Container& c, Trigger trigger);
 // Moves a container whose run has exited, or whose start has failed, to restarting or exited, and counts the
-// restart. A run that the host or the daemon interrupted is not counted.
+// restart. A run that the host or the daemon interrupted is not counted. A restart also sets the desired
+// state to kRunning.
 void apply_restart_policy(Container& c, Trigger trigger);
 
 // Returns the delay before the next restart. As in Docker, it starts at 100 ms and doubles up to one minute.
@@ -27,8 +28,9 @@ bool was_stable_run(const Container& c);
 // Returns whether the container must survive a power loss. Containers with --rm, build containers and swarm
 // tasks need not.
 bool is_durable(const Container& c);
-// Returns whether the container may start by itself after a reboot. If so, a command must sync its change of
-// the desired state before it responds.
+// Returns whether the container is durable and has a restart policy, whatever its current state. If so, it
+// may start by itself after a reboot, and a command must sync its change of the desired state before it
+// responds.
 bool restarts_after_reboot(const Container& c);
 
 // Returns the IDs or names of the containers that must run before this one can start.

@@ -190,7 +190,8 @@ Result<> Step::on(const ProcessStarted&) {
 }
 
 // A failed automatic restart is retried according to the policy, and so is a failed `docker restart` of a
-// running container. After any other failure, the container returns to its previous state.
+// running container. After any other failure, the container returns to its previous state. An --rm container
+// is removed after any failed start.
 Result<> Step::on(const StartFailed& input) {
   const bool was_restart =
       input.state.phase == Phase::kRestarting || memory().desired_before_start == DesiredState::kRestart;
@@ -278,7 +279,7 @@ Result<> Step::on(const KillRequested& input) {
   // SIGKILL and the stop signal count as a manual stop, so the restart policy does not undo them.
   if (terminates) set_desired_state(DesiredState::kStopped);
   // The signal must be delivered: unlike a stop, a kill reports a failure to the client.
-  send_signal({signal, true});
+  send_signal({.signal = signal, .must_succeed = true});
   if (terminates && phase() == Phase::kPaused) then(Unfreeze{});
   if (signal == kSigkill) await_exit_after_sigkill("kill");
   return {};
@@ -317,7 +318,7 @@ Result<> Step::on(const Frozen&) {
 Result<> Step::on(const UnpauseRequested&) {
   if (state() != State::kPaused) return fail(Code::kConflict, "Container " + stored_.id + " is not paused");
   // The unfreeze is `requested`, so a failure is reported and a success emits "unpause".
-  then(Unfreeze{true});
+  then(Unfreeze{.requested = true});
   return {};
 }
 
@@ -453,7 +454,7 @@ Result<> Step::on(const FoundRunning& input) {
   }
   // The commit that paused the container has ended with the previous daemon. The unfreeze counts as
   // requested, so that it clears `paused_for_commit` and emits "unpause".
-  if (input.frozen && stored_.paused_for_commit) then(Unfreeze{true});
+  if (input.frozen && stored_.paused_for_commit) then(Unfreeze{.requested = true});
   return {};
 }
 

@@ -4,7 +4,8 @@
 //
 // Invariant: the intent is stored before any step that cannot be undone. The desired state precedes a signal
 // or a deletion, the run precedes the start of its process, and the exit precedes the teardown, which deletes
-// conmon's exit file. Only commands change the desired state, never an exit, a timer or a shutdown.
+// conmon's exit file. Only commands, the removal of an --rm container and the daemon's startup change the
+// desired state. Any other exit, a timer or a shutdown leaves it unchanged.
 //
 //   created, exited, restarting --start--> starting --> running <--> paused
 //   running, paused --stop--> stopping

@@ -22,7 +22,8 @@ struct RuntimeSetting {
   RuntimeOptions options;
 };
 
-// Validates the runtimes and fills in `runtime_programs`.
+// Validates the runtimes and fills in `runtime_programs`. It adds warnings for settings without effect, and
+// resets `default_runtime` to the built-in one if it names an NVIDIA runtime that is not installed.
 Result<> resolve_runtimes(DaemonOptions& options);
 
 }  // namespace panal

@@ -18,7 +18,7 @@ struct LintWarning {
 
 // The settings from "# check=skip=A,B;error=true" or the build argument BUILDKIT_DOCKERFILE_CHECK.
 struct LintOptions {
-  std::set<std::string> skip;          // "all" skips every rule
+  std::set<std::string> skip;          // "all" skips every rule that is not experimental
   std::set<std::string> experimental;  // experimental rules to enable, or "all"
   bool error = false;                  // a warning fails the build
 };

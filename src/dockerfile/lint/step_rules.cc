@@ -12,7 +12,8 @@ namespace panal {
 
 namespace {
 
-// Returns whether one of the underscore-separated words of the name suggests a secret.
+// Returns whether one of the underscore-separated words of the name suggests a secret, and none marks it as
+// harmless, as in PUBLIC_KEY or PASSWORD_FILE.
 bool is_secret_name(const std::string& name) {
   static const std::set<std::string> kSecret = {"apikey",   "auth",  "credential", "credentials", "key",
                                                 "password", "pword", "passwd",     "secret",      "token"};
@@ -302,7 +303,7 @@ void StepChecks::check_copy(const Instruction& instruction) {
     // --from does not expand variables.
     if (flag != "from") (void)expand(instruction, value);
   for (const auto& heredoc : instruction.heredocs)
-    if (heredoc.expand) (void)expand(instruction, heredoc.content, true);
+    if (heredoc.expand) (void)expand(instruction, heredoc.content, /*is_heredoc=*/true);
   for (const auto& word : instruction.args) {
     if (std::ranges::find(instruction.heredocs, word, &Heredoc::token) != instruction.heredocs.end())
       continue;

@@ -22,8 +22,7 @@ Task<Result<>> ContainerAdopter::run(std::optional<int> stop_within_seconds) {
   // The container of a build step never outlives the daemon that ran the build.
   for (const auto& live : containers) {
     if (!live->record.is_build_step || live->removed) continue;
-    // The removal is forced and includes the anonymous volumes.
-    if (auto removed = co_await deps_.lifecycle.remove(live, true, true); !removed)
+    if (auto removed = co_await deps_.lifecycle.remove(live, /*force=*/true, /*volumes=*/true); !removed)
       log::warn("failed to remove a leftover build container",
                 {{"container", live->record.id}, {"error", removed.error().message}});
   }

@@ -27,6 +27,7 @@ class ContainerAdopter {
 
   // Adopts all containers and begins to watch for exits. It fails only if it cannot watch for them. With
   // `stop_within_seconds` (live-restore is off), it stops the containers that a killed daemon left running.
+  // It also removes leftover build containers, and starts removing files that have no record.
   Task<Result<>> run(std::optional<int> stop_within_seconds);
 
  private:

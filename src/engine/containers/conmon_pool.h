@@ -49,7 +49,9 @@ class ConmonPool {
   // Returns the ID for a new container. If the spare is of this kind, the container takes over the spare and
   // its ID. Otherwise the ID is random.
   std::string new_container_id(const ConmonKind& kind);
-  // Launches conmon for a new container whose directory exists. Errors are reported by the start.
+  // Launches conmon for a new container whose directory exists, unless it has taken over the spare or the
+  // pool is full. That conmon exits if no start follows within kCreatedIdleTimeout. Errors are reported by
+  // the start.
   void on_container_created(const std::string& id, const ConmonKind& kind);
   // Returns the container's idle conmon, or launches one.
   Result<std::unique_ptr<Conmon>> acquire(const std::string& id, const ConmonKind& kind);
@@ -75,6 +77,7 @@ class ConmonPool {
   void on_container_exited(const std::string& container);
   std::string exec_dir(const std::string& id) const { return execs_dir_ + "/" + id.substr(0, 24); }
   void shutdown();
+  // Returns whether no cleanup of a dropped spare is in progress. Idle conmon processes do not affect it.
   bool is_idle() const { return scope_.size() == 0; }
 
  private:

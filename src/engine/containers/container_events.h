@@ -16,7 +16,8 @@ class ContainerEvents {
   ContainerEvents(Loop& loop, Events& events, Observer observer)
       : loop_(loop), events_(events), observer_(std::move(observer)) {}
 
-  // Adds the container's name, image and labels to `attributes`.
+  // Publishes an event with the container's name, image and labels added to `attributes`. It publishes
+  // nothing for the ingress proxy.
   void emit(const Container& c, std::string action, std::map<std::string, std::string> attributes = {}) {
     constexpr size_t kMaxActionLength = 4096;  // an exec command can be long, and many events are buffered
     if (c.is_ingress_proxy) return;            // Clients do not see this container in lists either.

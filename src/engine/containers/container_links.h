@@ -19,7 +19,8 @@ class ContainerLinks final : public LinkResolver {
 
   ContainerLinks(const Records& records, const Networks& networks) : records_(records), networks_(networks) {}
 
-  // Rewrites the links of a new container in the form that inspect shows: "/db:/web/alias".
+  // Rewrites the links of a new container in the form that inspect shows: "/db:/web/alias". A missing target
+  // is an error on the default bridge. On other networks, its link stays as written.
   Result<> resolve(Container& c) const;
   // As in Docker, a container starts only if its link targets on the default bridge are running. Other
   // networks do not require that.

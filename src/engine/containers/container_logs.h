@@ -43,11 +43,13 @@ class ContainerLogs {
   void start(const LivePtr& live);
   // Resumes the work for a container that was found running at daemon startup.
   void adopt(const LivePtr& live);
-  // Completes the log of a stopped container, which the previous daemon may have left unfinished.
+  // Starts converting or forwarding, in the background, what the previous daemon may have left of a stopped
+  // container's log.
   void finish(const LivePtr& live);
   // Called after conmon has started a new file.
   void on_rotated(const LivePtr& live);
-  // Waits until nothing writes to the container's directory any more, so that it can be removed.
+  // Waits for the compression and the conversion in progress, so that the container's directory can be
+  // removed. It does not wait for log forwarding.
   Task<void> wait_until_idle(LivePtr live);
   void shutdown() { stopping_ = true; }
   bool is_idle() const { return scope_.size() == 0; }

@@ -81,7 +81,7 @@ Task<Result<>> ContainerNetworking::set_up(LivePtr live, Container& draft) {
 Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
   Networks& networks = deps_.networks;
   int index = 0;
-  DefaultRoutes missing_routes{true, true};
+  DefaultRoutes missing_routes{.ipv4 = true, .ipv6 = true};
   bool needs_egress = false;  // an overlay network has no gateway
   for (const auto& name : networks.registry().gateway_order(draft)) {
     // The daemon's settings can disable the default bridge, whose containers then get no interface on it.
@@ -90,10 +90,10 @@ Task<Result<>> ContainerNetworking::create_interfaces(Container& draft) {
     CO_TRYV(co_await networks.endpoints().connect(draft, name, endpoint, index++, missing_routes));
     const Network* network = networks.find(name).value_or(nullptr);
     if (!network) continue;
-    // The last argument selects IPv6. On the ingress network, the mesh provides the IPv4 default route.
-    if (!default_gateway_of(*network, endpoint, false).empty() || network->ingress)
+    // On the ingress network, the mesh provides the IPv4 default route.
+    if (!default_gateway_of(*network, endpoint, /*ipv6=*/false).empty() || network->ingress)
       missing_routes.ipv4 = false;
-    if (!default_gateway_of(*network, endpoint, true).empty()) missing_routes.ipv6 = false;
+    if (!default_gateway_of(*network, endpoint, /*ipv6=*/true).empty()) missing_routes.ipv6 = false;
     needs_egress |= network->driver == "overlay" && !network->internal;
   }
   // The egress bridge (docker_gwbridge) provides the default route that no other network has provided.
@@ -129,9 +129,9 @@ Task<void> ContainerNetworking::tear_down(Container& draft) {
   if (!has_own_network_namespace(draft)) co_return;
   co_await networks.ports().unpublish(std::exchange(draft.ports, {}));
   int index = 0;
-  // The argument `true` says that the namespace is about to be removed.
   for (auto& [name, endpoint] : draft.networks)  // removing the namespace removes any interface that remains
-    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index++, true);
+    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index++,
+                                                   /*namespace_removed=*/true);
   // The start added the egress bridge for a default route, and the next start adds it again if needed. The
   // entry stays if it was requested at the creation: by the agent for a task, or with --network.
   if (!draft.managed_by_swarm && draft.host.network_mode != kEgressBridge)
@@ -252,7 +252,7 @@ Task<Result<>> ContainerNetworking::connect_running(LivePtr live, std::string na
   } else {
     // The client gets the original error, which a failure of the rollback would only hide.
     draft.networks.erase(name);
-    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index, false);
+    (void)co_await networks.endpoints().disconnect(draft, name, endpoint, index, /*namespace_removed=*/false);
     (void)co_await reconcile(live, draft, Records::Write::kImmediate);
     store_best_effort(live, draft);
   }
@@ -288,7 +288,8 @@ Task<void> ContainerNetworking::disconnect_running(LivePtr live, std::string nam
   Container draft = live->record;
   Endpoint endpoint = std::move(draft.networks.extract(name).mapped());
   // The address is released even if the interface cannot be removed, which then ends with the namespace.
-  (void)co_await deps_.networks.endpoints().disconnect(draft, name, endpoint, endpoint.index, false);
+  (void)co_await deps_.networks.endpoints().disconnect(draft, name, endpoint, endpoint.index,
+                                                       /*namespace_removed=*/false);
   if (auto reconciled = co_await reconcile(live, draft, Records::Write::kImmediate); !reconciled)
     log::warn("failed to update the container's network configuration after a disconnect",
               {{"container", draft.id}, {"error", reconciled.error().message}});

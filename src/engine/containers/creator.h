@@ -1,6 +1,7 @@
 // Turns a create request into a stored container: validates it, merges the image's configuration, and selects
-// the name, networks and mounts. A failed creation leaves nothing behind. One that a crash interrupts leaves
-// no partial container, only files and volumes that no container uses.
+// the name, networks and mounts. A failed creation leaves nothing behind, except that the container remains
+// if only the final sync fails. A creation that a crash interrupts leaves no partial container, only files
+// and volumes that no container uses.
 #pragma once
 #include "engine/containers/conmon_pool.h"
 #include "engine/containers/container_events.h"
@@ -44,7 +45,7 @@ class ContainerCreator {
                                     std::optional<ImagePlatform> platform);
 
  private:
-  // These complete the record without any side effect.
+  // These complete the record and create nothing that needs a rollback.
   Result<> configure(Container& c, const std::optional<ImagePlatform>& platform,
                      std::vector<std::string>& warnings);
   Result<> apply_image(Container& c, const std::optional<ImagePlatform>& platform);

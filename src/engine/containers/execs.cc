@@ -189,7 +189,7 @@ Task<Result<Execs::ProbeResult>> Execs::run_internal_command(LivePtr live, ExecC
   CO_TRY(const ExecPtr exec, create(live, std::move(config), {.out = true, .err = true}));
   exec->is_internal_command = true;
   // The probe is not detached, because its output is part of the result.
-  const auto process = co_await start(exec, false);
+  const auto process = co_await start(exec, /*detach=*/false);
   if (!process) {
     forget(*live, exec->id);
     co_return fail(process.error());
