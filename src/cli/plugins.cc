@@ -107,7 +107,7 @@ Result<int> run_until_exit(const std::string& program, std::vector<std::string> 
 
 void run_plugin(const std::string& name, std::vector<std::string> args, const client::Config& config) {
   // The name becomes part of a path, so it must be a plain file name of at least one character.
-  const std::string program = is_valid_name(name, 1) ? find_plugin(name, config) : "";
+  const std::string program = is_valid_name(name, /*min_length=*/1) ? find_plugin(name, config) : "";
   if (program.empty()) return;
   std::error_code error;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", error);

@@ -119,8 +119,8 @@ static void add_certificates(const Config& config, const ConnectionOptions& opti
     return is_required || exists(path) ? path : "";
   };
   address.ca = find_file(options.ca, "ca.pem", address.verify);
-  address.certificate = find_file(options.certificate, "cert.pem", false);
-  address.key = find_file(options.key, "key.pem", false);
+  address.certificate = find_file(options.certificate, "cert.pem", /*is_required=*/false);
+  address.key = find_file(options.key, "key.pem", /*is_required=*/false);
 }
 
 Result<Address> resolve_address(const Config& config, const ConnectionOptions& options) {

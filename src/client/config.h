@@ -61,6 +61,7 @@ std::vector<std::string> to_command_line_flags(const Config& config, const Conne
 // Returns "default" if no context is selected.
 std::string current_context(const Config& config, const ConnectionOptions& options);
 // Adds the missing scheme: tcp:// for "host:2375", or unix:// for a path. An unsupported scheme is an error.
+// An empty host stays empty, or becomes tcp://localhost:2376 with `tls`.
 Result<std::string> normalize_host(const std::string& host, bool tls);
 
 }  // namespace panal::client

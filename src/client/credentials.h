@@ -19,6 +19,7 @@ std::string registry_key(std::string_view server);
 
 // Returns empty credentials if none are stored for the registry.
 Result<Credentials> load_credentials(const Config& config, const std::string& registry);
+// These two also save config.json, even if a credential helper keeps the credentials.
 Result<> store_credentials(Config& config, const std::string& registry, const Credentials& credentials);
 Result<> erase_credentials(Config& config, const std::string& registry);
 // Reports whether the registry's credentials go to config.json instead of a credential helper.

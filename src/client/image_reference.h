@@ -14,7 +14,8 @@ struct ImageReference {
 ImageReference split_reference(const std::string& text);
 // Like split_reference(), for the name that a command gives to an image. Such a name cannot have a digest.
 Result<ImageReference> split_new_image_name(const std::string& text);
-// Adds the implied "docker.io/" and "library/" prefixes.
+// Adds the implied "docker.io/" and "library/" prefixes. A name that has a registry is unchanged, even
+// "docker.io/alpine".
 std::string qualify_repository(const std::string& repository);
 
 }  // namespace panal::client

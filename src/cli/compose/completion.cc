@@ -30,7 +30,8 @@ std::set<std::string> completions(const std::vector<std::string>& arguments, con
   std::string ignored_notices;
   const bool wants_flags = last.starts_with('-');
   // Parsing stops at the first positional argument, which is the subcommand.
-  const auto global = cli::parse_args(arguments, std::array{global_flags()}, true, ignored_notices);
+  const auto global =
+      cli::parse_args(arguments, std::array{global_flags()}, /*stop_at_positional=*/true, ignored_notices);
   if (!global) return out;
   if (global->positional.empty()) {
     if (wants_flags) return cli::flag_names(std::array{global_flags()});

@@ -141,7 +141,8 @@ static Result<> apply_global_flags(const Args& global, CommandContext& ctx) {
 int run_compose(Context base, const std::vector<std::string>& argv) {
   std::string notes;
   // Parsing stops at the first positional argument, which is the subcommand.
-  const auto global = cli::parse_args(argv, std::array{cli::Flags(kGlobalFlags)}, true, notes);
+  const auto global =
+      cli::parse_args(argv, std::array{cli::Flags(kGlobalFlags)}, /*stop_at_positional=*/true, notes);
   if (!global) return fail_with_message(global.error().message);
   const bool wants_version = global->get_bool("version");
   if (!wants_version && (global->positional.empty() || global->get_bool("help"))) {

@@ -67,7 +67,7 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
     stream_options.signals = SignalPipe::Set::kAll;
     stream_options.on_signal = make_signal_forwarder(session, options.id);
   }
-  if (options.has_tty) stream_options.on_resize = [&] { resize_tty(resize, 1); };
+  if (options.has_tty) stream_options.on_resize = [&] { resize_tty(resize, /*attempts=*/1); };
 
   const bool has_streams = options.attach_stdin || options.attach_stdout || options.attach_stderr;
   const client::AttachStreams streams{.attach_stdin = options.attach_stdin,
@@ -82,9 +82,9 @@ Result<int> attach_and_wait(Session& session, const AttachOptions& options) {
   if (options.start) TRYV(containers.start(options.id));
   if (options.has_tty && ::isatty(1)) {
     // For a container that is already running, the client first sends a size that is one row and column too
-    // large. It then sends the real size, in up to 10 attempts.
-    if (!options.start) resize_tty(resize, 1, 1);  // A size change makes full-screen programs redraw.
-    resize_tty(resize, 10);
+    // large, because a size change makes full-screen programs redraw.
+    if (!options.start) resize_tty(resize, /*attempts=*/1, /*extra=*/1);
+    resize_tty(resize, /*attempts=*/10);
   }
 
   if (has_streams) {

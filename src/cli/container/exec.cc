@@ -61,9 +61,9 @@ Result<int> exec_in_container(Session& session) {
   const TtyResizer resize = [&](int rows, int columns) { return execs.resize(id, rows, columns); };
   StreamOptions stream_options{
       .send_stdin = attach_stdin, .has_tty = has_tty, .detach_keys = has_tty ? keys : ""};
-  if (has_tty) stream_options.on_resize = [&] { resize_tty(resize, 1); };
+  if (has_tty) stream_options.on_resize = [&] { resize_tty(resize, /*attempts=*/1); };
   // The process may still be starting, so the first resize gets 10 attempts.
-  if (has_tty && ::isatty(1)) resize_tty(resize, 10);
+  if (has_tty && ::isatty(1)) resize_tty(resize, /*attempts=*/10);
   TRY(const StreamEnd stream_end, relay_streams(std::move(stream), stream_options));
   if (stream_end == StreamEnd::kDetached) return fail(Code::kCancelled, "read escape sequence");
   return wait_for_exec_exit(execs, id);

@@ -328,7 +328,7 @@ Result<int> import_context(Session& session) {
   // place.
   const std::string temp_dir = session.config.dir() + "/contexts/import-" + std::to_string(::getpid());
   TRYV(make_dirs(temp_dir));
-  auto result = extract_tar(in.get(), temp_dir, "", "", /*preserve_owner=*/false);
+  auto result = extract_tar(in.get(), temp_dir, /*archive_root=*/"", /*name=*/"", /*preserve_owner=*/false);
   const auto text = read_file(temp_dir + "/meta.json");
   const auto meta = text ? parse_json(*text) : fail(text.error());
   if (result && meta && meta->is_object()) {

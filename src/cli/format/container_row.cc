@@ -32,8 +32,8 @@ std::string format_port_run(const PortGroup& group, PortRun run) {
   return (ip.empty() ? ports : format_ip_prefix(ip) + ports + "->" + ports) + "/" + protocol;
 }
 
-// Returns the image reference without its digest. The daemon reports the image ID if the tag no longer refers
-// to that image.
+// Returns the image reference without its digest, or a short image ID; `no_trunc` keeps either whole. The
+// daemon reports the image ID if the tag no longer refers to that image.
 std::string format_image(const client::ContainerSummary& container, bool no_trunc) {
   const std::string& image = container.image;
   if (image.empty()) return "<no image>";

@@ -65,7 +65,8 @@ Result<int> wait_unless_detached(Session& session, const std::string& id) {
 }
 
 // Reads the service's spec, edits it and writes it back, and returns the service's ID. As in the Docker CLI,
-// a concurrent update is an error.
+// a concurrent update is an error. For `service rollback` and --rollback, it requests a rollback, and the
+// daemon ignores the spec.
 Result<std::string> update_spec(Session& session, const std::string& name,
                                 const std::function<Result<>(JsonObject&)>& edit) {
   TRY(const client::ServiceInfo service, session.client.services().inspect(name));

@@ -38,7 +38,8 @@ struct ServiceProgress {
   bool is_job = false;
   bool has_no_tasks = false;  // A global service has no task on any node.
 
-  // After a scale-down, the service is complete only when the surplus tasks are gone.
+  // After a scale-down, the service is complete once the surplus tasks are no longer desired to run. They may
+  // still be stopping.
   bool is_complete() const { return is_job ? running >= desired : running == desired; }
 };
 

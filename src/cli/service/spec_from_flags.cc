@@ -120,7 +120,7 @@ static Result<> set_container_spec(const Args& args, JsonObject& container) {
 }
 
 // Applies --replicas and --max-concurrent to the mode that the spec already has.
-static Result<> set_mode(const Args& args, JsonObject& spec) {
+static Result<> set_replica_counts(const Args& args, JsonObject& spec) {
   JsonObject& mode = ensure_object(spec, "Mode");
   if (args.has("replicas")) {
     if (mode.contains("Global") || mode.contains("GlobalJob"))
@@ -158,7 +158,7 @@ Result<> apply_scalar_flags(const Args& args, JsonObject& spec) {
   }
   // Incrementing the counter changes the task spec, which makes the orchestrator replace all tasks.
   if (args.get_bool("force")) task["ForceUpdate"] = int_at(Json(task), {"ForceUpdate"}) + 1;
-  return set_mode(args, spec);
+  return set_replica_counts(args, spec);
 }
 
 }  // namespace panal::cli

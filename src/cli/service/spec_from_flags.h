@@ -10,9 +10,11 @@ namespace panal::cli {
 JsonObject& ensure_object(JsonObject& parent, std::string_view key);
 JsonArray& ensure_array(JsonObject& parent, std::string_view key);
 
-// Applies the single-valued flags that `create` and `update` share.
+// Applies the single-valued flags of `create` and `update`, such as --replicas and --force, as well as
+// --log-opt.
 Result<> apply_scalar_flags(const Args& args, JsonObject& spec);
-// Applies the list flags, such as --env for `create`, and --env-add and --env-rm for `update`.
+// Applies the list flags, such as --env for `create`, and --env-add and --env-rm for `update`. It also
+// applies the device flags and --privileged, for which it asks the daemon whether it supports them.
 Result<> apply_list_flags(Session& session, JsonObject& spec);
 // Applies the flags for networks, secrets and configs, asking the daemon for their IDs.
 Result<> apply_reference_flags(Session& session, JsonObject& spec);
@@ -23,7 +25,8 @@ struct ImageResolveOptions {
   bool query_registry = true;
   bool send_credentials = false;  // sends the user's registry credentials
 };
-// Sets the image, adding its digest and platforms if the registry provides them.
+// Sets the image, adding its digest and platforms if the registry provides them. A failed registry query only
+// calls `warn`.
 Result<> set_image(const ImageResolveOptions& options, const std::string& image, JsonObject& spec,
                    const std::function<void(const std::string&)>& warn);
 // Sets the image as --no-resolve-image and --with-registry-auth specify.

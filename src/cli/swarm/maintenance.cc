@@ -119,7 +119,7 @@ Result<int> restore_swarm(Session& session) {
 }
 
 // Prints or sets the swarm label that holds the desired number of managers. The count 0 removes the label.
-Result<int> set_managers(Session& session) {
+Result<int> show_or_set_manager_count(Session& session) {
   constexpr const char* kLabel = "panal.managers";
   TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
   if (session.args.positional.empty()) {
@@ -176,7 +176,7 @@ CommandTable swarm_maintenance_commands() {
        "[COUNT]",
        "Show or set the number of managers that the swarm maintains automatically (0 turns this off)",
        {},
-       set_managers},
+       show_or_set_manager_count},
       {"secret update",
        "",
        "SECRET FILE|-",

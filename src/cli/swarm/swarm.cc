@@ -248,17 +248,17 @@ Result<> update_swarm_spec(const Session& session, const std::function<Result<>(
   return session.client.swarm().update(swarm, spec);
 }
 // Replaces a join token or the unlock key. The API does this as part of an update, which needs a spec.
-Result<> rotate_secret(const Session& session, client::SwarmRotation rotation) {
+Result<> rotate_token_or_unlock_key(const Session& session, client::SwarmRotation rotation) {
   TRY(const client::SwarmInfo swarm, session.client.swarm().inspect());
   return session.client.swarm().update(swarm, spec_without_transport(swarm), rotation);
 }
 
-Result<int> show_join_token(Session& session) {
+Result<int> show_or_rotate_join_token(Session& session) {
   const std::string role = session.args.positional[0];
   if (role != "worker" && role != "manager") return fail(Code::kInvalid, "unknown role " + role);
   if (session.args.get_bool("rotate")) {
-    TRYV(rotate_secret(session, role == "manager" ? client::SwarmRotation::kManagerToken
-                                                  : client::SwarmRotation::kWorkerToken));
+    TRYV(rotate_token_or_unlock_key(session, role == "manager" ? client::SwarmRotation::kManagerToken
+                                                               : client::SwarmRotation::kWorkerToken));
     if (!session.args.get_bool("quiet")) std::printf("Successfully rotated %s join token.\n\n", role.c_str());
   }
   return print_join_command(session, role, session.args.get_bool("quiet"));
@@ -289,9 +289,9 @@ Result<int> update_swarm(Session& session) {
   return 0;
 }
 
-Result<int> show_unlock_key(Session& session) {
+Result<int> show_or_rotate_unlock_key(Session& session) {
   if (session.args.get_bool("rotate")) {
-    TRYV(rotate_secret(session, client::SwarmRotation::kUnlockKey));
+    TRYV(rotate_token_or_unlock_key(session, client::SwarmRotation::kUnlockKey));
     if (!session.args.get_bool("quiet")) std::puts("Successfully rotated manager unlock key.\n");
   }
   TRY(const std::string key, fetch_unlock_key(session));
@@ -369,7 +369,7 @@ CommandTable swarm_commands() {
        "(worker|manager)",
        "Show or rotate the token that new nodes need to join",
        {kJoinTokenFlags},
-       show_join_token},
+       show_or_rotate_join_token},
       {"swarm update",
        "",
        "",
@@ -383,7 +383,7 @@ CommandTable swarm_commands() {
        "",
        "Show or rotate the key that unlocks managers",
        {kUnlockKeyFlags},
-       show_unlock_key},
+       show_or_rotate_unlock_key},
   };
   return kCommands;
 }

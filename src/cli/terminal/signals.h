@@ -6,7 +6,8 @@
 namespace panal::cli {
 
 // Catches a set of signals for its lifetime, and makes fd() readable when one arrives. All instances share
-// one pipe, so each also delivers the signals of the others.
+// one pipe, so each also delivers the signals of the others. The destructor restores the default actions, not
+// the previous handlers.
 class SignalPipe {
  public:
   enum class Set {

@@ -14,10 +14,10 @@ bool output_pipe_broke();
 // Whether the reader of standard output has closed its end. Compose polls this while it follows logs, because
 // silent containers cause no write that would fail.
 bool stdout_is_closed();
-// Flushes standard output. If that or an earlier write failed, the process exits: by SIGPIPE if the reader
-// is gone, otherwise with a message and exit code 1.
+// Flushes standard output. If that or an earlier write failed, the process exits: by SIGPIPE if the reader is
+// gone, otherwise with a message and exit code 1. A closed descriptor (EBADF) is not a failure.
 void flush_or_exit();
-// Like write_output(), but a failure exits as in flush_or_exit().
+// Like write_output(), but any failure, including EBADF, exits as in flush_or_exit().
 void write_or_exit(int fd, std::string_view data);
 // Terminates the process as the default action of SIGPIPE does.
 [[noreturn]] void exit_by_sigpipe();

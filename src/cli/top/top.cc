@@ -108,7 +108,7 @@ Result<int> run_cluster_top(Session& session) {
   ViewPoller poller(session.client, wake_pipe[1]);
   const SignalPipe signals(SignalPipe::Set::kInterrupts);
   const SignalPipe resizes(SignalPipe::Set::kResize);
-  RawTerminal raw(true);
+  RawTerminal raw(/*enable=*/true);
   std::fputs(kEnterAlternateScreen, stdout);
   SortOrder order = SortOrder::kName;
   for (bool keep_running = true; keep_running;) {

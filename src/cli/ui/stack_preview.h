@@ -7,7 +7,8 @@ namespace panal::cli {
 
 // Returns objects {act, kind, name}. A new service also has `image`, and an updated one has `changes`, a list
 // of {field, before, after}. `act` is "create", "update", "keep", "remove" (applies only with pruning) or
-// "stuck", which is a config whose content the daemon would refuse to change.
+// "stuck", which is a config whose content the daemon would refuse to change. An existing secret is always
+// "keep", because the API does not return its content.
 Result<JsonArray> preview_deployment(const compose::Context& ctx, const compose::Project& project,
                                      const compose::MessageSink& warn);
 

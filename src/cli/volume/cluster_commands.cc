@@ -80,7 +80,9 @@ Result<int> show_status(Session& session) {
          {"Primary", volume.primary},
          {"Replicas", format_replicas(volume.replicas)},
          // The state is "unknown" while the manager has no report from the node that holds the volume.
-         {"Size", volume.state == "unknown" ? "N/A" : format_size(static_cast<double>(volume.size_bytes), 3)},
+         {"Size", volume.state == "unknown"
+                      ? "N/A"
+                      : format_size(static_cast<double>(volume.size_bytes), /*digits=*/3)},
          {"State", volume.state}});
   sort_rows(rows);
   const ListSpec list_spec{.go_type = "*volume.statusContext",

@@ -18,7 +18,8 @@ struct ProjectState {
   }
 };
 // Loads the project and lists its containers. It takes the positional arguments as service names, which
-// enables their profiles.
+// enables their profiles. It warns if the project has no containers but is deployed as a stack, unless
+// --swarm is set.
 Result<ProjectState> load_project_state(const CommandContext& ctx);
 
 enum class Dependencies { kExcluded, kIncluded };

@@ -192,18 +192,18 @@ Result<> Converger::converge_service(const std::string& name) {
     return remove_container(ctx_, container);
   }));
   // Services that converge later take this service's container IDs from `container_refs_`.
-  std::vector<ContainerRef>& running = container_refs_[name];
-  running.clear();
+  std::vector<ContainerRef>& refs = container_refs_[name];
+  refs.clear();
   if (!changes.recreate.empty()) TRYV(stop_dependents(name));
   for (const ProjectContainer& old : changes.recreate) {
     TRY(const ContainerRef created, create_container(name, old.number, &old));
-    running.push_back(created);
+    refs.push_back(created);
     recreated_.insert(name);
   }
-  for (const ProjectContainer& container : changes.keep) running.push_back({container.id, container.name});
+  for (const ProjectContainer& container : changes.keep) refs.push_back({container.id, container.name});
   for (const int number : changes.create) {
-    TRY(const ContainerRef created, create_container(name, number, nullptr));
-    running.push_back(created);
+    TRY(const ContainerRef created, create_container(name, number, /*replaced=*/nullptr));
+    refs.push_back(created);
   }
   return {};
 }

@@ -31,13 +31,15 @@ class Converger {
   Converger(const Context& ctx, const Project& project, UpOptions options)
       : ctx_(ctx), project_(project), options_(std::move(options)) {}
 
-  // Creates or updates images, networks, volumes and containers. It starts nothing.
+  // Creates or updates images, networks, volumes and containers. It starts nothing, but it stops and removes
+  // surplus and outdated containers, and orphans if `remove_orphans` is set.
   Result<> create_resources();
   // Creates a container for `compose run` and returns its ID. `params` must have the service and the slug.
   Result<std::string> create_one_off(ContainerParams params);
   // Starts the containers in dependency order. Setting `cancelled` ends all waits.
   Result<> start(const std::atomic<bool>* cancelled = nullptr) const;
-  // Waits until all containers are healthy, or running if they have no health check.
+  // Waits until the containers of the selected services are ready or have exited with code 0; see
+  // wait_until_ready().
   Result<> wait() const;
   // Returns the selected services in dependency order.
   const std::vector<std::string>& services() const { return selected_; }

@@ -8,12 +8,12 @@
 namespace panal::compose {
 namespace {
 
-// Returns the value of the `name` query parameter.
+// Returns the value of the `name` query parameter, or "" unless it is the first parameter.
 std::string name_parameter(const std::string& path) {
   const size_t pos = path.find("?name=");
   if (pos == std::string::npos) return "";
   const std::string rest = path.substr(pos + 6);
-  return url_decode(rest.substr(0, rest.find('&')), false);
+  return url_decode(rest.substr(0, rest.find('&')), /*plus_is_space=*/false);
 }
 
 std::string state_after(const std::string& action) {

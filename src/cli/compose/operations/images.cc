@@ -23,7 +23,8 @@ class ImageProvider {
     return options_.allow_build && service(name).find("build");
   }
 
-  // Pulls or builds the service's image as its pull policy requires. A failed pull falls back to a build.
+  // Pulls or builds the service's image as its pull policy requires. A periodic policy, such as "daily",
+  // counts as "missing". A failed pull falls back to a build if the service can be built.
   Result<> ensure(const std::string& name) {
     const std::string image = tagged_service_image(project_, name);
     const auto declared = parse_pull_policy(service(name).text_of("pull_policy"));

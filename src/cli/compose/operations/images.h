@@ -14,13 +14,13 @@ std::optional<PullPolicy> parse_pull_policy(std::string_view text);
 struct ImageOptions {
   std::optional<PullPolicy> pull = {};  // overrides each service's pull_policy
   bool force_build = false;             // builds images even if they exist
-  bool allow_build = true;              // if false, a missing image is an error
+  bool allow_build = true;              // if false, a missing image can only be pulled
   bool quiet_pull = false;
   bool quiet_build = false;
 };
 
-// Returns the image ID of each of these services. All builds run first, and IDs are resolved last, because
-// one service may run the image that another one builds.
+// Builds or pulls the images of these services as needed, and returns the image ID of each service. All
+// builds run first, and IDs are resolved last, because one service may run the image that another one builds.
 Result<std::map<std::string, std::string>> ensure_images(const Context& ctx, const Project& project,
                                                          const std::vector<std::string>& services,
                                                          const ImageOptions& options);

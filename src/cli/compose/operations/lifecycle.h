@@ -8,7 +8,8 @@ namespace panal::compose {
 
 // Injects secrets and configs, starts the container, and runs the `post_start` hooks.
 Result<> start_container(const Context& ctx, const Project& project, const ProjectContainer& container);
-// Runs the `pre_stop` hooks and stops the container. It does nothing if the container is not active.
+// Runs the `pre_stop` hooks and stops the container. It does nothing if the container is not active. If a
+// hook fails, the container keeps running.
 Result<> stop_container(const Context& ctx, const Project& project, const ProjectContainer& container,
                         const client::StopOptions& options);
 // Stops containers in reverse dependency order. Containers at the same depth stop concurrently.
@@ -28,7 +29,8 @@ Result<> copy_into_container(const Context& ctx, const std::string& id,
 // Copies the secrets and configs that come from a variable or from inline content into a container.
 Result<> inject_files(const Context& ctx, const Project& project, const YamlNode& service,
                       const std::string& id);
-// Runs one command of `post_start`, `pre_stop` or a watch rule in the container, and prints its output.
+// Runs one command of `post_start`, `pre_stop` or a watch rule in the container, and prints its output. A
+// nonzero exit code is an error.
 Result<> run_hook(const Context& ctx, const ProjectContainer& container, const YamlNode& hook);
 
 }  // namespace panal::compose

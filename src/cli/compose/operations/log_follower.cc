@@ -141,7 +141,7 @@ void LogFollower::read_log(const std::string& id, LogStart start) {
 // Prints and records the container's exit, if it has one that is not reported yet.
 void LogFollower::report_exit(TrackedContainer& container) {
   if (!container.exit_code) return;
-  printer_.print_exit(container.name, *container.exit_code, false);
+  printer_.print_exit(container.name, *container.exit_code, /*is_restarting=*/false);
   exits_.push_back({container.service, *container.exit_code});
   container.exit_code.reset();
 }
@@ -206,7 +206,7 @@ void LogFollower::on_event(const Json& event) {
   } else if (action == "die") {
     const int code = static_cast<int>(parse_int(attribute("exitCode")).value_or(0));
     // A container that its policy restarts stays tracked as running, and its exit is only printed.
-    if (restarts) return printer_.print_exit(container.name, code, true);
+    if (restarts) return printer_.print_exit(container.name, code, /*is_restarting=*/true);
     container.is_running = false;
     container.exit_code = code;
     // An exit after a signal may be the first half of a restart; see kRestartGrace.

@@ -39,7 +39,7 @@ class LogFollower {
   LogFollower(const LogFollower&) = delete;
   LogFollower& operator=(const LogFollower&) = delete;
 
-  // For `logs`: prints the existing lines that `start` selects.
+  // For `logs`: starts threads that print the lines from `start` on, including new ones in follow mode.
   Result<> start_logs(const LogStart& start);
   // For `up`: prints each running container's current run, and expects all others to start.
   Result<> start_attached();
@@ -54,7 +54,7 @@ class LogFollower {
   // Returns an error if a connection to the daemon broke.
   Result<> status() const;
   // These return the first container that exited, and the first that exited with a nonzero code, for the
-  // --abort-on flags of `up`.
+  // --abort-on flags of `up`. An exit after which the restart policy restarts the container does not count.
   std::optional<ContainerExit> first_exit() const;
   std::optional<ContainerExit> first_failure() const;
 

@@ -45,8 +45,7 @@ Result<std::set<std::string>> remove_network(const Context& ctx, const Project& 
     const YamlNode* service = project.find_service(container.service);
     if (!service || !find_path(*service, {"networks", network.key})) continue;
     TRYV(stop_container(ctx, project, container, stop));
-    // The last argument forces the disconnect.
-    TRYV(ctx.client.networks().disconnect(name, container.id, true));
+    TRYV(ctx.client.networks().disconnect(name, container.id, /*force=*/true));
     disconnected.insert(container.service);
   }
   TRYV(ignore_not_found(ctx.client.networks().remove(name)));

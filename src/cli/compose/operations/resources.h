@@ -17,7 +17,7 @@ Result<std::set<std::string>> ensure_network(const Context& ctx, const Project& 
 // What happens to a volume whose definition has changed.
 enum class OutdatedVolume {
   kKeep,      // with a warning
-  kRecreate,  // deletes its data and removes the project's containers
+  kRecreate,  // deletes its data and removes the project's containers that mount it
 };
 Result<> ensure_volume(const Context& ctx, const Project& project, const YamlEntry& volume,
                        OutdatedVolume outdated, const client::StopOptions& stop);

@@ -86,8 +86,8 @@ class StartupScheduler {
       const YamlNode* service = project_.find_service(name);  // null for an orphan
       for (const Dependency& dependency : service ? dependencies_of(*service) : std::vector<Dependency>()) {
         const bool is_outside = !pending_.contains(dependency.service);
-        // A dependency outside the selection is not awaited with --no-deps, or if the project does not have
-        // it.
+        // A dependency outside the selection is not awaited with `ignores_other_services`, or if the project
+        // does not have it.
         if (is_outside && (options_.ignores_other_services || !project_.find_service(dependency.service)))
           continue;
         add_waiter(name, dependency);

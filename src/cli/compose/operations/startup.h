@@ -10,7 +10,7 @@ namespace panal::compose {
 
 struct StartOptions {
   std::vector<std::string> services;
-  bool ignores_other_services = false;  // --no-deps: dependencies outside `services` are not awaited
+  bool ignores_other_services = false;  // dependencies outside `services` are not awaited
   bool requires_containers = false;     // an awaited dependency without containers is an error
   int timeout_seconds = 0;              // for each awaited dependency; 0 is unlimited
   const std::atomic<bool>* cancelled = nullptr;

@@ -170,6 +170,7 @@ class WatchActions {
   }
 
  private:
+  // Builds the service's image, recreates the containers that are then outdated, and starts the service.
   Result<> rebuild(const std::string& service) {
     TRYV(ImageBuilder(ctx_, project_, quiet_build_flags(options_.quiet_build)).build(service));
     UpOptions options;

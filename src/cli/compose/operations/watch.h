@@ -18,6 +18,7 @@ struct WatchOptions {
 // Runs until `stop_requested` is set. It scans twice a second and handles the changes of each scan together.
 Result<> watch_files(const Context& ctx, const Project& project, const WatchOptions& options,
                      const std::atomic<bool>& stop_requested);
+// Whether any enabled service has a `develop.watch` section.
 bool has_watched_files(const Project& project);
 
 // Runs watch_files() on a background thread that can be started and stopped repeatedly.
@@ -29,6 +30,7 @@ class BackgroundWatch {
   BackgroundWatch(const BackgroundWatch&) = delete;
   BackgroundWatch& operator=(const BackgroundWatch&) = delete;
 
+  // This stays true until stop(), even if the watch has already ended with an error.
   bool is_running() const { return thread_.joinable(); }
   void start();
   // Waits for the current action to finish.

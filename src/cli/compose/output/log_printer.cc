@@ -108,7 +108,7 @@ LogDecoder::~LogDecoder() {
 }
 
 void LogDecoder::feed(std::string_view data) {
-  if (is_terminal_) return feed_text(data, false);
+  if (is_terminal_) return feed_text(data, /*is_stderr=*/false);
   while (const auto frame = frames_.next_frame(data))
     feed_message(frame->payload, frame->stream == client::StreamId::kStderr);
 }

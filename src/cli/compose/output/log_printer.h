@@ -1,5 +1,5 @@
-// Prints container logs line by line, prefixed with the container name. All output of a Compose command takes
-// one lock, so lines from different threads never mix and the status line stays at the bottom.
+// Prints container logs line by line, prefixed with the container name. Logs, warnings and progress reports
+// take one lock, so lines from different threads never mix and the status line stays at the bottom.
 #pragma once
 #include <map>
 #include <string>
@@ -17,7 +17,7 @@ std::string set_status_line(std::string text);
 
 // Prints a warning to standard error, in the format of Docker Compose.
 void warn(const std::string& text);
-// Prints a line to standard output and flushes it.
+// Prints a line to standard output and flushes it. It does not take the output lock.
 void print_line(const std::string& line);
 
 // Gives the thread exclusive access to the output and hides the status line for the object's lifetime.

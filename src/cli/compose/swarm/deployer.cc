@@ -93,8 +93,8 @@ class StackDeployer {
     return out;
   }
 
-  // Removes the stack's services that the file no longer defines. This comes first, so that a renamed service
-  // can take over the ports of the old one.
+  // Removes the stack's services that the file no longer defines, or whose profile is not enabled. This comes
+  // first, so that a renamed service can take over the ports of the old one.
   Result<> prune() const {
     TRY(ServicesByName obsolete, list_services());
     for (const YamlEntry& service : project_.section("services").entries)
@@ -149,7 +149,7 @@ class StackDeployer {
   }
 
   Result<client::WriteResult> create_service(JsonObject spec) const {
-    TRYV(images_.resolve(spec, nullptr));
+    TRYV(images_.resolve(spec, /*current=*/nullptr));
     return ctx_.client.services().create(spec, images_.credentials_for(spec));
   }
 

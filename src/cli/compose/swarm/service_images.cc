@@ -44,8 +44,8 @@ Result<> ServiceImages::prepare(const std::string& service) {
   }
   // The pull is quiet, and a failure falls back to a build or to the local image. Only a service that names
   // an image can be pulled. A pull is tried with --pull always, or if building is not allowed.
-  const bool is_pulled =
-      node.find("image") && (must_pull || !options.allow_build) && pull_image(ctx_, project_, service, true);
+  const bool is_pulled = node.find("image") && (must_pull || !options.allow_build) &&
+                         pull_image(ctx_, project_, service, /*is_quiet=*/true);
   if (is_pulled || (is_local && !options.allow_build)) return {};
   if (options.allow_build) return builder_.build(service);
   return fail(Code::kNotFound,

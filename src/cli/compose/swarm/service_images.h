@@ -18,7 +18,8 @@ class ServiceImages {
   // Builds or pulls the image of a service that has a `build` section. The nodes pull all other images
   // themselves.
   Result<> prepare(const std::string& service);
-  // With --pull missing, keeps the digest that the service already runs if the file names the same image.
+  // With --pull missing, keeps the digest that the service already runs if the file names the same image and
+  // the service has no `build` section.
   void preserve_digest(const std::string& service, const client::ServiceInfo& current,
                        JsonObject& spec) const;
   // Pins the image in `spec` as `resolve_image` specifies. `current` is null for a new service. A dry run

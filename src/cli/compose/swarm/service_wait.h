@@ -18,8 +18,9 @@ class ServiceWait {
               const DeployOptions& options)
       : client_(client), name_(scoped_name(stack, key)), key_(std::move(key)), options_(options) {}
 
-  // Polls until the service meets the condition, or until it cannot make further progress. A task with a
-  // health check counts as running only once it is healthy.
+  // Polls until the service meets the condition, and fails if it cannot, or if the wait times out or is
+  // cancelled. A job must complete whatever the condition is, unless it is waiting for its schedule. A task
+  // with a health check counts as running only once it is healthy.
   Result<> until(Condition condition);
 
  private:
