@@ -12,7 +12,8 @@ namespace panal {
 // Returns the number of previous versions to keep, or nullopt if the object is not versioned.
 Result<std::optional<uint64_t>> parse_version_limit(const Labels& labels);
 // Builds the command that replaces `current` with `next` and updates the services that use it. `next` gets a
-// new ID.
+// new ID, and must have the label panal.versions. The command also removes the unused versions beyond that
+// limit.
 Result<Command> change_content(const Store& store, Kind kind, const SecretObject& current, SecretObject next,
                                Entropy& entropy, WallTime time);
 // Returns the version before the last change, or null if there is none.

@@ -6,7 +6,8 @@
 namespace panal::control {
 
 // Runs all checks. `current` is the service that is being updated, or null for a new one. An older release
-// may have accepted a spec that is now invalid, so an update may keep an error that the service already has.
+// may have accepted a spec that is now invalid, so some checks tolerate an error that the service already
+// has. Those of check_service_spec() never do.
 Result<> validate_service(const Context& context, const ServiceSpec& spec, const Service* current);
 // The part of validate_service() that checks the spec's fields and the objects that they refer to.
 // `service_id` is empty for a new service.

@@ -62,7 +62,7 @@ Result<Service> new_service(const Context& context, ServiceSpec spec) {
 }
 
 Result<Command> create_service(const Context& context, const Service& service) {
-  TRYV(check_service_spec(context, service.spec, ""));
+  TRYV(check_service_spec(context, service.spec, /*service_id=*/""));
   Command command = creation(context, Kind::kService, service);
   // The same command creates the missing cluster volumes and the network of the HTTP ingress, if needed.
   TRYV(add_volume_changes(context, service.spec, nullptr, command));

@@ -14,7 +14,8 @@ std::set<std::string> routed_services(const Store& store);
 std::optional<RouteSource> route_source(const Store& store, const Service& service);
 std::vector<RouteSource> route_sources(const Store& store);
 
-// Returns true if the spec has routes to its tasks, but no overlay network on which a proxy can reach them.
+// Returns true if the spec has routing labels, but no overlay network on which a proxy can reach its tasks.
+// It is false for a service on the "host" or the "none" network.
 bool needs_http_network(const Store& store, const ServiceSpec& spec);
 // Returns the names of the services whose routes take a certificate or passwords from the secret.
 std::vector<std::string> services_routing_with_secret(const Store& store, const std::string& secret_name);

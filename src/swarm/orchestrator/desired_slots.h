@@ -9,7 +9,8 @@ namespace panal {
 
 // Selects one numbered slot for each replica.
 void select_replicated_slots(ServiceSlots& slots);
-// Selects one slot for each eligible node.
+// Selects one slot for each eligible node that is active. The slot of a node that is down, or eligible but
+// paused, is neither selected nor removed.
 void select_global_slots(ServiceSlots& slots);
 
 }  // namespace panal

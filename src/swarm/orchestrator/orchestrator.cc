@@ -15,8 +15,8 @@ static void reconcile_service(ServiceSlots& slots) {
   // After an automatic rollback, the spec has changed, so the next pass starts over.
   if (!evaluate_rollout(slots)) return;
   // This limits how many slots may update at once to the update's parallelism.
-  UpdateBudget places(slots);
-  for (Slot* slot : slots.desired) reconcile_slot(slots, places, *slot);
+  UpdateBudget budget(slots);
+  for (Slot* slot : slots.desired) reconcile_slot(slots, budget, *slot);
   complete_rollout(slots);
   prune_history(slots);
 }

@@ -23,6 +23,8 @@ struct Slot {
 
 class ServiceSlots {
  public:
+  // The constructor already writes tasks to the draft: it orphans those of removed nodes, moves those that
+  // satisfy a new spec to its version, and updates their usage reporting flags.
   ServiceSlots(Draft& draft, const AgentProgress& agents, const Service& service);
 
   Draft& draft;
@@ -49,7 +51,8 @@ class ServiceSlots {
   // Like has_live_task(), for all slots of the service.
   bool has_any_live_task() const;
   // Returns the task that represents the slot at the current spec version: the newest one that should run, or
-  // else the one that was written last. Returns null if the slot has no task of that version.
+  // else the one that was written last. The task may have ended. Tasks that are marked for removal are
+  // ignored. Returns null if there is no such task.
   const ClusterTask* current_task(const Slot& slot) const;
 
   // Completes `task` with a new ID and the service's current spec, and adds it to the slot and the draft. The

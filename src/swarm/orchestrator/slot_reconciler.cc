@@ -194,8 +194,8 @@ void retire_predecessors(ServiceSlots& slots, Slot& slot, const LiveTasks& live)
   stop_listed_tasks(slots, slot, live.misplaced);
 }
 
-// The slot has only outdated tasks. Keeps the best one serving, and starts an update step if the rollout
-// allows it.
+// The slot has outdated tasks, but no live current one. Keeps the best one that still serves, stops the
+// others and any misplaced tasks, and starts an update step if the rollout allows it.
 void update_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot, const LiveTasks& live) {
   TaskList serving;
   std::ranges::copy_if(live.outdated, std::back_inserter(serving), &ClusterTask::serving);

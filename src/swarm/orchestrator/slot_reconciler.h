@@ -9,8 +9,9 @@
 
 namespace panal {
 
-// Takes the next step for the slot. An update step starts only if `budget` has room for it. A singleton is a
-// service with one replica and the stop-first order. Its tasks never overlap.
+// Takes the next step for the slot. `budget` limits only the replacement of outdated tasks that still serve:
+// a slot without a live task, or one that must leave its node, gets the current version regardless. A
+// singleton is a service with one replica and the stop-first order. Its tasks never overlap.
 void reconcile_slot(ServiceSlots& slots, UpdateBudget& budget, Slot& slot);
 // Creates the slot's next task. Returns false if the restart policy does not allow another one.
 bool create_next_task(ServiceSlots& slots, Slot& slot);

@@ -50,7 +50,8 @@ void apply_task_status(ClusterTask& task, TaskStatus status, WallTime now) {
 }
 
 // Turns autoscaling on or off for a new spec, and sets the initial replica count. A count that equals the
-// current or the previous one is not a request to scale, because clients and stack files resend it.
+// autoscaler's or the one in the old spec is not a request to scale, because clients and stack files resend
+// it.
 static void init_autoscaling(Service& service, ServiceSpec& next) {
   const auto policy = autoscale_policy(next);
   const uint64_t current = desired_replicas(service);

@@ -67,6 +67,7 @@ class Draft {
 
   const ClusterTask* task(const std::string& id) const;
   const Service* service(const std::string& id) const;
+  // Unlike the other lookups, this ignores the draft's changes: it does not see put(Node).
   const Node* node(const std::string& id) const { return base.node(id); }
   const ClusterVolume* volume(const std::string& id) const;
   // Returns the IDs of a service's tasks in all states.
@@ -88,7 +89,7 @@ class Draft {
   // Visits the tasks of all subjects, grouped by subject.
   void for_each_task(const std::function<void(const ClusterTask&)>& visit) const;
 
-  // Schedules another pass over the subject at the given time.
+  // Schedules another pass over the subject at the given time. It does nothing unless that is after `now`.
   void wake_at(const std::string& subject, WallTime time);
   // Whether `duration` has passed since `since`. If not, schedules another pass for the time when it has. It
   // is also true if `since` lies more than `duration` in the future, because the clock was then set back.

@@ -41,8 +41,8 @@ std::optional<Autoscaler::Load> Autoscaler::load_of(const std::string& task_id, 
   return load;
 }
 
-// Returns the replica count that would meet the targets. Returns nullopt during an update, or if fewer than
-// half of the running tasks have usable samples.
+// Returns the replica count that would meet the targets. Returns nullopt while an update is in progress or
+// paused, or if fewer than half of the running tasks have usable samples.
 std::optional<uint64_t> Autoscaler::recommend(const Draft& draft, const Service& service,
                                               MonoTime now) const {
   const auto policy = autoscale_policy(service.spec);

@@ -139,7 +139,7 @@ static void step_manual_rebalance(Draft& draft, const AgentProgress& agents, con
   if (const std::string error = find_failed_move(draft, service, service.rebalance->started); !error.empty())
     return finish_rebalance(draft, service, "failed to move its volume: " + error);
   const auto task_move = find_better_node(draft, service);
-  if (!task_move) return finish_rebalance(draft, service, "");
+  if (!task_move) return finish_rebalance(draft, service, /*failure=*/"");
   if (const ClusterTask* failed = find_failed_task(draft, service, task_move->node_id))
     return finish_rebalance(draft, service,
                             "a task failed on " + draft.node(task_move->node_id)->description.hostname +

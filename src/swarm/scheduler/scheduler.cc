@@ -52,7 +52,7 @@ bool has_port_conflict(const ClusterTask& task, const Reservations& reserved) {
   });
 }
 
-DeviceClaim claim_devices_on(const Node& node, const ClusterTask& task, const HeldDevices& held) {
+DeviceClaim select_devices_on(const Node& node, const ClusterTask& task, const HeldDevices& held) {
   return select_devices(node.description.device_offer, task.spec.devices, held);
 }
 
@@ -98,7 +98,8 @@ class Scheduler {
     assign(std::move(task), *node);
   }
 
-  // Chooses the node that the slot's next task would get if this task had already stopped.
+  // Chooses the node that the slot's next task would get if this task had already stopped, and writes it to
+  // this task's `next_node` in the draft.
   void choose_next_node(ClusterTask task) {
     ClusterTask next = make_next_task(*draft_.service(task.service_id), task.slot);
     // A task with cluster volumes is bound to their primary, so choose_node() checks only that node.
@@ -166,7 +167,8 @@ class Scheduler {
     assign(std::move(task), *primary);
   }
 
-  // Whether `next` could get the host ports and devices that it needs if `old` stopped.
+  // Whether `next` could get the host ports and devices that it needs if `old` stopped, either alone or
+  // together with the tasks that earlier updates are replacing.
   bool waits_for_resources_of(const ClusterTask& next, const ClusterTask& old) {
     const Node* node = draft_.node(old.node_id);
     // Devices and ports are checked last, so the node passes all other filters. If it passes every filter,
@@ -176,7 +178,7 @@ class Scheduler {
       for (const auto& port : old.ports)
         if (port.mode == PublishMode::kHost) remaining.host_ports.erase({port.protocol, port.published});
       release_devices(old, remaining.devices);
-      if (claim_devices_on(*node, next, remaining.devices) && !has_port_conflict(next, remaining))
+      if (select_devices_on(*node, next, remaining.devices) && !has_port_conflict(next, remaining))
         return true;
     }
     return has_exclusive_device(old.devices) && waits_for_earlier_update(next, old);
@@ -201,7 +203,7 @@ class Scheduler {
                                        is_rollout_active(*service) && service->meta.user_version < version;
         if (is_being_replaced || id == old.meta.id) release_devices(*task, remaining);
       }
-      return claim_devices_on(node, next, remaining).has_value();
+      return select_devices_on(node, next, remaining).has_value();
     });
   }
 
@@ -210,8 +212,8 @@ class Scheduler {
   void claim_node(ClusterTask& task, const Node& node) {
     task.node_id = node.meta.id;
     task.next_node.clear();
-    task.generic_resources = claim_generic_resources(node, task).value_or(std::vector<GenericResource>{});
-    task.devices = claim_devices_on(node, task, draft_.inventory.reservations_on(node.meta.id).devices)
+    task.generic_resources = select_generic_resources(node, task).value_or(std::vector<GenericResource>{});
+    task.devices = select_devices_on(node, task, draft_.inventory.reservations_on(node.meta.id).devices)
                        .value_or(std::vector<NamedDevice>{});
     task.status = {
         .state = TaskState::kAssigned, .time = draft_.now, .message = "scheduler assigned task to node"};
@@ -282,8 +284,8 @@ class Scheduler {
     return leaf == leaves.end() ? nullptr : &leaf->second.branches;
   }
 
-  std::optional<std::vector<GenericResource>> claim_generic_resources(const Node& node,
-                                                                      const ClusterTask& task) const {
+  std::optional<std::vector<GenericResource>> select_generic_resources(const Node& node,
+                                                                       const ClusterTask& task) const {
     if (task.spec.reservations.generic.empty()) return std::vector<GenericResource>{};
     return select_resources(subtract_resources(node.description.generic_resources,
                                                draft_.inventory.reservations_on(node.meta.id).generic),
@@ -357,12 +359,12 @@ class Scheduler {
     if (requested.memory_bytes > 0 &&
         reserved.memory_bytes + requested.memory_bytes > node.description.memory_bytes)
       return SchedulingFilter::kResources;
-    if (!claim_generic_resources(node, task)) return SchedulingFilter::kResources;
+    if (!select_generic_resources(node, task)) return SchedulingFilter::kResources;
     if (task.spec.placement.max_replicas > 0 &&
         task_counts_of(task.service_id).other_slots_on(node.meta.id, task.slot) >=
             task.spec.placement.max_replicas)
       return SchedulingFilter::kMaxReplicas;
-    if (!claim_devices_on(node, task, reserved.devices)) return SchedulingFilter::kDevicesInUse;
+    if (!select_devices_on(node, task, reserved.devices)) return SchedulingFilter::kDevicesInUse;
     if (has_port_conflict(task, reserved)) return SchedulingFilter::kHostPorts;
     return std::nullopt;
   }
@@ -475,10 +477,10 @@ class Scheduler {
       case SchedulingFilter::kVolumePlugins:
         return "lack the volume plugin " + *find_missing_volume_plugin(task.spec, node);
       case SchedulingFilter::kDeviceOffer:
-        return explain_shortage(claim_devices_on(node, task, {}).error());
+        return explain_shortage(select_devices_on(node, task, {}).error());
       case SchedulingFilter::kDevicesInUse:
         return explain_shortage(
-            claim_devices_on(node, task, draft_.inventory.reservations_on(node.meta.id).devices).error());
+            select_devices_on(node, task, draft_.inventory.reservations_on(node.meta.id).devices).error());
       case SchedulingFilter::kResources:
         return explain_resources(task.spec.reservations, node,
                                  draft_.inventory.reservations_on(node.meta.id));

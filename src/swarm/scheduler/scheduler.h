@@ -10,7 +10,8 @@ namespace panal {
 bool satisfies_constraints(const TaskSpec& spec, const Node& node);
 // Like satisfies_constraints(), but also checks the image's platforms and the devices that the node offers.
 bool satisfies_placement(const TaskSpec& spec, const Node& node);
-// Whether the task may have a running container on its node. A singleton's next task waits until none may.
+// Whether the task may have a running container on its node. A task on a node that is down counts as stopped,
+// except during the restart grace period. A singleton's next task waits until none may.
 bool may_be_running(const ClusterTask& task, const Node& node, WallTime now);
 
 // The value of ClusterTask::next_node if no node would accept the successor.
@@ -25,7 +26,8 @@ void schedule(Draft& draft);
 std::optional<ClusterTask> try_place(Draft& draft, const Service& service, const Node& node);
 
 // Whether a start-first update has to stop `old` first, because `next` would otherwise wait forever for the
-// host ports or the devices that `old` holds.
+// host ports or the devices that `old` holds. On the node with the local volumes of `next`, any reservation
+// counts.
 bool is_blocked_by(Draft& draft, const ClusterTask& next, const ClusterTask& old);
 
 struct TaskMove {

@@ -20,8 +20,9 @@ class ServiceTaskCounts {
   bool has_history_on(const std::string& node_id) const;
   // Visits the nodes for which has_history_on() is true.
   void for_each_node_with_history(const std::function<void(const std::string& node_id)>& visit) const;
-  // Counts the slots other than `slot` that have a task on the node, including tasks that are stopping. A
-  // slot's next task may start next to its predecessor without exceeding the replica limit.
+  // Counts the slots other than `slot` that have a task on the node, including tasks that are stopping,
+  // unless they are marked for removal. A slot's next task may start next to its predecessor without
+  // exceeding the replica limit.
   size_t other_slots_on(const std::string& node_id, uint64_t slot) const;
 
  private:

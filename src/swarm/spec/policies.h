@@ -67,7 +67,8 @@ Result<TaskDevices> requested_devices(const ServiceSpec& spec);
 // any. Older releases accepted any label, so an error that `before` already has is tolerated.
 Result<> check_policies(const Store& store, const ServiceSpec& spec, const ServiceSpec* before);
 
-// Returns nullopt unless the service is replicated and has a valid autoscaling label.
+// Returns nullopt unless the service is replicated and has the autoscaling label. It also returns nullopt if
+// any of its policy labels is invalid.
 std::optional<AutoscalePolicy> autoscale_policy(const ServiceSpec& spec);
 // Whether the service scales by its request rate.
 bool counts_requests(const ServiceSpec& spec);

@@ -25,9 +25,10 @@ struct FailoverCandidate {
   auto rank() const { return std::tuple(is_current, snapshot, may_have_later_writes); }
 };
 
-// Returns the ready nodes with a complete copy, best first. The node ID breaks ties, so that the volumes of a
-// group end up on the same node. Any node can claim an unlisted copy, so such a copy counts only if a member
-// confirms that the store is outdated, or if a user has chosen that node as `requested_id`.
+// Returns the ready nodes with a complete copy, best first. The stored primary is among them only if it has
+// seen a newer epoch than the store. The node ID breaks ties, so that the volumes of a group end up on the
+// same node. Any node can claim an unlisted copy, so such a copy counts only if a member confirms that the
+// store is outdated, or if a user has chosen that node as `requested_id`.
 std::vector<FailoverCandidate> find_failover_candidates(const Store& store, const VolumeStatus& status,
                                                         const std::string& requested_id);
 

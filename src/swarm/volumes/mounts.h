@@ -10,8 +10,9 @@ constexpr const char* kPreSnapshotLabel = "panal.snapshot.pre";
 constexpr const char* kPostSnapshotLabel = "panal.snapshot.post";
 
 bool is_cluster_mount(const Store& store, const Mount& mount);
-// Returns the names in order and without duplicates. A volume may not exist yet.
+// Returns the names sorted and without duplicates. A volume may not exist yet.
 std::vector<std::string> cluster_volume_names(const Store& store, const TaskSpec& spec);
+// Whether the spec mounts `name` as a cluster volume. Another kind of volume with that name does not count.
 bool mounts_volume(const Store& store, const TaskSpec& spec, const std::string& name);
 // Returns the services whose current spec mounts the cluster volume.
 std::vector<const Service*> services_mounting(const Store& store, const std::string& name);

@@ -120,7 +120,8 @@ VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, W
           "{0} reports a newer copy than the swarm knows of; if the swarm was restored from a backup, "
           "promote it with: panal volume failover {1} {0}",
           node_name(store, node_id), volume.name));
-  if (const auto candidates = find_failover_candidates(store, status, ""); !candidates.empty())
+  if (const auto candidates = find_failover_candidates(store, status, /*requested_id=*/"");
+      !candidates.empty())
     out.failover_node_id = candidates.front().node_id;
 
   for (const auto& node_id : volume.replicas)

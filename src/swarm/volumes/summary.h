@@ -57,7 +57,8 @@ struct VolumeSummary {
 
 VolumeSummary summarize_volume(const Store& store, const VolumeStatus& status, WallTime now);
 
-// Returns the replica that a failover would promote, or null if no running node has a complete snapshot.
+// Returns the replica that a failover would promote, or null if there is no candidate. It is also null if the
+// best candidate is not a listed replica, as can happen after the swarm was restored from a backup.
 const ReplicaSummary* best_replica(const VolumeSummary& summary);
 
 }  // namespace panal

@@ -49,7 +49,8 @@ Result<ConmonResponse> parse_conmon_line(const std::string& line);
 
 enum class RuntimeCall { kCreate, kExec };
 // Translates crun's error output to the message that Docker gives for runc's. `program` is the executable
-// that was to run. If that is the cause, the error has the reason kCommandNotFound or kCommandNotExecutable.
+// that was to run. The error gets the reason kCommandNotFound or kCommandNotExecutable if the message
+// mentions a missing or inaccessible file, even one other than `program`.
 Error runtime_error(std::string message, const std::string& program, RuntimeCall call = RuntimeCall::kCreate);
 
 }  // namespace panal

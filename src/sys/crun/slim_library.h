@@ -17,7 +17,8 @@ class SlimLibrary {
   SlimLibrary(AsioLoop& loop, Scope& scope, std::string path, std::vector<std::string> programs);
   // Does nothing if the library is disabled or a probe is running.
   void start_probe();
-  // Adds LD_PRELOAD to `command` if the library is usable.
+  // Adds LD_PRELOAD to `command` if the library is usable. If one of the files has changed, it starts a new
+  // probe instead.
   void add_to(SpawnOptions& command);
 
  private:

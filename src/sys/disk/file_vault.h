@@ -8,6 +8,7 @@
 
 namespace panal {
 
+// Neither function does I/O. Vault::open() reads `keys.json`, or creates it with a new key.
 std::unique_ptr<Vault> open_vault(std::shared_ptr<DurableFiles> files, const std::string& dir);
 std::unique_ptr<Vault> open_vault(const std::string& dir);
 

@@ -21,7 +21,8 @@ class RaftLog {
       : loop_(loop), files_(std::move(files)), dir_(std::move(dir)), vault_(vault) {}
 
   // Reads the segments among the directory's `names` into `state`, which must already hold the snapshot. It
-  // re-encrypts the segments that are plain or use an older key.
+  // re-encrypts the segments that are plain or use an older key. It also deletes trailing segments without
+  // entries, and rewrites the last one without any incomplete record.
   Result<> load(const std::vector<std::string>& names, raft::PersistentState& state);
   // See raft::Disk for these three.
   void append(raft::Index from, const std::vector<raft::Entry>& entries, raft::Disk::WriteMode mode,
@@ -30,7 +31,7 @@ class RaftLog {
   void drop_prefix(raft::Index index);
   // Makes the next write start a new segment, so that drop_prefix() can later delete the current one.
   void request_new_segment() { needs_new_segment_ = true; }
-  // Deletes all segments and discards the pending appends.
+  // Deletes all segments and discards the pending appends without calling their callbacks.
   Result<> reset();
 
   // ---- For key rotation

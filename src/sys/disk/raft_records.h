@@ -20,8 +20,9 @@ std::optional<std::string> decode_record(std::string_view data, size_t& offset);
 // Returns the body size that a record's header declares.
 uint32_t record_body_size(std::string_view header);
 
-// Encodes the record at `position` of a file, preceded by the seal's name if it is the first. Positions
-// ignore the encryption overhead. Without a seal, the record is plain.
+// Encodes the record at `position` of a file, preceded by the seal's name if it is the first. In a log
+// segment, the position is the offset without the encryption overhead. In a snapshot, it is the record's
+// number. Without a seal, the record is plain.
 std::string seal_record(const Seal* seal, uint64_t position, std::string_view body);
 // Returns the seal that the file begins with and moves `offset` past its name. Returns null for a plain file.
 Result<SealPtr> find_seal(Vault* vault, std::string_view data, size_t& offset);

@@ -237,7 +237,7 @@ void reconcile_forward(const FilterTable& table, const FilterSpec& spec, Edits& 
   reconcile_own_chain(table, kForwardChain, forward_rules(table, spec), edits);
   if (spec.drop_others) reconcile_own_chain(table, kDropChain, drop_rules(table, spec), edits);
 
-  Jumps jumps(table, "FORWARD", true);
+  Jumps jumps(table, "FORWARD", /*with_user_chain=*/true);
   const size_t accept = accept_slot(table, jumps, kForwardChain);
   const size_t drop = spec.drop_others ? slot_for_drop_jump(table, jumps.others()) : accept;
   // DOCKER-USER keeps its place, unless it must move up to see packets before Panal's chains do.
@@ -267,7 +267,7 @@ void remove_forward(const FilterTable& table, Edits& edits) {
 // drops no input, so it needs neither.
 void reconcile_input(const FilterTable& table, const FilterSpec& spec, Edits& edits) {
   const Rules rules = spec.enabled && table.contains("INPUT") ? input_rules(table, spec) : Rules{};
-  Jumps jumps(table, "INPUT", false);
+  Jumps jumps(table, "INPUT", /*with_user_chain=*/false);
   if (!rules.empty()) {
     reconcile_own_chain(table, kInputChain, rules, edits);
     jumps.place(kInputChain, accept_slot(table, jumps, kInputChain));

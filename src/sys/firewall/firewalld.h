@@ -22,9 +22,10 @@ class Firewalld {
 
   explicit Firewalld(AsioLoop& loop) : loop_(loop) {}
   // Applies `spec` if firewalld runs, and returns whether it does. It installs the zone and the policies if
-  // they are missing. After a failure, it repeats the error until the backoff has passed.
+  // they are missing, which reloads firewalld. After a failure, it repeats the error until the backoff has
+  // passed.
   Task<Result<bool>> reconcile(Spec spec);
-  // Removes the zone and the policies, if they exist.
+  // Removes the zone and the policies, if they exist, and then reloads a running firewalld.
   Task<Result<>> uninstall();
 
  private:

@@ -8,6 +8,8 @@
 namespace panal::firewall {
 
 Result<bool> is_forwarding(IpVersion version);
+// For IPv6, this also changes accept_ra from 1 to 2 on all interfaces. disable_forwarding() does not undo
+// that.
 Result<> enable_forwarding(IpVersion version);
 Result<> disable_forwarding(IpVersion version);
 

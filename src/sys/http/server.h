@@ -17,10 +17,10 @@ namespace panal {
 // Returns false if the target is not a path, has a NUL in its path or has over 1024 query parameters.
 bool parse_target(std::string_view target, HttpRequest& out);
 
-// serve_http() serves one connection until it ends, but does not close `stream`. It calls `set_idle(true)`
-// while it waits for a request, and `set_idle(false)` when the header has arrived. Without `loop` it enforces
-// no timeouts. `http2` receives a connection that starts with the HTTP/2 preface, which is rejected
-// otherwise.
+// serve_http() serves one connection until it ends. It closes `stream` itself only after a handler has used
+// on_close(), or if the unread rest of a request body times out. It calls `set_idle(true)` while it waits for
+// a request, and `set_idle(false)` when the header has arrived. Without `loop` it enforces no timeouts.
+// `http2` receives a connection that starts with the HTTP/2 preface, which is rejected otherwise.
 using ServeStream = std::function<Task<void>(Stream&)>;
 Task<void> serve_http(
     Stream& stream, std::string remote, const std::function<Task<void>(HttpExchange&)>& handler,

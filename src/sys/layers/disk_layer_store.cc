@@ -234,7 +234,7 @@ Result<> DiskLayerStore::mount_shm(const std::string& dir, int64_t size_bytes, I
   return {};
 }
 
-// Each call removes only the topmost of the mounts on the directory.
+// Detaches all mounts that are stacked on the directory. Each umount2() removes only the topmost one.
 void DiskLayerStore::unmount_shm(const std::string& dir) {
   while (::umount2(dir.c_str(), MNT_DETACH) == 0) {
   }

@@ -19,7 +19,7 @@ static void follow_operation(const VolumeGroup& group, ClusterVolume& volume) {
   if (progress->state == OperationState::kDone) {
     volume.has_data = true;
     volume.failures.clear();
-    return finish_operation(volume, "", group.draft.now);
+    return finish_operation(volume, /*error=*/"", group.draft.now);
   }
   if (progress->state != OperationState::kFailed) return;
 
@@ -35,7 +35,7 @@ static void follow_operation(const VolumeGroup& group, ClusterVolume& volume) {
 // Returns the node on which a service last used a local volume of this name, or null. The managers cannot
 // know whether that volume still exists, so the creation starts there and fails if it does.
 static const Node* find_local_namesake(const VolumeGroup& group, const ClusterVolume& volume) {
-  const auto location = find_local_volume(group.draft.base, volume.name, "");
+  const auto location = find_local_volume(group.draft.base, volume.name, /*service_name=*/"");
   return location ? location->node : nullptr;
 }
 

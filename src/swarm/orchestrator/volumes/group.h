@@ -21,7 +21,7 @@ class VolumeGroup {
   std::vector<const Service*> active_services;  // those that want a task now
 
   void write_changes();
-  // Schedules another pass over the group.
+  // Schedules another pass over the group. It does nothing unless `delay` is positive.
   void wake_after(Duration delay) const { draft.wake_at(subject(), draft.now + delay); }
   // Schedules another pass for when a node changes or a task releases resources.
   void wait_for_nodes() const;
@@ -57,7 +57,8 @@ class VolumeGroup {
 };
 
 // Returns the best node for the group's primary, or null if no node can run its services or all are backing
-// off. It prefers the nodes with the least to copy, and then the least loaded one.
+// off. It ranks the nodes by recent failures, snapshot support, the copies that they have, disk space and
+// load, in that order.
 const Node* choose_primary(const VolumeGroup& group);
 
 }  // namespace panal

@@ -40,7 +40,7 @@ void complete_move(VolumeGroup& group) {
     if (!is_moving(volume)) continue;
     const std::string target = volume.operation->target;
     const SnapshotId base = group.snapshot_on(volume, target);
-    finish_operation(volume, "", group.draft.now);
+    finish_operation(volume, /*error=*/"", group.draft.now);
     start_epoch(volume,
                 {.node_id = target, .cause = EpochCause::kMove, .base = base, .time = group.draft.now});
     // The target has proved to work, so its earlier failures are forgotten.

@@ -9,11 +9,13 @@ namespace panal {
 void reconcile_creation(const VolumeGroup& group, ClusterVolume& volume);
 // Completes the group's move if all its data has arrived. This needs nothing more from the old primary.
 void complete_move(VolumeGroup& group);
-// Promotes a replica if the primary is lost. Returns whether the volume then has a working primary.
+// Promotes a replica if a user has requested it, or if a service needs the volume and its primary was removed
+// or has let its enforced lease expire. Returns whether the volume then has a working primary.
 bool reconcile_failover(const VolumeGroup& group, ClusterVolume& volume);
 // Starts, advances or cancels the move of the whole group. Every volume must have a working primary.
 void reconcile_move(VolumeGroup& group);
-// Adds and retires replicas. The volume must have a working primary.
+// Adds and retires replicas. The volume must have a working primary. It does nothing during an operation, or
+// until the primary has reported its copy in the current epoch.
 void reconcile_replicas(const VolumeGroup& group, ClusterVolume& volume);
 
 }  // namespace panal
