@@ -27,7 +27,8 @@ class ClusterNetworks {
 
   // A failure on one network does not keep the others from being updated. Returns the first error.
   Task<Result<>> apply_tables(const Assignments& assignments);
-  // Sends connections only to the nodes that are now reachable.
+  // Routes connections away from the nodes that are now unreachable. A service whose serving tasks are all on
+  // such nodes keeps them.
   Task<void> reroute();
   // Fits the mesh and the containers to the current MTUs of the device and of the paths.
   Task<void> apply_mtus();
@@ -39,12 +40,14 @@ class ClusterNetworks {
   Task<void> remove_abandoned_networks();
   Task<void> remove_all();
 
-  // Waits for the task's tables, secrets and configs, and creates its networks.
+  // Waits for the task's tables, secrets and configs, and creates its networks. After the timeout, only a
+  // missing network is an error.
   Task<Result<>> prepare_task(const ClusterTask& task);
   // Creates the network for a standalone container, and keeps it until release_attachment().
   Task<Result<>> prepare_attachment(std::string attachment_id, ClusterNetwork network);
   void release_attachment(const std::string& attachment_id) { overlays_.unpin(attachment_id); }
-  // Waits for the tables of a starting container's networks, and installs their virtual IPs in its namespace.
+  // Waits for the tables of a starting container's networks, and sets its MTUs and virtual IPs. If the tables
+  // do not arrive in time, it logs a warning and uses those that it has.
   Task<Result<>> prepare_connectivity(const Container& container);
   // For is_accepting_connections(), which waits for such a task to listen even if it publishes no port.
   bool is_on_overlay(const Container& container) const;

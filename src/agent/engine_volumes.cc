@@ -86,7 +86,8 @@ Task<Result<>> EngineVolumes::stop_users(std::string id) {
   watched_.insert(id);
   Result<> outcome;
   const auto stop = [&](LivePtr live) -> Task<void> {
-    auto stopped = co_await deps_.containers.lifecycle().stop(live, std::nullopt, "");
+    auto stopped =
+        co_await deps_.containers.lifecycle().stop(live, /*timeout_seconds=*/std::nullopt, /*signal=*/"");
     if (!stopped && is_up(live->record.state.phase))
       outcome = fail(wrap("stop container " + live->record.name, stopped.error()));
     // kNotModified means that the container had already stopped, so restart() must not start it.

@@ -52,7 +52,8 @@ class Executor {
   // Cancels the image pull of a prepare() call for this task, if one is in progress.
   virtual void cancel_prepare(const std::string&) {}
   virtual Task<Result<>> start(std::string container_id) = 0;
-  // Waits until the container exits, and reports its health to `on_health` in the meantime.
+  // Waits until the container exits, and reports its health to `on_health` in the meantime. It stops a
+  // container that becomes unhealthy.
   virtual Task<Result<Exit>> wait(std::string container_id,
                                   std::function<void(bool healthy, int pid)> on_health) = 0;
   virtual Task<Result<>> stop(std::string container_id) = 0;

@@ -68,7 +68,7 @@ bool ProbeRounds::send_round(MonoTime now) {
 
   round_tag_ = (round_tag_ + 1) % kRoundTags;
   sent_at_.at(round_tag_) = now;
-  for (const auto& id : probed) send(id, round_tag_, 0);
+  for (const auto& id : probed) send(id, round_tag_, /*packet_bytes=*/0);
   for (const auto& [id, size] : padded) send(id, static_cast<uint16_t>(size), size);
   return true;
 }

@@ -1,6 +1,6 @@
 // Chooses which nodes this node probes and how, from its tables. In a small swarm it probes all nodes, even
-// without traffic. In a large one it probes those that it sends traffic to, so that the number of probes does
-// not grow with the square of the swarm. This code does no I/O.
+// without traffic. In a large one it probes those that it sends traffic to, and the serving nodes if they are
+// few, so that the number of probes does not grow with the square of the swarm. This code does no I/O.
 //
 // A target is a node that may be probed, and an idle target is one that is probed even without traffic. A
 // node is serving if it has an endpoint that should receive new connections. A policy's trust says how a node
@@ -15,7 +15,7 @@ namespace panal {
 
 // A node probes at most this many others while it sends them no traffic.
 constexpr size_t kMaxIdleTargets = 32;
-// How often it does so, for nodes with and without a serving endpoint.
+// How often it does so, for the serving nodes of a small swarm and for all other idle targets.
 constexpr Duration kServingProbeInterval = 1s, kIdleProbeInterval = 3s;
 
 struct ProbeTarget {

@@ -10,7 +10,8 @@ namespace panal {
 // for that. SwarmKit routes clients to a task without a health check as soon as its process starts, so every
 // update refuses some connections. Panal waits until the task listens on its published TCP ports. A task that
 // is only on an overlay network must listen on a port that its image exposes, or on any port if there is
-// none. The wait has a timeout; a task that starts more slowly needs a health check.
+// none. The wait has a timeout; a task that starts more slowly needs a health check. With a health check, the
+// result is always true, and the caller must check the health.
 bool is_accepting_connections(const Container& container, const Assignments& assignments, bool is_on_overlay,
                               Duration waited);
 

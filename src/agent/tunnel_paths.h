@@ -51,7 +51,8 @@ class TunnelPaths {
   // Returns the IDs of the other managers to which this node has a working direct path. The node's feedback
   // on the choice of the relay is derived from them.
   std::set<std::string> direct_managers() const;
-  // Returns true if the swarm has other managers and none of them responds. LAN discovery may then help.
+  // Returns true if the swarm has other managers and the paths to all of them are in the state kUnreachable.
+  // LAN discovery may then help.
   bool is_isolated() const;
   // Returns the path to each node that is not in the state kIdle.
   std::vector<wireguard::PeerPath> paths() const;

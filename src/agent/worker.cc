@@ -217,6 +217,8 @@ Task<void> Worker::wait_for_volumes(TaskPtr local) {
   }
 }
 
+// Reports the container's health and then its exit. Meanwhile, it stops the container if the leader requests
+// that.
 Task<void> Worker::wait_for_exit(TaskPtr local) {
   Scope stopper;
   stopper.spawn(stop_when_requested(local));

@@ -154,7 +154,7 @@ class ProxyPipe {
   ProxyPipe(Stream& client, RpcStream& call) : client_(client), call_(call), node_(call) {}
 
   // Sends `head`, the request line and headers, and then copies both directions. Calls `on_failure` if the
-  // node sends no response at all.
+  // node sends no response at all, and succeeds in that case, too.
   Task<Result<>> run(std::string head) {
     Scope pumps;
     pumps.spawn(pump_request(std::move(head)));

@@ -100,7 +100,7 @@ class DeviceScan {
       // The offer lists only the exclusive units, so a shared device has none.
       std::ranges::set_difference(units, shared_units_, std::back_inserter(device.units));
       // Vendors list each GPU by index and by UUID, and all of them together as "all".
-      const std::string_view id = gpu_id(name, "");
+      const std::string_view id = gpu_id(name, /*driver=*/"");
       device.is_gpu =
           !id.empty() && id != "all" && std::ranges::find_first_of(units, gpu_units) == units.end();
       if (device.is_gpu) gpu_units.insert(units.begin(), units.end());

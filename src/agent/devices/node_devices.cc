@@ -60,7 +60,7 @@ Result<std::vector<NamedDevice>> NodeDevices::authorize(const HostConfig& host) 
   const TaskDevices request = requested_devices(host);
   if (request.empty()) return {};
   scan();
-  auto devices = select_devices(offer_, request, {});
+  auto devices = select_devices(offer_, request, /*held=*/{});
   if (!devices) return fail(Code::kForbidden, "the node " + singular(explain_shortage(devices.error())));
   return std::move(*devices);
 }

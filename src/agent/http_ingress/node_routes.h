@@ -16,7 +16,8 @@ class NodeRoutes {
   NodeRoutes(Containers& containers, const Networks& networks, LocalCertificateStore& certificates)
       : containers_(containers), networks_(networks), local_store_(certificates) {}
 
-  // These two return whether the routes or their endpoints may have changed.
+  // These two return whether the routes or their endpoints may have changed. set_tables() also passes the
+  // swarm's ingress settings to the local certificate store, which saves them.
   bool set_tables(const RouteTables& tables);
   bool on_container_changed(const Container& container);
   // Takes the routes that an earlier daemon has received.

@@ -47,7 +47,8 @@ class ProxyConfig {
   // Lists the excluded routes and certificates.
   std::vector<RouteProblem> problems() const;
 
-  // Changes the maps and the certificates of the running worker, or else requests a reload.
+  // Changes the maps and the certificates of the running worker, and requests a reload if that fails. It does
+  // nothing if a reload is already needed.
   Task<void> update_worker();
   // Writes all files and reloads HAProxy. Fails with kProxyConfigRejected if it has excluded something, so
   // that another attempt can succeed.

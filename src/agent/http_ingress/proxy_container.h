@@ -41,8 +41,8 @@ class ProxyContainer {
   // Returns whether the container has an IPv6 address on kProxyBridge. HAProxy then listens on IPv6, too.
   bool has_ipv6() const;
 
-  // Replaces the container. The new HAProxy listens on no port until its first reload, and can connect
-  // nowhere. An error includes the remedy.
+  // Replaces the container. The new HAProxy listens on no port until its first reload. The primary proxy has
+  // no packet filter until ProxyFilter::install(). An error includes the remedy.
   Task<Result<>> start();
   // Also removes the network and the files.
   Task<Result<>> remove();

@@ -36,7 +36,8 @@ class ProxyInstance {
   Task<Result<>> refresh_servers();
   // `by_route` is derived from the tables with the index `index`.
   Task<Result<>> update_servers(const ServersByBackend& by_route, uint64_t index);
-  // Requests a reload that replaces the servers. Such reloads are rate-limited, because they may not help.
+  // Requests a reload that replaces the servers. It does nothing soon after a reload or a reset(), because
+  // another reload may not help.
   void request_repair();
   // Gives HAProxy the desired configuration, through its socket or else with a reload. While a reload is not
   // yet due, or `may_reload` is false, it returns the result of the previous attempt.

@@ -33,7 +33,7 @@ Task<void> SecondaryProxy::prepare(ProxyConfig::Desired desired) {
       co_return co_await on_error(started.error());
     proxy_.reset();
   }
-  // The container has exited, or a user has restarted it or changed its network.
+  // The container has exited, or a user has paused or restarted it.
   if (!container.is_intact())
     co_return co_await on_error({Code::kInternal, "it has exited or was restarted"});
   if (co_await is_unused()) co_return co_await remove_or_warn();

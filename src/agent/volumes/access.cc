@@ -129,7 +129,7 @@ Task<Result<CopyPtr>> VolumeAccess::ensure(std::string name, Labels labels, Labe
 
   const Store* store = swarm.store();
   const ClusterVolume* volume = store ? store->volume_by_name(name) : nullptr;
-  // A manager can claim a volume that has no primary yet. A worker knows only the names of cluster volumes.
+  // A manager knows whether another node is the primary. A worker knows only the names of cluster volumes.
   if (store ? volume && !volume->primary.empty() && volume->primary != swarm.node_id : owns(name))
     co_return fail(not_here_error(name));
   if (!store)
@@ -173,7 +173,7 @@ Task<Result<CopyPtr>> VolumeAccess::create_standalone(std::string name, Labels l
   volume.epoch = 1;
   volume.operation = VolumeOperation{1, kind, VolumeOperationPhase::kExecuting};
 
-  const CopyPtr copy = context_.copies.add(std::move(volume), Ownership::kStandalone, "");
+  const CopyPtr copy = context_.copies.add(std::move(volume), Ownership::kStandalone, /*node_id=*/"");
   run_copy_(copy);
   // If the creation fails, the reconciler marks the volume as removed and leaves the cause in the operation.
   (void)co_await wait_until(

@@ -4,7 +4,7 @@
 //
 // A copy is this node's data of one volume. It is assigned if the leader decides its role, orphaned if it no
 // longer belongs to a swarm, and standalone if only this node knows the volume. copy.h defines primary, epoch
-// and term. To claim a volume is to ask the leader to make this node its primary.
+// and term. To claim a volume is to create it in the swarm with this node as its primary.
 #pragma once
 #include "agent/volumes/lease_guard.h"
 #include "io/entropy.h"
@@ -38,7 +38,8 @@ class VolumeAccess {
   // standalone volume.
   Task<Result<CopyPtr>> find_primary(std::string name);
 
-  // Returns the copy of that name. Outside a swarm it creates the volume, and on a manager it claims it.
+  // Returns the copy of that name, and fails if another node is the primary. Without a copy, it creates the
+  // volume outside a swarm, claims it on a manager, and fails on a worker.
   Task<Result<CopyPtr>> ensure(std::string name, Labels labels, Labels options);
   // Converts the `local` volume of this name to the `panal` driver. Fails on a node that is in a swarm.
   Task<Result<>> adopt(std::string name, Labels labels, Labels options);

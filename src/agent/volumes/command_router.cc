@@ -91,8 +91,8 @@ Task<Result<>> CommandRouter::remove_snapshot(std::string volume, std::string na
 }
 
 Task<Result<>> CommandRouter::backup(std::string volume, std::string snapshot, Sink sink) {
-  CO_TRYV(
-      co_await run({CommandKind::kBackup, std::move(volume), std::move(snapshot)}, nullptr, std::move(sink)));
+  CO_TRYV(co_await run({CommandKind::kBackup, std::move(volume), std::move(snapshot)}, /*input=*/nullptr,
+                       std::move(sink)));
   co_return Result<>{};
 }
 

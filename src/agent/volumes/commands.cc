@@ -82,8 +82,7 @@ Task<Result<NamedSnapshot>> VolumeCommands::snapshot(CopyPtr copy, std::string n
   auto lock = co_await copy->mutex.lock(context_.loop);
   CO_TRYV(check_not_busy(*copy));
   if (name.empty()) name = unused_snapshot_name(*copy, "snapshot-" + minute_stamp(context_.loop.wall_now()));
-  // The last argument is the retention rule, which is empty for a snapshot that a user has taken.
-  CO_TRY(const KeptSnapshot kept, co_await snapshots_.name_latest(copy, std::move(name), ""));
+  CO_TRY(const KeptSnapshot kept, co_await snapshots_.name_latest(copy, std::move(name), /*rule=*/""));
   lock.release();
   context_.host.emit_event(copy->volume.name, "snapshot", {{"snapshot", kept.name}});
 
@@ -126,7 +125,8 @@ Task<Result<>> VolumeCommands::export_local(std::string name, Sink output) {
   Result<> result = co_await context_.pool.create(kExportVolumeId);
   if (result) {
     const VolumeTree tree{{}, {}, dir};
-    if (const auto written = co_await context_.streams.backup(kExportVolumeId, tree, output, nullptr);
+    if (const auto written =
+            co_await context_.streams.backup(kExportVolumeId, tree, output, /*cancel=*/nullptr);
         !written)
       result = fail(written.error());
   }
@@ -218,7 +218,8 @@ Task<Result<std::string>> VolumeCommands::save_current_data(CopyPtr copy) {
   const std::string name = "before-restore-" + minute_stamp(context_.loop.wall_now());
   if (snapshots_.check_supported()) {
     CO_TRYV(co_await snapshots_.take_locked(copy));
-    CO_TRY(KeptSnapshot kept, co_await snapshots_.name_latest(copy, unused_snapshot_name(*copy, name), ""));
+    CO_TRY(KeptSnapshot kept,
+           co_await snapshots_.name_latest(copy, unused_snapshot_name(*copy, name), /*rule=*/""));
     co_return std::move(kept.name);
   }
   std::string local_name = unused_name(copy->volume.name + "-" + name, [this](const std::string& other) {

@@ -78,7 +78,8 @@ struct ReplicaLink {
   // Cancels the current attempt.
   std::shared_ptr<CancelToken> transfer = std::make_shared<CancelToken>();
 
-  // Requests a transfer, skips any retry delay, and returns the number of the request.
+  // Requests a transfer, skips any retry delay, and returns the number of the request. The transfer starts
+  // only once the caller notifies the copy.
   uint64_t request() {
     retry_at = {};
     return ++requested;

@@ -132,7 +132,7 @@ Task<Result<>> VolumeDivergence::roll_back(CopyPtr copy, DataVersion latest) {
   if (newest != latest.snapshot) {
     const auto start = std::ranges::find(copy->volume.history, newest, &EpochStart::base);
     if (start == copy->volume.history.end()) co_return Result<>{};
-    version = {newest, start->data_time, latest.size_bytes, true};
+    version = {newest, start->data_time, latest.size_bytes, /*is_promotable=*/true};
   }
 
   const std::string& id = copy->id();

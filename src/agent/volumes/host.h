@@ -26,7 +26,7 @@ class VolumeHost {
   virtual Task<Result<>> stop_users(std::string id) = 0;
   // Starts a container that stop_users() has stopped, unless it belongs to a task.
   virtual Task<void> restart(std::string container_id) = 0;
-  // Runs a shell command in each running user that belongs to the service.
+  // Runs a shell command in each running user that belongs to the service, and stops at the first failure.
   virtual Task<Result<>> run_hook(std::string id, std::string service_id, std::string command) = 0;
 
   // ---- The engine's volumes
@@ -52,8 +52,8 @@ class VolumeHost {
 
   virtual void emit_event(const std::string& name, const std::string& action, Labels attributes) = 0;
 
-  // Called when users() may have changed. NodeVolumes then updates the lease watchdog, and wakes the tasks
-  // that wait for a container to exit.
+  // Called when users() may have changed, but only for a volume that has been queried or mounted before.
+  // NodeVolumes then updates the lease watchdog, and wakes the tasks that wait for a container to exit.
   std::function<void(const std::string& id)> on_users_changed = [](const std::string&) {};
 };
 

@@ -45,6 +45,7 @@ class VolumeOperations {
   // Stops the containers that use the volume and replaces its data. Returns the name of the snapshot that
   // holds the previous data, or on a node without snapshots that of a `local` volume.
   virtual Task<Result<std::string>> restore(std::string volume, RestoreRequest request) = 0;
+  // Takes a snapshot, compares each replica with it, and repairs the files that differ.
   virtual Task<Result<std::vector<ReplicaCheck>>> verify(std::string volume) = 0;
   // Converts an unused `local` volume to the `panal` driver, on a node that is in no swarm.
   virtual Task<Result<>> adopt(std::string volume, Labels labels, Labels options) = 0;

@@ -66,7 +66,8 @@ Task<Result<>> CopyReconciler::reconcile(CopyPtr copy, Term term) {
   co_return co_await take_role(copy, term);
 }
 
-// Reads what the pool has of this copy.
+// Reads what the pool has of this copy, and corrects the record if the data or the record has been lost. On a
+// replica, it also completes an interrupted update.
 Task<Result<>> CopyReconciler::inspect(CopyPtr copy) {
   // After the first inspection, the state in memory stays current. Only a copy without a directory or a
   // version is read again.

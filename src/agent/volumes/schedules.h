@@ -20,7 +20,8 @@ class VolumeSchedules {
   Task<void> run_interval(CopyPtr copy, Term term);
   Task<void> run_calendar(CopyPtr copy, Term term);
 
-  // Compares each replica with the latest snapshot, and repairs it.
+  // Takes a snapshot, compares each replica with it, and repairs the replica. A replica that cannot be
+  // compared has an error in its ReplicaCheck, and does not fail the call.
   Task<Result<std::vector<ReplicaCheck>>> verify(CopyPtr copy);
 
  private:

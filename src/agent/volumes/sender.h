@@ -20,8 +20,8 @@ class VolumeSender {
 
   // Keeps a link for each replica and for the target of a move, until the term ends.
   Task<void> run(CopyPtr copy, Term term);
-  // Waits until the link has made an attempt for the request, and returns its error. It also fails once
-  // `gives_up` returns true, which is checked whenever the copy changes.
+  // Wakes the link, waits until it has made an attempt for the request, and returns its error. It also fails
+  // once `gives_up` returns true, which is checked whenever the copy changes.
   Task<Result<>> wait_for_attempt(CopyPtr copy, LinkPtr link, uint64_t request, Duration timeout,
                                   std::function<bool()> gives_up = nullptr);
 

@@ -62,7 +62,8 @@ Task<Result<>> VolumeSnapshots::take_locked(CopyPtr copy) {
   CO_TRY(const SnapshotResult taken, co_await context_.pool.take_snapshot(copy->id(), options));
   if (taken.changed) {
     copy->trees.insert(options.name);
-    const DataVersion version{id, taken.time, static_cast<uint64_t>(taken.size_bytes), true};
+    const DataVersion version{id, taken.time, static_cast<uint64_t>(taken.size_bytes),
+                              /*is_promotable=*/true};
     CO_TRYV(co_await context_.copies.update(copy, [&](CopyRecord& record) { record.version = version; }));
     copy->version = version;
     copy->last_pause = taken.pause;

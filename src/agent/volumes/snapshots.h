@@ -17,7 +17,8 @@ class VolumeSnapshots {
   // Fails with the cause if the pool has no reflinks.
   Result<> check_supported() const;
 
-  // Runs the hooks, takes a snapshot unless nothing has changed, and asks the links to send it.
+  // Runs the hooks, takes a snapshot unless nothing has changed, and asks the links to send it. A failed pre
+  // hook is an error and prevents the snapshot. A failed post hook is only a warning.
   Task<Result<>> take(CopyPtr copy);
   // The same without hooks. The caller holds the copy's mutex.
   Task<Result<>> take_locked(CopyPtr copy);

@@ -48,6 +48,7 @@ static bool is_outdated(ApiDeps& deps, const Found& tagged, const Found& pinned)
   return tag_time(deps, tagged) < tag_time(deps, pinned);
 }
 
+// Also returns false if the registry is unreachable or rejects the credentials.
 static Task<bool> is_in_registry(ApiDeps& deps, ImageRef ref, std::string auth_header) {
   const auto auth = parse_registry_auth(auth_header);
   const auto described = co_await deps.image_pull.describe(std::move(ref), auth.value_or(RegistryAuth{}),

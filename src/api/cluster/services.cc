@@ -193,7 +193,7 @@ static Task<Result<>> handle_create_service(Api& api, Call& call) {
   CO_TRY(service.registry_auth, registry_auth_header(call));
 
   std::vector<std::string> warnings = spec_warnings(deps, manager->store(), service.spec);
-  CO_TRYV(check_http_routes(deps, manager->store(), service.spec, nullptr, warnings));
+  CO_TRYV(check_http_routes(deps, manager->store(), service.spec, /*current=*/nullptr, warnings));
   CO_TRYV(check_volume_namesakes(deps, manager->store(), service.spec));
   if (const auto first_run = next_job_run(service))
     warnings.push_back("the job runs for the first time at " + rfc3339(*first_run));

@@ -150,6 +150,7 @@ static bool matches_port_filters(const Filters& filters, const Container& c) {
   });
 }
 
+// Leaves "is-task", "before" and "since" to list(). The "isolation" filter has no effect.
 static bool matches_filters(ApiDeps& deps, const Filters& filters, const Container& c) {
   // Matches the container's image and the images that it was built on. A name that no longer resolves matches
   // the reference with which the container was created.

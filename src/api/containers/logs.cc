@@ -79,7 +79,7 @@ class LogStreamer {
     watch();
     if (query_.tail)
       // `pending_` has the newest lines, which are not in the file yet. The file supplies the rest.
-      CO_TRYV(co_await reader_.seek_tail(deps_.loop, *query_.tail - count_pending(),
+      CO_TRYV(co_await reader_.seek_tail(deps_.loop, *query_.tail - trim_pending_to_tail(),
                                          [this](const LogLine& entry) { return matches(entry); }));
     if (query_.since && !query_.tail) co_await reader_.seek_time(deps_.loop, *query_.since);
     wake_at_until();
@@ -119,7 +119,7 @@ class LogStreamer {
       if (auto entry = parse_log_line(line); entry && matches(*entry)) pending_.push_back(std::move(*entry));
   }
   // Trims `pending_` to the requested tail, and returns how many of its lines will be sent.
-  size_t count_pending() {
+  size_t trim_pending_to_tail() {
     if (query_.follow && is_up(live_->record.state.phase))
       pending_.clear();  // they will arrive through the file
     if (pending_.size() > *query_.tail)

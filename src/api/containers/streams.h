@@ -26,8 +26,8 @@ Task<void> delay_for_python_sdk(Loop& loop, const HttpRequest& request);
 Result<> check_log_readable(const Container& c);
 using LogWriter = std::function<Task<Result<>>(const LogLine&, const std::string& text)>;
 using LogFlush = std::function<Task<Result<>>()>;
-// Writes the log lines that match `query`. When following, returns once the container exits or `is_cancelled`
-// returns true.
+// Writes the log lines that match `query`. It waits for new lines only if `query.follow` is set, and then
+// returns once the container exits, `query.until` has passed or `is_cancelled` returns true.
 Task<Result<>> follow_log(ApiDeps& deps, LivePtr live, LogQuery query, std::function<bool()> is_cancelled,
                           LogWriter write, LogFlush flush = nullptr);
 

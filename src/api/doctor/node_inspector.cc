@@ -67,7 +67,7 @@ NodeInspector::NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probe
 // ---- This host
 
 // Adds the subnets of the engine's networks, the firewall problems and the port conflicts of the routing
-// mesh.
+// mesh. It also removes the routes of the engine's bridges from `facts.routes`.
 void NodeInspector::add_network_facts(DaemonFacts& facts) const {
   for (const auto& [id, network] : deps_.networks.all()) {
     // Networks of the other drivers use the host's own subnets, so an overlap with a host route is no
@@ -125,7 +125,7 @@ Task<std::vector<Problem>> NodeInspector::check_this_host() {
 // addresses, so any other target is skipped instead of being reported as closed.
 static Task<void> record_if_closed(NetworkProbes& probes, std::string target,
                                    std::vector<std::string>& closed) {
-  const auto address = parse_host_port(target, 0);
+  const auto address = parse_host_port(target, /*default_port=*/0);
   if (!address || !is_ip(address->host)) co_return;
   if (!co_await probes.connect(*address, kConnectTimeout)) closed.push_back(std::move(target));
 }

@@ -47,7 +47,7 @@ class NodeInspector {
   NodeInspector(ApiDeps& deps, Crypto& crypto, NetworkProbes& probes, HostFactSource source);
 
   Task<std::vector<Problem>> check_this_host();
-  // Returns the targets that accept no connection.
+  // Returns the targets that accept no connection. It skips those whose host is not an IP address.
   Task<std::vector<std::string>> probe_tcp(std::vector<std::string> targets);
   // Runs a step on the node with this address, or on this node if the address is empty.
   Task<Result<DiagnoseResponse>> request(std::string address, DiagnoseRequest request);

@@ -128,7 +128,7 @@ class Survey {
     member.result.problems = std::move(response->problems);
     member.result.filters = std::move(response->filters);
     for (const auto& target : response->closed_tcp_targets) {
-      const auto address = parse_host_port(target, 0);
+      const auto address = parse_host_port(target, /*default_port=*/0);
       if (address && owners.contains(target))
         owners[target]->result.closed_to[address->port].insert(member.id);
     }

@@ -69,7 +69,7 @@ Result<std::map<std::string, std::optional<std::string>>> parse_build_args(const
 }
 
 // Reads the parameters for the containers of RUN steps: resource limits, security options and extra hosts.
-Result<> read_run_limits(const HttpRequest& request, HostConfig& host) {
+Result<> read_run_options(const HttpRequest& request, HostConfig& host) {
   for (auto [name, field] : {std::pair{"memory", &host.memory},
                              {"memswap", &host.memory_swap},
                              {"cpushares", &host.cpu_shares},
@@ -124,7 +124,7 @@ Result<BuildRequest> parse_build_request(const HttpRequest& request) {
     TRY(build_request.platform, parse_platform(request.param("platform")));
   }
   if (!request.param("networkmode").empty()) build_request.network = request.param("networkmode");
-  TRYV(read_run_limits(request, build_request.host));
+  TRYV(read_run_options(request, build_request.host));
   TRY(build_request.auths, parse_registry_config(request.header("x-registry-config")));
   return build_request;
 }
@@ -177,7 +177,7 @@ Task<Result<>> stream_classic_build(Api& api, Call& call, Build& build, bool qui
 
 // Handles POST /build: runs the whole build, with BuildKit for version=2 and otherwise with the classic
 // builder.
-Task<Result<>> start_build(Api& api, BuildKitBuilds& buildkit, Call& call) {
+Task<Result<>> handle_build(Api& api, BuildKitBuilds& buildkit, Call& call) {
   CO_TRY(BuildRequest build_request, parse_build_request(call.request()));
   if (call.request().param("version") == "2")
     co_return co_await buildkit.build(call, std::move(build_request));
@@ -248,7 +248,7 @@ Task<Result<>> prune_build_cache(Api& api, Call& call) {
 
 void add_build_routes(Api& api) {
   const auto buildkit = std::make_shared<BuildKitBuilds>(api.deps());
-  api.route("POST", "/build", [&api, buildkit](Call& c) { return start_build(api, *buildkit, c); });
+  api.route("POST", "/build", [&api, buildkit](Call& c) { return handle_build(api, *buildkit, c); });
   api.route("POST", "/build/cancel", [buildkit](Call& c) { return cancel_build(*buildkit, c); });
   api.route("POST", "/build/prune", [&api](Call& c) { return prune_build_cache(api, c); });
 }

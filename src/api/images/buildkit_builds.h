@@ -11,7 +11,7 @@ namespace panal {
 
 class BuildKitBuilds {
  public:
-  explicit BuildKitBuilds(ApiDeps& parts) : deps_(parts) {}
+  explicit BuildKitBuilds(ApiDeps& deps) : deps_(deps) {}
 
   // Runs one build. `request` holds the parameters that both builders share.
   Task<Result<>> build(Call& call, BuildRequest request);

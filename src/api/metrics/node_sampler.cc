@@ -120,7 +120,7 @@ Task<NodeSamples> NodeSampler::collect() {
   for (const auto& [id, address] : addresses) {
     std::shared_ptr<Target>& target = targets_[id];
     if (!target) target = std::make_shared<Target>();
-    // The scrape does not wait for another node whose last request has timed out or is still in flight.
+    // The scrape does not wait for another node whose last request was slow to fail or is still in flight.
     const bool is_late = target->is_slow || target->in_flight;
     if (!address || !is_late) awaited.emplace_back(target, started + (address ? kRemoteWait : kLocalWait));
     if (!target->in_flight) scope_.spawn(refresh(target, address));

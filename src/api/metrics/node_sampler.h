@@ -14,7 +14,8 @@ class NodeSampler {
  public:
   NodeSampler(ApiDeps& deps, Crypto& crypto, const ClusterCounters& counters);
 
-  // On a manager, returns the samples of all nodes that are not down. Elsewhere, only this node's.
+  // On a manager, returns the samples of all nodes that are not down. Elsewhere, it returns only this node's.
+  // A node whose last request has failed, or that has no recent sample, is missing.
   Task<NodeSamples> collect();
 
  private:
@@ -22,7 +23,7 @@ class NodeSampler {
     std::optional<NodeSample> sample;
     MonoTime sampled_at;
     bool in_flight = false;
-    bool is_slow = false;  // its last request timed out, so scrapes do not wait for it
+    bool is_slow = false;  // Its last request failed after more than kRemoteWait, so scrapes do not wait.
   };
 
   Task<Result<NodeSample>> sample_this_node();

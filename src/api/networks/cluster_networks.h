@@ -14,8 +14,8 @@ struct NetworkCreateOptions {
 // Returns the networks in the store, or none if this node is not a manager.
 std::vector<Network> cluster_networks(ApiDeps& deps);
 Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOptions options);
-// Removes the network from the store. It first waits up to `timeout` for standalone containers that are still
-// detaching from it.
+// Removes the network from the store. It first waits up to `timeout` while a standalone container is attached
+// to it, because that container may be detaching.
 Task<Result<>> remove_cluster_network(ApiDeps& deps, std::string id, Duration timeout);
 // Keeps a new local network from taking the name of a swarm network. It is always false on a node that is not
 // a manager, because that has no store.

@@ -117,10 +117,10 @@ static bool is_needed_by_swarm(ApiDeps& deps, const Network& network) {
 static std::vector<Network> visible_networks(ApiDeps& deps) {
   std::vector<Network> out = cluster_networks(deps);
   // cluster_networks() returns nothing on other nodes.
-  const bool is_manager = !out.empty();
+  const bool has_store_networks = !out.empty();
   for (const auto& [id, network] : deps.networks.all())
     // A retired network is the local copy of one that the swarm has removed.
-    if (network.scope != "swarm" || (!is_manager && !is_retired(network))) out.push_back(network);
+    if (network.scope != "swarm" || (!has_store_networks && !is_retired(network))) out.push_back(network);
   return out;
 }
 
@@ -280,8 +280,8 @@ static Task<Result<>> create_network(Api& api, Call& call) {
 
 static Task<Result<>> remove_network(Api& api, Call& call) {
   ApiDeps& deps = api.deps();
-  CO_TRY(const Network network, find_network(deps, call.arg(), ""));
-  if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, 2s);
+  CO_TRY(const Network network, find_network(deps, call.arg(), /*scope=*/""));
+  if (network.scope == "swarm") co_return co_await remove_cluster_network(deps, network.id, /*timeout=*/2s);
   // If only the ingress proxy is left, it is disconnected here. It would leave by itself, but its last routed
   // container may have stopped just now. If the disconnect fails, the removal reports that.
   // kProxyBridge is excluded, because the proxy publishes its own ports there.
@@ -312,7 +312,7 @@ static Task<Result<>> connect_container(Api& api, Call& call) {
   std::string name = call.arg();
   // A manager knows every swarm network, so it can reject an unknown name. A worker learns of a network only
   // when it attaches the first container.
-  const auto found = find_network(deps, name, "");
+  const auto found = find_network(deps, name, /*scope=*/"");
   if (!found && !cluster_networks(deps).empty()) co_return std::unexpected(found.error());
   if (found && found->scope == "swarm") name = found->name;
   CO_TRYV(co_await deps.containers.networking().connect(container, name, body.endpoint.value_or(Endpoint{})));
@@ -346,8 +346,9 @@ static Task<Result<>> prune_networks(Api& api, Call& call) {
       unused.push_back(network);
   JsonArray deleted;
   for (const auto& network : unused) {  // The removal fails if a container on another node uses the network.
-    const auto removed = network.scope == "swarm" ? co_await remove_cluster_network(deps, network.id, 0s)
-                                                  : co_await deps.networks.remove(network.id);
+    const auto removed = network.scope == "swarm"
+                             ? co_await remove_cluster_network(deps, network.id, /*timeout=*/0s)
+                             : co_await deps.networks.remove(network.id);
     if (removed) deleted.push_back(Json(network.name));
   }
   deps.events.publish("network", "prune", "", {{"reclaimed", "0"}});
