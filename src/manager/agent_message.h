@@ -27,8 +27,8 @@ constexpr Duration kLeaderHeartbeatInterval = 1s;
 
 // An agent looks for another leader after this much silence.
 constexpr Duration kLeaderTimeout = 2 * kHeartbeatInterval;
-// A new leader marks no node down for this long, because the agents have to find it first. Large swarms
-// extend it.
+// A new leader marks no silent node down for this long, because the agents have to find it first. Large
+// swarms extend it.
 constexpr Duration kLeaderGrace = 15s;
 // The idle time before TCP keepalive probes start. It grows with the heartbeat scale; otherwise probes would
 // be most of the traffic of an idle leader with thousands of nodes.

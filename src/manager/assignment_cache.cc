@@ -27,7 +27,7 @@ void AssignmentCache::update_rows(const Store& store, Kind kind, const std::stri
   if (kind == Kind::kNode) update_http_access(id, store.node(id));
   auto& source = sources_[{kind, id}];
   for (const auto& row_key : source.row_keys)
-    if (!rows.contains(row_key)) set_row(store.index, row_key.first, row_key.second, "");
+    if (!rows.contains(row_key)) set_row(store.index, row_key.first, row_key.second, /*json=*/"");
   for (const auto& [row_key, json] : rows) {
     next.row_keys.push_back(row_key);
     set_row(store.index, row_key.first, row_key.second, json);
@@ -76,7 +76,7 @@ void AssignmentCache::mark_affected(const std::string& scope, const std::string&
   if (scope == kHttpIngressScope) affected_.all_nodes = true;
   if (scope == kGlobalScope) {
     // A change of the node list is not urgent, so the dispatcher may delay its broadcast for longer.
-    (key.starts_with("mesh-node/") ? affected_.only_node_list_changed : affected_.all_nodes) = true;
+    (key.starts_with("mesh-node/") ? affected_.node_list_changed : affected_.all_nodes) = true;
     global_rows_.clear();
     global_changes_.reset();
   }

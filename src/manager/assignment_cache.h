@@ -37,7 +37,7 @@ class AssignmentCache {
   // The nodes that the writes since the last take_affected() affect. No other node has an update.
   struct Affected {
     bool all_nodes = false;
-    bool only_node_list_changed = false;  // Only the list of nodes changed, which is not urgent.
+    bool node_list_changed = false;  // This also affects all nodes, but is not urgent.
     std::set<std::string> nodes;
   };
   Affected take_affected() { return std::exchange(affected_, {}); }

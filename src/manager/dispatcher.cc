@@ -252,7 +252,7 @@ void Dispatcher::on_store_changed(const AssignmentCache::Touched& touched) {
     // No drain that starts with this write may end before the delayed broadcast is acknowledged.
     deps_.drains.defer_broadcast(store().index);
     schedule_broadcast(kBroadcastDelayPerNode);
-  } else if (affected.only_node_list_changed) {
+  } else if (affected.node_list_changed) {
     schedule_broadcast(kNodeListDelayPerNode);
   }
 }

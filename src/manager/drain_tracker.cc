@@ -20,7 +20,8 @@ bool DrainTracker::is_drained(const ClusterTask& task, MonoTime now) const {
   const Duration timeout = now < held_until_ ? kMaxDrainTime : kDrainTimeout;
   if (since != draining_since_.end() && now - since->second >= timeout) return true;
 
-  // A node has dropped the task from its tables once it has acknowledged the write that started the drain.
+  // A node has dropped the task from its tables once it has acknowledged the task's latest write, which is
+  // the one that started the drain or a later one.
   const uint64_t index = task.meta.version;
   // While a broadcast is deferred, `acks_` does not yet expect its writes from any node.
   return acks_.all_acknowledged(index) && (!deferred_index_ || *deferred_index_ > index);

@@ -86,7 +86,8 @@ uint32_t NodeMonitor::heartbeat_scale() const {
   return heartbeat_scale_for(connections_.size(), nodes_per_step_);
 }
 
-// As in SwarmKit, a node is down after three missed heartbeats.
+// As in SwarmKit, a node is down after three of the swarm's heartbeat periods. Agents send at their own
+// interval, so is_timed_out() may allow a connected node more time.
 Duration NodeMonitor::heartbeat_timeout() const { return 3 * Duration(store_.cluster.heartbeat_ns); }
 
 bool NodeMonitor::is_timed_out(const Connection& connection, MonoTime now) const {

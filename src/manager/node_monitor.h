@@ -36,7 +36,8 @@ class NodeMonitor {
   // The heartbeat interval grows by one step for each `nodes_per_step` nodes.
   NodeMonitor(const Store& store, size_t nodes_per_step) : store_(store), nodes_per_step_(nodes_per_step) {}
 
-  // Starts the grace period in which no node is marked down. The leader also calls it after a stall.
+  // Starts the grace period in which no node is marked down for missed heartbeats. The leader also calls it
+  // after a stall.
   void begin_term(MonoTime now);
   void end_term();
   // Restarts the grace period of begin_term(). Call it when the nodes cannot know where the leader is.

@@ -20,7 +20,8 @@ class Proposer {
   // Call this after RaftNode::stop().
   Task<void> join();
 
-  // Returns once this manager has applied the command.
+  // Returns once this manager has applied the command. An empty command succeeds at once. After a timeout, a
+  // lost connection or a change of leader, a failed command may still take effect.
   Task<Result<>> propose(Command command);
   // Waits until this manager has applied every write that was acknowledged before the call. Fails if there is
   // no leader.

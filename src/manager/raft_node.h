@@ -42,7 +42,7 @@ class RaftNode final : public raft::StateMachine {
   class Listener {
    public:
     virtual ~Listener() = default;
-    // The leader, the applied index or the set of promotable members has changed.
+    // A field of Progress has changed, such as the leader, the applied index or is_leader().
     virtual void on_progress() = 0;
     virtual void before_command(const Command& command) = 0;
     // A command that the store has rejected touches nothing, but it advances the index.
@@ -72,7 +72,8 @@ class RaftNode final : public raft::StateMachine {
   // Appends a command to the leader's log and waits until it is applied. Users' writes go through Proposer,
   // which also checks their references.
   Task<Result<>> append(Command command);
-  // Adds, promotes or removes a member, retrying while another change is in progress. Leader only.
+  // Adds, promotes or removes a member, or changes its address, retrying while another change is in progress.
+  // Leader only.
   Task<Result<>> change_member(raft::Server server, bool remove);
   // Asks `successor` to take over. Returns false if this manager is still the leader after a short wait.
   Task<bool> transfer_leadership(raft::Id successor);

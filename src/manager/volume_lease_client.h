@@ -55,7 +55,7 @@ class VolumeLeaseClient {
 
   Deps deps_;
   std::map<std::string, Lease> leases_;  // by volume ID
-  std::string leader_;                   // the address that last responded
+  std::string leader_;                   // the last address that responded or that a redirect named
   size_t next_manager_ = 0;
   bool is_started_ = false, is_running_ = false, is_stopping_ = false, is_restarting_ = false;
   bool is_due_ = false;  // an assignment has changed, so the next renewal must not wait

@@ -45,7 +45,7 @@ void fields(A& a, LeaseGrant& g) {
 }
 
 struct LeaseResponse {
-  std::vector<LeaseGrant> grants;  // Omits the claims of an outdated epoch.
+  std::vector<LeaseGrant> grants;  // Omits refused claims, such as those of an outdated epoch.
 };
 template <class A>
 void fields(A& a, LeaseResponse& r) {

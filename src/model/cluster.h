@@ -21,8 +21,9 @@ struct Meta {
   std::string id;
   uint64_t version = 0;  // Raft index of the last write to the object
   WallTime created, updated;
-  // Raft index of the last write by a user. An update is out of sequence only if the client read the object
-  // before this index, so the system's own writes never cause a conflict.
+  // Raft index of the last write that counts as a user's: one with a Change::base_version, or any write of
+  // the cluster settings. An update is out of sequence if the client read the object before this index, so
+  // the leader's status changes cause no conflict.
   uint64_t user_version = 0;
   uint64_t create_index = 0;  // Raft index of the creation; orders objects without a clock
   bool operator==(const Meta&) const = default;
@@ -326,7 +327,8 @@ enum class TaskState {
 };
 std::string_view name_of(TaskState);
 bool from_name(std::string_view, TaskState&);
-// A task in a terminal state has no running container and never will again.
+// A task in a terminal state is never started again. The container of an orphaned task may still be running
+// on its removed node.
 inline bool is_terminal(TaskState state) { return state > TaskState::kRunning; }
 
 struct TaskStatus {
@@ -451,7 +453,8 @@ struct ClusterSettings {
   Meta meta;
   std::string name = "default";
   Labels labels;
-  // By default, heartbeats are 5 seconds apart and node certificates are valid for 90 days.
+  // The heartbeat period sets timeouts, such as the one for marking a node down, but not the interval at
+  // which agents send. By default, it is 5 seconds, and node certificates are valid for 90 days.
   int64_t task_history = 5, heartbeat_ns = 5'000'000'000, cert_expiry_ns = 7'776'000'000'000'000;
   std::string worker_secret, manager_secret;  // the secret parts of the join tokens
   std::string ca_certificate, ca_key;         // PEM

@@ -39,7 +39,8 @@ bool is_rolling_back(const Service& service);
 bool has_unfinished_update(const Service& service);
 // Returns the update or rollback settings that currently apply, with defaults filled in.
 UpdateConfig effective_update_config(const Service& service);
-// A singleton has one replica and the stop-first order. Two of its tasks must never run at the same time.
+// A singleton has one replica, the stop-first order and no autoscaling. Two of its tasks must never run at
+// the same time.
 bool is_singleton(const Service& service);
 
 // ---- Tasks
@@ -55,7 +56,7 @@ inline bool is_running_healthy(const ClusterTask& task) {
 }
 // Whether the task completed, failed or was rejected, as opposed to being stopped.
 bool has_self_terminated(const ClusterTask& task);
-// Whether an agent has received the task.
+// Whether an agent may have received the task: it is assigned to a node, has started, or has ended by itself.
 bool was_dispatched(const ClusterTask& task);
 // Whether the task's latest status came more than this long after it started. False if it never started.
 bool ran_longer_than(const ClusterTask& task, int64_t nanoseconds);

@@ -22,8 +22,8 @@ inline constexpr const char* kPrivilegedLabel = "panal.privileged";
 inline constexpr const char* kDeviceLabels[] = {kDevicesLabel, kGpusLabel, kCgroupRulesLabel,
                                                 kPrivilegedLabel};
 
-// The lists of the result are sorted, so that reordering a label does not replace the tasks. The syntax of
-// cgroup rules is not checked.
+// Devices and cgroup rules are sorted, so that reordering them does not replace the tasks. GPU requests keep
+// their order. The syntax of cgroup rules is not checked.
 Result<TaskDevices> parse_device_labels(const std::map<std::string, std::string>& labels);
 // Returns only the labels that have a value.
 std::map<std::string, std::string> format_device_labels(TaskDevices devices);

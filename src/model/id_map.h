@@ -23,7 +23,8 @@ struct IdMap {
 
 // Formats the ranges for /proc/PID/uid_map or gid_map.
 std::string format_id_map(const std::vector<IdRange>& ranges);
-// Returns the host ID for a container ID, or nullopt if it is not mapped.
+// Returns the host ID for a container ID, or nullopt if it is not mapped. Unlike an empty IdMap, empty
+// `ranges` map no ID.
 std::optional<uint32_t> to_host_id(const std::vector<IdRange>& ranges, uint32_t container_id);
 
 }  // namespace panal

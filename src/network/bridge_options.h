@@ -30,7 +30,8 @@ struct BridgeOptions {
   bool is_routed(bool ipv6) const { return mode(ipv6) == GatewayMode::kRouted; }
 };
 
-// Rejects invalid values, and rejects unsupported options by name.
+// Rejects invalid values, and unsupported options that start with "com.docker.network.". Any other unknown
+// option is ignored.
 Result<BridgeOptions> parse_bridge_options(const std::map<std::string, std::string>& options);
 
 // Parses com.docker.network.enable_ipv4 or enable_ipv6, which replace fields of the create request. Returns

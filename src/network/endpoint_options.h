@@ -14,7 +14,7 @@ struct EndpointOptions {
   std::string interface;                                     // Empty for the network's default.
   std::vector<std::pair<std::string, std::string>> sysctls;  // "net/ipv4/conf/IFNAME/forwarding" -> "1"
 };
-// Uses Docker's error messages, and rejects unsupported options by name.
+// Uses Docker's error messages, and rejects unsupported options that start with "com.docker.network.".
 Result<EndpointOptions> parse_endpoint_options(const std::map<std::string, std::string>& options);
 
 // Returns whether a container's sysctls (--sysctl) disable IPv6 on all of its interfaces.

@@ -27,6 +27,7 @@ std::optional<Ip4> parse_ip4(std::string_view text);
 std::string format_ip4(Ip4 ip);
 // Parses "10.0.0.5/24". The host bits are kept in `base`.
 std::optional<Cidr> parse_cidr(std::string_view text);
+// Returns the canonical form, without host bits.
 std::string format_cidr(const Cidr& cidr);
 // Returns "02:42:" followed by the four bytes of the address, which is how Docker derives MAC addresses.
 std::string mac_for_ip(Ip4 ip);

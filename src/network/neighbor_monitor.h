@@ -28,7 +28,8 @@ class NeighborMonitor {
   };
   struct Policy {
     Trust trust = Trust::kUntilMissed;
-    // How often the node is probed while it receives no traffic. If unset, it is not.
+    // How often the node is probed while it receives no traffic. If unset, an idle node is probed only after
+    // a missed probe or while it is silent.
     std::optional<Duration> idle_interval;
     // If false, a failure is forgotten once the node receives no more traffic.
     bool remembers_failure = true;
@@ -46,7 +47,8 @@ class NeighborMonitor {
   void set_nodes(const std::map<std::string, Policy>& nodes);
   // Probes the node in the next round and forgets its earlier failures, because its path has changed.
   void on_path_changed(const std::string& name);
-  // Records that the node has answered a probe. The next round counts it.
+  // Records that the node has answered a probe. The next round counts it, but a node's very first response
+  // confirms the node and ends its silence at once.
   void on_response(const std::string& name, Duration rtt, MonoTime now);
   // Records that the node's own probe has arrived here. It only sets Status::heard_at, and ends no silence.
   void on_probe_from(const std::string& name, MonoTime now);

@@ -27,7 +27,8 @@ enum class OverlayFamilies { kIpv4, kDualStack };
 // `path_mtu` is that of the narrowest path to the network's other nodes.
 OverlayMtu overlay_mtu(const OverlayOptions& options, OverlayFamilies families, const VxlanSource& source,
                        int path_mtu);
-// `option` is the MTU option of the ingress network, or 0.
+// `option` is the ingress network's OverlayOptions::mtu, which excludes the VXLAN overhead, or 0 if the user
+// has set no MTU.
 OverlayMtu mesh_mtu(int option, const VxlanSource& source, int path_mtu);
 
 // Raises a route's MTU to the 1280 bytes that IPv6 needs (RFC 8200). On a narrower path, the outer packet is

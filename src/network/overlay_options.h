@@ -16,7 +16,8 @@ struct OverlayOptions {
   bool encrypted = false;
 };
 
-// Rejects invalid values, and rejects unsupported options by name.
+// Rejects invalid values, and unsupported options that start with "com.docker.network.". Any other unknown
+// option is ignored.
 Result<OverlayOptions> parse_overlay_options(const std::map<std::string, std::string>& options);
 
 }  // namespace panal

@@ -71,7 +71,7 @@ void adopt_bridge_addresses(std::vector<IpamPool>& pools, const std::vector<std:
 
 Result<IpAddress> default_gateway(const IpamPool& pool) {
   const IpSubnet subnet = *parse_subnet(pool.subnet);
-  const auto first = find_free_ip(subnet, subnet, addresses_unfit_for_gateway(pool, subnet), {});
+  const auto first = find_free_ip(subnet, subnet, addresses_unfit_for_gateway(pool, subnet), /*after=*/{});
   if (!first)
     return fail(Code::kInvalid, "subnet " + pool.subnet + " is too small: it has no address for the gateway");
   return *first;

@@ -74,7 +74,7 @@ static Result<> set_advertise(const AddressOptions& options, const NetworkFacts&
                               Membership& membership) {
   std::string requested = options.advertise;
   // If the option is a host name, `facts` has its resolved addresses, and one of those is used instead.
-  if (const std::string ip = pick_resolved_address(facts, ""); !ip.empty())
+  if (const std::string ip = pick_resolved_address(facts, /*current=*/""); !ip.empty())
     requested = HostPort{ip, parse_host_port(requested, membership.port).value_or(HostPort{}).port}.text();
   TRY(const HostPort advertised,
       advertised_address(by_interface(facts), requested, membership.port, options.bridges));
@@ -107,7 +107,7 @@ Result<> choose_addresses(const AddressOptions& options, const NetworkFacts& fac
   const bool may_use_observed = options.advertise.empty() && !observed.empty();
   if (may_use_observed && (!advertised || find_address(facts.host, observed))) {
     membership.address = observed;
-    membership.sources.advertise = source_of(facts, "", observed);
+    membership.sources.advertise = source_of(facts, /*option=*/"", observed);
   } else if (!advertised) {
     return advertised;
   }

@@ -42,11 +42,11 @@ static uint32_t unused_mesh_index(const Store& store) {
 }
 
 Task<Result<>> SwarmBootstrap::create(InitOptions options) {
-  CO_TRYV(co_await begin_membership(options, ""));
+  CO_TRYV(co_await begin_membership(options, /*cluster_id=*/""));
   const Membership& membership = deps_.identity.membership();
 
   // A swarm always starts with a generated root. One that the user supplies replaces it by a rotation.
-  CO_TRY(const KeyPair root, deps_.crypto.create_ca(""));
+  CO_TRY(const KeyPair root, deps_.crypto.create_ca(/*serial_number=*/""));
   // An empty key generates a new one. `csr.certificate` holds the signing request.
   CO_TRY(const KeyPair csr, deps_.crypto.create_csr(""));
   options.spec.meta.id = membership.cluster_id;

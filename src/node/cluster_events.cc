@@ -54,7 +54,7 @@ bool should_emit(const T&, const T&, const Attributes&) {
   return true;
 }
 // A change of only the node's index or address in the routing mesh emits no event. `user_version` advances
-// with each write by a user, but not with those of the system.
+// with each write by a user, but not with the leader's plans.
 bool should_emit(const Node& before, const Node& after, const Attributes& attributes) {
   // `attributes` always has the name, so any further attribute describes a change.
   return attributes.size() > 1 || before.meta.user_version != after.meta.user_version ||
@@ -93,8 +93,8 @@ void append_event(const std::map<std::string, T>& table, const Replaced& change,
   out.push_back(std::move(event));
 }
 
-// Reports each `local` volume that a service has begun to use on this node, although another node has its
-// data.
+// Reports each `local` volume that a service has begun to use on the changed node, although another node has
+// its data.
 void append_local_volume_events(const Store& store, const Replaced& change, std::vector<EngineEvent>& out) {
   const Node* before = change.before ? std::get_if<Node>(&*change.before) : nullptr;
   const Node* after = store.node(change.id);

@@ -11,7 +11,8 @@ class ImageAuthorizer {
   // Registers the RPC handler.
   ImageAuthorizer(Transport& transport, const ManagerHost& host, const ManagerClient& client);
 
-  // Succeeds if a current or planned task of the node uses the image.
+  // Succeeds if a current or planned task of the node runs the image, or if the manager is too old to check
+  // that.
   Task<Result<>> authorize(std::string node_id, ImagePeers::ImageNames names);
   // Returns the platform that the node has reported to the managers. It selects the variant of a
   // multi-platform image for a peer whose request names no platform.

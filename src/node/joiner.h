@@ -34,7 +34,8 @@ class Joiner {
   explicit Joiner(Deps deps) : deps_(std::move(deps)) {}
 
   Task<Result<>> join(JoinOptions options);
-  // Returns true until a manager has admitted the node.
+  // Returns true from join() until a manager has admitted the node, or the attempt has failed or been
+  // cancelled.
   bool is_pending() const { return attempt_ != nullptr; }
   // Returns why the last background attempt failed, or an empty string.
   const std::string& error() const { return error_; }

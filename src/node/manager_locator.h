@@ -49,7 +49,8 @@ class ManagerLocator {
 
   // Returns nullopt unless a manager is running on this node.
   std::optional<ManagerLocation> own_location() const;
-  // Records a third party's report. The address of a manager that is in contact takes precedence.
+  // Records a third party's report. The address of a manager that is in contact takes precedence. It does
+  // nothing unless this node runs a manager.
   void learn_unless_in_contact(const ManagerLocation& location);
 
  private:

@@ -85,7 +85,7 @@ Task<Result<>> RoleManager::become_worker() {
 
   CO_TRYV(co_await ensure_certificate(NodeRole::kWorker));
   // Autolock applies only to managers. An empty key turns it off.
-  if (deps_.vault.requires_unlock_key()) CO_TRYV(deps_.vault.set_unlock_key("", 0));
+  if (deps_.vault.requires_unlock_key()) CO_TRYV(deps_.vault.set_unlock_key("", /*version=*/0));
   co_return deps_.listener.listen();
 }
 

@@ -27,8 +27,8 @@ class RoleManager {
   void set_desired_role(NodeRole role);
   // Starts a role change if one is needed and the identity lock is free.
   void reconcile();
-  // Makes a change in progress fail and waits for that. It would otherwise retry forever if no leader accepts
-  // it, for example after the node was removed.
+  // Makes a change in progress fail and waits a limited time for that. The change would otherwise retry
+  // forever if no leader accepts it, for example after the node was removed.
   Task<void> abort();
   void reset() { desired_role_.reset(); }
   void stop() { stopping_ = true; }

@@ -63,7 +63,7 @@ enum class MessageType : uint8_t { kAppend = 1, kAppendResult, kVote, kVoteResul
 struct Message {
   MessageType type = MessageType::kAppend;
   Id from = 0, to = 0;
-  std::string address;  // The receiver's address in an outgoing message.
+  std::string address;  // The receiver's address. In a received message, where the response goes.
   Term term = 0;
   Index prev_index = 0;  // For kVote and kTimeoutNow, the last log index.
   Term prev_term = 0;

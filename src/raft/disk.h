@@ -25,8 +25,8 @@ class SnapshotWriter {
   virtual Result<std::shared_ptr<const SnapshotFile>> finish() = 0;
 };
 
-// append() and run_in_background() are asynchronous, and appends complete in order. Every other write is
-// durable on return.
+// append(), drop_prefix() and run_in_background() are asynchronous, and appends complete in order.
+// save_vote() is durable on return, and so is save_snapshot() with `reset`.
 class Disk {
  public:
   virtual ~Disk() = default;

@@ -53,7 +53,7 @@ Result<> Replica::start(uint64_t now_ms, const Configuration& bootstrap) {
   if (stored.term == 0 && stored.entries.empty() && !stored.snapshot && !bootstrap.empty()) {
     stored.term = 1;
     stored.entries.push_back({1, EntryType::kChange, core_->encode(bootstrap)});
-    TRYV(disk_.save_vote(1, 0));
+    TRYV(disk_.save_vote(/*term=*/1, /*vote=*/0));
     disk_.append(1, stored.entries, Disk::WriteMode::kSync, [this](Result<> done) {
       if (!done) fail_stop(done.error().message);
     });
@@ -125,7 +125,7 @@ Result<> Replica::start_alone(uint64_t now_ms, const std::string& address) {
   disk_.append(stored.log_start + stored.entries.size(), {change}, Disk::WriteMode::kSync,
                [&](Result<> r) { written = r; });
   TRYV(written);
-  return start(now_ms, {});
+  return start(now_ms, /*bootstrap=*/{});
 }
 
 // Passes an event to the core, carries out its effects and applies the newly committed entries. An event that

@@ -60,7 +60,7 @@ class Replica {
   // Appends a command to the log. `done` receives its index once it has been applied here, or else an error,
   // which may also be the state machine's.
   void propose(uint64_t now_ms, std::string command, Done done);
-  // Adds one server as a standby, promotes it, changes its address, or removes it.
+  // Adds one server as a standby, promotes it, changes its address, or removes it. A voter is never demoted.
   // If the configuration needs no change, `done` receives the index 0.
   void change(uint64_t now_ms, Server server, bool remove, Done done);
   // Calls `done` once every previously acknowledged write is applied here. A new leader runs one before it is
@@ -88,6 +88,7 @@ class Replica {
   // Returns the configuration that elections use, which may not be committed yet.
   Configuration newest_configuration() const;
   std::optional<Index> match_index(Id id) const { return core_->match_index(id); }
+  // Returns true after an unrecoverable error, and also after stop().
   bool has_failed() const { return failed_; }
   const std::string& failure() const { return failure_; }
   // Returns why the replica temporarily cannot write to disk, or an empty string.

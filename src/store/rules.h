@@ -20,7 +20,8 @@ const ClusterNetwork* find_network(const Store& store, const std::string& name);
 // Returns null if the ingress network has been removed.
 const ClusterNetwork* find_ingress(const Store& store);
 // Returns a task that prevents the removal of the network, or null. Tasks that are stopping or whose service
-// is gone do not count, because their nodes keep the network until they exit.
+// is gone do not count, because their nodes keep the network until they exit. Neither do the attachments of
+// ingress proxies.
 const ClusterTask* find_task_using(const Store& store, const ClusterNetwork& network);
 // Returns a service whose spec references the network.
 const Service* find_service_using(const Store& store, const ClusterNetwork& network);

@@ -22,7 +22,7 @@ bool from_name(std::string_view, Kind&);
 
 // Writes or removes one whole object. A change with a `base_version` (0 for a new object) succeeds only if
 // the object still has that version and the rules in rules.h hold. Most writes by users have one, as do a few
-// by the leader, such as key rotations. Removals and the changes of a plan have none.
+// by the leader, such as key rotations. Command::remove() sets none, and the changes of a plan have none.
 struct Change {
   Kind kind = Kind::kNode;
   std::string id;
@@ -105,8 +105,9 @@ class Store {
   // The IDs that apply() has touched, by kind. RaftNode takes them after each command, so that the dispatcher
   // can update the affected assignments. The ID "*" stands for the whole table.
   std::map<Kind, std::set<std::string>> touched;
-  // The objects that the last apply() or restore() replaced, except tasks and cluster settings. Empty after
-  // the first restore(). Cluster events and the certificate controller of the HTTP ingress read it.
+  // The objects that the last apply() or restore() replaced, except tasks and cluster settings. A restore()
+  // also omits certificates and issuers, and the first one lists nothing. Cluster events and the certificate
+  // controller of the HTTP ingress read it.
   std::vector<Replaced> replaced;
 
   const Node* node(const std::string& id) const { return find(nodes, id); }

@@ -32,7 +32,8 @@ class DeviceTable {
   // Discards the peer's WireGuard session, so that its next packet starts a handshake with `endpoint`.
   void reconnect(NodeIndex peer, std::string endpoint);
 
-  // Compares the table with the device. The next update then contains exactly the differences.
+  // Replaces the pending changes with the differences between the table and the device. Endpoints are not
+  // compared, and a pending reconnect() stays.
   void compare(const std::vector<TunnelPeerStatus>& device);
   // Returns the peers that have changed or were removed since the last call, and forgets those changes.
   DeviceUpdate take_update();

@@ -1,6 +1,6 @@
 // Collects the outer addresses at which one peer may be found, and decides which to try next while the direct
-// link is down. It tries them in rounds that slow down, and starts over when it learns a new one. Both nodes
-// search at the same time, which opens the NATs between them. This code does no I/O.
+// link is down. It tries them in rounds that slow down, and speeds up again when it learns a new one. Both
+// nodes search at the same time, which opens the NATs between them. This code does no I/O.
 #pragma once
 #include <map>
 

@@ -43,7 +43,8 @@ class Liveness {
     return *last_probe_ + (unanswered_count_ > 0 && !is_down() ? kRetryInterval : interval);
   }
 
-  // Returns true if the caller must send a probe now.
+  // Returns true if the caller must send a probe now. It then records the probe as sent, and marks the
+  // address as down if the earlier probes have timed out.
   bool poll(MonoTime now, Duration interval) {
     if (now < next_probe(interval)) return false;
     if (unanswered_count_ == 0) unanswered_since_ = now;

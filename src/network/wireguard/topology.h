@@ -53,7 +53,7 @@ enum class PathState {
 struct PeerPath {
   std::string node_id;
   PathState state = PathState::kIdle;
-  std::string relay_id;         // Set in the states kIdle and kRelayed.
+  std::string relay_id;         // Set in kRelayed, and in kIdle if traffic would start on a relay.
   std::string endpoint;         // The peer's outer address and port, if the path is direct.
   std::optional<Duration> rtt;  // The round-trip time of the last probe on this path.
   // Why the path is not direct, such as "no response from 203.0.113.7:7946/udp".

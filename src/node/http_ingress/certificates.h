@@ -31,8 +31,9 @@ class IngressCertificates {
   // On a manager, these first catch up with the leader.
   Task<Result<IngressSettings>> settings();
   Task<Result<>> update_settings(IngressSettingsUpdate update);
-  // Returns the root of the internal CA in PEM, and creates the CA if there is none yet. On a manager, the
-  // root for the node's standalone containers follows if it is another one.
+  // Returns the root of the internal CA in PEM, and creates the CA if there is none yet, except that a worker
+  // or a locked manager then fails. On a manager, the root for the node's standalone containers follows if it
+  // is another one.
   Task<Result<std::string>> internal_roots();
   // See renewal_changes(). Returns the source of the host's certificate.
   Task<Result<CertificateSource>> renew(std::string host);
@@ -49,7 +50,8 @@ class IngressCertificates {
     acme::Issuer ordering;
   };
   void on_applied(const Store& store);
-  // Returns the swarm's store on a manager, and the local one on any other node.
+  // On a manager, catches up with the leader and returns the swarm's store. Any other node gets the local
+  // one.
   Task<Result<CertificateStore*>> synced_store();
   // Fails on a worker, and on a manager that is locked.
   Result<> check_owns_settings() const;

@@ -150,7 +150,7 @@ Task<Result<>> ContainerDnsJob::run_to_completion(LivePtr copy) {
   const auto exit_code = co_await lifecycle.wait(copy, WaitUntil::kNotRunning, is_late);
   if (exit_code == 0) co_return Result<>{};
   if (exit_code) co_return fail(Code::kInternal, "exit code " + std::to_string(*exit_code));
-  (void)co_await lifecycle.kill(copy, "");  // It may have exited in the meantime.
+  (void)co_await lifecycle.kill(copy, /*signal=*/"");  // It may have exited in the meantime.
   co_return fail(Code::kTimeout, "timed out");
 }
 

@@ -24,7 +24,7 @@ class SwarmCertificateStore final : public CertificateStore {
   // certificate issuers.
   std::function<void()> on_changed = [] {};
 
-  // Fails with kOutOfSequence if another user has changed the swarm's settings at the same time.
+  // Fails with kOutOfSequence if another write has changed the swarm's settings at the same time.
   Task<Result<>> set_settings(IngressSettings settings);
 
   bool is_active() const override;

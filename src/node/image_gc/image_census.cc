@@ -80,8 +80,9 @@ static std::map<std::string, std::string> registry_auth_on(const Store& store, c
   return auth;
 }
 
-// Returns the ready nodes that are asked for their copies. Managers come first, because users build and load
-// most images there. Workers follow in the order of their IDs, which decides which node keeps the last copy.
+// Returns up to kMaxNodesQueried ready nodes other than `caller`, which are asked for their copies. Managers
+// come first, because users build and load most images there. Workers follow in the order of their IDs, which
+// decides which node keeps the last copy.
 static std::vector<Node> nodes_to_query(const Store& store, const std::string& caller) {
   std::vector<Node> nodes;
   for (const NodeRole role : {NodeRole::kManager, NodeRole::kWorker})

@@ -1,4 +1,4 @@
-// Removes old images while the data root's file system is at or above the watermark.
+// Removes old images once the data root's file system reaches the watermark, until it is a few percent below.
 //
 // An image is removed only if all of these are proven, and it stays in case of any doubt:
 // - The swarm fetched it, and no user pulled, built, tagged or loaded it on this node.

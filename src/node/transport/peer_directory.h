@@ -55,7 +55,8 @@ class PeerDirectory {
   // Adopts a summary. Only the leader can take the settings back to an earlier generation, as after a
   // restore. From a stale summary, this takes only unknown managers and what the author says about itself.
   void merge(const DirectorySummary& summary, const std::string& author_id, Freshness freshness);
-  // Adds or replaces a node, and drops any other node that has its index or key.
+  // Adds or replaces a node, and drops any other node that has its index or key. It ignores a node without an
+  // index.
   void put(TunnelMember member);
 
   const std::string& own_id() const { return own_id_; }

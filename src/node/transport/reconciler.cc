@@ -80,7 +80,7 @@ TransportReconciler::TransportReconciler(Deps deps)
 
 Task<Result<NodeTransport>> TransportReconciler::create(TransportSettings settings, uint32_t index) {
   deps_.directory = PeerDirectory(deps_.identity.membership().node_id);
-  deps_.directory.merge({.settings = std::move(settings), .own_index = index}, "",
+  deps_.directory.merge({.settings = std::move(settings), .own_index = index}, /*author_id=*/"",
                         PeerDirectory::Freshness::kLeader);
   on_directory_changed();
   CO_TRYV(co_await reconcile_device());
@@ -169,7 +169,7 @@ void TransportReconciler::resume(const std::optional<Assignments>& tables) {
   const auto text = deps_.files->read(deps_.dir + "/transport.json", kMaxSummaryBytes);
   if (const auto summary = text ? decode_json<DirectorySummary>(*text) : fail(text.error())) {
     saved_ = *summary;
-    deps_.directory.merge(saved_, "", PeerDirectory::Freshness::kFollower);
+    deps_.directory.merge(saved_, /*author_id=*/"", PeerDirectory::Freshness::kFollower);
   }
   holds_port_ = device_.may_exist();
   on_directory_changed();

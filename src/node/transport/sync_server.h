@@ -1,7 +1,7 @@
 // The managers' side of the key exchange. It records what a node reports about its transport, and responds
-// with the keys of the managers. Both work outside the tunnel and without a quorum, because managers that
-// have outdated keys of each other could never elect a leader otherwise. It also removes a node whose join
-// has failed.
+// with the keys of the managers. Both work outside the tunnel. Without a quorum it cannot record the report,
+// but it still exchanges keys, because managers that have outdated keys of each other could never elect a
+// leader otherwise. It also removes a node whose join has failed.
 //
 // The tunnel is the WireGuard network between the nodes. A transport report (NodeTransport) holds a node's
 // public keys. The directory is this node's list of the tunnel's members, and a session is a node's

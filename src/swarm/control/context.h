@@ -40,8 +40,8 @@ struct Context {
 std::unexpected<Error> invalid_argument(const std::string& reason);
 std::unexpected<Error> failed_precondition(const std::string& reason);
 
-// Fails if another user has changed the object since the client read `version`. The system's own writes do
-// not count, so a status change never fails a user's update.
+// Fails if another user has changed the object since the client read `version`. Status changes do not count,
+// but a few other writes of the system do; see Meta::user_version.
 Result<> check_version(const Meta& current, uint64_t version);
 
 // Returns a command that creates `object`.

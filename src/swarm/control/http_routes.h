@@ -15,8 +15,9 @@ Result<std::vector<std::string>> check_service_routes(const Store& store, const 
 // Adds the creation of kHttpIngressNetwork to a command that writes one service, if the service needs it.
 Result<Command> with_http_network(const Context& context, Command command);
 
-// Returns true if a user's command changes the routing labels of a service, or creates their network. The
-// leader commits such commands one at a time, because any two may claim the same host.
+// Returns true if a user's command changes the routing labels of a service, or creates their network.
+// Removing all of those labels does not count. The leader commits such commands one at a time, because any
+// two may claim the same host.
 bool changes_routes(const Store& store, const Command& command);
 // Repeats check_service_routes() on the leader, where no concurrent request can claim the same host. It fails
 // with out_of_sequence() if kHttpIngressNetwork was created or removed since the command was built.
