@@ -6,6 +6,7 @@
 #include "api/api.h"
 #include "api/body.h"
 #include "api/cluster/common.h"
+#include "api/cluster/log_line_assembler.h"
 #include "api/cluster/routes.h"
 #include "api/containers/streams.h"
 #include "base/host_port.h"
@@ -35,12 +36,7 @@ void fields(A& a, LogRequest& r) {
   a("Until", r.until);
   a.opt("Details", r.details);
 }
-struct LogRecord {
-  int64_t time = 0;
-  int stream = 1;
-  std::string text;     // base64, because a process may write any bytes
-  std::string details;  // the attributes for `--details`
-};
+// On the wire, the text is base64-encoded, because a process may write any bytes.
 template <class A>
 void fields(A& a, LogRecord& r) {
   a("T", r.time);
@@ -96,47 +92,6 @@ struct TaskSource {
   std::string address;
 };
 
-// Joins the chunks in which a process wrote a line. Clients receive whole lines, or at most 16 KiB of a
-// longer one, as with Docker.
-class LineAssembler {
- public:
-  // Returns the line if this chunk completes it. The line has the time of its first chunk.
-  std::optional<LogRecord> add(LogRecord chunk) {
-    last_chunk_time_ = chunk.time;
-    auto& line = partial_lines_[chunk.stream];
-    if (line)
-      line->text += chunk.text;
-    else
-      line = std::move(chunk);
-    if (!line->text.ends_with('\n') && line->text.size() < kMaxLineBytes) return std::nullopt;
-    return std::exchange(line, std::nullopt);
-  }
-  // Drops the partial lines after a broken stream, and returns the time to resume from. 0 means the
-  // beginning.
-  int64_t rewind() {
-    // Resume at the start of the oldest partial line, or else just after the last chunk.
-    int64_t from = last_chunk_time_ ? last_chunk_time_ + 1 : 0;
-    for (auto& [stream, line] : partial_lines_)
-      if (line) from = std::min(from, line->time);
-    partial_lines_.clear();
-    return from;
-  }
-  // Returns an unterminated line with a newline added, because other tasks' lines follow it.
-  std::optional<LogRecord> flush() {
-    for (auto& [stream, line] : partial_lines_) {
-      if (!line) continue;
-      line->text += '\n';
-      return std::exchange(line, std::nullopt);
-    }
-    return std::nullopt;
-  }
-
- private:
-  static constexpr size_t kMaxLineBytes = 16 << 10;
-  std::map<int, std::optional<LogRecord>> partial_lines_;
-  int64_t last_chunk_time_ = 0;
-};
-
 // Reads the log of one task from its node, line by line, at the pace of the client.
 class TaskLogReader {
  public:
@@ -160,7 +115,7 @@ class TaskLogReader {
     stream_->finish();
     co_await next();
   }
-  // Reopens the stream where it broke off.
+  // Reopens a broken stream, and continues after the lines that line() has already returned.
   Task<void> resume(Transport& transport, LogRequest request) {
     if (const int64_t from = lines_.rewind()) request.since = from;
     co_await open(transport, std::move(request));
@@ -196,7 +151,7 @@ class TaskLogReader {
 
   TaskSource source_;
   std::unique_ptr<RpcStream> stream_;
-  LineAssembler lines_;
+  LogLineAssembler lines_;
   std::optional<LogRecord> line_;
   std::optional<Error> failure_;
   bool ended_ = false, cancelled_ = false;
