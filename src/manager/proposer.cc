@@ -6,6 +6,7 @@
 #include "manager/leader_errors.h"
 #include "store/rules.h"
 #include "swarm/control/http_routes.h"
+#include "swarm/control/networks.h"
 
 namespace panal {
 
@@ -13,8 +14,10 @@ namespace panal {
 static constexpr const char* kProposeMethod = "/panal.Manager/Propose";
 static constexpr const char* kIndexMethod = "/panal.Manager/Index";
 
-// Stands for all HTTP routes in References. It is not a valid ID or name.
+// In References, these stand for all HTTP routes and for all overlay subnets. They are not valid IDs or
+// names.
 static constexpr const char* kRoutesReference = "*routes";
+static constexpr const char* kSubnetsReference = "*subnets";
 
 static constexpr Duration kProposeTimeout = 15s;
 static constexpr Duration kProposeRetryDelay = 300ms;
@@ -95,11 +98,13 @@ Task<Result<std::string>> Proposer::on_propose(std::string bytes) {
 // leader, so this first waits for them.
 Task<Result<>> Proposer::commit(Command command) {
   References references = references_of(raft_.store(), command);
-  // Any two changes of HTTP routes may claim the same host, so each one conflicts with all others.
-  if (control::changes_routes(raft_.store(), command)) {
-    references.added.insert(kRoutesReference);
-    references.removed.insert(kRoutesReference);
-  }
+  // A command that both adds and removes a reference conflicts with all others that have it.
+  const auto claim_exclusively = [&references](const char* reference) {
+    references.added.insert(reference);
+    references.removed.insert(reference);
+  };
+  if (control::changes_routes(raft_.store(), command)) claim_exclusively(kRoutesReference);
+  if (control::creates_overlay(command)) claim_exclusively(kSubnetsReference);
   // Most commands neither reference nor remove a secret, config or network, and need no check.
   if (references.empty()) co_return co_await raft_.append(std::move(command));
 
@@ -114,6 +119,7 @@ Task<Result<>> Proposer::commit(Command command) {
   }
   CO_TRYV(check_references(raft_.store(), command));
   CO_TRYV(control::recheck_routes(raft_.store(), command));
+  CO_TRYV(control::recheck_new_overlays(raft_.store(), command));
 
   const auto entry = in_flight_.insert(in_flight_.end(), references);
   auto appended = co_await raft_.append(std::move(command));

@@ -11,6 +11,17 @@ namespace panal::sim {
 
 static constexpr Duration kDrainTimeout = 5s;
 
+// No two overlay networks have the same VNI or subnet.
+static void check_overlays_are_distinct(SimWorld& world, const Store& store) {
+  std::set<uint32_t> vnis;
+  std::set<std::string> subnets;
+  for (const auto& [id, network] : store.networks) {
+    if (!vnis.insert(network.vni).second) world.violate("network " + id + " has the VNI of another one");
+    for (const IpamPool& pool : network.network.pools)
+      if (!subnets.insert(pool.subnet).second) world.violate("two networks have the subnet " + pool.subnet);
+  }
+}
+
 bool StoreChecker::apply(raft::Index index, const Command& command) {
   if (command.base_index && *command.base_index != store_.index)
     return store_.apply(index, command).has_value();  // The plan is stale and has no effect.
@@ -39,6 +50,7 @@ bool StoreChecker::apply(raft::Index index, const Command& command) {
   world_.registry.check_no_downgrade(store_, command);
   const std::string unlock_key = store_.cluster.unlock_key;
   if (!store_.apply(index, command)) return false;
+  if (store_.touched.contains(Kind::kNetwork)) check_overlays_are_distinct(world_, store_);
   store_.touched.clear();
   if (store_.cluster.unlock_key != unlock_key) unlock_keys_[index] = store_.cluster.unlock_key;
   rollouts_.after(store_, command);

@@ -243,6 +243,10 @@ void Workload::send_random_request(SimNode& manager_node) {
     command = create_service(manager_node);
   else
     command = change_service(manager_node);
+  // Tools such as Terraform create networks concurrently, so the second request does not see the first.
+  if (!leader && roll == 1 && command && names_ % 2 == 0)
+    if (auto concurrent = create_network(manager_node))
+      submit(manager_node, std::move(*concurrent), "request");
   if (command) submit(leader ? *leader : manager_node, std::move(*command), "request");
 }
 

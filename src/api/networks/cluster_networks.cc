@@ -9,6 +9,9 @@
 
 namespace panal {
 
+// A request may lose its subnet once to each concurrent request, so it needs more retries than other writes.
+static constexpr int kMaxNetworkCreateRetries = 256;
+
 static ManagerPtr local_manager(ApiDeps& deps) { return deps.swarm ? deps.swarm->manager() : nullptr; }
 
 std::vector<Network> cluster_networks(ApiDeps& deps) {
@@ -55,8 +58,9 @@ Task<Result<std::string>> create_cluster_network(ApiDeps& deps, NetworkCreateOpt
     const bool is_exclusive = command.base_index.has_value();
     auto result = co_await manager->propose(std::move(command));
     if (result) co_return network.meta.id;
-    if (!is_exclusive || result.error().code != Code::kConflict || retries == kMaxProposalRetries)
-      co_return std::unexpected(result.error());
+    const bool lost_race =
+        result.error().is(kOutOfSequence) || (is_exclusive && result.error().code == Code::kConflict);
+    if (!lost_race || retries == kMaxNetworkCreateRetries) co_return std::unexpected(result.error());
     CO_TRYV(co_await manager->catch_up());
   }
 }

@@ -5,6 +5,7 @@
 #include "network/ipv4.h"
 #include "network/pool.h"
 #include "store/rules.h"
+#include "swarm/allocator/encryption_keys.h"
 
 namespace panal {
 
@@ -73,7 +74,7 @@ Result<> choose_overlay_subnet(const Store& store, ClusterNetwork& network,
   std::set<uint32_t> vnis;
   for (const auto& [id, other] : store.networks) {
     if (!spans_nodes(other)) continue;
-    vnis.insert(other.vni);
+    vnis.insert(wire_vni(other.vni));
     for (const auto& pool : other.network.pools)
       if (auto c = parse_cidr(pool.subnet)) taken.push_back(*c);
   }

@@ -132,6 +132,28 @@ TEST_CASE("control: of two concurrent requests for an ingress network, only one 
   CHECK(cluster.submit(request("second")).ends_with("is already present"));
 }
 
+TEST_CASE("control: the leader rejects an overlay whose VNI or subnet was taken concurrently") {
+  ControlledCluster cluster;
+  const auto request = [&](const char* name, const char* subnet) {
+    Network network;
+    network.name = name;
+    network.pools = {{.subnet = subnet}};
+    return control::create_network(cluster.context(),
+                                   control::new_network(cluster.context(), network).value())
+        .value();
+  };
+  const Command first = request("first", "10.7.0.0/16");
+  const Command same_vni = request("second", "10.8.0.0/24");
+  ++cluster.store.index;  // The VNI depends on the index.
+  const Command overlapping = request("second", "10.7.1.0/24");
+  const Command distinct = request("second", "10.8.0.0/24");
+  CHECK(control::creates_overlay(first));
+  REQUIRE(cluster.submit(first).empty());
+  CHECK(!control::recheck_new_overlays(cluster.store, same_vni));
+  CHECK(!control::recheck_new_overlays(cluster.store, overlapping));
+  CHECK(control::recheck_new_overlays(cluster.store, distinct));
+}
+
 TEST_CASE("control: a secret in use cannot be removed, and only a versioned one can change") {
   ControlledCluster cluster;
   control::SecretSpec secret{.name = "key", .data = base64_encode("one")};

@@ -1,10 +1,13 @@
 #include "swarm/control/networks.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "network/overlay_options.h"
 #include "network/paired_ipv6.h"
 #include "network/parent_options.h"
 #include "network/pool.h"
+#include "network/subnet.h"
 #include "store/rules.h"
 #include "swarm/allocator/allocator.h"
 #include "swarm/allocator/encryption_keys.h"
@@ -113,6 +116,40 @@ Result<Command> create_network(const Context& context, ClusterNetwork network) {
   Command command = creation(context, Kind::kNetwork, std::move(network));
   if (is_exclusive) command.base_index = context.store.index;
   return command;
+}
+
+// Returns the overlay network that a user's change creates, or null. A creation has the base version 0.
+static const ClusterNetwork* created_overlay(const Change& change) {
+  if (change.kind != Kind::kNetwork || !change.object || change.base_version != 0) return nullptr;
+  const auto& network = std::get<ClusterNetwork>(*change.object);
+  return spans_nodes(network) ? &network : nullptr;
+}
+
+static bool have_overlapping_subnets(const ClusterNetwork& first, const ClusterNetwork& second) {
+  for (const IpamPool& first_pool : all_pools(first)) {
+    const auto subnet = parse_subnet(first_pool.subnet);
+    for (const IpamPool& second_pool : all_pools(second))
+      if (const auto other = parse_subnet(second_pool.subnet); subnet && other && subnet->overlaps(*other))
+        return true;
+  }
+  return false;
+}
+
+bool creates_overlay(const Command& command) {
+  return std::ranges::any_of(command.changes,
+                             [](const Change& change) { return created_overlay(change) != nullptr; });
+}
+
+Result<> recheck_new_overlays(const Store& store, const Command& command) {
+  for (const Change& change : command.changes) {
+    const ClusterNetwork* created = created_overlay(change);
+    if (!created) continue;
+    for (const auto& [id, other] : store.networks)
+      if (spans_nodes(other) &&
+          (wire_vni(other.vni) == wire_vni(created->vni) || have_overlapping_subnets(*created, other)))
+        return out_of_sequence();
+  }
+  return {};
 }
 
 // ---- Removal

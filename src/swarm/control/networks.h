@@ -15,6 +15,14 @@ Result<ClusterNetwork> new_network(const Context& context, Network requested);
 // and the caller must build it again.
 Result<Command> create_network(const Context& context, ClusterNetwork network);
 
+// Returns true if a user's command creates an overlay network. The leader commits such commands one at a
+// time, because any two may have chosen the same subnet or VNI.
+bool creates_overlay(const Command& command);
+// Fails with out_of_sequence() if another network has taken a new overlay's VNI or addresses since the
+// command was built. Only the leader checks this. A rule of the store would reject entries in older Raft
+// logs.
+Result<> recheck_new_overlays(const Store& store, const Command& command);
+
 // Fails while a service or a task uses the network.
 Result<Command> remove_network(const Context& context, const std::string& id);
 
