@@ -99,6 +99,7 @@ class TemplateExecutor {
 
   Result<Flow> execute_node(const Node& node, const Json& dot) {
     if (node.kind == Node::kText) {
+      TRYV(charge_work(node.text.size()));
       out_ += node.text;
       return Flow::kNext;
     }
@@ -114,7 +115,9 @@ class TemplateExecutor {
       // As in Go, a field that is null prints "<nil>", while a missing map key prints "<no value>".
       const bool is_nil =
           value.is_null() && options_.missing == TemplateOptions::kErrorInRecords && !is_missing_;
-      out_ += is_nil ? "<nil>" : format_template_value(value);
+      const std::string text = is_nil ? "<nil>" : format_template_value(value);
+      TRYV(charge_work(text.size()));
+      out_ += text;
       return Flow::kNext;
     }
     auto flow = execute_block(node, value, dot);

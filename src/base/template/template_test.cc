@@ -146,6 +146,11 @@ TEST_CASE("a template cannot stall the daemon") {
   nested += "x";
   for (int i = 0; i < 20; ++i) nested += "{{end}}";
   CHECK(run(nested).contains("the template processes too much data"));
+  std::string calls;
+  for (int i = 0; i < 1000; ++i) calls += R"({{template "large"}})";
+  const std::string large(100'000, 'x');
+  for (const std::string& body : {large, "{{`" + large + "`}}"})
+    CHECK(run(R"({{define "large"}})" + body + "{{end}}" + calls).contains("processes too much data"));
   CHECK(run("{{" + std::string(100'000, '(') + "}}").contains("parentheses are nested too deeply"));
   std::string blocks;
   for (int i = 0; i < 10'000; ++i) blocks += "{{if 1}}";
